@@ -8,10 +8,10 @@ import { setFlagsFromString } from 'node:v8';
 import { MemoryEngine } from '@tessera/engine';
 import { createNodeEnv, createNodeLogger, threadCpuSeconds } from '@tessera/env/node';
 import { createStore, parseStoreConfig } from '@tessera/store';
+import { SERVER_FLAGS } from '../../../packages/cli/src/v8-flags.ts';
 
 // As the program has it.
-setFlagsFromString('--incremental-marking-soft-trigger=60');
-setFlagsFromString('--incremental-marking-hard-trigger=80');
+for (const flag of SERVER_FLAGS) setFlagsFromString(flag);
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({

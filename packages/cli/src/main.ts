@@ -5,15 +5,10 @@
  */
 import { enableCompileCache } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
+import { SERVER_FLAGS } from './v8-flags.ts';
 
-// V8 begins to mark the whole heap when less than a new generation (32 MB) is left below the old one's limit: with some 30 MB alive,
-// as in a store, that is always so, and under load it marked every 3 s, for a tenth of the CPU of a put. Now it begins when three
-// fifths of what the limit leaves are used, in one go at four fifths; memory outside of the heap has a limit of its own as before.
-// A call of `ctl` ends before V8 would mark at all.
-if (process.argv[2] !== 'ctl') {
-  setFlagsFromString('--incremental-marking-soft-trigger=60');
-  setFlagsFromString('--incremental-marking-hard-trigger=80');
-}
+// A call of `ctl` ends before any of this would matter.
+if (process.argv[2] !== 'ctl') for (const flag of SERVER_FLAGS) setFlagsFromString(flag);
 
 // For users who start this file instead of `bin/tessera.js`.
 enableCompileCache();
