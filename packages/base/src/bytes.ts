@@ -14,9 +14,14 @@ const write: (this: Uint8Array, text: string, offset: number, length: number) =>
   Buffer.prototype as unknown as { latin1Write: (text: string, offset: number, length: number) => number }
 ).latin1Write;
 
+/** V8 keeps arrays of up to 64 bytes in its heap. To hand one to native code it gives it memory of its own first, for 300 ns: a copy takes 16. */
+const short = new Uint8Array(new ArrayBuffer(64));
+
 /** Bytes `[start, end)` as a string with one char per byte; same order under `<` as {@link compareBytes}. */
 export function latin1(bytes: Uint8Array, start = 0, end = bytes.length): string {
-  return slice.call(bytes, start, end);
+  if (bytes.length > short.length || end > bytes.length) return slice.call(bytes, start, end);
+  short.set(bytes);
+  return slice.call(short, start, end);
 }
 
 /** The inverse of {@link latin1}; the result is owned by the caller. */

@@ -2,8 +2,25 @@
  * Fixed 64-bit numbers in keys and values: big-endian, so that bytes order as numbers do; "desc" is the complement,
  * so that newer timestamps sort first.
  *
- * On hot paths a number is two uint32 halves, `high` and `low`: writing them takes 1-2 ns, writing a bigint 20-80 ns.
+ * On hot paths a number is two uint32 halves, `high` and `low`. Each shift of a bigint and each `Number` of one calls into V8's runtime, for 40 ns
+ * or more, so bigints are taken apart and put together in memory that both kinds of arrays look at.
  */
+
+const WHOLE = new BigUint64Array(1);
+/** The low half comes first on every machine that we run on. */
+const HALVES = new Uint32Array(WHOLE.buffer);
+
+/** The low and the high half of `value` modulo 2^64, borrowed until the next call of this file's functions. */
+export function halvesOf(value: bigint): Uint32Array {
+  WHOLE[0] = value;
+  return HALVES;
+}
+
+export function u64OfHalves(high: number, low: number): bigint {
+  HALVES[0] = low;
+  HALVES[1] = high;
+  return WHOLE[0] as bigint;
+}
 
 // HOT: every versioned key passes here.
 export function writeU64Halves(target: Uint8Array, offset: number, high: number, low: number): void {
@@ -29,11 +46,12 @@ export function readU32(bytes: Uint8Array, offset: number): number {
 }
 
 export function writeU64(target: Uint8Array, offset: number, value: bigint): void {
-  writeU64Halves(target, offset, Number(BigInt.asUintN(32, value >> 32n)), Number(BigInt.asUintN(32, value)));
+  const halves = halvesOf(value);
+  writeU64Halves(target, offset, halves[1] as number, halves[0] as number);
 }
 
 export function readU64(bytes: Uint8Array, offset: number): bigint {
-  return (BigInt(readU32(bytes, offset)) << 32n) | BigInt(readU32(bytes, offset + 4));
+  return u64OfHalves(readU32(bytes, offset), readU32(bytes, offset + 4));
 }
 
 /** A safe integer at or above zero: ids, seconds. */
@@ -51,9 +69,10 @@ export function writeU64DescHalves(target: Uint8Array, offset: number, high: num
 }
 
 export function writeU64Desc(target: Uint8Array, offset: number, value: bigint): void {
-  writeU64(target, offset, ~value);
+  const halves = halvesOf(value);
+  writeU64DescHalves(target, offset, halves[1] as number, halves[0] as number);
 }
 
 export function readU64Desc(bytes: Uint8Array, offset: number): bigint {
-  return BigInt.asUintN(64, ~readU64(bytes, offset));
+  return u64OfHalves(~readU32(bytes, offset), ~readU32(bytes, offset + 4));
 }

@@ -10,7 +10,6 @@
  *
  * A reader stops at the first tag it does not know: a newer writer appends.
  */
-import { EMPTY_BYTES } from '@tessera/base';
 import { CodecError } from './codec-error.ts';
 import { type LastChange, readLastChange, writeLastChange } from './last-change.ts';
 import { RecordReader, RecordWriter } from './record-bytes.ts';
@@ -45,7 +44,6 @@ export const SHORT_VALUE_BYTES_MAX = 255;
 
 /** "Too many to count": stored as 2^64-1. */
 export const TXN_SIZE_UNKNOWN: number = Number.MAX_SAFE_INTEGER;
-const U64_MAX = 2n ** 64n - 1n;
 
 const KIND_BYTES: Readonly<Record<LockKind, number>> = { put: 0x50, delete: 0x44, lock: 0x4c, pessimistic: 0x53 };
 
@@ -80,7 +78,7 @@ export function encodeLockRecord(lock: LockRecord): Uint8Array {
     w.raw(lock.shortValue);
   }
   writeU64Field(w, 0x66, lock.forUpdateTs);
-  writeU64Field(w, 0x74, lock.txnSize === TXN_SIZE_UNKNOWN ? U64_MAX : BigInt(lock.txnSize));
+  writeCountField(w, 0x74, lock.txnSize);
   writeU64Field(w, 0x63, lock.minCommitTs);
   if (lock.useAsyncCommit) {
     w.u8(0x61);
@@ -98,7 +96,7 @@ export function encodeLockRecord(lock: LockRecord): Uint8Array {
     w.varNumber(lock.txnSource);
   }
   if (lock.lockedWithConflict) w.u8(0x46);
-  writeU64Field(w, 0x67, BigInt(lock.generation));
+  writeCountField(w, 0x67, lock.generation);
   return w.finish();
 }
 
@@ -108,21 +106,36 @@ function writeU64Field(w: RecordWriter, tag: number, value: bigint): void {
   w.u64(value);
 }
 
+function writeCountField(w: RecordWriter, tag: number, value: number): void {
+  if (value === 0) return;
+  w.u8(tag);
+  w.u64Saturated(value);
+}
+
 /**
  * Byte fields are views of `bytes`. Throws {@link CodecError} on bytes that are no lock record, and on a shared lock: `decodeLock` reads
  * whatever the lock family has.
  */
 export function decodeLockRecord(bytes: Uint8Array): LockRecord {
   const r = new RecordReader(bytes);
+  // HOT: the fields in the order of the interface, as in a prewrite's lock, so that whoever reads locks meets one shape.
   const lock: Mutable<LockRecord> = {
-    ...LOCK_DEFAULTS,
     kind: kindOf(r.u8()),
-    primary: EMPTY_BYTES,
-    startTs: 0n,
+    primary: r.compactBytes(),
+    startTs: r.varU64(),
+    ttlMs: r.done ? 0 : r.varNumber(),
+    shortValue: undefined,
+    forUpdateTs: 0n,
+    txnSize: 0,
+    minCommitTs: 0n,
+    useAsyncCommit: false,
+    secondaries: LOCK_DEFAULTS.secondaries,
+    rollbackTs: LOCK_DEFAULTS.rollbackTs,
+    lastChange: undefined,
+    txnSource: 0,
+    lockedWithConflict: false,
+    generation: 0,
   };
-  lock.primary = r.compactBytes();
-  lock.startTs = r.varU64();
-  if (!r.done) lock.ttlMs = r.varNumber();
   while (!r.done && readField(lock, r.u8(), r));
   return lock;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes, Prng, toHex } from '@tessera/base';
-import { encodeBytes, keyAtBorder } from './memcomparable.ts';
+import { compareEncoded, encodeBytes, keyAtBorder } from './memcomparable.ts';
 
 /** Few different bytes, so that keys and borders meet. */
 function bytesOf(random: Prng, all: readonly number[]): Uint8Array {
@@ -21,6 +21,8 @@ test('memcomparable: a border parts encoded keys as its key parts the keys, what
     const at = keyAtBorder(border);
     const text = `key ${toHex(key)}, border ${toHex(border)}, its key ${toHex(at)}`;
     assert.equal(compareBytes(key, at) < 0, compareBytes(encoded, border) < 0, text);
+    assert.equal(Math.sign(compareEncoded(key, border)), Math.sign(compareBytes(encoded, border)), text);
+    assert.equal(compareEncoded(key, encoded), 0, text);
     assert.deepEqual(keyAtBorder(encoded), key);
   }
 });

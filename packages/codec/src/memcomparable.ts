@@ -32,6 +32,21 @@ export function writeEncodedBytes(target: Uint8Array, offset: number, source: Ui
   return to + GROUP + 1;
 }
 
+// HOT
+/** The order of `source`'s encoding and `other`, without encoding it: the first bytes mostly decide. */
+export function compareEncoded(source: Uint8Array, other: Uint8Array): number {
+  let at = 0;
+  for (let from = 0; from <= source.length; from += GROUP) {
+    const rest = Math.min(GROUP, source.length - from);
+    for (let i = 0; i <= GROUP; i++, at++) {
+      if (at === other.length) return 1;
+      const byte = i < rest ? (source[from + i] as number) : i < GROUP ? 0 : 0xff - (GROUP - rest);
+      if (byte !== other[at]) return byte - (other[at] as number);
+    }
+  }
+  return at - other.length;
+}
+
 /** The encoding of `source`, owned by the caller. `reserve` bytes of zeros follow, for a timestamp. */
 export function encodeBytes(source: Uint8Array, reserve = 0): Uint8Array {
   const out = new Uint8Array(encodedBytesLength(source.length) + reserve);

@@ -3,7 +3,7 @@
  * bytes. The reader checks every length, since records come from files and from peers.
  */
 import { CodecError } from './codec-error.ts';
-import { readU32, readU64, writeU64 } from './fixed64.ts';
+import { halvesOf, readU32, readU64, u64OfHalves, writeU64, writeU64Halves, writeU64Number } from './fixed64.ts';
 
 /** Reads forward; every method throws {@link CodecError} when the bytes end too early. Bytes it returns are views. */
 export class RecordReader {
@@ -51,7 +51,7 @@ export class RecordReader {
         if (group > 1) break;
         high |= group << 31;
       }
-      if (byte < 0x80) return high === 0 ? BigInt(low >>> 0) : (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
+      if (byte < 0x80) return u64OfHalves(high, low);
     }
     throw new CodecError('ValueMeta', 'a variable number has more than 64 bits');
   }
@@ -59,8 +59,9 @@ export class RecordReader {
   /** A variable number below 2^53. */
   varNumber(): number {
     const value = this.varU64();
-    if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new CodecError('ValueMeta', `${value} is out of range`);
-    return Number(value);
+    const halves = halvesOf(value);
+    if ((halves[1] as number) >= 2 ** 21) throw new CodecError('ValueMeta', `${value} is out of range`);
+    return halves[1] === 0 ? (halves[0] as number) : (halves[1] as number) * 4_294_967_296 + (halves[0] as number);
   }
 
   /** A fixed number where "huge" is enough to know: from 2^53 on it reads as the largest safe integer. */
@@ -110,12 +111,26 @@ export class RecordWriter {
 
   varU64(value: bigint): void {
     this.#reserve(10);
-    let rest = value;
-    while (rest > 0xffff_ffffn) {
-      this.#bytes[this.#length++] = Number(rest & 0x7fn) | 0x80;
-      rest >>= 7n;
+    const halves = halvesOf(value);
+    const bytes = this.#bytes;
+    let at = this.#length;
+    let low = (halves[0] as number) | 0;
+    let high = (halves[1] as number) | 0;
+    while (high !== 0 || low >>> 7 !== 0) {
+      bytes[at++] = low | 0x80;
+      low = (low >>> 7) | (high << 25);
+      high >>>= 7;
     }
-    this.varNumber(Number(rest));
+    bytes[at++] = low;
+    this.#length = at;
+  }
+
+  /** The counterpart of the reader's `u64Saturated`: the largest safe integer is written as 2^64-1. */
+  u64Saturated(value: number): void {
+    this.#reserve(8);
+    if (value >= Number.MAX_SAFE_INTEGER) writeU64Halves(this.#bytes, this.#length, -1, -1);
+    else writeU64Number(this.#bytes, this.#length, value);
+    this.#length += 8;
   }
 
   /** `value`: a safe integer at or above zero. */

@@ -1,5 +1,7 @@
 /** The real clock, randomness and event loop. */
 import { randomFillSync } from 'node:crypto';
+// The global of that name is a getter, which each look at the clock would call.
+import { performance } from 'node:perf_hooks';
 import type { Clock, Random, Tasks, Timer } from '../ports.ts';
 
 /** setTimeout turns anything larger into 1 ms. */
