@@ -135,21 +135,40 @@ export class MemtableNodes extends MemtableEntries {
     const common = words[node + COMMON] as number;
     if (!this.#shares(node, common, key, start, end)) return this.#searchOutside(node, key, start, end);
     const prefix = this.#prefix(common, key, start, end);
+    const prefixes = node + PREFIXES;
     let low = 0;
-    let high = WIDTH;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const other = words[node + PREFIXES + middle] as number;
-      if (other < prefix) low = middle + 1;
-      else if (other > prefix || middle >= (words[node + COUNT] as number)) high = middle;
-      else {
-        const order = this.compare(words[node + ENTRIES + middle] as number, key, start, end, common);
-        if (order === 0) return middle;
-        if (order < 0) low = middle + 1;
-        else high = middle;
-      }
+    for (let step = HALF; step > 0; step >>= 1)
+      low += step & -Number((words[prefixes + low + step - 1] as number) < prefix);
+    if ((words[prefixes + low] as number) < prefix) low++;
+    // Keys with the same four bytes are mostly versions of one, and it is the newest that is wanted: so the first of them is looked at first.
+    for (let high = words[node + COUNT] as number, middle = low; low < high; middle = (low + high) >>> 1) {
+      const isSame = words[prefixes + middle] === prefix;
+      const order = isSame ? this.#compareFrom(words[node + ENTRIES + middle] as number, key, start, end, common) : 1;
+      if (order === 0) return middle;
+      if (order < 0) low = middle + 1;
+      else high = middle;
     }
     return ~low;
+  }
+
+  /** {@link compare} with the key of {@link setKey}, by words as far as they are kept. */
+  #compareFrom(entry: number, key: Uint8Array, start: number, end: number, known: number): number {
+    const mine = this.#key;
+    const whole = Math.min(Math.min(this.keyEnd(entry) - entry, end - start) >>> 2, mine.length);
+    let i = known >>> 2;
+    for (; i < whole; i++) {
+      const other = this.view.getInt32(entry + i * 4);
+      if (other !== mine[i]) return (other ^ SIGN) < ((mine[i] as number) ^ SIGN) ? -1 : 1;
+    }
+    return this.compare(entry, key, start, end, i * 4);
+  }
+
+  /** Brings a leaf into the processor's cache: a search would wait for its lines one after the other. */
+  protected fetchLeaf(leaf: number): void {
+    const { words } = this;
+    let sum = 0;
+    for (let at = leaf; at < leaf + LEAF_WORDS; at += LINE_WORDS) sum |= words[at] as number;
+    this.fetched = sum & 1;
   }
 
   /** Whether the key of {@link setKey} belongs behind the last of this leaf's keys. Says no where a look at it does not suffice. */

@@ -112,6 +112,7 @@ export class MemtableTree extends MemtableNodes {
       this.#slots[level] = slot;
       node = words[node + CHILDREN + slot] as number;
     }
+    this.fetchLeaf(node);
     const at = this.search(node, key, start, end);
     this.leaf = node;
     this.index = at >= 0 ? at : ~at;

@@ -207,3 +207,18 @@ it('memtable: short keys and values at every place of a batch and of its buffer 
     }
   }
 });
+
+it('memtable: deleted locks count as gaps when they go in order, other keys in any order', () => {
+  const keyOf = (i: number): Uint8Array => fromLatin1(String(i).padStart(6, '0'));
+  const counted = (cf: typeof CF.lock | typeof CF.write, stride: number): number => {
+    const memtable = Memtable.create(4 << 20);
+    const batch = new WriteBatch();
+    for (let i = 0; i < 10_000; i++) batch.put(cf, keyOf(i), keyOf(i));
+    for (let i = 0; i < 10_000; i++) batch.delete(cf, keyOf((i * stride) % 10_000));
+    memtable.apply(batch.encoded(), 1, 0);
+    return memtable.deletions[cf] as number;
+  };
+  assert.equal(counted(CF.write, 997), 10_000);
+  assert.equal(counted(CF.lock, 997), 0);
+  assert.ok(counted(CF.lock, 1) > 9900);
+});

@@ -4,7 +4,7 @@
  * A version that no snapshot sees any more is overwritten in place. Range deletions are few and live beside it as {@link RangeTombstones}.
  */
 import { assert, latin1 } from '@tessera/base';
-import { COLUMN_FAMILIES, type ColumnFamily, type RangeStats } from '../../kv-engine.ts';
+import { CF, COLUMN_FAMILIES, type ColumnFamily, type RangeStats } from '../../kv-engine.ts';
 import { BATCH_DELETE, BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor } from '../../write-batch.ts';
 import { compareRanges, copyRange, KIND_DELETE, KIND_PUT, viewOf } from '../table/coding.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
@@ -33,13 +33,15 @@ const EXPRESS_EVERY = 64;
 const ENTRY_BYTES_MAX = HEADER_WORDS * 4 + 3;
 /** An estimate looks at so many keys at least, where there are. */
 const SAMPLE = 256;
+/** More locks than a small transaction has beside one another. */
+const UNLOCKED_IN_ROW = 8;
 const NO_VIEW: DataView = new DataView(new ArrayBuffer(0));
 
 // HOT
 export class Memtable extends MemtableTree {
   readonly tombstones: RangeTombstones[] = COLUMN_FAMILIES.map(() => new RangeTombstones());
   readonly entries: number[] = COLUMN_FAMILIES.map(() => 0);
-  /** Deletions of single keys that were written, and the key entry of the last one. */
+  /** Deletions of single keys that may have left gaps, and the key entry of the last one. */
   readonly deletions: number[] = COLUMN_FAMILIES.map(() => 0);
   readonly lastDeleted: number[] = COLUMN_FAMILIES.map(() => 0);
   readonly #keys: number[] = COLUMN_FAMILIES.map(() => 0);
@@ -60,6 +62,9 @@ export class Memtable extends MemtableTree {
   #overwrittenBytes = 0;
   /** Of the batch being applied. */
   #batchView = NO_VIEW;
+  /** Where the last lock was deleted, and how many before it in order. */
+  #unlockedLeaf = 0;
+  #unlockedInRow = 0;
   #random = 0x2545f491;
 
   private constructor(buffer: SharedArrayBuffer, arenas?: Arenas) {
@@ -186,6 +191,13 @@ export class Memtable extends MemtableTree {
   }
 
   #noteDeletion(cf: ColumnFamily, keyEntry: number): void {
+    if (cf === CF.lock) {
+      // Every transaction deletes its locks, each in another place, and soon there are new ones between them. Only large ones leave gaps.
+      const goesOn = this.leaf === this.#unlockedLeaf || this.previousNode(this.leaf) === this.#unlockedLeaf;
+      this.#unlockedLeaf = this.leaf;
+      this.#unlockedInRow = goesOn ? Math.min(this.#unlockedInRow + 1, UNLOCKED_IN_ROW) : 0;
+      if (this.#unlockedInRow < UNLOCKED_IN_ROW) return;
+    }
     this.deletions[cf] = (this.deletions[cf] as number) + 1;
     this.lastDeleted[cf] = keyEntry;
   }
