@@ -11,6 +11,7 @@
 import { assert } from '@tessera/base';
 import type { ColumnFamily } from './column-family.ts';
 import { EngineError } from './engine-error.ts';
+import { copyRange, viewOf } from './lsm/table/coding.ts';
 
 export const BATCH_PUT = 0;
 export const BATCH_DELETE = 1;
@@ -19,12 +20,11 @@ export const BATCH_DELETE_RANGE = 2;
 
 /** Half of what a typed array's 32-bit offsets can address, and more than any command may carry. */
 const MAX_BATCH_BYTES = 2 ** 30;
-/** Below this a byte loop beats `TypedArray.set` (50 ns a call). */
-const SHORT_COPY_BYTES = 24;
 
 // HOT: every written key passes here.
 export class WriteBatch {
   #bytes: Uint8Array;
+  #view: DataView | undefined;
   #length = 0;
   #count = 0;
   #hasRangeDeletions = false;
@@ -71,6 +71,17 @@ export class WriteBatch {
     return this.#bytes.subarray(0, this.#length);
   }
 
+  /** Walks its operations; good until the batch changes. */
+  cursor(): BatchCursor {
+    return new BatchCursor(this.#bytes, this.#length);
+  }
+
+  /** Of the bytes that a {@link cursor}'s offsets count into: who copies short parts does that in words. Borrowed until the batch changes. */
+  get view(): DataView {
+    this.#view ??= viewOf(this.#bytes);
+    return this.#view;
+  }
+
   /** Copies key and value. */
   put(cf: ColumnFamily, key: Uint8Array, value: Uint8Array): void {
     this.#reserve(key.length + value.length + 11);
@@ -86,7 +97,7 @@ export class WriteBatch {
   putSlices(
     cf: ColumnFamily,
     prefix: number,
-    bytes: Uint8Array,
+    bytes: DataView,
     keyStart: number,
     keyEnd: number,
     valueStart: number,
@@ -103,7 +114,7 @@ export class WriteBatch {
   }
 
   /** As `delete`, of a part of `bytes` with `prefix` before it. */
-  deleteSlice(cf: ColumnFamily, prefix: number, bytes: Uint8Array, keyStart: number, keyEnd: number): void {
+  deleteSlice(cf: ColumnFamily, prefix: number, bytes: DataView, keyStart: number, keyEnd: number): void {
     this.#reserve(keyEnd - keyStart + 7);
     this.#bytes[this.#length++] = (BATCH_DELETE << 4) | cf;
     this.#varint(keyEnd - keyStart + 1);
@@ -165,6 +176,7 @@ export class WriteBatch {
     const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2, 256));
     grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;
+    this.#view = undefined;
   }
 
   #varint(value: number): void {
@@ -177,28 +189,14 @@ export class WriteBatch {
     bytes[this.#length++] = rest;
   }
 
-  #slice(source: Uint8Array, start: number, end: number): void {
-    const bytes = this.#bytes;
-    let to = this.#length;
-    // A view costs as much as copying a few dozen bytes.
-    if (end - start <= 2 * SHORT_COPY_BYTES) for (let i = start; i < end; i++) bytes[to++] = source[i] as number;
-    else {
-      bytes.set(source.subarray(start, end), to);
-      to += end - start;
-    }
-    this.#length = to;
+  #slice(source: DataView, start: number, end: number): void {
+    copyRange(this.view, this.#length, source, start, end - start);
+    this.#length += end - start;
   }
 
   #append(source: Uint8Array): void {
-    const bytes = this.#bytes;
-    const start = this.#length;
-    const length = source.length;
-    if (length <= SHORT_COPY_BYTES) {
-      for (let i = 0; i < length; i++) bytes[start + i] = source[i] as number;
-    } else {
-      bytes.set(source, start);
-    }
-    this.#length = start + length;
+    this.#bytes.set(source, this.#length);
+    this.#length += source.length;
   }
 }
 
@@ -216,14 +214,16 @@ export class BatchCursor {
   valueStart = 0;
   valueEnd = 0;
   #position = 0;
+  readonly #end: number;
 
-  constructor(encoded: Uint8Array) {
+  constructor(encoded: Uint8Array, end = encoded.length) {
     this.bytes = encoded;
+    this.#end = end;
   }
 
   next(): boolean {
     const { bytes } = this;
-    if (this.#position >= bytes.length) return false;
+    if (this.#position >= this.#end) return false;
     const head = bytes[this.#position++] as number;
     this.kind = head >>> 4;
     if (this.kind > BATCH_DELETE_RANGE || (head & 15) > 3) this.#corrupt();
@@ -234,7 +234,7 @@ export class BatchCursor {
     this.keyEnd = this.keyStart + keyLength;
     this.valueStart = this.keyEnd;
     this.valueEnd = this.valueStart + valueLength;
-    if (this.valueEnd > bytes.length) this.#corrupt();
+    if (this.valueEnd > this.#end) this.#corrupt();
     this.#position = this.valueEnd;
     return true;
   }
@@ -244,8 +244,9 @@ export class BatchCursor {
     let value = 0;
     for (let shift = 0; shift <= 28; shift += 7) {
       const byte = bytes[this.#position++];
-      if (byte === undefined) this.#corrupt();
-      value += (byte & 0x7f) * 2 ** shift;
+      // No batch is as long as 2^31 bytes.
+      if (byte === undefined || (shift === 28 && byte > 7)) this.#corrupt();
+      value |= (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
     this.#corrupt();

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { utf8 } from '@tessera/base';
 import fc from 'fast-check';
 import { Latches, type LatchJob } from './latches.ts';
 
@@ -19,7 +20,7 @@ test('latches: jobs that share a key never overlap, run in order of arrival, and
             order.push(index);
           },
         };
-        assert.ok(latches.acquire(wanted, job));
+        assert.ok(latches.acquire(wanted.map(utf8), job));
       });
       for (let i = 0; running.size > 0; i++) {
         const [job] = [...running.keys()].slice((choices[i] ?? 0) % running.size);
@@ -43,7 +44,7 @@ test('latches: a hot key whose jobs end at once does not eat the stack', () => {
   const latches = new Latches(100_000);
   let ran = 0;
   const holder: LatchJob = { latched: undefined, run: () => {} };
-  latches.acquire(['k'], holder);
+  latches.acquire([utf8('k')], holder);
   for (let i = 0; i < 50_000; i++) {
     const job: LatchJob = {
       latched: undefined,
@@ -52,8 +53,24 @@ test('latches: a hot key whose jobs end at once does not eat the stack', () => {
         latches.release(job);
       },
     };
-    latches.acquire(['k'], job);
+    latches.acquire([utf8('k')], job);
   }
   latches.release(holder);
   assert.equal(ran, 50_000);
+});
+
+test('latches: keys with the same hash take turns, and one job may have both', () => {
+  const [one, other] = [utf8('costarring'), utf8('liquid')];
+  const latches = new Latches(10);
+  const ran: number[] = [];
+  const jobs = [[one], [one, other], [other]].map((keys, index) => {
+    const job: LatchJob = { latched: undefined, run: () => ran.push(index) };
+    latches.acquire(keys, job);
+    return job;
+  });
+  for (const [index, job] of jobs.entries()) {
+    assert.deepEqual(ran, [0, 1, 2].slice(0, index + 1));
+    latches.release(job);
+  }
+  assert.equal(latches.size, 0);
 });

@@ -2,6 +2,8 @@
  * Latches: commands that read and then write a key run one after another. A command queues at all its keys at once and runs
  * when it is first everywhere; since arrival order is the same in every queue, there is no deadlock.
  *
+ * As in TiKV a latch stands for a hash of its key, which costs less than a string. Commands on two keys with the same hash take turns needlessly.
+ *
  * HOT: a job that meets nobody costs an entry of the map a key.
  */
 import { assert, TransientMap } from '@tessera/base';
@@ -15,14 +17,15 @@ export interface LatchJob {
 
 export interface Latched {
   readonly job: LatchJob;
-  readonly keys: readonly string[];
+  /** Of its keys, each once. */
+  readonly hashes: number[];
   /** Queues in which it is not first yet. */
   blockedBy: number;
 }
 
 export class Latches {
   /** The only one at a key, or the queue, the holder first. */
-  readonly #queues = new TransientMap<string, Latched | Latched[]>();
+  readonly #queues = new TransientMap<number, Latched | Latched[]>();
   readonly #limit: number;
   #size = 0;
   readonly #ready: Latched[] = [];
@@ -38,10 +41,16 @@ export class Latches {
   }
 
   /** Queues `job` at `keys`; it may run before this returns. False when the limit is reached. */
-  acquire(keys: readonly string[], job: LatchJob): boolean {
+  acquire(keys: readonly Uint8Array[], job: LatchJob): boolean {
     if (this.#size >= this.#limit) return false;
-    const holder: Latched = { job, keys: keys.length > 1 ? distinct(keys) : keys, blockedBy: 0 };
-    for (let i = 0; i < holder.keys.length; i++) this.#queue(holder.keys[i] as string, holder);
+    const hashes = new Array<number>(keys.length);
+    const holder: Latched = { job, hashes, blockedBy: 0 };
+    let count = 0;
+    for (let i = 0; i < keys.length; i++) {
+      const hash = hashOf(keys[i] as Uint8Array);
+      if (this.#queue(hash, holder)) hashes[count++] = hash;
+    }
+    if (count < keys.length) hashes.length = count;
     job.latched = holder;
     this.#size++;
     if (holder.blockedBy > 0) return true;
@@ -50,15 +59,18 @@ export class Latches {
     return true;
   }
 
-  #queue(key: string, holder: Latched): void {
-    const queue = this.#queues.get(key);
+  /** False: it is there already. */
+  #queue(hash: number, holder: Latched): boolean {
+    const queue = this.#queues.get(hash);
     if (queue === undefined) {
-      this.#queues.set(key, holder);
-      return;
+      this.#queues.set(hash, holder);
+      return true;
     }
+    if ((Array.isArray(queue) ? queue.at(-1) : queue) === holder) return false;
     if (Array.isArray(queue)) queue.push(holder);
-    else this.#queues.set(key, [queue, holder]);
+    else this.#queues.set(hash, [queue, holder]);
     holder.blockedBy++;
+    return true;
   }
 
   release(job: LatchJob): void {
@@ -66,22 +78,22 @@ export class Latches {
     assert(holder !== undefined, 'a latch is released by its holder, once');
     job.latched = undefined;
     this.#size--;
-    const { keys } = holder;
-    for (let i = 0; i < keys.length; i++) this.#leave(keys[i] as string, holder);
+    const { hashes } = holder;
+    for (let i = 0; i < hashes.length; i++) this.#leave(hashes[i] as number, holder);
     if (!this.#draining && this.#ready.length > 0) this.#drain(this.#ready.shift());
   }
 
-  #leave(key: string, holder: Latched): void {
-    const queue = this.#queues.get(key);
+  #leave(hash: number, holder: Latched): void {
+    const queue = this.#queues.get(hash);
     if (!Array.isArray(queue)) {
       assert(queue === holder, 'the holder of a latch is alone at it');
-      this.#queues.delete(key);
+      this.#queues.delete(hash);
       return;
     }
     assert(queue[0] === holder, 'the holder of a latch is first in its queue');
     queue.shift();
     const next = queue[0];
-    if (next === undefined) this.#queues.delete(key);
+    if (next === undefined) this.#queues.delete(hash);
     else if (--next.blockedBy === 0) this.#ready.push(next);
   }
 
@@ -96,7 +108,9 @@ export class Latches {
   }
 }
 
-function distinct(keys: readonly string[]): readonly string[] {
-  const known = new Set(keys);
-  return known.size === keys.length ? keys : [...known];
+/** FNV-1a, of 32 bits: V8 keeps such a number without an object. */
+function hashOf(key: Uint8Array): number {
+  let hash = 0x811c_9dc5 | 0;
+  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ (key[i] as number), 0x0100_0193);
+  return hash;
 }

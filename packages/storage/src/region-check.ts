@@ -4,7 +4,7 @@
  */
 import { compareBytes } from '@tessera/base';
 import { DATA_END_KEY, DATA_PREFIX } from '@tessera/codec';
-import { BATCH_DELETE_RANGE, BatchCursor, type WriteBatch } from '@tessera/engine';
+import { BATCH_DELETE_RANGE, compareRanges, type WriteBatch } from '@tessera/engine';
 import type { kvrpcpb, metapb } from './messages.ts';
 import type { RegionError } from './raft-kv.ts';
 import {
@@ -104,12 +104,18 @@ export function scanStartInRegion(key: Uint8Array, region: metapb.Region): boole
 
 /** The error of the first data key in `batch` that the region does not hold. For what applies writes. */
 export function checkBatchKeys(batch: WriteBatch, region: metapb.Region): RegionError | undefined {
-  if (region.startKey.length === 0 && region.endKey.length === 0) return undefined;
-  const cursor = new BatchCursor(batch.encoded());
+  const { startKey: lower, endKey: upper } = region;
+  if (lower.length === 0 && upper.length === 0) return undefined;
+  const cursor = batch.cursor();
   while (cursor.next()) {
-    if (cursor.bytes[cursor.keyStart] !== DATA_PREFIX) continue;
-    const key = cursor.bytes.subarray(cursor.keyStart + 1, cursor.keyEnd);
-    if (!keyInRegion(key, region)) return keyNotInRegion(key.slice(), region);
+    const { bytes, keyStart, keyEnd } = cursor;
+    if (bytes[keyStart] !== DATA_PREFIX) continue;
+    if (
+      compareRanges(bytes, keyStart + 1, keyEnd, lower, 0, lower.length) < 0 ||
+      (upper.length > 0 && compareRanges(bytes, keyStart + 1, keyEnd, upper, 0, upper.length) >= 0)
+    ) {
+      return keyNotInRegion(bytes.slice(keyStart + 1, keyEnd), region);
+    }
     if (cursor.kind !== BATCH_DELETE_RANGE) continue;
     const end = cursor.bytes.subarray(cursor.valueStart, cursor.valueEnd);
     const open = compareBytes(end, DATA_END_KEY) === 0;

@@ -24,7 +24,12 @@ const utf8Write = (
 
 /** Below this a loop is cheaper than the call into native code. */
 const SHORT_TEXT = 24;
-const SHORT_SLICE = 48;
+const SHORT_SLICE = 24;
+
+/** Code that meets both Buffers and plain arrays, such as those from sockets, has to ask for each byte which of them it has. */
+function plain(buffer: Buffer): Uint8Array {
+  return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
+}
 
 export class Writer {
   /** The arena. Replaced when it grows: never keep it across a write. */
@@ -33,7 +38,7 @@ export class Writer {
   position = 0;
 
   constructor(capacityBytes = 1024) {
-    this.buffer = Buffer.allocUnsafeSlow(capacityBytes);
+    this.buffer = plain(Buffer.allocUnsafeSlow(capacityBytes));
   }
 
   /** A view of what was written; borrowed until the next write. */
@@ -43,7 +48,7 @@ export class Writer {
 
   /** An owned copy of what was written; from Node's pool when it is short, as a buffer of its own costs far more. */
   finish(): Uint8Array {
-    const copy = Buffer.allocUnsafe(this.position);
+    const copy = plain(Buffer.allocUnsafe(this.position));
     copy.set(this.view());
     return copy;
   }
@@ -55,7 +60,7 @@ export class Writer {
   }
 
   #grow(needed: number): void {
-    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2));
+    const grown = plain(Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2)));
     grown.set(this.buffer.subarray(0, this.position));
     this.buffer = grown;
   }

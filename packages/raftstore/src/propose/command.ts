@@ -10,11 +10,14 @@ import { DATA_END_KEY, DATA_PREFIX } from '@tessera/codec';
 import {
   BATCH_DELETE,
   BATCH_PUT,
-  BatchCursor,
+  type BatchCursor,
   CF,
   CF_NAMES,
   type ColumnFamily,
   columnFamilyByName,
+  copyRange,
+  LastView,
+  viewOf,
   type WriteBatch,
 } from '@tessera/engine';
 import { fieldBytes, Reader, Writer } from '@tessera/proto';
@@ -61,30 +64,32 @@ const TAG = {
 /** PutRequest.cf and DeleteRequest.cf, encoded. */
 const FAMILY_FIELDS: readonly Uint8Array[] = CF_NAMES.map((cf) => DeleteRequest.encode({ cf }));
 
+/** Of the buffer that an entry was last written into. */
+const entryView = new LastView();
+
 /** A put or a deletion, as `Request` has it: lengths are known ahead, so nothing is moved, and no object is made. */
-function writeRequest(writer: Writer, cursor: BatchCursor, cmdType: number, tag: number): void {
-  const { bytes, keyStart, keyEnd, valueStart, valueEnd } = cursor;
+function writeRequest(writer: Writer, { view }: WriteBatch, cursor: BatchCursor, cmdType: number, tag: number): void {
+  const { keyStart, keyEnd, valueStart, valueEnd } = cursor;
   const family = FAMILY_FIELDS[cursor.cf] as Uint8Array;
-  const keyBytes = keyEnd - keyStart - 1;
-  const valueBytes = valueEnd - valueStart;
-  const length = family.length + fieldBytes(keyBytes) + fieldBytes(valueBytes);
+  const length = family.length + fieldBytes(keyEnd - keyStart - 1) + fieldBytes(valueEnd - valueStart);
   writer.tag(REQUEST_TAG);
   writer.unsigned(2 + fieldBytes(length));
   writer.tag(TAG.cmdType);
   writer.unsigned(cmdType);
   writer.tag(tag);
   writer.unsigned(length);
-  writer.slice(family, 0, family.length);
-  if (keyBytes > 0) {
-    writer.tag(TAG.key);
-    writer.unsigned(keyBytes);
-    writer.slice(bytes, keyStart + 1, keyEnd);
-  }
-  if (valueBytes > 0) {
-    writer.tag(TAG.value);
-    writer.unsigned(valueBytes);
-    writer.slice(bytes, valueStart, valueEnd);
-  }
+  writer.raw(family);
+  writePart(writer, TAG.key, view, keyStart + 1, keyEnd);
+  writePart(writer, TAG.value, view, valueStart, valueEnd);
+}
+
+function writePart(writer: Writer, tag: number, source: DataView, start: number, end: number): void {
+  if (end === start) return;
+  writer.tag(tag);
+  writer.unsigned(end - start);
+  writer.ensure(end - start);
+  copyRange(entryView.of(writer.buffer), writer.position, source, start, end - start);
+  writer.position += end - start;
 }
 
 function writeDeleteRange(writer: Writer, cursor: BatchCursor): void {
@@ -122,10 +127,10 @@ export class CommandBuilder {
       if (this.#lastBytes > COPIED_BYTES) writer.ensure(this.#lastBytes + (this.#lastBytes >> 3));
       writeHeader(writer, region);
     }
-    const cursor = new BatchCursor(batch.encoded());
+    const cursor = batch.cursor();
     while (cursor.next()) {
-      if (cursor.kind === BATCH_PUT) writeRequest(writer, cursor, CmdType.Put, TAG.put);
-      else if (cursor.kind === BATCH_DELETE) writeRequest(writer, cursor, CmdType.Delete, TAG.delete);
+      if (cursor.kind === BATCH_PUT) writeRequest(writer, batch, cursor, CmdType.Put, TAG.put);
+      else if (cursor.kind === BATCH_DELETE) writeRequest(writer, batch, cursor, CmdType.Delete, TAG.delete);
       else writeDeleteRange(writer, cursor);
       this.#requests++;
     }
@@ -188,10 +193,11 @@ export function applyWrites(data: Uint8Array, region: Region, batch: WriteBatch)
   if (reader.tag() !== HEADER_TAG || !headerFits(reader, region)) return false;
   // One without requests has no effect in TiKV either.
   if (reader.position < reader.limit && data[reader.position] !== REQUEST_TAG) return false;
+  const view = viewOf(data);
   while (reader.position < reader.limit) {
     const tag = reader.tag();
     if (tag !== REQUEST_TAG) unknownField('a command of writes', tag);
-    if (!applyRequest(reader, batch)) return false;
+    if (!applyRequest(reader, view, batch)) return false;
   }
   return true;
 }
@@ -228,20 +234,20 @@ function headerFits(reader: Reader, region: Region): boolean {
 }
 
 /** False: it brings a table. */
-function applyRequest(reader: Reader, batch: WriteBatch): boolean {
+function applyRequest(reader: Reader, view: DataView, batch: WriteBatch): boolean {
   const outer = reader.enter();
   let cmdType = 0;
   while (reader.position < reader.limit) {
     const tag = reader.tag();
     if (tag === TAG.cmdType) cmdType = reader.uint32();
-    else if (tag === TAG.put && cmdType === CmdType.Put) applyPut(reader, batch);
-    else if (tag === TAG.delete && cmdType === CmdType.Delete) applyDelete(reader, batch);
+    else if (tag === TAG.put && cmdType === CmdType.Put) applyKey(reader, view, batch, true);
+    else if (tag === TAG.delete && cmdType === CmdType.Delete) applyKey(reader, view, batch, false);
     else if (tag === TAG.deleteRange && cmdType === CmdType.DeleteRange) applyDeleteRange(reader, batch);
     else if (cmdType === CmdType.Get || cmdType === CmdType.Snap) reader.skip(tag);
     else if (cmdType === CmdType.IngestSST) return false;
     else throw new UnknownEntryError(`it holds a request of type ${CMD_NAMES.get(cmdType) ?? cmdType}`);
   }
-  if (!APPLIED_TYPES.has(cmdType)) {
+  if (cmdType !== CmdType.Put && !APPLIED_TYPES.has(cmdType)) {
     throw new UnknownEntryError(`it holds a request of type ${CMD_NAMES.get(cmdType) ?? cmdType}`);
   }
   reader.leave(outer);
@@ -254,7 +260,8 @@ const APPLIED_TYPES: ReadonlySet<number> = new Set([
 ]);
 const CMD_NAMES = new Map<number, string>(Object.entries(CmdType).map(([name, value]) => [value as number, name]));
 
-function applyPut(reader: Reader, batch: WriteBatch): void {
+/** A put or a deletion, whose requests begin with the same fields. `view` is of the reader's bytes. */
+function applyKey(reader: Reader, view: DataView, batch: WriteBatch, isPut: boolean): void {
   const outer = reader.enter();
   let cf: ColumnFamily = CF.default;
   let keyStart = 0;
@@ -269,7 +276,8 @@ function applyPut(reader: Reader, batch: WriteBatch): void {
       keyStart = reader.position;
       keyEnd = reader.position = reader.limit;
       reader.leave(end);
-    } else if (tag === TAG.value) {
+    } else if (!isPut) reader.skip(tag);
+    else if (tag === TAG.value) {
       const end = reader.enter();
       valueStart = reader.position;
       valueEnd = reader.position = reader.limit;
@@ -277,26 +285,8 @@ function applyPut(reader: Reader, batch: WriteBatch): void {
     } else unknownField('a put', tag);
   }
   reader.leave(outer);
-  batch.putSlices(cf, DATA_PREFIX, reader.buffer, keyStart, keyEnd, valueStart, valueEnd);
-}
-
-function applyDelete(reader: Reader, batch: WriteBatch): void {
-  const outer = reader.enter();
-  let cf: ColumnFamily = CF.default;
-  let keyStart = 0;
-  let keyEnd = 0;
-  while (reader.position < reader.limit) {
-    const tag = reader.tag();
-    if (tag === TAG.cf) cf = family(reader.string());
-    else if (tag === TAG.key) {
-      const end = reader.enter();
-      keyStart = reader.position;
-      keyEnd = reader.position = reader.limit;
-      reader.leave(end);
-    } else reader.skip(tag);
-  }
-  reader.leave(outer);
-  batch.deleteSlice(cf, DATA_PREFIX, reader.buffer, keyStart, keyEnd);
+  if (isPut) batch.putSlices(cf, DATA_PREFIX, view, keyStart, keyEnd, valueStart, valueEnd);
+  else batch.deleteSlice(cf, DATA_PREFIX, view, keyStart, keyEnd);
 }
 
 function applyDeleteRange(reader: Reader, batch: WriteBatch): void {

@@ -17,7 +17,7 @@ export class KeyScratch {
       buffer[0] = DATA_PREFIX;
       this.#buffers[length] = buffer;
     }
-    for (let i = 0; i < length; i++) buffer[i + 1] = key[i] as number;
+    buffer.set(key, 1);
     return buffer;
   }
 }

@@ -2,7 +2,7 @@
  * Runs write commands: blind ones straight into the region, atomic ones under latches, so that a compare-and-swap sees
  * every write that came before it and none slips in between its read and its write.
  */
-import { EMPTY_BYTES, latin1, must } from '@tessera/base';
+import { EMPTY_BYTES, must } from '@tessera/base';
 import { BlockMiss, runRead, WriteBatch } from '@tessera/engine';
 import type * as tesserapb from '@tessera/proto/tesserapb';
 import type { CausalTs } from '../causal-ts/causal-ts.ts';
@@ -74,12 +74,7 @@ export class WriteDriver {
     const keys = command.latchKeys(request);
     if (keys === undefined) {
       this.propose(command, request, new BlindWrite(reply), reply.receivedMs);
-    } else if (
-      !this.latches.acquire(
-        keys.map((key) => latin1(key)),
-        new LatchedWrite(this, command, request, reply),
-      )
-    ) {
+    } else if (!this.latches.acquire(keys, new LatchedWrite(this, command, request, reply))) {
       reply.done({ regionError: schedulerIsBusy() });
     }
   }
@@ -88,17 +83,17 @@ export class WriteDriver {
     const failure = checkCompareAndSwap(request, this.env);
     if (failure !== undefined) {
       reply.done({ error: failure });
-    } else if (!this.latches.acquire([latin1(request.key)], new LatchedDecision(this, SWAP, request, reply))) {
+    } else if (!this.latches.acquire([request.key], new LatchedDecision(this, SWAP, request, reply))) {
       reply.done({ regionError: schedulerIsBusy() });
     }
   }
 
   atomic(request: tesserapb.RawAtomicRequest, reply: Reply<tesserapb.RawAtomicResponseInit>): void {
     const failure = checkAtomic(request, this.env);
-    const keys = new Set(atomicKeys(request).map((key) => latin1(key)));
+    const keys = atomicKeys(request);
     if (failure !== undefined) reply.done({ error: failure });
-    else if (keys.size === 0) reply.done({ succeed: true });
-    else if (!this.latches.acquire([...keys], new LatchedDecision(this, ATOMIC, request, reply))) {
+    else if (keys.length === 0) reply.done({ succeed: true });
+    else if (!this.latches.acquire(keys, new LatchedDecision(this, ATOMIC, request, reply))) {
       reply.done({ regionError: schedulerIsBusy() });
     }
   }

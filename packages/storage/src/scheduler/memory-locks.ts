@@ -7,7 +7,7 @@
  */
 import { copyBytes, latin1, TransientMap } from '@tessera/base';
 import { encodeLockRecord, type LockRecord } from '@tessera/codec';
-import { BatchCursor, CF, type WriteBatch } from '@tessera/engine';
+import { CF, type WriteBatch } from '@tessera/engine';
 import type { LockedKey } from '../mvcc/lock-scan.ts';
 import type { MemoryPessimisticLocks } from '../mvcc/mvcc-reader.ts';
 
@@ -100,7 +100,7 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
   replacedBy(batch: WriteBatch): readonly string[] {
     if (this.#locks.size === 0) return NONE;
     let ids: string[] | undefined;
-    const cursor = new BatchCursor(batch.encoded());
+    const cursor = batch.cursor();
     while (cursor.next()) {
       if (cursor.cf !== CF.lock) continue;
       const id = latin1(cursor.bytes, cursor.keyStart, cursor.keyEnd);

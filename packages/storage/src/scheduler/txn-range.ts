@@ -1,10 +1,9 @@
 /** User keys and ranges of transactional requests, checked against their region, whose borders are encoded keys. */
 import { compareBytes, toHex } from '@tessera/base';
-import { dataEndKey, dataKey, encodeBytes, keyAtBorder } from '@tessera/codec';
+import { compareEncoded, dataEndKey, dataKey, encodeBytes, keyAtBorder } from '@tessera/codec';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { kvrpcpb, metapb } from '../messages.ts';
 import type { RegionError } from '../raft-kv.ts';
-import { keyInRegion } from '../region-check.ts';
 import { keyNotInRegion } from '../region-errors.ts';
 
 /** Data keys, half open. */
@@ -13,12 +12,18 @@ export interface TxnRange {
   readonly upper: Uint8Array;
 }
 
+// HOT
+export function checkKeyInRegion(key: Uint8Array, region: metapb.Region): RegionError | undefined {
+  const { startKey, endKey } = region;
+  const isInside = compareEncoded(key, startKey) >= 0 && (endKey.length === 0 || compareEncoded(key, endKey) < 0);
+  return isInside ? undefined : keyNotInRegion(encodeBytes(key), region);
+}
+
 /** The error of the first key that the region does not hold. */
 export function checkKeysInRegion(keys: readonly Uint8Array[], region: metapb.Region): RegionError | undefined {
-  if (region.startKey.length === 0 && region.endKey.length === 0) return undefined;
   for (let i = 0; i < keys.length; i++) {
-    const encoded = encodeBytes(keys[i] as Uint8Array);
-    if (!keyInRegion(encoded, region)) return keyNotInRegion(encoded, region);
+    const error = checkKeyInRegion(keys[i] as Uint8Array, region);
+    if (error !== undefined) return error;
   }
   return undefined;
 }

@@ -16,14 +16,14 @@ import { failureOfFault, keyErrorOf } from '../mvcc/mvcc-error.ts';
 import { MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
 import type { ReadGrant, ReadWait, RegionRefusal, RegionSnapshot } from '../raft-kv.ts';
 import { markReads } from '../read-mark.ts';
-import { keyInRegion } from '../region-check.ts';
-import { dataIsNotReady, deadlineExceeded, keyNotInRegion } from '../region-errors.ts';
+import { dataIsNotReady, deadlineExceeded } from '../region-errors.ts';
 import { noteSnapshot, type Reply, type RequestWork, WorkTimes } from '../reply.ts';
 import type { TxnEnv } from '../txn/mvcc-txn.ts';
 import { get, prepareGet } from '../txn/reads.ts';
 import type { DoubtedRequests } from './doubted-requests.ts';
 import { TurnReader } from './turn-reader.ts';
 import { abort, checkGetApi, type TxnCommandKind, type TxnRequest } from './txn-command.ts';
+import { checkKeyInRegion } from './txn-range.ts';
 import type { TxnStats } from './txn-stats.ts';
 
 const { RC } = kvrpcpb.IsolationLevel;
@@ -167,15 +167,12 @@ export class TxnReads {
   }
 
   #runGet(request: kvrpcpb.GetRequest, region: RegionSnapshot, reply: Reply<kvrpcpb.GetResponseInit>): void {
-    const key = txnDataKey(request.key);
-    const { startKey, endKey } = region.region;
-    if (startKey.length > 0 || endKey.length > 0) {
-      const encoded = key.subarray(1);
-      if (!keyInRegion(encoded, region.region)) {
-        reply.done({ regionError: keyNotInRegion(encoded, region.region) });
-        return;
-      }
+    const regionError = checkKeyInRegion(request.key, region.region);
+    if (regionError !== undefined) {
+      reply.done({ regionError });
+      return;
     }
+    const key = txnDataKey(request.key);
     const reader = this.#turnReader.of(region.data);
     let response: kvrpcpb.GetResponseInit;
     try {

@@ -1,5 +1,5 @@
 /** Runs commands that change data: which may start, what they share, and what the store remembers of them. */
-import { describeError, latin1 } from '@tessera/base';
+import { describeError } from '@tessera/base';
 import { WriteBatch } from '@tessera/engine';
 import type { DriverOptions } from '../driver.ts';
 import { Latches, type LatchJob } from '../latches.ts';
@@ -73,16 +73,9 @@ export class TxnScheduler {
     // TiKV's need_flow_control: a request with high priority is never slowed down or refused for the sake of others.
     job.mayBeRefused = mayBeRefused && job.context.priority !== kvrpcpb.CommandPri.High;
     const isBusy = job.mayBeRefused && this.writingBytes >= WRITING_BYTES_MAX;
-    const starts = !isBusy && this.#acquire(job);
+    const starts = !isBusy && this.latches.acquire(job.keys, job);
     if (!starts) this.stats.busy(job.kind);
     return starts;
-  }
-
-  #acquire(job: ScheduledJob): boolean {
-    const { keys } = job;
-    const latches = new Array<string>(keys.length);
-    for (let i = 0; i < keys.length; i++) latches[i] = latin1(keys[i] as Uint8Array);
-    return this.latches.acquire(latches, job);
   }
 
   readerOf(region: RegionSnapshot): MvccReader {

@@ -171,16 +171,23 @@ class KeyLock {
 
   #put(forUpdateTs: bigint, lastChange: LastChange | undefined, lockedWithConflict: boolean, isNew: boolean): void {
     const { primary, startTs, lockTtlMs: ttlMs, minCommitTs } = this.#props;
+    // HOT: whole in one piece, as in a prewrite. To spread the defaults takes longer than all the rest of locking a key.
     const lock: LockRecord = {
-      ...LOCK_DEFAULTS,
       kind: 'pessimistic',
       primary,
       startTs,
       ttlMs,
+      shortValue: undefined,
       forUpdateTs,
+      txnSize: 0,
       minCommitTs,
+      useAsyncCommit: false,
+      secondaries: LOCK_DEFAULTS.secondaries,
+      rollbackTs: LOCK_DEFAULTS.rollbackTs,
       lastChange,
+      txnSource: 0,
       lockedWithConflict,
+      generation: 0,
     };
     if (!this.#shared) {
       this.#txn.putPessimisticLock(this.#key, lock, isNew);

@@ -7,7 +7,7 @@
  *   | n bytes  | 1 byte  | 7 bytes, little endian   |
  *   +----------+---------+--------------------------+
  */
-import { EngineError } from '../../kv-engine.ts';
+import { EngineError } from '../../engine-error.ts';
 
 /** Kinds of entries; RocksDB's values, since they are in files. */
 export const KIND_DELETE = 0;
