@@ -154,13 +154,14 @@ export class RequestMetrics {
 
   /**
    * A request that arrived at `receivedMs` has been answered. Returns after how long; within its read event that is what answers have told of.
+   * `isTold`: its answer has just told of its time, so the clock needs no second look.
    */
-  done(type: number, receivedMs: number): number {
+  done(type: number, receivedMs: number, isTold = false): number {
     if (this.#eventMs >= 0 && receivedMs >= this.#eventMs) {
       this.#pending[type] = (this.#pending[type] as number) + 1;
       return this.toldNs / 1e6;
     }
-    const elapsedMs = this.#clock.monotonicMs() - receivedMs;
+    const elapsedMs = (isTold ? this.markMs : this.#clock.monotonicMs()) - receivedMs;
     this.#durations.observe(type, elapsedMs / 1000);
     return elapsedMs;
   }

@@ -78,7 +78,7 @@ class BatchReply extends CommandReply {
     this.write(response, writer);
     writer.endLong(inner);
     writer.endLong(outer);
-    this.answered(this.#stream.answered(this.#id, this.command.type, this.receivedMs));
+    this.answered(this.#stream.answered(this.#id, this.command.type, this.receivedMs, this.isTold));
   }
 
   protected override doneLarge(pieces: readonly Uint8Array[]): void {
@@ -236,10 +236,10 @@ export class BatchStream implements StreamReceiver {
   }
 
   /** The response of `id` is in the writer. Returns how long it took, see `RequestMetrics.done`. */
-  answered(id: number, type: number | undefined, receivedMs: number): number {
+  answered(id: number, type: number | undefined, receivedMs: number, isTold = false): number {
     this.#inFlight--;
     this.#ids.push(id);
-    const elapsedMs = type === undefined ? 0 : this.#context.metrics.done(type, receivedMs);
+    const elapsedMs = type === undefined ? 0 : this.#context.metrics.done(type, receivedMs, isTold);
     if (this.#ids.length >= FRAME_RESPONSES_MAX || this.writer.position >= FRAME_BYTES_MAX || this.#large.length > 0) {
       this.#flush(this.#receiving ? receivedMs : this.#context.clock.monotonicMs());
     } else if (!this.#receiving && !this.#flushDeferred) {

@@ -26,6 +26,8 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   lane: Lane | undefined = undefined;
   /** Who asks, of the few requests whose source is counted. */
   protected readonly source: string | undefined = undefined;
+  /** The answer has told what the request cost. */
+  protected isTold = false;
   readonly regionId: number;
   /** For the slow log. A raw write is not kept: its value would hold the memory that it came in until it is applied. */
   readonly request: ContextRequest | undefined;
@@ -98,6 +100,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     if (details === undefined) return;
     const isRefused = (response as { regionError?: unknown }).regionError !== undefined;
     writeExecDetails(writer, details, this, this.receivedMs, this.metrics, isRefused);
+    this.isTold = true;
     if (type === COPROCESSOR) this.metrics.coprocessor.told(response, writer.position - from);
   }
 }

@@ -65,44 +65,44 @@ export interface ExecDetails {
   readonly isPointGet: boolean;
 }
 
-/** Enough for all fields at their greatest. */
-const DETAILS_BYTES_MAX = 512;
+/** Fields are put together here, at `at`, and copied at once; each function returns where the next one goes. Enough for all at their greatest. */
+const FIELDS = new Uint8Array(512);
+const VIEW = new DataView(FIELDS.buffer);
+/** Views of `FIELDS` by their length: a new one costs more than the copy. */
+const BEGINNINGS = new Array<Uint8Array | undefined>(FIELDS.length).fill(undefined);
+/** What a varint of four bytes holds: as nanoseconds, a quarter of a second. */
+const WORD_MAX = 2 ** 28;
 
-/** Room is made once for all fields, which are then written at `at`; each function returns where the next one goes. */
-function count(buffer: Uint8Array, from: number, tag: number, value: number): number {
-  if (value <= 0) return from;
+/** Nearly every number takes four bytes, whatever it is, which protobuf allows: one store, and no branch that the processor could guess wrong. */
+function count(at: number, tag: number, value: number): number {
+  if (value <= 0) return at;
+  if (tag > 127 || value >= WORD_MAX) return varint(varint(at, tag), Math.floor(value));
+  const bits = value | 0;
+  const spread = (bits & 0x7f) | ((bits & 0x3f80) << 1) | ((bits & 0x1f_c000) << 2) | ((bits & 0xfe0_0000) << 3);
+  VIEW.setUint8(at, tag);
+  VIEW.setInt32(at + 1, spread | 0x80_8080, true);
+  return at + 5;
+}
+
+function varint(from: number, value: number): number {
   let at = from;
-  if (tag > 127) {
-    buffer[at++] = (tag & 127) | 128;
-    buffer[at++] = tag >> 7;
-  } else {
-    buffer[at++] = tag;
-  }
   let rest = value;
-  while (rest > 0x7fffffff) {
-    buffer[at++] = (rest % 128) | 128;
-    rest = Math.floor(rest / 128);
-  }
-  while (rest > 127) {
-    buffer[at++] = (rest & 127) | 128;
-    rest >>= 7;
-  }
-  buffer[at++] = rest;
+  for (; rest > 127; rest = Math.floor(rest / 128)) FIELDS[at++] = (rest % 128) | 128;
+  FIELDS[at++] = rest;
   return at;
 }
 
-function nanos(buffer: Uint8Array, at: number, tag: number, ms: number): number {
-  return ms <= 0 ? at : count(buffer, at, tag, Math.round(ms * 1e6));
+function nanos(at: number, tag: number, ms: number): number {
+  return ms <= 0 ? at : count(at, tag, ms * 1e6 + 0.5);
 }
 
 /** A tag and two bytes for the length, whatever it is: nothing has to be moved when it is known. */
 const MESSAGE_HEAD_BYTES = 3;
 
-function message(buffer: Uint8Array, from: number, tag: number, end: number): number {
+function message(from: number, tag: number, end: number): number {
   const length = end - from - MESSAGE_HEAD_BYTES;
-  buffer[from] = tag;
-  buffer[from + 1] = (length & 127) | 128;
-  buffer[from + 2] = length >> 7;
+  VIEW.setUint8(from, tag);
+  VIEW.setUint16(from + 1, (length & 0x7f) | 0x80 | ((length & 0x3f80) << 1), true);
   return end;
 }
 
@@ -146,75 +146,74 @@ function writeFields(
   const { times } = work;
   const suspendMs = Math.min(totalMs - processMs, times?.blockReadMs ?? 0);
   const waitMs = totalMs - processMs - suspendMs;
-  writer.ensure(DETAILS_BYTES_MAX);
-  const { buffer, position } = writer;
-  let from = position + MESSAGE_HEAD_BYTES;
+  let from = MESSAGE_HEAD_BYTES;
   let at = from + MESSAGE_HEAD_BYTES;
   if (totalMs >= 1) {
-    at = count(buffer, at, TIME.wait, Math.floor(waitMs));
-    at = count(buffer, at, TIME.process, Math.floor(processMs));
-    if (reads) at = count(buffer, at, TIME.kvRead, Math.floor(totalMs));
+    at = count(at, TIME.wait, Math.floor(waitMs));
+    at = count(at, TIME.process, Math.floor(processMs));
+    if (reads) at = count(at, TIME.kvRead, Math.floor(totalMs));
   }
-  at = nanos(buffer, at, TIME.total, totalMs);
-  from = message(buffer, from, TIME.tag, at);
+  at = nanos(at, TIME.total, totalMs);
+  from = message(from, TIME.tag, at);
   if (!isRefused) {
-    from = writeScanDetail(buffer, from, work);
-    if (!reads && times !== undefined) from = writeWriteDetail(buffer, from, times);
+    from = writeScanDetail(from, work);
+    if (!reads && times !== undefined) from = writeWriteDetail(from, times);
   }
   at = from + MESSAGE_HEAD_BYTES;
-  at = nanos(buffer, at, TIME_V2.wait, waitMs);
-  at = nanos(buffer, at, TIME_V2.process, processMs);
-  at = nanos(buffer, at, TIME_V2.suspend, suspendMs);
-  if (reads) at = nanos(buffer, at, TIME_V2.kvRead, totalMs);
-  at = nanos(buffer, at, TIME_V2.total, totalMs);
-  from = message(buffer, from, TIME_V2.tag, at);
-  if (!isRefused) from = writeRequestUnits(buffer, from, details, work);
-  writer.position = message(buffer, position, tag, from);
+  at = nanos(at, TIME_V2.wait, waitMs);
+  at = nanos(at, TIME_V2.process, processMs);
+  at = nanos(at, TIME_V2.suspend, suspendMs);
+  if (reads) at = nanos(at, TIME_V2.kvRead, totalMs);
+  at = nanos(at, TIME_V2.total, totalMs);
+  from = message(from, TIME_V2.tag, at);
+  if (!isRefused) from = writeRequestUnits(from, details, work);
+  const length = message(0, tag, from);
+  writer.raw((BEGINNINGS[length] ??= FIELDS.subarray(0, length)));
 }
 
-function writeScanDetail(buffer: Uint8Array, from: number, work: RequestWork): number {
+function writeScanDetail(from: number, work: RequestWork): number {
   const { times } = work;
   let at = from + MESSAGE_HEAD_BYTES;
-  at = count(buffer, at, SCAN.processed, work.processedVersions);
-  at = count(buffer, at, SCAN.total, work.totalVersions);
-  at = count(buffer, at, SCAN.deletesSkipped, work.deletesSkipped);
-  at = count(buffer, at, SCAN.keysSkipped, work.keysSkipped);
+  at = count(at, SCAN.processed, work.processedVersions);
+  at = count(at, SCAN.total, work.totalVersions);
+  at = count(at, SCAN.deletesSkipped, work.deletesSkipped);
+  at = count(at, SCAN.keysSkipped, work.keysSkipped);
   // A block that was brought in was looked into afterwards.
-  at = count(buffer, at, SCAN.blockHits, work.blocksUsed - work.blockReads);
-  at = count(buffer, at, SCAN.blockReads, work.blockReads);
-  at = count(buffer, at, SCAN.blockReadBytes, work.blockReadBytes);
-  at = count(buffer, at, SCAN.processedSize, work.processedBytes);
+  at = count(at, SCAN.blockHits, work.blocksUsed - work.blockReads);
+  at = count(at, SCAN.blockReads, work.blockReads);
+  at = count(at, SCAN.blockReadBytes, work.blockReadBytes);
+  at = count(at, SCAN.processedSize, work.processedBytes);
   if (times !== undefined) {
-    at = nanos(buffer, at, SCAN.blockReadTime, times.blockReadMs);
-    at = nanos(buffer, at, SCAN.snapshot, times.snapshotMs);
-    at = nanos(buffer, at, SCAN.readIndexPropose, times.readIndexProposeMs);
-    at = nanos(buffer, at, SCAN.readIndexConfirm, times.readIndexConfirmMs);
-    at = nanos(buffer, at, SCAN.scheduleWait, times.scheduleWaitMs);
+    at = nanos(at, SCAN.blockReadTime, times.blockReadMs);
+    at = nanos(at, SCAN.snapshot, times.snapshotMs);
+    at = nanos(at, SCAN.readIndexPropose, times.readIndexProposeMs);
+    at = nanos(at, SCAN.readIndexConfirm, times.readIndexConfirmMs);
+    at = nanos(at, SCAN.scheduleWait, times.scheduleWaitMs);
   }
-  return message(buffer, from, SCAN.tag, at);
+  return message(from, SCAN.tag, at);
 }
 
 /** Appending to the raft log and syncing it are one operation here, so both fields tell of it. */
-function writeWriteDetail(buffer: Uint8Array, from: number, times: WorkTimes): number {
+function writeWriteDetail(from: number, times: WorkTimes): number {
   let at = from + MESSAGE_HEAD_BYTES;
-  at = nanos(buffer, at, WRITE.propose, times.proposeMs);
-  at = nanos(buffer, at, WRITE.persist, times.persistMs);
-  at = nanos(buffer, at, WRITE.sync, times.persistMs);
-  at = nanos(buffer, at, WRITE.commit, times.commitMs);
-  at = nanos(buffer, at, WRITE.apply, times.applyMs);
-  at = nanos(buffer, at, WRITE.latchWait, times.latchWaitMs);
-  at = nanos(buffer, at, WRITE.process, times.processMs);
-  at = nanos(buffer, at, WRITE.throttle, times.throttleMs);
-  at = nanos(buffer, at, WRITE.lockWait, times.lockWaitMs);
-  return message(buffer, from, WRITE.tag, at);
+  at = nanos(at, WRITE.propose, times.proposeMs);
+  at = nanos(at, WRITE.persist, times.persistMs);
+  at = nanos(at, WRITE.sync, times.persistMs);
+  at = nanos(at, WRITE.commit, times.commitMs);
+  at = nanos(at, WRITE.apply, times.applyMs);
+  at = nanos(at, WRITE.latchWait, times.latchWaitMs);
+  at = nanos(at, WRITE.process, times.processMs);
+  at = nanos(at, WRITE.throttle, times.throttleMs);
+  at = nanos(at, WRITE.lockWait, times.lockWaitMs);
+  return message(from, WRITE.tag, at);
 }
 
-function writeRequestUnits(buffer: Uint8Array, from: number, { isPointGet }: ExecDetails, work: RequestWork): number {
+function writeRequestUnits(from: number, { isPointGet }: ExecDetails, work: RequestWork): number {
   let at = from + MESSAGE_HEAD_BYTES;
-  at = count(buffer, at, RU.writtenBytes, work.writtenBytes);
-  at = count(buffer, at, RU.keysOfBatch, work.keysAsked);
-  if (isPointGet) at = count(buffer, at, RU.keyOfGet, 1);
-  return message(buffer, from, RU.tag, at);
+  at = count(at, RU.writtenBytes, work.writtenBytes);
+  at = count(at, RU.keysOfBatch, work.keysAsked);
+  if (isPointGet) at = count(at, RU.keyOfGet, 1);
+  return message(from, RU.tag, at);
 }
 
 /** From a millisecond on, `time_detail` has more fields. */

@@ -41,7 +41,7 @@ class UnaryReply extends CommandReply {
 
   override done(response: object): void {
     this.#call.reply(this, response);
-    this.answered(this.metrics.done(this.command.type, this.#call.receivedMs));
+    this.answered(this.metrics.done(this.command.type, this.#call.receivedMs, this.isTold));
   }
 
   protected override doneLarge(pieces: readonly Uint8Array[]): void {
