@@ -59,7 +59,8 @@ export class BulkCluster {
     if (endpoint === undefined)
       throw new BulkError('Backup:Failed', `store ${storeId} has no address that can be used: ${store.address}`);
     const { host, port } = endpoint;
-    return new GrpcClient({ ...env, host, port, ...credentials });
+    // What an upload sends ahead of the store's window is copied into a queue and out of it again: so it is never far ahead.
+    return new GrpcClient({ ...env, host, port, ...credentials, limits: { streamBufferBytes: 192 * 1024 } });
   }
 
   /** It did not answer: it may have another address now. */

@@ -29,8 +29,8 @@ function collector(): Collect {
   return runInNewContext('gc') as Collect;
 }
 
-/** Half of what makes the runtime mark its whole heap. */
-const RECEIVED_BYTES = 32 * 1024 * 1024;
+/** A quarter of what makes the runtime mark its whole heap: some of it is copied into whole messages, and it is counted as free a collection later. */
+const RECEIVED_BYTES = 16 * 1024 * 1024;
 let receivedBytes = 0;
 
 /**
