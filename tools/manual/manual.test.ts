@@ -10,6 +10,10 @@ test('manual: everything in it can be done', async () => {
   assert.deepEqual(await manualProblems(), []);
 });
 
+test('manual: the page on the protocol has what only a leading placement driver serves', () => {
+  assert.match(readText('docs/reference/protocol.md'), /### pdpb\.PD\s+Served: [^.]*`Tso`/);
+});
+
 test('monitoring: a metric that nobody serves is found', () => {
   assert.deepEqual(monitoringProblems(['LICENSE']), ['LICENSE: uses no metric']);
   assert.ok(monitoringProblems(['tools/manual/metrics-ledger.ts']).length > 100);

@@ -1,4 +1,5 @@
 /** The page on protocol coverage: what the servers register, beside what the protocol files have. */
+import { RecoverData } from '@tessera/proto/recover_data';
 import { filesMatching, readText } from '../house.ts';
 import { code, table, wrapped } from './markdown.ts';
 import type { Told } from './servers.ts';
@@ -13,7 +14,7 @@ const SERVICES: readonly (readonly [service: string, what: string])[] = [
   ['cdcpb.ChangeData', 'change data capture'],
   ['debugpb.Debug', 'what `tikv-ctl` asks a running store'],
   ['diagnosticspb.Diagnostics', 'search in logs, information on the server'],
-  ['recover_data.RecoverData', 'restore from snapshots of volumes'],
+  ['recover_data.RecoverData', 'restore from snapshots of volumes, while the cluster is marked for it'],
   ['tesserapb.Tessera', 'raw pairs all or nothing; not in TiKV'],
   ['tesserapb.UserList', 'users, for stores; not in TiKV'],
   ['grpc.health.v1.Health', 'health'],
@@ -51,23 +52,24 @@ function allMethods(): Map<string, string[]> {
 const INTERNAL = /^\/dashboard\/api\//;
 
 function routesTable(http: Told['http']): string {
-  const byPath = new Map<string, string[]>();
+  const byPath = new Map<string, Set<string>>();
   for (const [method, path] of http) {
-    if (!INTERNAL.test(path)) byPath.set(path, [...(byPath.get(path) ?? []), method]);
+    if (!INTERNAL.test(path)) byPath.set(path, (byPath.get(path) ?? new Set<string>()).add(method));
   }
   const rows = [...byPath]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([path, methods]) => [code(path), methods.join(', ')]);
+    .map(([path, methods]) => [code(path), [...methods].join(', ')]);
   return table(['path', 'methods'], rows);
 }
 
 export function protocolPage({ grpc, http }: Told): string {
-  const [store, pd] = ['/tikvpb.Tikv/', '/pdpb.PD/'].map((start) =>
-    grpc.find((paths) => [...paths].some((path) => path.startsWith(start))),
-  );
+  const ofStore = grpc.find((paths) => paths.has('/tikvpb.Tikv/KvGet'));
+  // A store serves these only when it is started for a recovery.
+  const store = new Set([...(ofStore ?? []), ...Object.values(RecoverData).map(({ path }) => path)]);
+  const pd = new Set(grpc.flatMap((paths) => (paths === ofStore ? [] : [...paths])));
   const methods = allMethods();
   const served = (service: string, method: string): boolean =>
-    [store, pd].some((paths) => paths?.has(`/${service}/${method}`) === true);
+    [store, pd].some((paths) => paths.has(`/${service}/${method}`));
   const rows: string[][] = [];
   const details: string[] = [];
   for (const [service, what] of SERVICES) {
@@ -75,7 +77,7 @@ export function protocolPage({ grpc, http }: Told): string {
     if (all === undefined) throw new Error(`no protocol file has ${service}`);
     const there = all.filter((method) => served(service, method));
     const missing = all.filter((method) => !served(service, method));
-    const by = [store, pd].map((paths) => [...(paths ?? [])].some((path) => path.startsWith(`/${service}/`)));
+    const by = [store, pd].map((paths) => [...paths].some((path) => path.startsWith(`/${service}/`)));
     const who = [by[0] ? 'store' : '', by[1] ? 'PD' : ''].filter((name) => name !== '').join(', ');
     rows.push([code(service), what, who, `${there.length} of ${all.length}`]);
     if (there.length === 0) continue;

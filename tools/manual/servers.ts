@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '@tessera/base';
 import { createNodeEnv, threadCpuSeconds } from '@tessera/env/node';
-import { GrpcServer } from '@tessera/grpc';
+import { MethodTable } from '@tessera/grpc';
 import { createPd, parsePdConfig, Router } from '@tessera/pd';
 import { createStore, parseStoreConfig } from '@tessera/store';
 
 export interface Told {
-  /** Paths of gRPC methods, one set for each server. */
+  /** Paths of gRPC methods, one set for each table of handlers: a store has one, the placement driver another for what its leader serves. */
   readonly grpc: readonly ReadonlySet<string>[];
   /** Routes of the placement driver. */
   readonly http: readonly (readonly [method: string, path: string])[];
@@ -19,21 +19,21 @@ export interface Told {
 
 /** Notes what is registered until `restore` is called. */
 function watch(): Pick<Told, 'grpc' | 'http'> & { restore(): void } {
-  const servers = new Map<GrpcServer, Set<string>>();
+  const tables = new Map<MethodTable, Set<string>>();
   const grpc: Set<string>[] = [];
   const http: [string, string][] = [];
-  const { unary, stream } = GrpcServer.prototype;
+  const { unary, stream } = MethodTable.prototype;
   const { on } = Router.prototype;
-  const note = (server: GrpcServer, path: string): void => {
-    const paths = servers.get(server) ?? new Set();
+  const note = (table: MethodTable, path: string): void => {
+    const paths = tables.get(table) ?? new Set();
     if (paths.size === 0) grpc.push(paths);
-    servers.set(server, paths.add(path));
+    tables.set(table, paths.add(path));
   };
-  GrpcServer.prototype.unary = function (method, handler): void {
+  MethodTable.prototype.unary = function (method, handler): void {
     note(this, method.path);
     unary.call(this, method, handler);
   };
-  GrpcServer.prototype.stream = function (method, handler): void {
+  MethodTable.prototype.stream = function (method, handler): void {
     note(this, method.path);
     stream.call(this, method, handler);
   };
@@ -42,7 +42,7 @@ function watch(): Pick<Told, 'grpc' | 'http'> & { restore(): void } {
     on.call(this, method, path, handler);
   };
   const restore = (): void => {
-    Object.assign(GrpcServer.prototype, { unary, stream });
+    Object.assign(MethodTable.prototype, { unary, stream });
     Object.assign(Router.prototype, { on });
   };
   return { grpc, http, restore };
