@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { referenceFile } from '../../tests/support/reference-files.ts';
 import { readText } from '../house.ts';
 import { emptyPanels } from './boards.ts';
 import { linkProblems } from './links.ts';
-import { ledgerProblems, monitoringProblems } from './monitoring.ts';
+import { REASONS } from './metrics-ledger.ts';
+import { baseName, ledgerProblems, monitoringProblems, servedMetrics } from './monitoring.ts';
 import { errorCodeProblems, foreignCode, manualProblems, missingScripts, refusedCommands } from './problems.ts';
 
 test('manual: everything in it can be done', async () => {
@@ -26,6 +29,26 @@ test('metrics: the ledger has only what is not served, and leads to what is', ()
     'the ledger has tikv_a, which is served',
     'the ledger leads to tikv_c, which nobody serves',
   ]);
+});
+
+test("metrics: all that TiKV's and PD's boards draw is served, or has its reason in the ledger", (t) => {
+  const [ofTikv, ofPd] = [referenceFile('facts/metrics-tikv.txt'), referenceFile('facts/metrics-pd.txt')];
+  if (ofTikv === undefined || ofPd === undefined) {
+    t.skip('the lists are absent');
+    return;
+  }
+  // `d` is TiKV-Details, `s` TiKV-Summary. The metrics of a process are Node's, and not on our page.
+  const drawn = [
+    ...readFileSync(ofTikv, 'utf8').matchAll(/^(?!process_)(\w+) .*D=\w*[ds]\w*$/gm),
+    ...readFileSync(ofPd, 'utf8').matchAll(/^(\w+) .*D$/gm),
+  ].map(([, name = '']) => name);
+  assert.ok(drawn.length > 500, `${drawn.length} metrics`);
+  // The lists have a name both with and without the ending of a series.
+  const known = new Set([...servedMetrics(), ...REASONS.keys()].flatMap((name) => [name, baseName(name)]));
+  assert.deepEqual(
+    drawn.filter((name) => !known.has(name) && !known.has(baseName(name))),
+    [],
+  );
 });
 
 test('boards: panels of which no query has data are found, with the metrics they ask for', () => {
