@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { backUp, checkFiles, cipherOfKey, readMeta, restore } from '@tessera/backup';
-import { fromUtf8, Prng, silentLogger, toHex, utf8 } from '@tessera/base';
+import { EMPTY_BYTES, fromUtf8, Prng, silentLogger, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { encodeBytes } from '@tessera/codec';
 import { openEmbedded } from '@tessera/embedded';
 import { sleep } from '@tessera/env';
 import { createMemoryEnv, ManualClock, withTime } from '@tessera/env/memory';
@@ -15,6 +16,7 @@ import { openStorage, storageOf } from '@tessera/external-storage';
 import { GrpcClient } from '@tessera/grpc';
 import { Backup, type BackupResponse } from '@tessera/proto/backup';
 import { ImportSST } from '@tessera/proto/import_sstpb';
+import { PD } from '@tessera/proto/pdpb';
 import { makeKeyspace } from '../support/keyspaces.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'tessera-backup-'));
@@ -335,4 +337,15 @@ test('backup: a limit that makes files take many minutes breaks nothing off; who
   await inTime(restore(target, { ...slow, bytesPerSec: undefined, over: true }));
   assert.ok(clock.monotonicMs() - startedMs < 60_000);
   await inTime(Promise.all([source.close(), target.close()]));
+});
+
+test('backup: the last region is in it, though PD did not know it for a moment, as after a split', async (t) => {
+  await using source = await openEmbedded(join(root, 'hole'));
+  await source.transaction(async (txn) => {
+    for (const key of ['a', 'z']) await txn.put(key, 'value');
+  });
+  await source.pd.call(PD.SplitRegions, { splitKeys: [encodeBytes(utf8('m'))], retryLimit: 5 });
+  const first = await source.pd.scanRegions(EMPTY_BYTES, EMPTY_BYTES, 1);
+  t.mock.method(source.pd, 'scanRegions', async () => first, { times: 1 });
+  assert.equal((await backUp(source, placeAt('hole-backup'))).pairs, 2);
 });

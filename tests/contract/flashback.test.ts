@@ -5,11 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { flashback } from '@tessera/backup';
-import { Prng, utf8 } from '@tessera/base';
+import { EMPTY_BYTES, Prng, utf8 } from '@tessera/base';
+import { encodeBytes } from '@tessera/codec';
 import { openEmbedded } from '@tessera/embedded';
+import { PD } from '@tessera/proto/pdpb';
 import { pairsAt, writeHistory } from '../support/history.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'tessera-flashback-'));
+after(() => rmSync(root, { recursive: true, force: true }));
 
 const SMALL = {
   'coprocessor.region-max-size': '60KB',
@@ -19,11 +22,7 @@ const SMALL = {
 };
 
 test('flashback: a range, then everything, broken off and begun again; what was read before stays readable', async () => {
-  const db = await openEmbedded(root, { storeConfig: SMALL });
-  after(async () => {
-    await db.close();
-    rmSync(root, { recursive: true, force: true });
-  });
+  await using db = await openEmbedded(join(root, 'history'), { storeConfig: SMALL });
   const random = new Prng(3);
   await writeHistory(db, random, 12);
   const version = await db.pd.getTimestamp();
@@ -49,4 +48,41 @@ test('flashback: a range, then everything, broken off and begun again; what was 
   assert.deepEqual(await pairsAt(db), wanted);
   assert.deepEqual(await pairsAt(db, before), late);
   await writeHistory(db, random, 2);
+});
+
+/** A database whose regions begin at `borders`, and whose `keys` were all changed after `version`. */
+async function changed(name: string, borders: readonly Uint8Array[], keys: readonly string[]) {
+  const db = await openEmbedded(join(root, name));
+  await db.pd.call(PD.SplitRegions, { splitKeys: [...borders], retryLimit: 5 });
+  const putAll = (value: string): Promise<void> =>
+    db.transaction(async (txn) => {
+      for (const key of keys) await txn.put(key, value);
+    });
+  await putAll('old');
+  const version = await db.pd.getTimestamp();
+  await putAll('new');
+  await db.drain();
+  return { db, version, wanted: keys.map((key) => `${key} old`) };
+}
+
+test('flashback: regions of raw pairs, in which no other key has room, open no neighbour before its time', async () => {
+  const borders = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j'].map((last) => utf8(`raw/pairs/${last}`));
+  const { db, version, wanted } = await changed('beside-raw', borders, ['a', 'raw/pairs/b', 'raw/z', 'z']);
+  await using _ = db;
+  await flashback(db, { version });
+  assert.deepEqual(await pairsAt(db), wanted);
+});
+
+test('flashback: regions that were merged, or that PD did not know, when it began', async (t) => {
+  const { db, version, wanted } = await changed('merged', [encodeBytes(utf8('m'))], ['a', 'c', 'e', 'n']);
+  await using _ = db;
+  const [first] = await db.pd.scanRegions(EMPTY_BYTES, EMPTY_BYTES, 1);
+  assert.ok(first !== undefined);
+  const before = ['b', 'd', 'm'].map((end, id) => ({
+    ...first,
+    region: { ...first.region, id, endKey: encodeBytes(utf8(end)) },
+  }));
+  t.mock.method(db.pd, 'scanRegions', async () => before, { times: 1 });
+  await flashback(db, { version });
+  assert.deepEqual(await pairsAt(db), wanted);
 });

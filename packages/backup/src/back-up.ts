@@ -173,21 +173,9 @@ class BackUp {
 
   async #backUpAll(range: UserRange, safePoint: SafePoint | undefined): Promise<void> {
     const { raw = false, signal } = this.#options;
-    const gaps = gapsOf(range, this.#done.parts);
     const tasks: UserRange[] = [];
-    for (const gap of gaps) {
-      const regions = await this.#cluster.regions(
-        this.#cluster.border(gap.startKey, raw),
-        this.#cluster.border(gap.endKey, raw),
-      );
-      let startKey = gap.startKey;
-      for (const { endKey } of regions) {
-        const end = least(this.#cluster.client.world.keyOfBorder(endKey, raw), gap.endKey);
-        // A region of raw pairs, beside which no other key has room.
-        if (end.length > 0 && sameKey(startKey, end)) continue;
-        tasks.push({ startKey, endKey: end });
-        startKey = end;
-      }
+    for (const gap of gapsOf(range, this.#done.parts)) {
+      for (const part of await this.#cluster.partsOf(gap, raw)) tasks.push(part);
     }
     this.#regions = tasks.length;
     this.#tell();

@@ -1,5 +1,5 @@
 /** Regions and stores for work that goes by regions, not by keys: each store by its own connection, each region asked of PD anew. */
-import { describeError } from '@tessera/base';
+import { compareBytes, describeError } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
 import { type Clock, sleep } from '@tessera/env';
@@ -85,6 +85,21 @@ export class BulkCluster {
       if (last === undefined || last.endKey.length === 0 || page.length < PAGE) return all;
       from = last.endKey;
     }
+  }
+
+  /** All of `range`, cut where regions end now. Right after a split PD may not know a region yet: its keys are in a part all the same. */
+  async partsOf(range: UserRange, isRaw: boolean): Promise<UserRange[]> {
+    const parts: UserRange[] = [];
+    let { startKey } = range;
+    for (const region of await this.regions(this.border(startKey, isRaw), this.border(range.endKey, isRaw))) {
+      const endKey = this.client.world.keyOfBorder(region.endKey, isRaw);
+      if (range.endKey.length > 0 && compareBytes(endKey, range.endKey) >= 0) break;
+      // The last region, or one of raw pairs, beside which no other key has room.
+      if (compareBytes(endKey, startKey) <= 0) continue;
+      parts.push({ startKey, endKey });
+      startKey = endKey;
+    }
+    return [...parts, { startKey, endKey: range.endKey }];
   }
 
   /** Tries again while it throws {@link Retry}, with pauses. */

@@ -17,7 +17,7 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import type { Progress } from './back-up.ts';
 import { BulkCluster, type LedRegion, Retry, type UserRange } from './bulk-cluster.ts';
 import { BulkError } from './bulk-error.ts';
-import { least } from './ranges.ts';
+import { later, least } from './ranges.ts';
 import { SafePoint } from './safe-point.ts';
 
 const REGIONS_AT_ONCE = 8;
@@ -48,10 +48,23 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
   }
 }
 
-type Step = (
-  found: LedRegion,
-  range: UserRange,
-) => Promise<{ readonly regionError: { readonly message: string } | undefined; readonly error: string }>;
+type Outcome = { readonly regionError: { readonly message: string } | undefined; readonly error: string };
+type Step = (found: LedRegion, range: UserRange) => Promise<Outcome>;
+
+/** Several ranges lead to one region when it was merged since they were cut. They share one call, until that fails. */
+function oncePerRegion(step: Step): Step {
+  const calls = new Map<string, Promise<Outcome>>();
+  return (found, range) => {
+    const id = `${found.region.id}/${found.region.regionEpoch?.version}`;
+    const known = calls.get(id);
+    if (known !== undefined) return known;
+    const call = step(found, range);
+    calls.set(id, call);
+    const forget = (): boolean => calls.delete(id);
+    call.then(({ regionError }) => regionError !== undefined && forget(), forget);
+    return call;
+  };
+}
 
 class Flashback {
   readonly #cluster: BulkCluster;
@@ -72,7 +85,7 @@ class Flashback {
     const startTs = await pd.getTimestamp();
     if (version >= startTs) throw new BulkError('Backup:Refused', 'the moment to go back to has not been yet');
     await using safePoint = await SafePoint.hold(this.#cluster.client, version);
-    const ranges = await this.#ranges();
+    const ranges = await this.#cluster.partsOf(this.#range, false);
     this.#total = ranges.length * 2;
     await this.#all(ranges, (found, range) => this.#prepare(found, range, startTs));
     // Whoever reads from now on is refused, so it is above all reads.
@@ -82,30 +95,15 @@ class Flashback {
     return { regions: ranges.length, commitTs };
   }
 
-  async #ranges(): Promise<UserRange[]> {
-    const { client } = this.#cluster;
-    const { startKey, endKey } = this.#range;
-    const regions = await this.#cluster.regions(
-      this.#cluster.border(startKey, false),
-      this.#cluster.border(endKey, false),
-    );
-    let at = startKey;
-    return regions.map((region) => {
-      const end = least(client.world.keyOfBorder(region.endKey, false), endKey);
-      const range = { startKey: at, endKey: end };
-      at = end;
-      return range;
-    });
-  }
-
   async #all(ranges: readonly UserRange[], step: Step): Promise<void> {
+    const once = oncePerRegion(step);
     const queue = ranges[Symbol.iterator]();
     const failed = new AbortController();
     const work = async (): Promise<void> => {
       for (const range of queue) {
         failed.signal.throwIfAborted();
         this.#options.signal?.throwIfAborted();
-        await this.#one(range, step);
+        await this.#one(range, once);
         this.#done++;
         this.#options.progress?.({ done: this.#done, total: this.#total, bytes: 0 });
       }
@@ -117,7 +115,7 @@ class Flashback {
     failed.signal.throwIfAborted();
   }
 
-  /** All regions that the range has by now. */
+  /** All regions that the range has by now, each with all that goes back of it: it serves others as soon as one call has ended. */
   async #one({ startKey, endKey }: UserRange, step: Step): Promise<void> {
     const { client } = this.#cluster;
     let at: Uint8Array | undefined = startKey;
@@ -128,9 +126,10 @@ class Flashback {
         async () => {
           const found = await this.#cluster.regionAt(this.#cluster.border(from, false));
           if (found === undefined) throw new Retry('PD knows no leader of a region');
-          const regionEnd = client.world.keyOfBorder(found.region.endKey, false);
-          const end = least(regionEnd, endKey);
-          const { regionError, error } = await step(found, { startKey: from, endKey: end });
+          const keyOf = (border: Uint8Array): Uint8Array => client.world.keyOfBorder(border, false);
+          const end = least(keyOf(found.region.endKey), this.#range.endKey);
+          const start = later(keyOf(found.region.startKey), this.#range.startKey);
+          const { regionError, error } = await step(found, { startKey: start, endKey: end });
           if (regionError !== undefined) throw new Retry(regionError.message);
           if (error !== '') throw new BulkError('Backup:Failed', `region ${found.region.id}: ${error}`);
           const isLast = end.length === 0 || (endKey.length > 0 && Buffer.compare(end, endKey) >= 0);

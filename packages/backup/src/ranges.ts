@@ -23,9 +23,14 @@ export function least(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareBytes(a, b) <= 0 ? a : b;
 }
 
+/** Of two starts. */
+export function later(a: Uint8Array, b: Uint8Array): Uint8Array {
+  return compareBytes(a, b) >= 0 ? a : b;
+}
+
 /** Undefined: they do not meet. */
 export function overlapOf(a: UserRange, b: UserRange): UserRange | undefined {
-  const startKey = compareBytes(a.startKey, b.startKey) >= 0 ? a.startKey : b.startKey;
+  const startKey = later(a.startKey, b.startKey);
   const endKey = least(a.endKey, b.endKey);
   return endKey.length > 0 && compareBytes(startKey, endKey) >= 0 ? undefined : { startKey, endKey };
 }

@@ -13,7 +13,7 @@ import { BulkCluster, type LedRegion, Retry, type UserRange } from '../bulk-clus
 import { BulkError } from '../bulk-error.ts';
 import { KeyspaceMove } from '../keyspace-move.ts';
 import { readMeta } from '../manifest.ts';
-import { least } from '../ranges.ts';
+import { later, least } from '../ranges.ts';
 import { noteOf, type RestoreOptions, restore } from '../restore.ts';
 import { SafePoint } from '../safe-point.ts';
 import { type LogFilePart, type LogManifest, type LogSpan, readLog, spanOf } from './log-manifest.ts';
@@ -224,8 +224,4 @@ class RestoreLog {
     }
     throw new Retry(error.message);
   }
-}
-
-function later(a: Uint8Array, b: Uint8Array): Uint8Array {
-  return Buffer.compare(a, b) > 0 ? a : b;
 }
