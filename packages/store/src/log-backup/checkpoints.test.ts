@@ -57,5 +57,9 @@ test('log backup: the checkpoint moves on while in each round another region is 
   assert.equal(await round(50n, 60n), 30n);
   isAway = false;
   assert.equal(await round(0n, 60n), 50n);
+  // The task is begun again, from the same moment, at another place: nothing is there yet.
+  const elsewhere = Object.assign(new StreamBackupTaskInfo(), info, { storage: storageOf('/other') });
+  backup.task = { ...backup.task, info: elsewhere, checkpoint: 10n };
+  assert.equal(await round(0n, 0n), 10n);
   joined.close();
 });

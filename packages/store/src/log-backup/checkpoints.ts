@@ -5,11 +5,12 @@
  *
  * TiDB does the same where there is one (its checkpoint advancer); both only ever move the checkpoint forward.
  */
-import { compareBytes, describeError, EMPTY_BYTES, type Logger, utf8 } from '@tessera/base';
+import { compareBytes, describeError, EMPTY_BYTES, equalBytes, type Logger, utf8 } from '@tessera/base';
 import type { Clock, Disk, Timer } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
+import { StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { LogBackup as Rpc } from '@tessera/proto/logbackup';
 import * as meta from '@tessera/proto/meta_storagepb';
 import type { Region } from '@tessera/proto/metapb';
@@ -49,8 +50,8 @@ export class Checkpoints {
   /** The last safe point that was asked for, and when. */
   #held: { readonly task: string; readonly ts: bigint; readonly atMs: number } | undefined;
 
-  /** What is known of the task with this name and beginning. */
-  #covered: { readonly name: string; readonly startTs: bigint; readonly steps: readonly Step[] } | undefined;
+  /** What is known of the task with this encoded info. BR can begin one again with the same name and moment, at another place. */
+  #covered: { readonly info: Uint8Array; readonly steps: readonly Step[] } | undefined;
 
   constructor(options: CheckpointsOptions) {
     this.#options = options;
@@ -110,14 +111,15 @@ export class Checkpoints {
 
   /** Of all keys of the task. */
   async #least(task: LogTask): Promise<bigint | undefined> {
-    const { name, info, ranges, checkpoint } = task;
+    const { ranges, checkpoint } = task;
+    const info = StreamBackupTaskInfo.encode(task.info);
     const known = this.#covered;
-    const before = known?.name === name && known.startTs === info.startTs ? known.steps : [];
+    const before = known !== undefined && equalBytes(known.info, info) ? known.steps : [];
     const told: Told[] = [];
     for (const range of ranges) told.push(...(await this.#askAll(range)));
     told.sort((a, b) => compareBytes(a.startKey, b.startKey));
     const steps = risen(risen(before, evenSteps(checkpoint)), stepsOf(told));
-    this.#covered = { name, startTs: info.startTs, steps };
+    this.#covered = { info, steps };
     return leastStep(steps, ranges);
   }
 
