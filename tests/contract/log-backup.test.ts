@@ -262,3 +262,19 @@ test('log backup: files that are damaged, cut off or gone are named', async () =
   }
   await restoreLog(source, { ...log, from, to });
 });
+
+test('log backup: comes back from places that may only be read', async (t) => {
+  const source = await openDb('kept-source');
+  const [log, full] = [placeAt('kept-log'), placeAt('kept-full')];
+  await startLog(source, { ...log, name: 'all' });
+  await backUp(source, full);
+  await source.transaction(async (txn) => await txn.put('key', 'logged'));
+  const { checkpoint: to } = await stopLog(source);
+  for (const { storage } of [log, full]) {
+    for (const name of ['write', 'remove'] as const)
+      t.mock.method(storage, name, () => Promise.reject(new Error('read-only')));
+  }
+  const target = await openDb('kept-target');
+  await restoreTo(target, { full, log, to });
+  assert.deepEqual(await pairsAt(target), ['key logged']);
+});

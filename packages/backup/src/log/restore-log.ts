@@ -114,10 +114,11 @@ export async function restoreTo(
     throw new BulkError('Backup:Refused', text);
   }
   const pairs = isThere ? 0 : (await restore(client, { ...full, over, bytesPerSec, signal, progress })).pairs;
-  if (!isThere) await log.storage.write(note, utf8(`${to}`));
+  // A place that may only be read has no notes: what is broken off there begins anew, in an empty cluster.
+  if (!isThere) await log.storage.write(note, utf8(`${to}`)).catch(() => {});
   const move = KeyspaceMove.of(meta, client.world.prefix(raw));
   const { parts } = await restoreLog(client, { ...log, raw, from, to, move, signal, progress });
-  await log.storage.remove(note);
+  await log.storage.remove(note).catch(() => {});
   await safePoint.end(false);
   return { pairs, parts };
 }
