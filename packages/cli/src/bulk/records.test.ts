@@ -49,6 +49,13 @@ test('import: CSV as people save it gives the same records', async () => {
   assert.deepEqual(await csv(Buffer.from(PLAIN, 'latin1'), 'windows-1252'), ROWS);
 });
 
+test('import: lines that another program added end their own way, and quotes keep what they hold', async () => {
+  for (const ends of ['\n', '\r\n']) {
+    const text = `id,name,city${ends}1,5" disk,Bonn\r\n2,b,"Rome\r"\n3,"c\r\n""d""\r\n",Oslo\r\n4,e,"Bern"\r\n5,f,Graz\n`;
+    assert.deepEqual(await csv(text), ['1=5" disk/Bonn', '2=b/Rome\r', '3=c\r\n"d"\r\n/Oslo', '4=e/Bern', '5=f/Graz']);
+  }
+});
+
 test('import: a file that can not be read says why, and where', async () => {
   await assert.rejects(csv(Buffer.from(PLAIN, 'latin1')), /not utf-8 after line \d: name its encoding/);
   await assert.rejects(csv('id,name,city\n1,Ann\n'), /t\.csv, line 2: 2 fields, the header has 3/);

@@ -42,12 +42,14 @@ export async function* csvRecords(file: TextFile, options: CsvOptions): AsyncGen
   const separator = options.separator ?? said?.[1] ?? separatorOf(file.name, head, options.columns);
   // "a, b, c": the blank behind each separator belongs to no field.
   const delimiter = isSpaced(head, separator) ? `${separator} ` : separator;
-  const newline = (/\r\n|\n|\r/.exec(head)?.[0] ?? '\n') as '\r\n' | '\n' | '\r';
+  const newline = /\r\n|\n|\r/.exec(head)?.[0] === '\r' ? '\r' : '\n';
+  const returns = returnsOutsideOfQuotes(delimiter);
   const parser = new Papa.Parser({ delimiter, newline });
   const rows = new CsvRows(file.name, options.columns, said === null ? 1 : 2);
   for (let text = head, isLast = false; !isLast; ) {
     const next = await chunks.next();
     isLast = next.done === true;
+    if (newline === '\n' && text.includes('\r')) text = text.replace(returns, '$1');
     const { data, errors, meta }: Papa.ParseResult<string[]> = parser.parse(text, 0, !isLast);
     yield rows.recordsOf(data, errors);
     const rest = text.slice(meta.cursor);
@@ -55,6 +57,12 @@ export async function* csvRecords(file: TextFile, options: CsvOptions): AsyncGen
     text = isLast ? rest : rest + next.value;
   }
   if (!rows.hasHeader) throw noHeader(file.name, options.columns);
+}
+
+/** Finds the CR of each CR LF that ends a row, and quoted fields as group 1, which stay. The parser knows one line end, and files that were added to have two. */
+function returnsOutsideOfQuotes(delimiter: string): RegExp {
+  const escaped = delimiter.replace(/\W/g, '\\$&');
+  return new RegExp(`(?<=^|\\n|${escaped})((?:"[^"]*"?)+)|\\r(?=\\n)`, 'g');
 }
 
 /** Rows of a CSV file, once its header was found. */
