@@ -19,9 +19,9 @@ export function SlowPage({ route }: { readonly route: Route }): JSX.Element {
   const store = route.params.get('store') ?? '';
   // Whole minutes: with every answer another address would ask again at once.
   const since = (Math.floor(Date.now() / 60_000) - Number(minutes)) * 60_000;
-  const live = useLive<SlowRequests>(`api/slow?since=${since}&limit=500`, 5000);
+  const live = useLive<SlowRequests>(`api/slow?since=${since}&limit=500&store=${Number(store) || 0}`, 5000);
   const { data } = live;
-  const requests = data?.requests.filter(({ storeId }) => store === '' || String(storeId) === store) ?? [];
+  const requests = data?.requests ?? [];
   return (
     <>
       <div class="controls">

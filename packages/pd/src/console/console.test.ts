@@ -269,7 +269,8 @@ test('console: slow requests of all stores, the slowest first; an older and a si
       [3, 'unreachable'],
     ],
   );
-  assert.deepEqual(asked, ['/slow-log?since=3&limit=1000', '/slow-log?since=3&limit=1000']);
+  assert.deepEqual(asked, ['/slow-log?since=3&limit=2500', '/slow-log?since=3&limit=2500']);
+  assert.deepEqual((await api<SlowRequests>(f, 'slow?store=2')).requests, [], 'others do not take its places');
   const busy = await api<Busy>(f, 'busy');
   assert.deepEqual(busy.ranges, [{ first: 'AB', last: 'AB', rate: 60, share: 1, reads: 1, regionIds: [2] }]);
   assert.deepEqual(

@@ -7,6 +7,8 @@ import type { StoreReach } from './store-reach.ts';
 
 const DAY_MS = 86_400_000;
 const MOST_REQUESTS = 1000;
+/** All that a store keeps: it tells the newest first, and the slowest may be any. */
+const ASKED_REQUESTS = 2500;
 
 /** What a store answers is checked as far as the console needs it: a list of objects. */
 export function listOf<T>(json: unknown): readonly T[] {
@@ -17,8 +19,10 @@ export function registerSlowPage(router: Router, pd: PdContext, reach: StoreReac
   router.on('GET', `${API}/slow`, async (request): Promise<SlowRequests> => {
     const sinceMs = numberParam(request, 'since', pd.clock.wallMs() - DAY_MS, Number.MAX_SAFE_INTEGER);
     const limit = numberParam(request, 'limit', 200, MOST_REQUESTS);
-    const answers = await reach.everyStatus(`/slow-log?since=${Math.floor(sinceMs)}&limit=${MOST_REQUESTS}`);
-    const requests = answers.flatMap(({ source, json }) =>
+    const storeId = numberParam(request, 'store', 0, Number.MAX_SAFE_INTEGER);
+    const answers = await reach.everyStatus(`/slow-log?since=${Math.floor(sinceMs)}&limit=${ASKED_REQUESTS}`);
+    const wanted = answers.filter(({ source }) => storeId === 0 || source.storeId === storeId);
+    const requests = wanted.flatMap(({ source, json }) =>
       listOf<Omit<SlowRequest, 'storeId'>>(json).map((entry) => ({ ...entry, storeId: source.storeId })),
     );
     requests.sort((a, b) => b.durationMs - a.durationMs);

@@ -1,11 +1,13 @@
 /** A request that waits for a lock of another is slow, and the log says why. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { fromUtf8, toHex, utf8 } from '@tessera/base';
+import { fromUtf8, silentLogger, toHex, utf8 } from '@tessera/base';
+import { ManualClock } from '@tessera/env/memory';
 import { Op } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
+import type { RequestWork } from '@tessera/storage';
 import { TestCluster } from '../testing/test-cluster.ts';
-import type { SlowRequest } from './slow-log.ts';
+import { SlowLog, type SlowRequest } from './slow-log.ts';
 
 const cluster = new TestCluster();
 let base: string;
@@ -45,4 +47,22 @@ test('slow log: has the requests above the threshold, with what they cost', asyn
   assert.equal(cluster.log.lines.filter((line) => line.includes('slow request')).length, 1);
   assert.deepEqual(await ask(`/slow-log?since=${(slow?.time ?? 0) + 1}`), [200, []]);
   assert.equal((await ask('/slow-log?since=yesterday'))[0], 400);
+});
+
+test('slow log: of requests that later ones push out, the slowest of each minute stays for a day', () => {
+  const clock = new ManualClock();
+  const log = new SlowLog(clock, silentLogger);
+  const add = (durationMs: number): void =>
+    log.add({ method: 'KvGet', regionId: 1, request: undefined, work: {} as RequestWork }, durationMs);
+  for (let minute = 0; minute < 2000; minute++) {
+    for (const durationMs of [1000, 5000 + minute, 2000]) add(durationMs);
+    clock.advance(60_000);
+  }
+  for (let i = 0; i < 1000; i++) add(1000);
+  const older = log.list(0, 10_000).slice(1000);
+  assert.deepEqual(
+    older.map(({ durationMs }) => durationMs),
+    Array.from({ length: 1440 }, (_, i) => 6999 - i),
+  );
+  assert.equal(log.list(clock.wallMs() - 90_000, 10_000).length, 1001);
 });

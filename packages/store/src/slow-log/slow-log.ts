@@ -1,6 +1,6 @@
 /**
- * Requests that took longer than `slow-log-threshold`, with what they cost: the last ones in memory for GET /slow-log, and all as lines of the log, or of
- * a file of their own. A request that is not slow costs a comparison here.
+ * Requests that took longer than `slow-log-threshold`, with what they cost: the last ones, and of older ones the slowest of each minute, in memory for
+ * GET /slow-log, and all as lines of the log, or of a file of their own. A request that is not slow costs a comparison here.
  */
 import { type Logger, toHex } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -31,6 +31,9 @@ export interface SlowSource {
 
 /** A store that is slow for all fills it within seconds; the file has the rest. */
 const KEPT = 1000;
+const MINUTE_MS = 60_000;
+/** A day, as far as the console looks back. */
+const MINUTES_KEPT = 1440;
 /** Keys may have kilobytes; these tell which it was. */
 const KEY_BYTES_MAX = 128;
 
@@ -40,6 +43,8 @@ export class SlowLog {
   readonly #log: Logger;
   /** Newest last. */
   readonly #requests: SlowRequest[] = [];
+  /** Of those that had to leave `#requests`, the slowest of each minute. Newest last. */
+  readonly #older: SlowRequest[] = [];
 
   constructor(clock: Clock, log: Logger) {
     this.#clock = clock;
@@ -58,20 +63,25 @@ export class SlowLog {
       details: detailsOf(source.work),
     };
     this.#requests.push(request);
-    if (this.#requests.length > KEPT) this.#requests.shift();
+    if (this.#requests.length > KEPT) this.#keepIfSlowest(this.#requests.shift() as SlowRequest);
     const { time: _, details, ...fields } = request;
     this.#log.warn?.('slow request', { ...fields, ...details });
   }
 
+  #keepIfSlowest(request: SlowRequest): void {
+    const older = this.#older;
+    const last = older.at(-1);
+    const isSameMinute =
+      last !== undefined && Math.floor(last.time / MINUTE_MS) === Math.floor(request.time / MINUTE_MS);
+    if (!isSameMinute) older.push(request);
+    else if (request.durationMs > last.durationMs) older[older.length - 1] = request;
+    if (older.length > MINUTES_KEPT) older.shift();
+  }
+
   /** Newest first. */
   list(sinceMs: number, limit: number): readonly SlowRequest[] {
-    const found: SlowRequest[] = [];
-    for (let i = this.#requests.length - 1; i >= 0 && found.length < limit; i--) {
-      const request = this.#requests[i] as SlowRequest;
-      if (request.time < sinceMs) break;
-      found.push(request);
-    }
-    return found;
+    const found = [...this.#older, ...this.#requests].filter(({ time }) => time >= sinceMs);
+    return found.reverse().slice(0, limit);
   }
 }
 
