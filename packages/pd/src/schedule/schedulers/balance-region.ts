@@ -24,7 +24,7 @@ export class BalanceRegion implements Scheduler {
     const { view } = run;
     const stores = view.stores.filter((store) => store.state === 'Up');
     if (stores.length <= view.maxReplicas && view.hasOnlyDefaultRule) {
-      return `${stores.length} stores are up and every region has a replica on each: nothing to balance`;
+      return `${stores.length} stores are up and every region needs a replica on each: nothing to balance`;
     }
     const scores = new Map(stores.map((store) => [store.id, view.regionScore(store)]));
     const score = (store: StoreView): number => scores.get(store.id) ?? 0;
