@@ -67,7 +67,11 @@ function Graph({ flame, kind }: { readonly flame: Flame; readonly kind: string }
   const { state, why, root, found, used } = flame;
   if (state === 'older') return <p class="note">This store is of an older version that keeps no profiles.</p>;
   if (state !== 'ok') return <p class="note warn">No answer: {why}.</p>;
-  if (root.value === 0) return <p class="note">There are no profiles of this time. Each minute makes one.</p>;
+  if (root.value === 0) {
+    const when =
+      kind === 'heap' ? 'Memory is sampled every half hour, unless the heap is large.' : 'Each minute makes one.';
+    return <p class="note">There are no profiles of this time. {when}</p>;
+  }
   return (
     <>
       <FlameGraph root={root} isBytes={kind === 'heap'} />

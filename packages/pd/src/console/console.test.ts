@@ -188,6 +188,8 @@ test('console: the profiles of a time are added up by thread; of memory only the
     { name: 'helper', value: 4, children: leaf(3) },
   ]);
   assert.equal((await api<Flame>(f, 'flame?store=1&kind=heap')).root.value, 4);
+  const later = `until=${nowMs + 1_500_000}&minutes=5`;
+  assert.equal((await api<Flame>(f, `flame?store=1&kind=heap&${later}`)).root.value, 4, 'one sample in half an hour');
   assert.equal((await api<Flame>(f, `flame?store=1&until=${nowMs - 3_500_000}`)).found, 1);
   assert.equal((await api<Flame>(f, 'flame')).root.value, 0);
   await f.close();

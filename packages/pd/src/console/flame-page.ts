@@ -15,6 +15,8 @@ const MOST_PROFILES = 30;
 /** Of all samples. */
 const LEAST_SHARE = 0.0005;
 const DAY_MINUTES = 1440;
+/** Memory is sampled every half hour, so a shorter time would mostly have no sample. */
+const HEAP_MINUTES_MIN = 60;
 
 interface ProfileRow {
   readonly id: string;
@@ -49,7 +51,8 @@ function nothing(answer: StatusAnswer): Flame {
 async function flameOf(ask: Ask, pd: PdContext, request: RouteRequest): Promise<Flame> {
   const kind = request.query.get('kind') ?? 'cpu';
   const untilMs = numberParam(request, 'until', pd.clock.wallMs(), Number.MAX_SAFE_INTEGER);
-  const fromMs = untilMs - numberParam(request, 'minutes', 5, DAY_MINUTES) * 60_000;
+  const minutes = numberParam(request, 'minutes', 5, DAY_MINUTES);
+  const fromMs = untilMs - Math.max(minutes, kind === 'heap' ? HEAP_MINUTES_MIN : 0) * 60_000;
   const list = await ask('/profiles');
   if (list.state !== 'ok') return nothing(list);
   const found = listOf<ProfileRow>(list.json).filter((row) => {
