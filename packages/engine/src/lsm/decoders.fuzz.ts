@@ -24,7 +24,8 @@ import { FILTER_NAME, mayContain } from './table/bloom.ts';
 import { ByteReader, writeU32 } from './table/coding.ts';
 import { externalTableBounds, readExternalTable } from './table/external-table.ts';
 import { BLOCK_TRAILER_BYTES, Checksum, checksumOf, openBlock } from './table/sealed-block.ts';
-import { type BlockHandle, eachEntry, FOOTER_BYTES, readFooter, readHandle, readIndex } from './table/table-format.ts';
+import { FOOTER_BYTES, readFooter } from './table/table-footer.ts';
+import { type BlockHandle, eachEntry, readHandle, readIndex } from './table/table-format.ts';
 import { decodeEdit } from './version/manifest-edit.ts';
 import { Version } from './version/version.ts';
 import { readLog } from './write/record-log.ts';
@@ -82,14 +83,20 @@ function blocksOf(table: Uint8Array): { blocks: BlockHandle[]; filter: Uint8Arra
   const footer = readFooter(table.subarray(footerAt), 'table', footerAt);
   const open = ({ offset, size }: BlockHandle): Uint8Array =>
     openBlock(table.subarray(offset, offset + size + BLOCK_TRAILER_BYTES), footer.checksum, 'table', offset);
-  const blocks = [footer.metaindex, footer.index];
+  const blocks = [footer.metaindex, footer.index as BlockHandle];
   let filter = new Uint8Array(0);
   eachEntry(open(footer.metaindex), 'table', 0, (key, value) => {
     const handle = readHandle(new ByteReader(value, 'table'));
     blocks.push(handle);
     if (fromUtf8(key) === FILTER_NAME) filter = open(handle).slice();
   });
-  const index = readIndex(open(footer.index), { userKeys: true, deltaValues: false }, 'table', 0, footerAt);
+  const index = readIndex(
+    open(footer.index as BlockHandle),
+    { userKeys: true, deltaValues: false },
+    'table',
+    0,
+    footerAt,
+  );
   for (const [i, offset] of index.offsets.entries()) blocks.push({ offset, size: index.sizes[i] ?? 0 });
   return { blocks, filter };
 }

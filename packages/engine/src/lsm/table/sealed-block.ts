@@ -73,17 +73,22 @@ export function isPacked(raw: Uint8Array): boolean {
   return raw[raw.length - BLOCK_TRAILER_BYTES] !== Packing.none;
 }
 
-export function checkBlock(raw: Uint8Array, checksum: Checksum, file: string, offset: number): void {
+/** What RocksDB adds to a checksum from format 6 on, so that a block is right only at its place in its file. `context` is in the footer; 0: none. */
+export function placeOf(context: number, offset: number): number {
+  return context === 0 ? 0 : context ^ (offset + Math.floor(offset / 2 ** 32));
+}
+
+export function checkBlock(raw: Uint8Array, checksum: Checksum, file: string, offset: number, context = 0): void {
   const size = raw.length - BLOCK_TRAILER_BYTES;
-  if (checksumOf(raw, 0, size, checksum) !== readU32(raw, size + 1)) {
+  if ((checksumOf(raw, 0, size, checksum) + placeOf(context, offset)) >>> 0 !== readU32(raw, size + 1)) {
     throw corruption(file, offset, 'block checksum mismatch');
   }
 }
 
 /** Checks and unpacks the block in `raw`, which holds its trailer too; the result may be a view of it. */
-export function openBlock(raw: Uint8Array, checksum: Checksum, file: string, offset: number): Uint8Array {
+export function openBlock(raw: Uint8Array, checksum: Checksum, file: string, offset: number, context = 0): Uint8Array {
   const size = raw.length - BLOCK_TRAILER_BYTES;
-  checkBlock(raw, checksum, file, offset);
+  checkBlock(raw, checksum, file, offset, context);
   const kind = raw[size] as number;
   if (kind === Packing.none) return raw.subarray(0, size);
   const unpack = UNPACK.get(kind);

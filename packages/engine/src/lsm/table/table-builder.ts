@@ -24,13 +24,13 @@ import { deletionBlock, encodedHandle, namedBlock, type RangeDeletion } from './
 import { NEWEST_VERSION, NewestVersion } from './newest-version.ts';
 import { PendingBlocks } from './pending-blocks.ts';
 import { Checksum, type Compression, PackingTrials, sealBlock } from './sealed-block.ts';
+import { writeFooter } from './table-footer.ts';
 import {
   BlockBuilder,
   type BlockHandle,
   PROPERTIES_BLOCK,
   RANGE_DELETION_BLOCK,
   separatorBetween,
-  writeFooter,
 } from './table-format.ts';
 import { tableProperties } from './table-properties.ts';
 import type { SizeSample, TableSummary } from './table-summary.ts';
@@ -248,7 +248,7 @@ export class TableBuilder {
     meta.set(PROPERTIES_BLOCK, this.#writeProperties(dataSize, index.size, meta.get(filterName)?.size ?? 0));
     const handles = [...meta].map(([name, handle]) => [name, encodedHandle(handle)] as const);
     const metaindex = this.#writeBlock(namedBlock(handles));
-    writeFooter(this.#out, { checksum: this.#checksum, metaindex, index });
+    writeFooter(this.#out, this.#checksum, metaindex, index);
     this.#data.begin();
     return this.#summary();
   }

@@ -6,7 +6,8 @@ import { readLog } from '../write/record-log.ts';
 import { buildFilter, hashKey, mayContain } from './bloom.ts';
 import { ByteReader, ByteWriter } from './coding.ts';
 import { Checksum, openBlock } from './sealed-block.ts';
-import { eachEntry, FOOTER_BYTES, readFooter, readIndex, separatorBetween } from './table-format.ts';
+import { FOOTER_BYTES, readFooter } from './table-footer.ts';
+import { eachEntry, readIndex, separatorBetween } from './table-format.ts';
 
 it('separator: between the last key and the next, never longer than the last', () => {
   const random = new Prng(4);

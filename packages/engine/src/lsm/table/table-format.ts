@@ -2,11 +2,7 @@
  * RocksDB's block-based table format, version 5, as far as one needs it to write tables and to read those of RocksDB.
  * docs/formats/engine-tables.md draws a whole file.
  *
- * Every block is followed by a trailer (`sealed-block.ts`). The last 53 bytes of a file:
- *   +---------------+------------------+--------------+---------------+---------+-----------+
- *   | checksum kind | metaindex handle | index handle | zeros up to 41 | version | magic u64 |
- *   | 1 byte        | 2 varints        | 2 varints    |               | u32 LE  | LE        |
- *   +---------------+------------------+--------------+---------------+---------+-----------+
+ * Every block is followed by a trailer (`sealed-block.ts`), and the file ends with a footer (`table-footer.ts`).
  */
 import { latin1 } from '@tessera/base';
 import {
@@ -19,13 +15,9 @@ import {
   viewOf,
   writeU32,
 } from './coding.ts';
-import { BLOCK_BYTES_MAX, BLOCK_TRAILER_BYTES, Checksum } from './sealed-block.ts';
+import { BLOCK_BYTES_MAX, BLOCK_TRAILER_BYTES } from './sealed-block.ts';
 
-export const FOOTER_BYTES = 53;
-export const FORMAT_VERSION = 5;
-const MAGIC_LOW = 0x85f4cff7;
-const MAGIC_HIGH = 0x88e241b7;
-
+export const INDEX_BLOCK = 'rocksdb.index';
 export const PROPERTIES_BLOCK = 'rocksdb.properties';
 export const RANGE_DELETION_BLOCK = 'rocksdb.range_del';
 
@@ -45,47 +37,6 @@ export function readHandle(reader: ByteReader): BlockHandle {
   const size = reader.varint();
   if (size > BLOCK_BYTES_MAX) reader.fail(`block of ${size} bytes`);
   return { offset, size };
-}
-
-export interface Footer {
-  /** Of every block of the file. */
-  readonly checksum: Checksum;
-  readonly metaindex: BlockHandle;
-  readonly index: BlockHandle;
-}
-
-export function writeFooter(target: ByteWriter, footer: Footer): void {
-  const start = target.length;
-  target.u8(footer.checksum);
-  writeHandle(target, footer.metaindex);
-  writeHandle(target, footer.index);
-  target.reserve(FOOTER_BYTES);
-  target.bytes.fill(0, target.length, start + FOOTER_BYTES);
-  target.length = start + FOOTER_BYTES - 12;
-  target.u32(FORMAT_VERSION);
-  target.u32(MAGIC_LOW);
-  target.u32(MAGIC_HIGH);
-}
-
-/** `bytes` are the last 53 of the file, from `offset`. */
-export function readFooter(bytes: Uint8Array, file: string, offset: number): Footer {
-  if (readU32(bytes, 45) !== MAGIC_LOW || readU32(bytes, 49) !== MAGIC_HIGH) {
-    throw corruption(file, offset, 'no table footer');
-  }
-  const version = readU32(bytes, 41);
-  if (version < 2 || version > 5) throw corruption(file, offset, `table format version ${version} is not supported`);
-  const reader = new ByteReader(bytes.subarray(0, 41), file, offset);
-  const checksum = reader.u8();
-  if (checksum !== Checksum.crc32c && checksum !== Checksum.xxh3) {
-    throw corruption(file, offset, `checksum kind ${checksum} is not supported`);
-  }
-  const metaindex = readHandle(reader);
-  const index = readHandle(reader);
-  while (!reader.done) if (reader.u8() !== 0) reader.fail('footer padding is not zero');
-  for (const handle of [metaindex, index]) {
-    if (handle.offset + handle.size + BLOCK_TRAILER_BYTES > offset) reader.fail('footer names a block beyond the file');
-  }
-  return { checksum, metaindex, index };
 }
 
 /** Offsets of the restart array of `block[0, length)`; checks that it can be one. */
@@ -183,6 +134,32 @@ export function readIndex(block: Uint8Array, shape: IndexShape, file: string, of
     sizeBytes += separator.length + 40;
   }
   return { separators, offsets: Float64Array.from(offsets), sizes: Uint32Array.from(sizes), sizeBytes };
+}
+
+/** An index of two levels as one: `top` names the blocks that `open` gives, each an index of its own. They lie in their order, so together they fit the file. */
+export async function joinIndex(
+  top: TableIndex,
+  open: (handle: BlockHandle) => Promise<TableIndex>,
+  file: string,
+): Promise<TableIndex> {
+  const parts: TableIndex[] = [];
+  let end = 0;
+  let last = '';
+  for (const [i, offset] of top.offsets.entries()) {
+    const size = top.sizes[i] as number;
+    if (offset < end) throw corruption(file, offset, 'parts of the index overlap');
+    end = offset + size + BLOCK_TRAILER_BYTES;
+    const part = await open({ offset, size });
+    if ((part.separators[0] ?? last) < last) throw corruption(file, offset, 'index keys are out of order');
+    last = part.separators.at(-1) ?? last;
+    parts.push(part);
+  }
+  return {
+    separators: parts.flatMap(({ separators }) => separators),
+    offsets: Float64Array.from(parts.flatMap(({ offsets }) => [...offsets])),
+    sizes: Uint32Array.from(parts.flatMap(({ sizes }) => [...sizes])),
+    sizeBytes: parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+  };
 }
 
 /** Builds the prefix-compressed entries and the restart array of one block. */

@@ -3,7 +3,8 @@ import { utf8 } from '@tessera/base';
 import { CF_NAMES, type ColumnFamily } from '../../kv-engine.ts';
 import { ByteWriter } from './coding.ts';
 import type { Compression } from './sealed-block.ts';
-import { FORMAT_VERSION, fixed32 } from './table-format.ts';
+import { FORMAT_VERSION } from './table-footer.ts';
+import { fixed32 } from './table-format.ts';
 
 export interface TableFacts {
   readonly cf: ColumnFamily;

@@ -12,18 +12,20 @@ import { LazyFile, type TableFiles } from './lazy-file.ts';
 import { NEWEST_VERSION, NewestVersion } from './newest-version.ts';
 import { RangeTombstones } from './range-tombstones.ts';
 import { BLOCK_TRAILER_BYTES, Checksum, checkBlock, isPacked, openBlock } from './sealed-block.ts';
+import { FOOTER_BYTES, readFooter } from './table-footer.ts';
 import {
   type BlockHandle,
   eachEntry,
-  FOOTER_BYTES,
+  INDEX_BLOCK,
+  joinIndex,
   PROPERTIES_BLOCK,
   RANGE_DELETION_BLOCK,
-  readFooter,
   readHandle,
   readIndex,
   restartsOf,
   type TableIndex,
 } from './table-format.ts';
+import { checkSupported, hasTwoLevels, indexShapeOf, type Layout } from './table-layout.ts';
 
 /** Read at first: footer, metaindex and properties of any table, index and filter of small ones. */
 const TAIL_BYTES = 16 * 1024;
@@ -119,14 +121,6 @@ export class TableMeta extends CacheEntry {
   }
 }
 
-/** Everything small, read once and kept: where things are, properties, range deletions. */
-interface Layout {
-  readonly index: BlockHandle;
-  readonly filter: BlockHandle | undefined;
-  readonly isVersioned: boolean;
-  readonly properties: ReadonlyMap<string, Uint8Array>;
-}
-
 export class Table {
   readonly path: string;
   readonly sizeBytes: number;
@@ -139,6 +133,7 @@ export class Table {
   #layout: Layout | undefined;
   /** Of every block; the footer, which is read first, says which. */
   #checksum: Checksum = Checksum.crc32c;
+  #context = 0;
   #loadingMeta: Promise<TableMeta> | undefined;
   readonly #loadingBlocks = new TransientMap<string, Promise<DataBlock[]>>();
   readonly #file: LazyFile;
@@ -201,9 +196,9 @@ export class Table {
     if (!this.#file.readNow(raw, offset)) return undefined;
     try {
       if (!isPassing || isPacked(raw)) {
-        return new DataBlock(this, ordinal, openBlock(raw, this.#checksum, this.path, offset));
+        return new DataBlock(this, ordinal, openBlock(raw, this.#checksum, this.path, offset, this.#context));
       }
-      checkBlock(raw, this.#checksum, this.path, offset);
+      checkBlock(raw, this.#checksum, this.path, offset, this.#context);
       return new DataBlock(this, ordinal, raw, size, room);
     } catch {
       return undefined;
@@ -251,15 +246,14 @@ export class Table {
   async #loadMeta(): Promise<TableMeta> {
     if (this.meta !== undefined) return this.meta;
     const layout = this.#layout ?? (await this.#loadLayout());
-    const shape = {
-      userKeys: propertyNumber(layout, 'rocksdb.index.key.is.user.key') === 1,
-      deltaValues: propertyNumber(layout, 'rocksdb.index.value.is.delta.encoded') === 1,
-    };
-    const [indexBlock, filter] = await Promise.all([
-      this.#readBlock(layout.index),
+    const shape = indexShapeOf(layout);
+    const open = async (handle: BlockHandle): Promise<TableIndex> =>
+      readIndex(await this.#readBlock(handle), shape, this.path, handle.offset, this.sizeBytes);
+    const [top, filter] = await Promise.all([
+      open(layout.index),
       layout.filter === undefined ? undefined : this.#readBlock(layout.filter),
     ]);
-    const index = readIndex(indexBlock, shape, this.path, layout.index.offset, this.sizeBytes);
+    const index = hasTwoLevels(layout) ? await joinIndex(top, open, this.path) : top;
     this.#offsets = index.offsets;
     this.#sizes = index.sizes;
     return new TableMeta(this, index, filter, layout);
@@ -288,7 +282,7 @@ export class Table {
       const offset = this.#offsets[i] as number;
       const at = offset - from;
       const stored = raw.subarray(at, at + (this.#sizes[i] as number) + BLOCK_TRAILER_BYTES);
-      const bytes = openBlock(stored, this.#checksum, this.path, offset);
+      const bytes = openBlock(stored, this.#checksum, this.path, offset, this.#context);
       blocks.push(new DataBlock(this, i, copied && bytes.buffer === raw.buffer ? bytes.slice() : bytes));
     }
     return blocks;
@@ -305,6 +299,7 @@ export class Table {
     const footerAt = this.sizeBytes - FOOTER_BYTES;
     const footer = readFooter(tail.subarray(tail.length - FOOTER_BYTES), this.path, footerAt);
     this.#checksum = footer.checksum;
+    this.#context = footer.context;
     const handles = new Map<string, BlockHandle>();
     eachEntry(await this.#readBlock(footer.metaindex), this.path, footer.metaindex.offset, (key, value) => {
       const handle = readHandle(new ByteReader(value, this.path, footer.metaindex.offset));
@@ -317,22 +312,12 @@ export class Table {
     this.tombstones = await this.#loadTombstones(handles.get(RANGE_DELETION_BLOCK));
     const versioned = handles.get(VERSIONED_FILTER_NAME);
     const filter = versioned ?? handles.get(FILTER_NAME);
-    this.#layout = { index: footer.index, filter, isVersioned: versioned !== undefined, properties };
-    this.#checkSupported(this.#layout);
-    return this.#layout;
-  }
-
-  #checkSupported(layout: Layout): void {
-    const comparator = layout.properties.get('rocksdb.comparator');
-    if (comparator !== undefined && fromUtf8(comparator) !== 'leveldb.BytewiseComparator') {
-      throw new EngineError('KV:Engine:Invalid', `${this.path}: comparator ${fromUtf8(comparator)} is not supported`);
-    }
-    if ((layout.properties.get('rocksdb.block.based.table.index.type')?.[0] ?? 0) === 2) {
-      throw new EngineError('KV:Engine:Invalid', `${this.path}: partitioned indexes are not supported`);
-    }
-    if (propertyNumber(layout, 'rocksdb.merge.operands') > 0) {
-      throw new EngineError('KV:Engine:Invalid', `${this.path}: merge operands are not supported`);
-    }
+    const index = footer.index ?? handles.get(INDEX_BLOCK);
+    if (index === undefined) throw corruption(this.path, footer.metaindex.offset, 'metaindex names no index');
+    const layout = { index, filter, isVersioned: versioned !== undefined, properties };
+    checkSupported(layout, this.path);
+    this.#layout = layout;
+    return layout;
   }
 
   async #loadProperties(handle: BlockHandle | undefined): Promise<Map<string, Uint8Array>> {
@@ -358,7 +343,7 @@ export class Table {
 
   async #readBlock(handle: BlockHandle): Promise<Uint8Array> {
     const raw = await this.#read(handle.offset, handle.size + BLOCK_TRAILER_BYTES);
-    return openBlock(raw, this.#checksum, this.path, handle.offset);
+    return openBlock(raw, this.#checksum, this.path, handle.offset, this.#context);
   }
 
   async #read(offset: number, length: number, bytes: Uint8Array = new Uint8Array(length)): Promise<Uint8Array> {
@@ -366,9 +351,4 @@ export class Table {
     if (read !== length) throw corruption(this.path, offset + read, `file ends ${length - read} bytes early`);
     return bytes;
   }
-}
-
-function propertyNumber(layout: Layout, name: string): number {
-  const value = layout.properties.get(name);
-  return value === undefined ? 0 : new ByteReader(value, name).varint();
 }

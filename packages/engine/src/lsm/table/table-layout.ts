@@ -1,0 +1,50 @@
+/** Where the parts of a table are, and what its properties say about how to read them. Tables of RocksDB and pebble have more kinds than ours. */
+import { fromUtf8 } from '@tessera/base';
+import { EngineError } from '../../kv-engine.ts';
+import { ByteReader } from './coding.ts';
+import type { BlockHandle, IndexShape } from './table-format.ts';
+
+/** Everything small, read once and kept. */
+export interface Layout {
+  readonly index: BlockHandle;
+  readonly filter: BlockHandle | undefined;
+  readonly isVersioned: boolean;
+  readonly properties: ReadonlyMap<string, Uint8Array>;
+}
+
+/** RocksDB's `IndexType`. The two before it are one block; the one behind it has the first key of each block in its values. */
+const TWO_LEVELS = 2;
+
+export function indexShapeOf(layout: Layout): IndexShape {
+  return {
+    userKeys: propertyNumber(layout, 'rocksdb.index.key.is.user.key') === 1,
+    deltaValues: propertyNumber(layout, 'rocksdb.index.value.is.delta.encoded') === 1,
+  };
+}
+
+export function hasTwoLevels(layout: Layout): boolean {
+  return indexKindOf(layout) === TWO_LEVELS;
+}
+
+/** Throws what can not be read of the table at `path`. */
+export function checkSupported(layout: Layout, path: string): void {
+  const comparator = layout.properties.get('rocksdb.comparator');
+  if (comparator !== undefined && fromUtf8(comparator) !== 'leveldb.BytewiseComparator') {
+    throw new EngineError('KV:Engine:Invalid', `${path}: comparator ${fromUtf8(comparator)} is not supported`);
+  }
+  if (indexKindOf(layout) > TWO_LEVELS) {
+    throw new EngineError('KV:Engine:Invalid', `${path}: indexes with first keys are not supported`);
+  }
+  if (propertyNumber(layout, 'rocksdb.merge.operands') > 0) {
+    throw new EngineError('KV:Engine:Invalid', `${path}: merge operands are not supported`);
+  }
+}
+
+function indexKindOf({ properties }: Layout): number {
+  return properties.get('rocksdb.block.based.table.index.type')?.[0] ?? 0;
+}
+
+function propertyNumber(layout: Layout, name: string): number {
+  const value = layout.properties.get(name);
+  return value === undefined ? 0 : new ByteReader(value, name).varint();
+}
