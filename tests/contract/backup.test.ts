@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { backUp, checkFiles, cipherOfKey, readMeta, restore } from '@tessera/backup';
+import { backUp, checkFiles, cipherOfKey, flashback, holdRegions, readMeta, restore } from '@tessera/backup';
 import { EMPTY_BYTES, fromUtf8, Prng, silentLogger, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
@@ -348,4 +348,39 @@ test('backup: the last region is in it, though PD did not know it for a moment, 
   const first = await source.pd.scanRegions(EMPTY_BYTES, EMPTY_BYTES, 1);
   t.mock.method(source.pd, 'scanRegions', async () => first, { times: 1 });
   assert.equal((await backUp(source, placeAt('hole-backup'))).pairs, 2);
+});
+
+test('backup: a first region that ends before every key of transactions is not taken for the last', async () => {
+  const open = async (name: string): Promise<Client> => {
+    const db = await openEmbedded(join(root, name));
+    await db.pd.call(PD.SplitRegions, { splitKeys: [Uint8Array.of(0), encodeBytes(utf8('m'))], retryLimit: 5 });
+    return db;
+  };
+  const putAll = (db: Client, value: string): Promise<void> =>
+    db.transaction(async (txn) => {
+      for (const key of ['a', 'z']) await txn.put(key, value);
+    });
+  await using source = await open('zero');
+  await putAll(source, 'old');
+  const place = placeAt('zero-backup');
+  const { meta, pairs } = await backUp(source, place);
+  assert.equal(pairs, 2);
+  const version = meta.endVersion as bigint;
+  const old = await pairsAt(source, version);
+  await using target = await open('zero-target');
+  await restore(target, place);
+  assert.deepEqual(await pairsAt(target, version), old);
+  await putAll(source, 'new');
+  await flashback(source, { version });
+  assert.deepEqual(await pairsAt(source, await source.pd.getTimestamp()), old);
+});
+
+test('volumes: a region that PD does not list yet is waited for, too', async (t) => {
+  await using db = await openEmbedded(join(root, 'held'));
+  await db.pd.call(PD.SplitRegions, { splitKeys: [encodeBytes(utf8('m'))], retryLimit: 5 });
+  const all = await db.pd.scanRegions(EMPTY_BYTES, EMPTY_BYTES, 100);
+  t.mock.method(db.pd, 'scanRegions', async () => all.slice(1), { times: 1 });
+  const held = await holdRegions(db);
+  await held.release();
+  assert.equal(held.regions, all.length);
 });

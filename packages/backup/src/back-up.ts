@@ -212,7 +212,7 @@ class BackUp {
       startKey = await this.#cluster.retrying(
         'a region was not backed up',
         async () => {
-          const found = await this.#cluster.regionAt(this.#cluster.border(from, raw));
+          const found = await this.#cluster.regionOf(from, raw);
           if (found === undefined) throw new Retry('PD knows no leader of a region');
           const regionEnd = this.#cluster.client.world.keyOfBorder(found.region.endKey, raw);
           const endKey = least(regionEnd, task.endKey);

@@ -76,6 +76,11 @@ export class BulkCluster {
     return found?.leader === undefined ? undefined : { region: found.region, leader: found.leader };
   }
 
+  /** The same for a key. The empty one is encoded, too: regions of raw pairs may lie before it, and their ends are no keys. */
+  regionOf(key: Uint8Array, isRaw: boolean): Promise<LedRegion | undefined> {
+    return this.regionAt(isRaw ? this.border(key, true) : encodeBytes(key));
+  }
+
   async regions(start: Uint8Array, end: Uint8Array): Promise<Region[]> {
     const all: Region[] = [];
     for (let from = start; ; ) {

@@ -124,7 +124,7 @@ class Flashback {
       at = await this.#cluster.retrying(
         'a region was not taken back',
         async () => {
-          const found = await this.#cluster.regionAt(this.#cluster.border(from, false));
+          const found = await this.#cluster.regionOf(from, false);
           if (found === undefined) throw new Retry('PD knows no leader of a region');
           const keyOf = (border: Uint8Array): Uint8Array => client.world.keyOfBorder(border, false);
           const end = least(keyOf(found.region.endKey), this.#range.endKey);

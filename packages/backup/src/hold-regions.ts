@@ -4,6 +4,7 @@
  *
  *   a lease on every store, renewed until the end -> every leader has applied all of its log -> the moment that the snapshots have in common
  */
+import { EMPTY_BYTES, equalBytes } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { type Clock, sleep } from '@tessera/env';
 import type { ClientStream, GrpcClient } from '@tessera/grpc';
@@ -45,24 +46,34 @@ export async function holdRegions(client: Client): Promise<HeldRegions> {
       await Promise.race([hold.begin(await cluster.store(id)), lost.promise]);
     }
     // Only now: a region that changes before is asked for anew.
-    const regions = await cluster.regions(new Uint8Array(0), new Uint8Array(0));
-    const queue = regions[Symbol.iterator]();
-    const work = async (): Promise<void> => {
-      for (const { id } of queue) {
-        await cluster.retrying('a region has not applied its log', async () => {
-          const found = await client.pd.getRegionById(id);
-          const hold = holds.get(found?.leader?.storeId ?? 0);
-          if (found === undefined || hold === undefined) throw new Retry('PD knows no leader of a region');
-          await hold.apply(found.region);
-        });
-      }
-    };
-    await Promise.race([Promise.all(Array.from({ length: REGIONS_AT_ONCE }, work)), lost.promise]);
-    return { regions: regions.length, ts: await client.pd.getTimestamp(), lost: lost.promise, release };
+    const applied = cluster.retrying('not all regions are held', () => applyAll(cluster, holds));
+    const regions = await Promise.race([applied, lost.promise]);
+    return { regions, ts: await client.pd.getTimestamp(), lost: lost.promise, release };
   } catch (error) {
     await release();
     throw error;
   }
+}
+
+/** Resolves with the number of regions when all have applied their logs. Right after a split PD may not know one yet. */
+async function applyAll(cluster: BulkCluster, holds: ReadonlyMap<number, StoreHold>): Promise<number> {
+  const regions = await cluster.regions(EMPTY_BYTES, EMPTY_BYTES);
+  const queue = regions.entries();
+  const work = async (): Promise<void> => {
+    for (const [i, { id }] of queue) {
+      regions[i] = await cluster.retrying('a region has not applied its log', async () => {
+        const found = await cluster.client.pd.getRegionById(id);
+        const hold = holds.get(found?.leader?.storeId ?? 0);
+        if (found === undefined || hold === undefined) throw new Retry('PD knows no leader of a region');
+        await hold.apply(found.region);
+        return found.region;
+      });
+    }
+  };
+  await Promise.all(Array.from({ length: REGIONS_AT_ONCE }, work));
+  const isJoined = regions.every(({ startKey }, i) => equalBytes(startKey, regions[i - 1]?.endKey ?? EMPTY_BYTES));
+  if (!isJoined || regions.at(-1)?.endKey.length !== 0) throw new Retry('PD knows no region for some keys');
+  return regions.length;
 }
 
 /** One store's call. */

@@ -142,7 +142,10 @@ export class BackupService {
     for (const one of this.#options.peers()) {
       if (!one.isLeader && !replicaRead) continue;
       const startKey = later(range.startKey, userKey(one.region.startKey));
-      const endKey = earlier(range.endKey, userKey(one.region.endKey));
+      const regionEnd = userKey(one.region.endKey);
+      // It ends before the first key of this kind.
+      if (regionEnd.length === 0 && one.region.endKey.length > 0) continue;
+      const endKey = earlier(range.endKey, regionEnd);
       if (endKey.length > 0 && compareBytes(startKey, endKey) >= 0) continue;
       parts.push({ ...one, range: { startKey, endKey } });
     }
