@@ -58,8 +58,8 @@ async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]>
   const here = { host: '127.0.0.1', within: [] };
   const turnsFile = join(directory, 'turns.json');
   const within = ['env', `NODE_OPTIONS=--import=${TOGGLES}`, `BENCH_TOGGLE=${measured}`, `BENCH_TURNS=${turnsFile}`];
-  // Without profiles of its own.
-  const storeConfig = `${ONE_REGION}[profiling]\nsize-limit = 0\n`;
+  // Without profiles of its own, and in one region however long it is written to.
+  const storeConfig = `${ONE_REGION}[coprocessor]\nregion-split-size = "10GB"\nregion-split-keys = 1000000000\n[profiling]\nsize-limit = 0\n`;
   const places = [here, { host: '127.0.0.1', within }];
   const started = await startOurs({ directory, stores: 1, status: true, places, storeConfig });
   parts.defer(() => started.stop());

@@ -107,6 +107,11 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
       if (!nearest.found) return undefined;
       if (nearest.kind === KIND_PUT && !this.#isCovered(cf, nearest.key(), nearest.sequence)) return nearest;
     }
+    return this.#seekNearest(cf, key, prefixLength);
+  }
+
+  /** A method of its own: V8 prepares for `using` whenever the block that has it is entered. */
+  #seekNearest(cf: ColumnFamily, key: Uint8Array, prefixLength: number): NearRow | undefined {
     const end = prefixEnd(key.subarray(0, prefixLength));
     using iterator = this.iterator(cf, end.length > 0 ? { upper: end } : {});
     iterator.seek(key);
