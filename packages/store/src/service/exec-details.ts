@@ -12,50 +12,43 @@
  * last answer was done.
  */
 import type { Writer } from '@tessera/proto';
-import type { RequestWork, WorkTimes } from '@tessera/storage';
+import type { RequestWork } from '@tessera/storage';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
 
 const tagOf = (field: number): number => field << 3;
 const messageTag = (field: number): number => tagOf(field) | 2;
 
-const TIME = { tag: messageTag(1), wait: tagOf(1), process: tagOf(2), kvRead: tagOf(3), total: tagOf(4) };
+/** The numbers of the fields in each message. */
+const TIME = { wait: 1, process: 2, kvRead: 3, total: 4 } as const;
 const SCAN = {
-  tag: messageTag(2),
-  processed: tagOf(1),
-  total: tagOf(2),
-  deletesSkipped: tagOf(3),
-  keysSkipped: tagOf(4),
-  blockHits: tagOf(5),
-  blockReads: tagOf(6),
-  blockReadBytes: tagOf(7),
-  processedSize: tagOf(8),
-  blockReadTime: tagOf(9),
-  snapshot: tagOf(10),
-  readIndexPropose: tagOf(11),
-  readIndexConfirm: tagOf(12),
-  scheduleWait: tagOf(13),
-};
+  processed: 1,
+  total: 2,
+  deletesSkipped: 3,
+  keysSkipped: 4,
+  blockHits: 5,
+  blockReads: 6,
+  blockReadBytes: 7,
+  processedSize: 8,
+  blockReadTime: 9,
+  snapshot: 10,
+  readIndexPropose: 11,
+  readIndexConfirm: 12,
+  scheduleWait: 13,
+} as const;
 const WRITE = {
-  tag: messageTag(3),
-  propose: tagOf(2),
-  persist: tagOf(3),
-  sync: tagOf(5),
-  commit: tagOf(7),
-  apply: tagOf(9),
-  latchWait: tagOf(14),
-  process: tagOf(15),
-  throttle: tagOf(16),
-  lockWait: tagOf(17),
-};
-const TIME_V2 = {
-  tag: messageTag(4),
-  wait: tagOf(1),
-  process: tagOf(2),
-  suspend: tagOf(3),
-  kvRead: tagOf(4),
-  total: tagOf(5),
-};
-const RU = { tag: messageTag(5), writtenBytes: tagOf(5), keysOfBatch: tagOf(6), keyOfGet: tagOf(7) };
+  propose: 2,
+  persist: 3,
+  sync: 5,
+  commit: 7,
+  apply: 9,
+  latchWait: 14,
+  process: 15,
+  throttle: 16,
+  lockWait: 17,
+} as const;
+const TIME_V2 = { wait: 1, process: 2, suspend: 3, kvRead: 4, total: 5 } as const;
+const RU = { writtenBytes: 5, keysOfBatch: 6, keyOfGet: 7 } as const;
+const DETAILS = { time: 1, scan: 2, write: 3, timeV2: 4, ru: 5 } as const;
 
 export interface ExecDetails {
   /** The tag of `exec_details_v2` in the response. */
@@ -65,41 +58,53 @@ export interface ExecDetails {
   readonly isPointGet: boolean;
 }
 
-/** Fields are put together here, at `at`, and copied at once; each function returns where the next one goes. Enough for all at their greatest. */
-const FIELDS = new Uint8Array(512);
-const VIEW = new DataView(FIELDS.buffer);
-/** Views of `FIELDS` by their length: a new one costs more than the copy. */
-const BEGINNINGS = new Array<Uint8Array | undefined>(FIELDS.length).fill(undefined);
+/**
+ * The values of one message, by the numbers of their fields; zeros between messages. One loop encodes them: a call for each of some thirty fields, with
+ * a box for its number, would cost four times as much.
+ */
+const VALUES = new Float64Array(WRITE.lockWait + 1);
+/** Where the messages are put together. Enough for all fields at their greatest. */
+const BYTES = new Uint8Array(512);
+const VIEW = new DataView(BYTES.buffer);
+/** Views of `BYTES` by their length: a new one costs more than the copy. */
+const BEGINNINGS = new Array<Uint8Array | undefined>(BYTES.length).fill(undefined);
+const NANOS = 1e6;
 /** What a varint of four bytes holds: as nanoseconds, a quarter of a second. */
 const WORD_MAX = 2 ** 28;
+/** A tag and two bytes for the length, whatever it is: nothing has to be moved when it is known. */
+const MESSAGE_HEAD_BYTES = 3;
 
-/** Nearly every number takes four bytes, whatever it is, which protobuf allows: one store, and no branch that the processor could guess wrong. */
-function count(at: number, tag: number, value: number): number {
-  if (value <= 0) return at;
-  if (tag > 127 || value >= WORD_MAX) return varint(varint(at, tag), Math.floor(value));
-  const bits = value | 0;
-  const spread = (bits & 0x7f) | ((bits & 0x3f80) << 1) | ((bits & 0x1f_c000) << 2) | ((bits & 0xfe0_0000) << 3);
-  VIEW.setUint8(at, tag);
-  VIEW.setInt32(at + 1, spread | 0x80_8080, true);
-  return at + 5;
+/** Makes a message at `from` of `VALUES[first..last]`, rounded down, and returns its end. Nearly every number takes four bytes, which protobuf allows. */
+function message(from: number, number: number, first: number, last: number): number {
+  const values = VALUES;
+  const view = VIEW;
+  let at = from + MESSAGE_HEAD_BYTES;
+  for (let field = first; field <= last; field++) {
+    const value = values[field] as number;
+    values[field] = 0;
+    if (value < 1) continue;
+    if (field > 15 || value >= WORD_MAX) {
+      at = varint(varint(at, field << 3), Math.floor(value));
+      continue;
+    }
+    const bits = value | 0;
+    const spread = (bits & 0x7f) | ((bits & 0x3f80) << 1) | ((bits & 0x1f_c000) << 2) | ((bits & 0xfe0_0000) << 3);
+    view.setUint8(at, field << 3);
+    view.setInt32(at + 1, spread | 0x80_8080, true);
+    at += 5;
+  }
+  return head(from, messageTag(number), at);
 }
 
 function varint(from: number, value: number): number {
   let at = from;
   let rest = value;
-  for (; rest > 127; rest = Math.floor(rest / 128)) FIELDS[at++] = (rest % 128) | 128;
-  FIELDS[at++] = rest;
+  for (; rest > 127; rest = Math.floor(rest / 128)) BYTES[at++] = (rest % 128) | 128;
+  BYTES[at++] = rest;
   return at;
 }
 
-function nanos(at: number, tag: number, ms: number): number {
-  return ms <= 0 ? at : count(at, tag, ms * 1e6 + 0.5);
-}
-
-/** A tag and two bytes for the length, whatever it is: nothing has to be moved when it is known. */
-const MESSAGE_HEAD_BYTES = 3;
-
-function message(from: number, tag: number, end: number): number {
+function head(from: number, tag: number, end: number): number {
   const length = end - from - MESSAGE_HEAD_BYTES;
   VIEW.setUint8(from, tag);
   VIEW.setUint16(from + 1, (length & 0x7f) | 0x80 | ((length & 0x3f80) << 1), true);
@@ -131,89 +136,63 @@ export function writeExecDetails(
     processMs = metrics.workedMs(receivedMs, times?.startedMs) + (times?.processMs ?? 0);
     totalMs = Math.max(processMs, metrics.markMs - receivedMs);
   }
-  writeFields(writer, details, work, processMs, totalMs, isRefused);
-}
-
-function writeFields(
-  writer: Writer,
-  details: ExecDetails,
-  work: RequestWork,
-  processMs: number,
-  totalMs: number,
-  isRefused: boolean,
-): void {
   const { tag, reads } = details;
-  const { times } = work;
   const suspendMs = Math.min(totalMs - processMs, times?.blockReadMs ?? 0);
   const waitMs = totalMs - processMs - suspendMs;
-  let from = MESSAGE_HEAD_BYTES;
-  let at = from + MESSAGE_HEAD_BYTES;
-  if (totalMs >= 1) {
-    at = count(at, TIME.wait, Math.floor(waitMs));
-    at = count(at, TIME.process, Math.floor(processMs));
-    if (reads) at = count(at, TIME.kvRead, Math.floor(totalMs));
-  }
-  at = nanos(at, TIME.total, totalMs);
-  from = message(from, TIME.tag, at);
-  if (!isRefused) {
-    from = writeScanDetail(from, work);
-    if (!reads && times !== undefined) from = writeWriteDetail(from, times);
-  }
-  at = from + MESSAGE_HEAD_BYTES;
-  at = nanos(at, TIME_V2.wait, waitMs);
-  at = nanos(at, TIME_V2.process, processMs);
-  at = nanos(at, TIME_V2.suspend, suspendMs);
-  if (reads) at = nanos(at, TIME_V2.kvRead, totalMs);
-  at = nanos(at, TIME_V2.total, totalMs);
-  from = message(from, TIME_V2.tag, at);
-  if (!isRefused) from = writeRequestUnits(from, details, work);
-  const length = message(0, tag, from);
-  writer.raw((BEGINNINGS[length] ??= FIELDS.subarray(0, length)));
+  const values = VALUES;
+  values[TIME.wait] = waitMs;
+  values[TIME.process] = processMs;
+  if (reads) values[TIME.kvRead] = totalMs;
+  values[TIME.total] = totalMs * NANOS;
+  let at = message(MESSAGE_HEAD_BYTES, DETAILS.time, TIME.wait, TIME.total);
+  values[TIME_V2.wait] = waitMs * NANOS;
+  values[TIME_V2.process] = processMs * NANOS;
+  values[TIME_V2.suspend] = suspendMs * NANOS;
+  if (reads) values[TIME_V2.kvRead] = totalMs * NANOS;
+  values[TIME_V2.total] = totalMs * NANOS;
+  at = message(at, DETAILS.timeV2, TIME_V2.wait, TIME_V2.total);
+  if (!isRefused) at = writeWork(at, details, work);
+  head(0, tag, at);
+  writer.raw((BEGINNINGS[at] ??= BYTES.subarray(0, at)));
 }
 
-function writeScanDetail(from: number, work: RequestWork): number {
+function writeWork(from: number, { reads, isPointGet }: ExecDetails, work: RequestWork): number {
   const { times } = work;
-  let at = from + MESSAGE_HEAD_BYTES;
-  at = count(at, SCAN.processed, work.processedVersions);
-  at = count(at, SCAN.total, work.totalVersions);
-  at = count(at, SCAN.deletesSkipped, work.deletesSkipped);
-  at = count(at, SCAN.keysSkipped, work.keysSkipped);
+  const values = VALUES;
+  values[SCAN.processed] = work.processedVersions;
+  values[SCAN.total] = work.totalVersions;
+  values[SCAN.deletesSkipped] = work.deletesSkipped;
+  values[SCAN.keysSkipped] = work.keysSkipped;
   // A block that was brought in was looked into afterwards.
-  at = count(at, SCAN.blockHits, work.blocksUsed - work.blockReads);
-  at = count(at, SCAN.blockReads, work.blockReads);
-  at = count(at, SCAN.blockReadBytes, work.blockReadBytes);
-  at = count(at, SCAN.processedSize, work.processedBytes);
+  values[SCAN.blockHits] = work.blocksUsed - work.blockReads;
+  values[SCAN.blockReads] = work.blockReads;
+  values[SCAN.blockReadBytes] = work.blockReadBytes;
+  values[SCAN.processedSize] = work.processedBytes;
   if (times !== undefined) {
-    at = nanos(at, SCAN.blockReadTime, times.blockReadMs);
-    at = nanos(at, SCAN.snapshot, times.snapshotMs);
-    at = nanos(at, SCAN.readIndexPropose, times.readIndexProposeMs);
-    at = nanos(at, SCAN.readIndexConfirm, times.readIndexConfirmMs);
-    at = nanos(at, SCAN.scheduleWait, times.scheduleWaitMs);
+    values[SCAN.blockReadTime] = times.blockReadMs * NANOS;
+    values[SCAN.snapshot] = times.snapshotMs * NANOS;
+    values[SCAN.readIndexPropose] = times.readIndexProposeMs * NANOS;
+    values[SCAN.readIndexConfirm] = times.readIndexConfirmMs * NANOS;
+    values[SCAN.scheduleWait] = times.scheduleWaitMs * NANOS;
   }
-  return message(from, SCAN.tag, at);
-}
-
-/** Appending to the raft log and syncing it are one operation here, so both fields tell of it. */
-function writeWriteDetail(from: number, times: WorkTimes): number {
-  let at = from + MESSAGE_HEAD_BYTES;
-  at = nanos(at, WRITE.propose, times.proposeMs);
-  at = nanos(at, WRITE.persist, times.persistMs);
-  at = nanos(at, WRITE.sync, times.persistMs);
-  at = nanos(at, WRITE.commit, times.commitMs);
-  at = nanos(at, WRITE.apply, times.applyMs);
-  at = nanos(at, WRITE.latchWait, times.latchWaitMs);
-  at = nanos(at, WRITE.process, times.processMs);
-  at = nanos(at, WRITE.throttle, times.throttleMs);
-  at = nanos(at, WRITE.lockWait, times.lockWaitMs);
-  return message(from, WRITE.tag, at);
-}
-
-function writeRequestUnits(from: number, { isPointGet }: ExecDetails, work: RequestWork): number {
-  let at = from + MESSAGE_HEAD_BYTES;
-  at = count(at, RU.writtenBytes, work.writtenBytes);
-  at = count(at, RU.keysOfBatch, work.keysAsked);
-  if (isPointGet) at = count(at, RU.keyOfGet, 1);
-  return message(from, RU.tag, at);
+  let at = message(from, DETAILS.scan, SCAN.processed, SCAN.scheduleWait);
+  if (!reads && times !== undefined) {
+    values[WRITE.propose] = times.proposeMs * NANOS;
+    // Appending to the raft log and syncing it are one operation here, so both fields tell of it.
+    values[WRITE.persist] = times.persistMs * NANOS;
+    values[WRITE.sync] = times.persistMs * NANOS;
+    values[WRITE.commit] = times.commitMs * NANOS;
+    values[WRITE.apply] = times.applyMs * NANOS;
+    values[WRITE.latchWait] = times.latchWaitMs * NANOS;
+    values[WRITE.process] = times.processMs * NANOS;
+    values[WRITE.throttle] = times.throttleMs * NANOS;
+    values[WRITE.lockWait] = times.lockWaitMs * NANOS;
+    at = message(at, DETAILS.write, WRITE.propose, WRITE.lockWait);
+  }
+  values[RU.writtenBytes] = work.writtenBytes;
+  values[RU.keysOfBatch] = work.keysAsked;
+  if (isPointGet) values[RU.keyOfGet] = 1;
+  return message(at, DETAILS.ru, RU.writtenBytes, RU.keyOfGet);
 }
 
 /** From a millisecond on, `time_detail` has more fields. */
@@ -235,31 +214,31 @@ function isQuick(work: RequestWork): boolean {
  * the processor has to fetch all of it anew.
  */
 const QUICK = Uint8Array.from([
-  ...[messageTag(6), 42, TIME.tag, 4],
-  ...[TIME.total, 0, 0, 0],
-  ...[SCAN.tag, 10, SCAN.processed, 0],
-  ...[SCAN.total, 0, SCAN.blockHits, 0],
-  ...[SCAN.processedSize, 0, 0, 0],
-  ...[RU.tag, 2, RU.keyOfGet, 1],
-  ...[TIME_V2.tag, 18, TIME_V2.suspend, 0],
-  ...[TIME_V2.wait, 0, 0, 0],
-  ...[TIME_V2.process, 0, 0, 0],
-  ...[TIME_V2.kvRead, 0, 0, 0],
-  ...[TIME_V2.total, 0, 0, 0],
+  ...[messageTag(6), 42, messageTag(DETAILS.time), 4],
+  ...[tagOf(TIME.total), 0, 0, 0],
+  ...[messageTag(DETAILS.scan), 10, tagOf(SCAN.processed), 0],
+  ...[tagOf(SCAN.total), 0, tagOf(SCAN.blockHits), 0],
+  ...[tagOf(SCAN.processedSize), 0, 0, 0],
+  ...[messageTag(DETAILS.ru), 2, tagOf(RU.keyOfGet), 1],
+  ...[messageTag(DETAILS.timeV2), 18, tagOf(TIME_V2.suspend), 0],
+  ...[tagOf(TIME_V2.wait), 0, 0, 0],
+  ...[tagOf(TIME_V2.process), 0, 0, 0],
+  ...[tagOf(TIME_V2.kvRead), 0, 0, 0],
+  ...[tagOf(TIME_V2.total), 0, 0, 0],
 ]);
 const QUICK_WORDS = new Int32Array(QUICK.buffer);
 
 function writeQuickGet(writer: Writer, work: RequestWork, waitNs: number, totalNs: number): void {
   const total = varint3(totalNs);
-  QUICK_WORDS[1] = total | TIME.total;
+  QUICK_WORDS[1] = total | tagOf(TIME.total);
   QUICK[11] = work.processedVersions;
   QUICK[13] = work.totalVersions;
   QUICK[15] = work.blocksUsed;
-  QUICK_WORDS[4] = varint3(work.processedBytes) | SCAN.processedSize;
-  QUICK_WORDS[7] = varint3(waitNs) | TIME_V2.wait;
-  QUICK_WORDS[8] = varint3(totalNs - waitNs) | TIME_V2.process;
-  QUICK_WORDS[9] = total | TIME_V2.kvRead;
-  QUICK_WORDS[10] = total | TIME_V2.total;
+  QUICK_WORDS[4] = varint3(work.processedBytes) | tagOf(SCAN.processedSize);
+  QUICK_WORDS[7] = varint3(waitNs) | tagOf(TIME_V2.wait);
+  QUICK_WORDS[8] = varint3(totalNs - waitNs) | tagOf(TIME_V2.process);
+  QUICK_WORDS[9] = total | tagOf(TIME_V2.kvRead);
+  QUICK_WORDS[10] = total | tagOf(TIME_V2.total);
   writer.raw(QUICK);
 }
 
