@@ -1,25 +1,26 @@
 /**
- * `npm run bench -- insight [ROW...]`: what it costs that a cluster can be looked into. One store, which is asked by turns with and without what is
- * measured; the processes stay the same.
+ * `npm run bench -- insight [ROW...]`: what it costs that a cluster can be looked into. The cluster of `rawkv` and `txn`, three stores, is asked by turns
+ * with and without what is measured; the processes stay the same. `BENCH_STORES=1`: one store.
  *
- *   details-get, details-1pc,              answers with and without `exec_details_v2`, in turns of 20 ms
- *   details-2pc, details-pessimistic
+ *   details-get, details-1pc,              answers with and without `exec_details_v2`, in turns of 20 ms that the leader takes. CPU is the
+ *   details-2pc, details-pessimistic       leader's for a request; `cost` is a share of that of the whole cluster
  *   profiles-raw-get, profiles-raw-put,    continuous CPU profiles, 60 times as often as a store takes them. `cost` is a 60th of
  *   profiles-get, profiles-1pc             the difference
  *
- * 64 operations in flight. `BENCH_PAIRS` sets another number of pairs. `cost` is the median of the pairs, with the interval in which it lies with 95 % certainty. Run it with a core of its own.
+ * 64 operations in flight. `BENCH_PAIRS` sets another number of pairs. `cost` is the median of the pairs, with the interval in which it lies with 95 % certainty.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { exactCpuUsOf, type Pair, pairedChange } from '../harness/paired.ts';
-import { type Figures, median, type Row, round, row, summary } from '../harness/row.ts';
+import { type Change, type Figures, median, type Row, round, row, summary } from '../harness/row.ts';
 import { type Contender, Loader, ONE_REGION, startOurs } from './kv-load/contenders.ts';
 import type { Kind } from './kv-load/load.ts';
 import { type Measured, PROFILES_TIMES, TURN_MS, type Turns } from './kv-load/toggles.ts';
 
 const SHAPE = { connections: 4, inFlight: 16, valueBytes: 100 };
 const TOGGLES = join(import.meta.dirname, 'kv-load/toggles-preload.ts');
+const STORES = Number(process.env['BENCH_STORES'] ?? 3);
 const PAIRS = { details: 500, profiles: 30 } as const;
 const PROFILES_WINDOW_MS = 1000;
 const WARM_UP_MS = 4000;
@@ -60,19 +61,19 @@ async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]>
   const within = ['env', `NODE_OPTIONS=--import=${TOGGLES}`, `BENCH_TOGGLE=${measured}`, `BENCH_TURNS=${turnsFile}`];
   // Without profiles of its own, and in one region however long it is written to.
   const storeConfig = `${ONE_REGION}[coprocessor]\nregion-split-size = "10GB"\nregion-split-keys = 1000000000\n[profiling]\nsize-limit = 0\n`;
-  const places = [here, { host: '127.0.0.1', within }];
-  const started = await startOurs({ directory, stores: 1, status: true, places, storeConfig });
-  parts.defer(() => started.stop());
-  const pid = started.stores?.[0]?.pid ?? 0;
-  const ours = { ...started, cpuUs: () => exactCpuUsOf(pid) };
+  const places = [here, ...Array.from({ length: STORES }, () => ({ host: '127.0.0.1', within }))];
+  const ours = await startOurs({ directory, stores: STORES, status: true, places, storeConfig });
+  parts.defer(() => ours.stop());
   await loader.fill(ours, 'tikv-put', SHAPE);
   await loader.fill(ours, 'txn-1pc', SHAPE);
-  const toggle = new Toggle(pid);
-  // What still runs would keep the store alive.
-  parts.defer(() => toggle.set(false));
+  const pids = (ours.stores ?? []).map(({ pid }) => pid);
   const rows: Row[] = [];
   for (const one of cases) {
+    const before = pids.map(exactCpuUsOf);
     await loader.window(ours, one.kind, SHAPE, WARM_UP_MS);
+    const used = pids.map((pid, i) => exactCpuUsOf(pid) - (before[i] ?? 0));
+    const leader = pids.filter((_, i) => used[i] === Math.max(...used));
+    await using toggle = new Toggle(measured === 'details' ? leader : pids);
     const pairs = Number(process.env['BENCH_PAIRS'] ?? PAIRS[measured]);
     if (measured === 'details') rows.push(await measureDetails(one, pairs, loader, ours, toggle, turnsFile));
     else rows.push(await measureProfiles(one, pairs, loader, ours, toggle));
@@ -80,7 +81,7 @@ async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]>
   return rows;
 }
 
-/** The store takes turns by itself, in one long window. */
+/** The leader takes turns by itself, in one long window. */
 async function measureDetails(
   { name, kind }: Case,
   pairs: number,
@@ -90,7 +91,9 @@ async function measureDetails(
   turnsFile: string,
 ): Promise<Row> {
   await toggle.set(true);
+  const [leaderUs, clusterUs] = [toggle.cpuUs(), ours.cpuUs()];
   const window = await loader.window(ours, kind, SHAPE, 2 * pairs * TURN_MS);
+  const share = (toggle.cpuUs() - leaderUs) / (ours.cpuUs() - clusterUs);
   await toggle.set(false);
   while (!existsSync(turnsFile)) await new Promise((resolve) => setTimeout(resolve, 10));
   const turns = JSON.parse(readFileSync(turnsFile, 'utf8')) as Turns;
@@ -98,7 +101,12 @@ async function measureDetails(
   const both = turns.without.slice(0, pairs).map((without, i): Pair => [turns.with[i] ?? 0, without]);
   const figures = (of: readonly number[]): Figures => ({ ...window, cpuUsPerOp: round(median(of), 4) });
   const rows = row(name, summary([figures(turns.with)]), 'without details', summary([figures(turns.without)]));
-  return { ...rows, cost: pairedChange(both) };
+  return { ...rows, cost: scaled(pairedChange(both), share) };
+}
+
+function scaled({ percent, low, high, pairs }: Change, factor: number): Change {
+  const part = (value: number): number => round(value * factor, 2);
+  return { percent: part(percent), low: part(low), high: part(high), pairs };
 }
 
 async function measureProfiles(
@@ -118,27 +126,34 @@ async function measureProfiles(
   }
   const both = taken.with.map((one, i): Pair => [one.cpuUsPerOp, taken.without[i]?.cpuUsPerOp ?? 0]);
   const figures = row(name, summary(taken.with), 'without profiles', summary(taken.without));
-  const { percent, low, high } = pairedChange(both);
-  const part = (value: number): number => round(value / PROFILES_TIMES, 2);
-  return { ...figures, cost: { percent: part(percent), low: part(low), high: part(high), pairs } };
+  return { ...figures, cost: scaled(pairedChange(both), 1 / PROFILES_TIMES) };
 }
 
 /** For the signal to arrive, and for a thread to start. */
 const SETTLE_MS = 1500;
 
-/** What the store has been told to begin or to end. */
-class Toggle {
-  readonly #pid: number;
+/** What stores have been told to begin or to end. */
+class Toggle implements AsyncDisposable {
+  readonly #pids: readonly number[];
   #isOn = false;
 
-  constructor(pid: number) {
-    this.#pid = pid;
+  constructor(pids: readonly number[]) {
+    this.#pids = pids;
+  }
+
+  cpuUs(): number {
+    return this.#pids.reduce((sum, pid) => sum + exactCpuUsOf(pid), 0);
   }
 
   async set(wanted: boolean): Promise<void> {
     if (this.#isOn === wanted) return;
     this.#isOn = wanted;
-    process.kill(this.#pid, 'SIGUSR2');
+    for (const pid of this.#pids) process.kill(pid, 'SIGUSR2');
     await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
+  }
+
+  /** What still runs would keep the stores alive. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.set(false);
   }
 }
