@@ -5,10 +5,10 @@
 
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
+import { SERVER_FLAGS } from '@tessera/cli';
 import { MemoryEngine } from '@tessera/engine';
 import { createNodeEnv, createNodeLogger, threadCpuSeconds } from '@tessera/env/node';
 import { createStore, parseStoreConfig } from '@tessera/store';
-import { SERVER_FLAGS } from '../../../packages/cli/src/v8-flags.ts';
 
 // As the program has it.
 for (const flag of SERVER_FLAGS) setFlagsFromString(flag);
