@@ -23,6 +23,7 @@ import {
   MIB,
   rowsBytes,
 } from './engine/fill-shape.ts';
+import { MEMTABLES, SETTLE } from './engine/native.ts';
 
 const PEER = 'rocksdb db_bench';
 
@@ -88,10 +89,10 @@ function native(directory: string, keys: number): Filled {
     ...[`--batch_size=${FILL_BATCH}`, '--disable_wal=1', '--compression_type=none', '--bloom_bits=10'],
     ...[`--write_buffer_size=${FILL.memtableBytes}`, `--max_bytes_for_level_base=${FILL.levelBaseBytes}`],
     ...[`--target_file_size_base=${8 * MIB}`, '--max_background_jobs=2', `--cache_size=${FILL.blockCacheBytes}`],
-    ...['--block_size=16384', '--threads=1', '--seed=1', '--histogram=1'],
+    ...['--block_size=16384', '--threads=1', '--seed=1', '--histogram=1', MEMTABLES],
   ];
   console.error(`  native: ${keys} keys`);
-  const fill = nativeRun(['--benchmarks=fillrandom,waitforcompaction,stats', ...options]);
+  const fill = nativeRun([`--benchmarks=fillrandom,${SETTLE}`, ...options]);
   // Of the whole run: write rate (13), wall time (14) and CPU time (15) of flushes and compactions; sizes are rounded to 0.1 GB.
   const sums = [...fill.output.matchAll(/^ Sum .*$/gm)].map(([line]) => line.trim().split(/\s+/));
   const sum = sums.filter((cells) => cells.length > 15 && Number(cells[14]) > 0).at(-1);

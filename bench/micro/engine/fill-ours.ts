@@ -28,18 +28,20 @@ export interface FilledOurs {
 
 const TURN_BATCHES = 20;
 const PROGRESS_STEPS = 10;
-const WARM_UP_KEYS = 500_000;
+const WARM_UP_KEYS = 1_000_000;
+/** Small, so that each helper thread has flushed and compacted several times. */
+const WARM_UP_SIZES = { ...FILL, memtableBytes: FILL.memtableBytes / 8, levelBaseBytes: FILL.levelBaseBytes / 8 };
 
 /** One for both engines: helper threads stay. */
 const env = createNodeEnv({ log: silentLogger });
 
-async function open(directory: string): Promise<LsmEngine> {
+async function open(directory: string, sizes = FILL): Promise<LsmEngine> {
   const { disk, tasks, clock, helpers } = env;
-  return await LsmEngine.open({ directory, disk, tasks, clock, helpers, compression: ['none'], ...FILL });
+  return await LsmEngine.open({ directory, disk, tasks, clock, helpers, compression: ['none'], ...sizes });
 }
 
 async function warmUp(directory: string): Promise<void> {
-  const engine = await open(directory);
+  const engine = await open(directory, WARM_UP_SIZES);
   await fill(engine, WARM_UP_KEYS);
   await engine.flush();
   await engine.settle();

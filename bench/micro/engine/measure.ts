@@ -176,24 +176,22 @@ class Measurement {
   }
 
   async #fill(name: string, numbers: Uint32Array, batch: number): Promise<void> {
+    const delays: number[] = [];
     const cpu = await cpuOf(async () => {
-      await this.#write(numbers, batch);
+      await this.#write(numbers, batch, delays);
       if (this.#isLarge) await this.#subject.settle();
     });
-    const delays: number[] = [];
-    for (let i = 0; i < Math.min(SAMPLE, numbers.length); i += batch) {
-      const start = performance.now();
-      this.#subject.write(numbers, i, Math.min(i + batch, numbers.length), this.#value);
-      delays.push(performance.now() - start);
-      await this.#subject.breathe();
-    }
     this.#found(name, cpu / numbers.length, quantile(delays, 0.99));
   }
 
-  async #write(numbers: Uint32Array, batch: number): Promise<void> {
+  /** `delays` gets those of the batches of the last rows. Rows written only to be timed would be flushed and compacted at the cost of the next figure. */
+  async #write(numbers: Uint32Array, batch: number, delays?: number[]): Promise<void> {
     const pause = Math.max(batch, Math.floor((256 * 1024) / rowBytes(this.#shape) / batch) * batch);
     for (let i = 0; i < numbers.length; i += batch) {
+      const isTimed = delays !== undefined && i >= numbers.length - SAMPLE;
+      const start = isTimed ? performance.now() : 0;
       this.#subject.write(numbers, i, Math.min(i + batch, numbers.length), this.#value);
+      if (isTimed) delays.push(performance.now() - start);
       if (i % pause === 0) await this.#subject.breathe();
     }
   }

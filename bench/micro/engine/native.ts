@@ -1,7 +1,7 @@
 /**
  * RocksDB in C++: `db_bench` of Debian's rocksdb-tools, one thread, no log, no compression, the same keys, values, batches and cache as ours. It does not
- * call through a language border. It prints wall time an operation, drawing of keys included; on a machine with other work we scale
- * it by the share of CPU its process got, so that it is CPU time as ours.
+ * call through a language border. Figures are CPU time as ours, drawing of keys included. Of writes to memory alone it only prints wall time, which
+ * we scale by the share of CPU its process got.
  */
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -26,7 +26,16 @@ export function measureNative(shape: Shape, directory: string): Measured {
   return shape.kind === 'churn' ? churn(shape, directory) : speed(shape, directory);
 }
 
-const SCANS = 9;
+/** Of each kind of read: a hundred ticks of the clock that counts CPU. */
+const READ_SECONDS = 1;
+const RUNS_MAX = 500;
+/** Values share the cache with blocks, as ours do. */
+const BLOB_OPTIONS = [
+  '--enable_blob_files=1',
+  '--min_blob_size=1024',
+  '--enable_blob_garbage_collection=1',
+  '--use_blob_cache=1',
+];
 
 interface Run {
   readonly output: string;
@@ -35,7 +44,26 @@ interface Run {
   readonly share: number;
 }
 
-function dbBench(args: readonly string[]): Run {
+/** As `settle` of ours: without the flush, what the last memtable holds would be missing in the statistics, and the compaction that it causes in the time. */
+export const SETTLE = 'flush,waitforcompaction,stats';
+
+/** As many as ours fills before its writer waits. More of them take more new memory, and a flush of several writes less. */
+export const MEMTABLES = '--max_write_buffer_number=6';
+
+/**
+ * Each process needs a seed of its own. With the same one, `overwrite` would draw the very keys of `fillrandom`, and RocksDB would hold 63 % of the
+ * keys where ours holds 89 %. The benchmarks of a process count on from its seed.
+ */
+let seed = 0;
+const SEED_STEP = 1000;
+
+function nextSeed(): string {
+  seed += SEED_STEP;
+  return `--seed=${seed}`;
+}
+
+function dbBench(given: readonly string[]): Run {
+  const args = [...given, nextSeed()];
   const timed = spawnSync('bash', ['-c', 'TIMEFORMAT="%R %U %S"; time db_bench "$@"', 'db_bench', ...args], {
     encoding: 'utf8',
     maxBuffer: 64 * MIB,
@@ -52,7 +80,7 @@ function dbBench(args: readonly string[]): Run {
   };
 }
 
-/** `benchmark[,benchmark]` with the row of each, '' where none is wanted. */
+/** `benchmark[,benchmark]` with the row of each. */
 function rowsOf(
   args: readonly string[],
   wanted: readonly (readonly [benchmark: string, row: string])[],
@@ -62,7 +90,7 @@ function rowsOf(
   const rows: Measured['rows'] = {};
   wanted.forEach(([, row], i) => {
     const [, , micros, p99] = found[i] ?? [];
-    if (row !== '') rows[row] = { cpuUs: Number(micros) * run.share, p99Ms: Number(p99) / 1000 };
+    rows[row] = { cpuUs: Number(micros) * run.share, p99Ms: Number(p99) / 1000 };
   });
   return rows;
 }
@@ -78,8 +106,9 @@ function options(shape: Shape, db: string, sizes = sizesOf(shape)): string[] {
       '--bloom_bits=10',
       '--threads=1',
     ],
-    ...['--block_size=16384', '--seed=1', '--max_background_jobs=2', `--target_file_size_base=${8 * MIB}`],
-    ...(shape.blobs ? ['--enable_blob_files=1', '--min_blob_size=1024', '--enable_blob_garbage_collection=1'] : []),
+    MEMTABLES,
+    ...['--block_size=16384', '--max_background_jobs=2', `--target_file_size_base=${8 * MIB}`],
+    ...(shape.blobs ? BLOB_OPTIONS : []),
   ];
 }
 
@@ -90,39 +119,45 @@ function speed(shape: Shape, directory: string): Measured {
   const old = [...options(shape, db), keys, '--use_existing_db=1'];
   const { rows, notes } = shape.kind === 'large' ? largeWrites(shape, db, fresh, old) : writes(shape, fresh, old);
   dbBench([...old, '--benchmarks=compact']);
-  Object.assign(
-    rows,
-    rowsOf(
-      [...old, `--reads=${readsOf(shape)}`],
-      [
-        ['readseq', ''],
-        ['readrandom', 'get-hot'],
-        ['readmissing', 'get-missing'],
-        ['seekrandom', 'seek'],
-      ],
-    ),
-    scan('readseq', 'scan-forward', old),
-    scan('readreverse', 'scan-reverse', old),
-    rowsOf(
-      [...options(shape, db, coldSizesOf(shape)), keys, '--use_existing_db=1', `--reads=${coldReadsOf(shape)}`],
-      [
-        // Fills the cache.
-        ['readrandom', ''],
-        ['readrandom', 'get-cold'],
-      ],
-    ),
-  );
+  const reads = [...old, `--reads=${readsOf(shape)}`, '--histogram=1'];
+  const cold = [...options(shape, db, coldSizesOf(shape)), keys, '--use_existing_db=1', '--histogram=1'];
+  Object.assign(rows, {
+    'get-hot': read(reads, 'readseq', 'readrandom'),
+    'get-missing': read(reads, 'readseq', 'readmissing'),
+    seek: read(reads, 'readseq', 'seekrandom'),
+    'scan-forward': read(old, 'readseq', 'readseq'),
+    'scan-reverse': read(old, 'readseq', 'readreverse'),
+    'get-cold': read([...cold, `--reads=${coldReadsOf(shape)}`], 'readrandom', 'readrandom'),
+  });
   rmSync(db, { recursive: true, force: true });
   return { rows, notes };
 }
 
-/** Several in a process of their own, the first for the cache: one alone may be over within a slice of the processor's time, and then has no part in the share. */
-function scan(benchmark: string, row: string, options: readonly string[]): Measured['rows'] {
-  const args = [...options, `--benchmarks=${Array(SCANS).fill(benchmark).join(',')}`];
-  const run = dbBench(args);
-  const micros = [...run.output.matchAll(/^\w+\s+:\s+([\d.]+) micros\/op/gm)].slice(1).map(([, each]) => Number(each));
-  const mean = micros.reduce((sum, each) => sum + each, 0) / micros.length;
-  return { [row]: { cpuUs: mean * run.share, p99Ms: 0 } };
+/** Behind each result, the CPU that the process has taken so far, in ticks. */
+const WATCHED = `exec db_bench "$@" > >(grep --line-buffered -E 'micros/op|P99:' | while read -r line; do
+  echo "$line"
+  [[ $line == *micros/op* ]] && read -ra stat < /proc/$$/stat && echo "ticks $((stat[13] + stat[14]))"
+done)`;
+const TICK_US = 10_000;
+
+/**
+ * The CPU of many runs of a benchmark in a process that has filled its cache by `filling`. The share of CPU would not do here: so short a process
+ * waits for the disk during much of its life, while it opens the database.
+ */
+function read(args: readonly string[], filling: string, benchmark: string): Measured['rows'][string] {
+  const once = dbBench([...args, `--benchmarks=${filling},${benchmark}`]);
+  const last = [...once.output.matchAll(/([\d.]+) seconds (\d+) operations/g)].at(-1) ?? [];
+  const [seconds, operations] = [Number(last[1]), Number(last[2])];
+  const runs = Math.ceil(READ_SECONDS / Math.max(seconds, READ_SECONDS / RUNS_MAX));
+  // One more, since the process may be gone when its last result is seen.
+  const benchmarks = `--benchmarks=${filling}${`,${benchmark}`.repeat(runs + 1)}`;
+  const { stdout } = spawnSync('bash', ['-c', WATCHED, 'db_bench', ...args, benchmarks, nextSeed()], {
+    encoding: 'utf8',
+    maxBuffer: 64 * MIB,
+  });
+  const ticks = [...stdout.matchAll(/^ticks (\d+)$/gm)].map(([, each]) => Number(each)).slice(0, runs + 1);
+  const cpuUs = (((ticks.at(-1) ?? 0) - (ticks[0] ?? 0)) * TICK_US) / ((ticks.length - 1) * operations);
+  return { cpuUs, p99Ms: Number([...stdout.matchAll(/P99: ([\d.]+)/g)].at(-1)?.[1] ?? 0) / 1000 };
 }
 
 function writes(shape: Shape, fresh: readonly string[], old: readonly string[]): Measured {
@@ -137,9 +172,10 @@ function writes(shape: Shape, fresh: readonly string[], old: readonly string[]):
   return { rows, notes: {} };
 }
 
-/** CPU of a whole process each, flushes and compactions included. */
+/** CPU of a whole process each, flushes and compactions included, less what a process takes that does nothing. */
 function largeWrites(shape: Shape, db: string, fresh: readonly string[], old: readonly string[]): Measured {
   const rows: Measured['rows'] = {};
+  const startUs = dbBench([...fresh, '--benchmarks=stats']).cpuUs;
   let written = 0;
   for (const [benchmark, row, count, args] of [
     ['fillseq', 'insert-sequential-100', shape.keys, fresh],
@@ -147,12 +183,13 @@ function largeWrites(shape: Shape, db: string, fresh: readonly string[], old: re
     ['overwrite', 'overwrite-100', shape.keys, [...old, `--batch_size=${BATCH}`]],
     ['overwrite', 'insert-1', singlesOf(shape), [...old, '--batch_size=1']],
   ] as const) {
-    const benchmarks = `--benchmarks=${benchmark},waitforcompaction,stats`;
+    const benchmarks = `--benchmarks=${benchmark},${SETTLE}`;
     const run = dbBench([...args, benchmarks, `--writes=${count}`, '--histogram=1']);
     const p99Ms = Number(/P99: ([\d.]+)/.exec(run.output)?.[1] ?? 0) / 1000;
-    rows[row] = { cpuUs: run.cpuUs / count, p99Ms };
+    const cpuUs = (run.cpuUs - startUs) / count;
+    rows[row] = { cpuUs, p99Ms };
     if (benchmark !== 'fillseq') written += writtenMib(run.output) * MIB;
-    console.error(`  ${row}: ${(run.cpuUs / count).toPrecision(3)} us`);
+    console.error(`  ${row}: ${cpuUs.toPrecision(3)} us`);
   }
   const draws = 2 * shape.keys + singlesOf(shape);
   return { rows, notes: amplification(shape, db, draws, written) };
@@ -171,7 +208,7 @@ function churn(shape: Shape, directory: string): Measured {
   const run = dbBench([
     ...options(shape, db),
     ...[`--num=${shape.keys}`, `--writes=${draws}`, `--batch_size=${BATCH}`],
-    '--benchmarks=fillrandom,waitforcompaction,stats',
+    `--benchmarks=fillrandom,${SETTLE}`,
   ]);
   const notes = amplification(shape, db, draws, writtenMib(run.output) * MIB);
   rmSync(db, { recursive: true, force: true });
