@@ -77,7 +77,7 @@ export class LsmEngine implements KvEngine {
     this.#wal = parts.wal;
     this.health = new Health(parts.options.log, parts.options.stopped);
     this.cache = new BlockCache(parts.options.blockCacheBytes);
-    this.promptBlocks = new PromptBlocks(this.cache, new BlockRooms(parts.options.blockBytes, this.#snapshots));
+    this.promptBlocks = new PromptBlocks(this.cache, new BlockRooms(this.#snapshots));
     this.#loads = new Loads(this.cache, parts.options.tasks);
     this.#view = new LiveView(parts.options, parts.versions, parts.wal, () => this.#changed());
     this.#scout = new GapScout(this, this.#view, this.#snapshots);

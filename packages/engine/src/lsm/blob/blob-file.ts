@@ -6,6 +6,7 @@ import { TransientMap } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { CacheEntry } from '../table/block-cache.ts';
+import type { BlockRooms } from '../table/block-rooms.ts';
 import { corruption } from '../table/coding.ts';
 import { LazyFile } from '../table/lazy-file.ts';
 import { BLOB_FOOTER_BYTES, type BlobTotals, blobRecordSize, readBlobRecord } from './blob-format.ts';
@@ -23,16 +24,22 @@ export class BlobValue extends CacheEntry {
   readonly file: BlobFile;
   readonly offset: number;
   readonly value: Uint8Array;
+  /** Where the value lies, if that is a room of `rooms`. It goes back there when the cache lets go of the value. */
+  readonly room: DataView | undefined;
+  rooms: BlockRooms | undefined;
 
-  constructor(file: BlobFile, offset: number, value: Uint8Array) {
+  constructor(file: BlobFile, offset: number, value: Uint8Array, room?: DataView) {
     super(value.length + 160);
     this.file = file;
     this.offset = offset;
     this.value = value;
+    this.room = room;
   }
 
   drop(): void {
     if (this.file.values.get(this.offset) === this) this.file.values.delete(this.offset);
+    if (this.room !== undefined) this.rooms?.leave(this.room);
+    this.rooms = undefined;
   }
 }
 
@@ -80,13 +87,18 @@ export class BlobFile implements BlobSummary {
     return loading;
   }
 
-  /** The value, if the disk gives it at once. A damaged one is left to `load`, whose failure stops the engine. */
-  valueNow(offset: number, size: number): BlobValue | undefined {
-    if (!this.#file.readsNow) return undefined;
-    const bytes = new Uint8Array(size);
+  /** Whether {@link valueNow} may succeed. */
+  get readsNow(): boolean {
+    return this.#file.readsNow;
+  }
+
+  /** The value, if the disk gives it at once; the record is read into `room`. A damaged one is left to `load`, whose failure stops the engine. */
+  valueNow(offset: number, size: number, room?: DataView): BlobValue | undefined {
+    const bytes = room === undefined ? new Uint8Array(size) : new Uint8Array(room.buffer, room.byteOffset, size);
     if (!this.#file.readNow(bytes, offset)) return undefined;
     try {
-      return new BlobValue(this, offset, readBlobRecord(bytes, 0, size, this.path, offset).value);
+      const { value } = readBlobRecord(bytes, 0, size, this.path, offset);
+      return new BlobValue(this, offset, value, value.buffer === room?.buffer ? room : undefined);
     } catch {
       return undefined;
     }

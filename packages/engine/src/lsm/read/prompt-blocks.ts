@@ -1,5 +1,5 @@
 /**
- * Blocks that reads take from the file system's cache on the spot, without a promise.
+ * Blocks and blob values that reads take from the file system's cache on the spot, without a promise.
  *
  * Memory for a block, and its collection, cost as much as reading it. So while the block cache is full, point reads look into blocks that lie in one
  * room, and copy what they find. Which of them are worth a place in the cache shows by itself: one that is wanted twice in a row, and every eighth
@@ -7,13 +7,16 @@
  */
 import { xxh3Room } from '@tessera/base';
 import { readCounts } from '../../read-counts.ts';
-import type { BlockCache } from '../table/block-cache.ts';
+import type { BlobFile, BlobValue } from '../blob/blob-file.ts';
+import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
 import type { BlockRooms } from '../table/block-rooms.ts';
 import { copyRange, viewOf } from '../table/coding.ts';
 import type { DataBlock, Table } from '../table/table.ts';
 
 /** Fewer: blocks that nobody wants again evict others. More: one that is often wanted is read longer. */
 const KEPT_OF = 8;
+/** To copy and check so much takes a tenth of a millisecond, and a slow disk gives it in a few. More is read beside the loop. */
+const NOW_BYTES_MAX = 512 * 1024;
 /** Copies of values lie together: memory for one alone costs more than its bytes. */
 const COPIES_BYTES = 16 * 1024;
 
@@ -38,12 +41,29 @@ export class PromptBlocks {
 
   /** A block that the cache keeps; undefined: the disk does not give it at once. */
   read(table: Table, ordinal: number): DataBlock | undefined {
-    const room = this.#rooms?.take(table.storedBytes(ordinal));
+    const bytes = table.storedBytes(ordinal);
+    if (bytes > NOW_BYTES_MAX || !table.readsNow) return undefined;
+    const room = this.#rooms?.take(bytes);
     const block = table.blockNow(ordinal, room);
-    if (block === undefined) return undefined;
     // What was unpacked has memory of its own.
-    if (block.view === room) block.rooms = this.#rooms;
-    return this.#keep(block);
+    if (block !== undefined && block.view === room) block.rooms = this.#rooms;
+    else if (room !== undefined) this.#rooms?.leave(room);
+    return block && this.#keep(block);
+  }
+
+  /** The same for the record of `size` bytes at `offset` of a blob file. One that passes by is lent to the snapshots of now. */
+  value(file: BlobFile, offset: number, size: number): BlobValue | undefined {
+    if (size > NOW_BYTES_MAX || !file.readsNow) return undefined;
+    const room = this.#rooms?.take(size);
+    const value = file.valueNow(offset, size, room);
+    if (value !== undefined) count(value);
+    const isKept = value !== undefined && this.#keepsNext();
+    if (isKept && value.room === room) value.rooms = this.#rooms;
+    else if (room !== undefined) this.#rooms?.leave(room);
+    if (!isKept) return value;
+    file.values.set(offset, value);
+    this.#cache.insert(value);
+    return value;
   }
 
   /** The same for a point read, which ends before the next call and gives what it finds to {@link kept}. */
@@ -53,8 +73,8 @@ export class PromptBlocks {
     if (last?.ordinal === ordinal && last.table === table) {
       return this.#keep(last.copy());
     }
-    if (!this.#cache.isFull || ++this.#passed % KEPT_OF === 0) return this.read(table, ordinal);
     room ??= viewOf(xxh3Room());
+    if (this.#keepsNext() || table.storedBytes(ordinal) > room.byteLength) return this.read(table, ordinal);
     const block = table.blockNow(ordinal, room);
     if (block?.view !== room) return block && this.#keep(block);
     passing = block;
@@ -82,6 +102,10 @@ export class PromptBlocks {
     return new Uint8Array(this.#copies.buffer, at, length);
   }
 
+  #keepsNext(): boolean {
+    return !this.#cache.isFull || ++this.#passed % KEPT_OF === 0;
+  }
+
   #keep(block: DataBlock): DataBlock {
     block.table.blocks[block.ordinal] = block;
     count(block);
@@ -90,7 +114,7 @@ export class PromptBlocks {
   }
 }
 
-function count(block: DataBlock): void {
+function count({ sizeBytes }: CacheEntry): void {
   readCounts.blockReads++;
-  readCounts.blockReadBytes += block.sizeBytes;
+  readCounts.blockReadBytes += sizeBytes;
 }

@@ -1,14 +1,16 @@
 /**
- * Memory of blocks that the cache has let go, for the next ones. New memory has to be collected, and V8 looks through its whole heap for each few dozen
- * megabytes of it: that costs a read of a cold block as much as the block. What a snapshot was lent may lie in it, so it waits until all snapshots
- * have ended that were there when the block went.
+ * Memory of blocks and blob values that the cache has let go, for the next ones. New memory has to be collected, and V8 looks through its whole heap
+ * for each few dozen megabytes of it; of large pieces the kernel has to clear every page, too. That costs a cold read more than the reading.
+ * What a snapshot was lent may lie in a room, so it waits until all snapshots have ended that were there when it was left.
  */
 import { viewOf } from './coding.ts';
 
-/** Most blocks end with the entry that fills them: they differ by so much of their size. Others have memory of their own. */
+/** A new room is larger by this share than what it is made for, and serves for as much less: most blocks differ by less. */
 const SPREAD = 1 / 16;
-/** Long snapshots hold up more than that: it is left to V8. */
+/** Enough for the reads of a turn. Long snapshots hold up more than that: it is left to V8. */
 const WAITING_MAX = 64;
+/** Half of what V8 lets pile up before it collects. */
+const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Snapshots are numbered from 1 on as they are taken. */
 export interface SnapshotNumbers {
@@ -20,46 +22,53 @@ export interface SnapshotNumbers {
 // HOT
 export class BlockRooms {
   readonly #snapshots: SnapshotNumbers;
-  readonly #roomBytes: number;
-  readonly #bytesMin: number;
+  /** In the order in which they were left. */
   readonly #waiting: DataView[] = [];
   /** The last snapshot that may have looked into each. */
   readonly #seenBy: number[] = [];
+  #waitingBytes = 0;
 
-  constructor(blockBytes: number, snapshots: SnapshotNumbers) {
+  constructor(snapshots: SnapshotNumbers) {
     this.#snapshots = snapshots;
-    this.#roomBytes = Math.ceil(blockBytes * (1 + SPREAD));
-    this.#bytesMin = blockBytes * (1 - SPREAD);
   }
 
-  /** For a block of so many bytes in its file; undefined: it is not of a usual size. */
-  take(bytes: number): DataView | undefined {
-    return bytes < this.#bytesMin || bytes > this.#roomBytes ? undefined : this.#next();
+  /** Of `bytes` at least, and not many more. Its contents mean nothing. */
+  take(bytes: number): DataView {
+    const { oldest } = this.#snapshots;
+    const bytesMax = bytes * (1 + 2 * SPREAD);
+    for (let i = 0; i < this.#waiting.length && (this.#seenBy[i] as number) < oldest; i++) {
+      const { byteLength } = this.#waiting[i] as DataView;
+      if (byteLength >= bytes && byteLength <= bytesMax) return this.#remove(i);
+    }
+    return viewOf(new Uint8Array(Math.floor(bytes * (1 + SPREAD))));
   }
 
-  /** For what a snapshot of now is lent; undefined: it is too much. */
-  lend(bytes: number): DataView | undefined {
-    if (bytes > this.#roomBytes) return undefined;
-    const room = this.#next();
+  /** For what a snapshot of now is lent. */
+  lend(bytes: number): DataView {
+    const room = this.take(bytes);
     this.leave(room);
     return room;
   }
 
-  #next(): DataView {
-    if (this.#waiting.length > 0 && (this.#seenBy[0] as number) < this.#snapshots.oldest) {
-      this.#seenBy.shift();
-      return this.#waiting.shift() as DataView;
-    }
-    return viewOf(new Uint8Array(this.#roomBytes));
-  }
-
-  /** Nobody finds the block in it any more. */
+  /** Nobody finds what is in it any more. */
   leave(room: DataView): void {
-    if (this.#waiting.length === WAITING_MAX) {
-      this.#waiting.shift();
-      this.#seenBy.shift();
-    }
     this.#waiting.push(room);
     this.#seenBy.push(this.#snapshots.last);
+    this.#waitingBytes += room.byteLength;
+    while (this.#waiting.length > WAITING_MAX || this.#waitingBytes > WAITING_BYTES_MAX) this.#remove(0);
+  }
+
+  #remove(index: number): DataView {
+    const waiting = this.#waiting;
+    const seenBy = this.#seenBy;
+    const room = waiting[index] as DataView;
+    for (let i = index; i > 0; i--) {
+      waiting[i] = waiting[i - 1] as DataView;
+      seenBy[i] = seenBy[i - 1] as number;
+    }
+    waiting.shift();
+    seenBy.shift();
+    this.#waitingBytes -= room.byteLength;
+    return room;
   }
 }

@@ -152,6 +152,11 @@ export class Table {
     return this.#offsets.length;
   }
 
+  /** Whether {@link blockNow} may succeed. */
+  get readsNow(): boolean {
+    return this.#file.readsNow;
+  }
+
   async loadProperties(): Promise<ReadonlyMap<string, Uint8Array>> {
     this.#layout ??= await this.#loadLayout();
     return this.#layout.properties;
