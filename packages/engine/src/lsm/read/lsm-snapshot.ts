@@ -12,7 +12,7 @@ import {
   type NearRow,
 } from '../../kv-engine.ts';
 import { readCounts } from '../../read-counts.ts';
-import type { BlobFile, BlobValue, MissingBlob } from '../blob/blob-file.ts';
+import type { MissingBlob } from '../blob/blob-file.ts';
 import { decodeBlobIndex } from '../blob/blob-format.ts';
 import { DeadRanges } from '../compaction/dead-keys.ts';
 import { Deletions } from '../compaction/deletions.ts';
@@ -39,8 +39,6 @@ const READ_AHEAD_BLOCKS_MAX = 32;
 const BLOCKS_NOW_MAX = 3;
 /** Of blob files likewise. */
 const BLOB_AHEAD_BYTES_MAX = 1024 * 1024;
-/** Values of more bytes would hold up others while they are copied and checked. */
-const BLOB_NOW_BYTES_MAX = 64 * 1024;
 
 /** Missed by a walk that has taken long without a result: the turn of others. */
 export const PAUSE = 'pause';
@@ -270,7 +268,8 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     const { number, offset, size } = decodeBlobIndex(bytes, start, end, 'a blob index');
     const use = this.view.version.blobs.get(number);
     assert(use !== undefined, 'a version names every blob file that its tables refer to');
-    const found = use.file.values.get(offset) ?? this.#blobNow(use.file, offset, size, ahead);
+    const found =
+      use.file.values.get(offset) ?? (ahead > 0 ? undefined : this.#owner.promptBlocks.value(use.file, offset, size));
     if (found === undefined) {
       // What a small cache cannot hold until it is wanted is not read ahead.
       const aheadMax = Math.min(BLOB_AHEAD_BYTES_MAX, this.#owner.cache.capacityBytes / 16);
@@ -279,16 +278,6 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     }
     found.touched = true;
     return found.value;
-  }
-
-  #blobNow(file: BlobFile, offset: number, size: number, ahead: number): BlobValue | undefined {
-    const value = ahead > 0 || size > BLOB_NOW_BYTES_MAX ? undefined : file.valueNow(offset, size);
-    if (value === undefined) return undefined;
-    file.values.set(offset, value);
-    readCounts.blockReads++;
-    readCounts.blockReadBytes += value.sizeBytes;
-    this.#owner.cache.insert(value);
-    return value;
   }
 
   /** Whether a range deletion that we see hides the key's version of this sequence. */

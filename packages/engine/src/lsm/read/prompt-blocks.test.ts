@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { fromLatin1, Prng } from '@tessera/base';
+import { type DiskFile, DiskLayer, type Helpers, InlineHelpers, type OpenMode } from '@tessera/env';
+import { MemoryDisk, microtasks } from '@tessera/env/memory';
+import { CF, runRead } from '../../kv-engine.ts';
+import { WriteBatch } from '../../write-batch.ts';
+import { LsmEngine } from '../lsm-engine.ts';
+import type { LsmOptions } from '../options.ts';
+
+const KEYS = 40;
+const KIB = 1024;
+
+/** Gives all of a finished file at once, as the file system's cache does. */
+class CachingDisk extends DiskLayer {
+  readonly remote = undefined;
+  bytesAtOnceMax = 0;
+  /** Reads at once give a flipped bit. */
+  damages = false;
+
+  async open(path: string, mode: OpenMode): Promise<DiskFile> {
+    const file = await this.below.open(path, mode);
+    if (mode !== 'read') return file;
+    const contents = await this.below.readFile(path);
+    const readNow = (target: Uint8Array, position: number): boolean => {
+      this.bytesAtOnceMax = Math.max(this.bytesAtOnceMax, target.length);
+      target.set(contents.subarray(position, position + target.length));
+      if (this.damages) target[target.length >> 1] = (target[target.length >> 1] as number) ^ 1;
+      return true;
+    };
+    return Object.assign(file, { readNow });
+  }
+}
+
+const keyOf = (i: number): Uint8Array => fromLatin1(`k${100 + i}`);
+
+/** Key `i` has `sizeOf(i)` bytes of `i`. The cache holds a few of them. */
+async function filled(
+  disk: CachingDisk,
+  sizeOf: (i: number) => number,
+  more: Partial<LsmOptions>,
+): Promise<LsmEngine & AsyncDisposable> {
+  const inline = new InlineHelpers(microtasks);
+  // With inline helpers themselves snapshots would lend copies.
+  const helpers: Helpers = { threads: 0, run: (job, input, call) => inline.run(job, input, call) };
+  const engine = await LsmEngine.open({
+    ...{ directory: '/db', disk, tasks: microtasks, helpers, blockCacheBytes: 4 * sizeOf(0), ...more },
+  });
+  const batch = new WriteBatch();
+  for (let i = 0; i < KEYS; i++) batch.put(CF.default, keyOf(i), new Uint8Array(sizeOf(i)).fill(i));
+  engine.write(batch);
+  await engine.flush();
+  return Object.assign(engine, { [Symbol.asyncDispose]: () => engine.close() });
+}
+
+/** Reads in turns of a snapshot each, whose values are all checked at its end. Gives the memory that they lay in. */
+async function readInTurns(engine: LsmEngine, sizeOf: (i: number) => number, turns: number): Promise<Set<unknown>> {
+  const random = new Prng(1);
+  const buffers = new Set<unknown>();
+  for (let turn = 0; turn < turns; turn++) {
+    using snapshot = engine.snapshot();
+    const found: (readonly [number, Uint8Array | undefined])[] = [];
+    for (let read = 0; read < 10; read++) {
+      const i = random.int(0, KEYS);
+      found.push([i, await runRead(engine, snapshot, () => snapshot.get(CF.default, keyOf(i)))]);
+    }
+    for (const [i, value] of found) {
+      assert.ok(value !== undefined && Buffer.alloc(sizeOf(i), i).equals(value), `turn ${turn}, key ${i}`);
+      buffers.add(value.buffer);
+    }
+  }
+  return buffers;
+}
+
+const PLACES: Readonly<Record<string, Partial<LsmOptions>>> = {
+  tables: {},
+  'blob files': { blobs: { mode: 'normal', minBytes: KIB, compression: 'none' } },
+};
+const PACKED: Readonly<Record<string, Partial<LsmOptions>>> = {
+  'packed tables': { compression: ['zstd'] },
+  'packed blob files': { blobs: { mode: 'normal', minBytes: KIB } },
+};
+
+for (const [place, options] of Object.entries(PLACES)) {
+  it(`reads at once: large values in ${place} take the memory of those before them`, async () => {
+    const sizeOf = (i: number): number => 100 * KIB + i * 50;
+    await using engine = await filled(new CachingDisk(new MemoryDisk()), sizeOf, options);
+    const { size } = await readInTurns(engine, sizeOf, 50);
+    assert.ok(size < 40, `500 values lay in ${size} pieces of memory`);
+  });
+
+  it(`reads at once: huge values in ${place} are left to a load`, async () => {
+    const disk = new CachingDisk(new MemoryDisk());
+    const sizeOf = (i: number): number => (i % 10 === 0 ? 600 * KIB : 20 * KIB);
+    await using engine = await filled(disk, sizeOf, { ...options, blockBytes: KIB });
+    await readInTurns(engine, sizeOf, 5);
+    assert.ok(disk.bytesAtOnceMax > 0 && disk.bytesAtOnceMax < 600 * KIB, `${disk.bytesAtOnceMax} bytes at once`);
+  });
+}
+
+for (const [place, options] of Object.entries({ ...PLACES, ...PACKED })) {
+  it(`reads at once: values of all sizes in ${place} hold until their snapshot ends, and damaged ones are read again`, async () => {
+    const disk = new CachingDisk(new MemoryDisk());
+    const sizeOf = (i: number): number => ([20, 2, 16, 70, 17][i % 5] as number) * KIB + i;
+    await using engine = await filled(disk, sizeOf, options);
+    await readInTurns(engine, sizeOf, 50);
+    disk.damages = true;
+    await readInTurns(engine, sizeOf, 10);
+  });
+}
