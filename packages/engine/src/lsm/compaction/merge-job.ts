@@ -44,6 +44,8 @@ export interface MergeJobOptions {
 const STEP_OUTPUT_BYTES = 512 * 1024;
 
 const NO_STRIPE = -1;
+/** More bytes than any key has. It must be a small integer to V8: else every length and offset that follows from it, down to the copies, is a float. */
+const WHOLE_KEY = 2 ** 30;
 
 /** `cut`: the builder is complete and another follows. */
 export type StepResult = 'more' | 'cut' | 'done';
@@ -140,7 +142,7 @@ export class MergeJob {
   #add(top: MergeInput, kind: number, valueView: DataView, valueStart: number, valueEnd: number): void {
     const { keyView, keyStart, keyEnd, sequence } = top;
     this.builder.append(keyView, keyStart, keyEnd, this.#common, sequence, kind, valueView, valueStart, valueEnd);
-    this.#common = Number.MAX_SAFE_INTEGER;
+    this.#common = WHOLE_KEY;
   }
 
   #filters(top: MergeInput): boolean {
