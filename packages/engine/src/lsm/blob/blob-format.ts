@@ -11,7 +11,8 @@
  *
  * Records are in the order of keys. An index entry has RocksDB's form and kind (17), so that its sst_dump lists our tables.
  */
-import { crc32, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { crc32 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { ByteReader, type ByteWriter, corruption, readU32, writeU32 } from '../table/coding.ts';
 import type { Compression } from '../table/sealed-block.ts';
@@ -44,12 +45,16 @@ export function encodeBlobIndex(out: ByteWriter, { number, offset, size }: BlobR
   out.u8(COMPRESSION_NONE);
 }
 
+/** HOT. Of `bytes[start, end)`, without a view of them, which would cost more than the decoding. */
 export function decodeBlobIndex(bytes: Uint8Array, start: number, end: number, file: string): BlobReference {
-  const reader = new ByteReader(bytes.subarray(start, end), file);
+  const reader = new ByteReader(bytes, file, -start);
+  reader.position = start;
   if (reader.u8() !== INDEX_TYPE) reader.fail('blob index of unknown type');
-  const [number, offset, size] = [reader.varint(), reader.varint(), reader.varint()];
+  const number = reader.varint();
+  const offset = reader.varint();
+  const size = reader.varint();
   reader.u8();
-  if (!reader.done) reader.fail('blob index has a tail');
+  if (reader.position !== end) reader.fail('blob index of another size');
   return { number, offset, size };
 }
 

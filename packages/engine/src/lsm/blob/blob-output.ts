@@ -89,7 +89,7 @@ export class BlobOutput {
     this.valueBytes = valueBytes;
     this.valueStart = valueStart;
     this.valueEnd = valueEnd;
-    if (kind !== KIND_BLOB) return;
+    if (kind !== KIND_BLOB || (!this.#rule.inline && this.#relocate.size === 0)) return;
     const reference = decodeBlobIndex(valueBytes, valueStart, valueEnd, 'a blob index');
     if (!this.#rule.inline && !this.#relocate.has(reference.number)) return;
     const value = this.#source.blobValue(reference);
@@ -109,9 +109,8 @@ export class BlobOutput {
     if (this.#written + out.length === 0) appendBlobHeader(out, this.#cf, this.#number);
     const offset = this.#written + out.length;
     const { valueBytes, valueStart, valueEnd } = this;
-    const size = appendBlobRecord(
-      ...([out, this.#rule.compression, keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd] as const),
-    );
+    const { compression } = this.#rule;
+    const size = appendBlobRecord(out, compression, keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd);
     this.#entries++;
     this.#valueBytes += valueEnd - valueStart;
     this.#index.length = 0;

@@ -9,7 +9,7 @@
 import { latin1 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import type { BlobOutput } from '../blob/blob-output.ts';
-import { type ByteWriter, KIND_DELETE, KIND_PUT, viewOf } from '../table/coding.ts';
+import { type ByteWriter, KIND_DELETE, KIND_PUT, LastView } from '../table/coding.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 import { TableBuilder, type TableOptions } from '../table/table-builder.ts';
@@ -53,6 +53,7 @@ export type StepResult = 'more' | 'cut' | 'done';
 export class MergeJob {
   readonly #options: MergeJobOptions;
   readonly #deeperAt: number[];
+  readonly #blobView = new LastView();
   builder: TableBuilder;
   #started = false;
   /** The merge stands on an entry that is already dealt with. */
@@ -134,7 +135,7 @@ export class MergeJob {
     } else if (blobs === undefined) this.#add(top, kind, top.valueView, top.valueStart, top.valueEnd);
     else {
       blobs.separate(top.keyBytes, top.keyStart, top.keyEnd);
-      const view = blobs.valueBytes === top.valueBytes ? top.valueView : viewOf(blobs.valueBytes);
+      const view = blobs.valueBytes === top.valueBytes ? top.valueView : this.#blobView.of(blobs.valueBytes);
       this.#add(top, blobs.kind, view, blobs.valueStart, blobs.valueEnd);
     }
   }
