@@ -104,8 +104,13 @@ export class Ingestion {
     const check = new TableCheck(table);
     const blocksAtOnce = Math.max(1, Math.floor(READ_CHUNK_BYTES / options.blockBytes));
     let room: Uint8Array = new Uint8Array(0);
-    for (let first = 0; first < index.separators.length; first += blocksAtOnce) {
-      const read = await table.loadRun(first, first + blocksAtOnce - 1, room);
+    for (let first = 0; first < index.separators.length; ) {
+      const read = await table.loadRun(
+        first,
+        table.lastWithin(first, first + blocksAtOnce - 1, READ_CHUNK_BYTES),
+        room,
+      );
+      first += read.blocks.length;
       for (const block of read.blocks) check.add(block);
       room = read.room;
       await new Promise<void>((resolve) => options.tasks.defer(resolve));

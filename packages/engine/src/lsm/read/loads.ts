@@ -6,6 +6,9 @@ import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
 import type { MissingBlocks } from '../table/table.ts';
 import { type LsmSnapshot, PAUSE } from './lsm-snapshot.ts';
 
+/** Of blocks that are read ahead: the loop checks and copies them in one go, and the snapshot pins them. */
+const LOAD_BYTES_MAX = 1024 * 1024;
+
 export class Loads {
   readonly #cache: BlockCache;
   readonly #tasks: Tasks;
@@ -64,7 +67,7 @@ async function loadMissing(
     return;
   }
   if (table.blockCount === 0) await table.loadMeta();
-  for (const block of await table.loadBlocks(first, last)) {
+  for (const block of await table.loadBlocks(first, table.lastWithin(first, last, LOAD_BYTES_MAX))) {
     const known = table.blocks[block.ordinal];
     if (known !== undefined) {
       snapshot.pin(known);

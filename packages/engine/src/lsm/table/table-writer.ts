@@ -100,7 +100,7 @@ export class JobSource implements BlockSource {
         }
         const { table, first, last } = thrown.missing;
         if (first < 0) this.#metas.set(table, await table.loadMeta());
-        else await this.#loadRun(table, first, last);
+        else await this.#loadRun(table, first, table.lastWithin(first, last, READ_CHUNK_BYTES));
       }
     }
   }

@@ -171,6 +171,14 @@ export class Table {
     return (this.#sizes[ordinal] ?? 0) + BLOCK_TRAILER_BYTES;
   }
 
+  /** The last of blocks `[first, last]` that a read of `bytes` takes in, `first` at least. A block is as large as the values in it. */
+  lastWithin(first: number, last: number, bytes: number): number {
+    const end = this.offsetOf(first) + bytes;
+    let found = first;
+    while (found < last && found + 1 < this.blockCount && this.#endOf(found + 1) <= end) found++;
+    return found;
+  }
+
   /** Reads and checks footer, properties, range deletions (the first time), index and filter. Callers at one time share one read. */
   loadMeta(): Promise<TableMeta> {
     this.#loadingMeta ??= this.#loadMeta().finally(() => {
@@ -228,8 +236,7 @@ export class Table {
   runNow(first: number, bytes: number, room: Uint8Array): { blocks: DataBlock[]; room: Uint8Array } | undefined {
     if (!this.#file.readsNow) return undefined;
     const offset = this.offsetOf(first);
-    let last = first;
-    while (last + 1 < this.blockCount && this.#endOf(last + 1) - offset <= bytes) last++;
+    const last = this.lastWithin(first, this.blockCount, bytes);
     const length = this.#endOf(last) - offset;
     const own = room.length >= length ? room : new Uint8Array(length);
     const raw = own.subarray(0, length);
