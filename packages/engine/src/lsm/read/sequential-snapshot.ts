@@ -113,7 +113,8 @@ export class SequentialSnapshot extends LsmSnapshot {
     const room = rooms.pop() ?? new Uint8Array(READ_BYTES);
     const found = table.runNow(ordinal, goesOn ? READ_BYTES : FIRST_READ_BYTES, room);
     if (found?.room !== room) rooms.push(room);
-    if (found === undefined) return super.block(table, ordinal, ahead);
+    // Each load takes turns of the loop, so a walk that goes on asks for all that one load brings.
+    if (found === undefined) return super.block(table, ordinal, ahead > 1 ? table.blockCount : ahead);
     reads.unshift({ ...found, first: ordinal, used: true });
     return must(found.blocks[0], 'a read begins with the block that is wanted');
   }

@@ -13,6 +13,7 @@ const MIB = 1024 * 1024;
 
 class WatchedDisk extends DiskLayer {
   readonly remote = undefined;
+  reads = 0;
   readBytesMax = 0;
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
@@ -20,6 +21,7 @@ class WatchedDisk extends DiskLayer {
     const read = file.read.bind(file);
     return Object.assign(file, {
       read: (target: Uint8Array, position: number) => {
+        this.reads++;
         this.readBytesMax = Math.max(this.readBytesMax, target.length);
         return read(target, position);
       },
@@ -49,5 +51,41 @@ it('reading ahead: compactions and scans take a megabyte at most at a time, also
   assert.ok(disk.readBytesMax <= MIB, `a compaction read ${disk.readBytesMax} bytes`);
   assert.equal(await countRows(engine), ROWS);
   assert.ok(disk.readBytesMax <= MIB, `a scan read ${disk.readBytesMax} bytes`);
+  await engine.close();
+});
+
+/** With a table of so many short rows, of which nothing is in memory. */
+async function withRows(disk: WatchedDisk, rows: number): Promise<LsmEngine> {
+  const engine = await LsmEngine.open({ directory: '/db', disk, tasks: microtasks });
+  const batch = new WriteBatch();
+  for (let i = 0; i < rows; i++) batch.put(CF.default, fromLatin1(`k${100_000 + i}`), new Uint8Array(100));
+  engine.write(batch);
+  await engine.flush();
+  disk.reads = 0;
+  return engine;
+}
+
+it('reading ahead: the first read of a table takes its tail, its index, its filter and a block', async () => {
+  const disk = new WatchedDisk(new MemoryDisk());
+  const engine = await withRows(disk, 1000);
+  {
+    using snapshot = engine.snapshot();
+    assert.ok(await runRead(engine, snapshot, () => snapshot.get(CF.default, fromLatin1('k100500'))));
+  }
+  assert.equal(disk.reads, 4);
+  await engine.close();
+});
+
+it('reading ahead: the scout of gaps asks for all that a load brings as soon as it goes on', async () => {
+  const disk = new WatchedDisk(new MemoryDisk());
+  const engine = await withRows(disk, 9000);
+  for (const from of [0, 4096]) {
+    const batch = new WriteBatch();
+    for (let i = from; i < from + 4096; i++) batch.delete(CF.default, fromLatin1(`k${100_000 + i}`));
+    disk.reads = 0;
+    engine.write(batch);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  assert.ok(disk.reads > 0 && disk.reads <= 3, `${disk.reads} reads for 30 blocks`);
   await engine.close();
 });

@@ -27,7 +27,7 @@ import {
 } from './table-format.ts';
 import { checkSupported, hasTwoLevels, indexShapeOf, type Layout } from './table-layout.ts';
 
-/** Read at first: footer, metaindex and properties of any table, index and filter of small ones. */
+/** Read at first: footer, metaindex and properties of nearly any table, and its range deletions. Each further read would take turns of the loop. */
 const TAIL_BYTES = 16 * 1024;
 
 /** What a read must bring in: the table's meta (`first` is -1) or its blocks `[first, last]`. */
@@ -313,15 +313,15 @@ export class Table {
     this.#checksum = footer.checksum;
     this.#context = footer.context;
     const handles = new Map<string, BlockHandle>();
-    eachEntry(await this.#readBlock(footer.metaindex), this.path, footer.metaindex.offset, (key, value) => {
+    eachEntry(await this.#readBlock(footer.metaindex, tail), this.path, footer.metaindex.offset, (key, value) => {
       const handle = readHandle(new ByteReader(value, this.path, footer.metaindex.offset));
       if (handle.offset + handle.size + BLOCK_TRAILER_BYTES > footerAt) {
         throw corruption(this.path, footer.metaindex.offset, 'metaindex names a block beyond the file');
       }
       handles.set(fromUtf8(key), handle);
     });
-    const properties = await this.#loadProperties(handles.get(PROPERTIES_BLOCK));
-    this.tombstones = await this.#loadTombstones(handles.get(RANGE_DELETION_BLOCK));
+    const properties = await this.#loadProperties(handles.get(PROPERTIES_BLOCK), tail);
+    this.tombstones = await this.#loadTombstones(handles.get(RANGE_DELETION_BLOCK), tail);
     const versioned = handles.get(VERSIONED_FILTER_NAME);
     const filter = versioned ?? handles.get(FILTER_NAME);
     const index = footer.index ?? handles.get(INDEX_BLOCK);
@@ -332,19 +332,19 @@ export class Table {
     return layout;
   }
 
-  async #loadProperties(handle: BlockHandle | undefined): Promise<Map<string, Uint8Array>> {
+  async #loadProperties(handle: BlockHandle | undefined, tail: Uint8Array): Promise<Map<string, Uint8Array>> {
     const properties = new Map<string, Uint8Array>();
     if (handle === undefined) return properties;
-    eachEntry(await this.#readBlock(handle), this.path, handle.offset, (key, value) => {
+    eachEntry(await this.#readBlock(handle, tail), this.path, handle.offset, (key, value) => {
       properties.set(fromUtf8(key), value.slice());
     });
     return properties;
   }
 
-  async #loadTombstones(handle: BlockHandle | undefined): Promise<RangeTombstones> {
+  async #loadTombstones(handle: BlockHandle | undefined, tail: Uint8Array): Promise<RangeTombstones> {
     const tombstones = new RangeTombstones();
     if (handle === undefined) return tombstones;
-    eachEntry(await this.#readBlock(handle), this.path, handle.offset, (key, value) => {
+    eachEntry(await this.#readBlock(handle, tail), this.path, handle.offset, (key, value) => {
       const end = key.length - TRAILER_BYTES;
       if (end < 0 || key[end] !== KIND_RANGE_DELETE) throw corruption(this.path, handle.offset, 'no range deletion');
       const sequence = this.globalSequence > 0 ? this.globalSequence : readSequence(key, end);
@@ -353,8 +353,12 @@ export class Table {
     return tombstones;
   }
 
-  async #readBlock(handle: BlockHandle): Promise<Uint8Array> {
-    const raw = await this.#read(handle.offset, handle.size + BLOCK_TRAILER_BYTES);
+  /** `tail` is the end of the file; a block that lies in it is a view of it. */
+  async #readBlock(handle: BlockHandle, tail?: Uint8Array): Promise<Uint8Array> {
+    const length = handle.size + BLOCK_TRAILER_BYTES;
+    const at = handle.offset - this.sizeBytes + (tail?.length ?? 0);
+    const raw =
+      tail !== undefined && at >= 0 ? tail.subarray(at, at + length) : await this.#read(handle.offset, length);
     return openBlock(raw, this.#checksum, this.path, handle.offset, this.#context);
   }
 
