@@ -59,7 +59,7 @@ const STORE_ADDRESS = '127.0.0.1:20160';
  */
 export async function openEmbedded(directory: string, options: EmbeddedOptions = {}): Promise<Client> {
   const outer = options.env ?? createNodeEnv({ log: options.log ?? silentLogger });
-  const env: Env = { ...outer, network: new MemoryNetwork(outer.tasks) };
+  const env: Env = { ...outer, network: new MemoryNetwork(outer.tasks, outer.memory) };
   await using parts = new AsyncDisposableStack();
   try {
     const { signal } = options;

@@ -119,4 +119,6 @@ export interface Memory {
   usedBytes(): number;
   /** Has the runtime collect its garbage at once: tens of milliseconds. */
   collect(): void;
+  /** So many bytes came in a buffer of their own, which will soon be garbage. The network of the system tells by itself. */
+  received?(bytes: number): void;
 }

@@ -13,7 +13,7 @@ import type {
   Network,
   Socket,
 } from '../network.ts';
-import type { Tasks } from '../ports.ts';
+import type { Memory, Tasks } from '../ports.ts';
 import { MemorySocket } from './socket.ts';
 
 const FIRST_FREE_PORT = 40_000;
@@ -21,11 +21,13 @@ const DEFAULT_MAX_BODY_BYTES = 16 * 1024 * 1024;
 
 export class MemoryNetwork implements Network {
   readonly #tasks: Tasks;
+  readonly #memory: Memory | undefined;
   readonly #listeners = new Map<number, ListenOptions>();
   #nextPort = FIRST_FREE_PORT;
 
-  constructor(tasks: Tasks) {
+  constructor(tasks: Tasks, memory?: Memory) {
     this.#tasks = tasks;
+    this.#memory = memory;
   }
 
   async listen(options: ListenOptions): Promise<Listener> {
@@ -56,7 +58,7 @@ export class MemoryNetwork implements Network {
         const onSocket = this.#listeners.get(port)?.onSocket;
         if (tls !== undefined) return reject(new NetworkError('connect to', address, 'ENOTSUP'));
         if (onSocket === undefined) return reject(new NetworkError('connect to', address, 'ECONNREFUSED'));
-        const [client, server] = MemorySocket.pair(`127.0.0.1:${this.#nextPort++}`, address, this.#tasks);
+        const [client, server] = MemorySocket.pair(`127.0.0.1:${this.#nextPort++}`, address, this.#tasks, this.#memory);
         onSocket(server);
         assert(server.attached, 'onSocket attaches before it returns');
         resolve(client);

@@ -5,7 +5,7 @@
 import { assert, copyBytes } from '@tessera/base';
 import { NetworkError } from '../faults.ts';
 import type { Socket, SocketEvents } from '../network.ts';
-import type { Tasks } from '../ports.ts';
+import type { Memory, Tasks } from '../ports.ts';
 
 interface Parcel {
   readonly bytes: Uint8Array;
@@ -17,6 +17,7 @@ export class MemorySocket implements Socket {
   readonly alpnProtocol = undefined;
   readonly peerCommonName = undefined;
   readonly #tasks: Tasks;
+  readonly #memory: Memory | undefined;
   readonly #peer: MemorySocket;
   #events: SocketEvents | undefined;
   /** Written by us, not delivered yet. */
@@ -28,18 +29,26 @@ export class MemorySocket implements Socket {
   #closed = false;
   #scheduled = false;
 
-  private constructor(address: string, peerAddress: string, tasks: Tasks, peer?: MemorySocket) {
+  private constructor(
+    address: string,
+    peerAddress: string,
+    tasks: Tasks,
+    memory: Memory | undefined,
+    peer?: MemorySocket,
+  ) {
     this.peerAddress = peerAddress;
     this.#tasks = tasks;
-    this.#peer = peer ?? new MemorySocket(peerAddress, address, tasks, this);
+    this.#memory = memory;
+    this.#peer = peer ?? new MemorySocket(peerAddress, address, tasks, memory, this);
   }
 
   static pair(
     clientAddress: string,
     serverAddress: string,
     tasks: Tasks,
+    memory?: Memory,
   ): [client: MemorySocket, server: MemorySocket] {
-    const client = new MemorySocket(clientAddress, serverAddress, tasks);
+    const client = new MemorySocket(clientAddress, serverAddress, tasks, memory);
     return [client, client.#peer];
   }
 
@@ -64,6 +73,7 @@ export class MemorySocket implements Socket {
       if (this.#finished && !this.#closed) this.#close(new NetworkError('connection to', this.peerAddress, 'EPIPE'));
       return;
     }
+    this.#memory?.received?.(bytes.length);
     this.#outgoing.push({ bytes: copyBytes(bytes), done });
     this.#bufferedBytes += bytes.length;
     this.#schedule();

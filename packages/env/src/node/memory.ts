@@ -17,6 +17,7 @@ export function nodeMemory(loops: number): Memory {
       collect ??= collector();
       collect();
     },
+    received,
   };
 }
 
