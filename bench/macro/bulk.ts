@@ -22,7 +22,7 @@ import { collect, env, keysOf, PAIR_BYTES, PAIRS, pairsOf, rangeOf, settle } fro
 
 /** In the first ones V8 compiles what the others run. */
 const WARM_UP = 4;
-const ROUNDS = 3;
+const ROUNDS = 7;
 /** Without a backup, as long as one takes. */
 const QUIET_MS = 1500;
 
@@ -123,7 +123,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
   const root = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
   if (wanted.includes('replicas')) {
     rmSync(root, { recursive: true, force: true });
-    return await threeReplicas(wanted, pairsOf, collect);
+    return await threeReplicas(wanted);
   }
   const placeOf = (round: number) => {
     const place = storageOf(join(root, `backup-${round}`));

@@ -7,12 +7,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PairLoader } from '@tessera/backup';
 import { openEmbedded } from '@tessera/embedded';
-import { collect, PAIRS, pairsOf, settle } from './rounds.ts';
+import type { Pair } from './replicas.ts';
+import { collect, PAIRS, PARTS, partsOf, settle } from './rounds.ts';
 
 const BATCH = 2000;
 
 export type Way = 'batchPut' | 'tables';
 
+/** Of `PAIRS` pairs. */
 export interface LoadedRound {
   readonly ms: number;
   readonly cpuUs: number;
@@ -22,21 +24,22 @@ const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-loading-'));
 const db = await openEmbedded(directory);
 const loader = new PairLoader(db, { raw: true });
 
+async function put(pairs: readonly Pair[]): Promise<void> {
+  for (let at = 0; at < PAIRS; at += BATCH) {
+    await db.raw.batchPut(pairs.slice(at, at + BATCH).map(({ key, value }) => [key, value] as const));
+  }
+}
+
 async function load(way: Way, round: number): Promise<LoadedRound> {
-  const pairs = pairsOf(round);
+  const parts = partsOf(round);
   collect();
   const startedMs = performance.now();
   const cpu = process.cpuUsage();
-  if (way === 'tables') await loader.load(pairs);
-  else {
-    for (let at = 0; at < PAIRS; at += BATCH) {
-      await db.raw.batchPut(pairs.slice(at, at + BATCH).map(({ key, value }) => [key, value] as const));
-    }
-  }
+  for (const pairs of parts) await (way === 'tables' ? loader.load(pairs) : put(pairs));
   const ms = performance.now() - startedMs;
   await settle();
   const { user, system } = process.cpuUsage(cpu);
-  return { ms, cpuUs: user + system };
+  return { ms: ms / PARTS, cpuUs: (user + system) / PARTS };
 }
 
 process.on('message', ({ way, round }: { way: Way; round: number }) => {

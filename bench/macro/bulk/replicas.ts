@@ -11,6 +11,7 @@ import { type Client, connect } from '@tessera/client';
 import { type Figures, type Row, row, summary } from '../../harness/row.ts';
 import { type Contender, startOurs } from '../kv-load/contenders.ts';
 import { recordsOf } from './records.ts';
+import { collect, partsOf } from './rounds.ts';
 
 export interface Pair {
   readonly key: Uint8Array;
@@ -20,8 +21,6 @@ export interface Pair {
 /** In the first ones V8 compiles what the others run, which a load of terabytes does once. */
 const WARM_UP = 6;
 const ROUNDS = 5;
-/** Tables are for large data: a round has so many times what `pairsOf` gives, some 150 MiB. */
-const PARTS = 3;
 const BATCH = 2000;
 /** A cluster with nothing to do uses less than so much CPU in such a while. */
 const QUIET_US = 70_000;
@@ -58,14 +57,9 @@ async function round({ cluster, load }: Side, pairs: readonly Pair[]): Promise<F
   };
 }
 
-/** `pairsOf` gives new keys for each round; `wanted` may name one row. */
-export async function threeReplicas(
-  wanted: readonly string[],
-  pairsOf: (round: number) => readonly Pair[],
-  collect: () => void,
-): Promise<Row[]> {
-  const bytesBy = (round: number): readonly Pair[] =>
-    Array.from({ length: PARTS }, (_, i) => pairsOf(round * PARTS + i)).flat();
+/** `wanted` may name one row. */
+export async function threeReplicas(wanted: readonly string[]): Promise<Row[]> {
+  const bytesBy = (round: number): readonly Pair[] => partsOf(round).flat();
   const recordsBy = (round: number): readonly Pair[] => {
     const keys = bytesBy(round);
     const values = recordsOf(keys.length, round);
@@ -77,11 +71,11 @@ export async function threeReplicas(
   ] as const;
   const named = all.filter(([name]) => wanted.includes(name));
   const rows: Row[] = [];
-  for (const [name, pairs] of named.length > 0 ? named : all) rows.push(await measured(name, pairs, collect));
+  for (const [name, pairs] of named.length > 0 ? named : all) rows.push(await measured(name, pairs));
   return rows;
 }
 
-async function measured(name: string, pairsOf: (round: number) => readonly Pair[], collect: () => void): Promise<Row> {
+async function measured(name: string, pairsOf: (round: number) => readonly Pair[]): Promise<Row> {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
   await using parts = new AsyncDisposableStack();
   parts.defer(() => rmSync(directory, { recursive: true, force: true }));

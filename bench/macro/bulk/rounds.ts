@@ -3,6 +3,8 @@ import { silentLogger, utf8 } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 
 export const PAIRS = 120_000;
+/** Tables are for large data, and whoever begins after a pause finds cold caches: a round of loads has so many times `PAIRS`, some 150 MiB. */
+export const PARTS = 3;
 const VALUE_BYTES = 400;
 export const PAIR_BYTES: number = 16 + VALUE_BYTES;
 /** A process with little to do uses less than so much CPU in such a while. */
@@ -25,6 +27,9 @@ export const pairsOf = (round: number): { key: Uint8Array; value: Uint8Array }[]
       value: random.subarray(at, at + VALUE_BYTES),
     };
   });
+
+export const partsOf = (round: number): ReturnType<typeof pairsOf>[] =>
+  Array.from({ length: PARTS }, (_, i) => pairsOf(round * PARTS + i));
 
 /** What was before has left garbage, which is not the next one's. */
 export const collect = (): void => env.memory?.collect();
