@@ -2,14 +2,13 @@
  * ImportSST/BatchDownload: several tables of a backup become one that a region can ingest. BatchDownloadLatestMVCC: of each key only the newest version,
  * with its value, so that the history of a log backup's tables need not be loaded (`download_files_ext_*` of TiKV's importer).
  */
-import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
-import { dataKey, decodeWriteRecord, TIMESTAMP_BYTES, versionedKey } from '@tessera/codec';
-import { columnFamilyByName, type ExternalTable, ExternalTableWriter } from '@tessera/engine';
+import { compareBytes, EMPTY_BYTES } from '@tessera/base';
+import { columnFamilyByName, type ExternalTable } from '@tessera/engine';
 import { type DownloadRequest, DownloadRequestType, type RangeInit, SSTMeta } from '@tessera/proto/import_sstpb';
-import { type DownloadWorld, fetchTable, Rewrite } from './download.ts';
+import { type DownloadWorld, fetchTable } from './download.ts';
 import { ImportError } from './import-error.ts';
 import type { NewTable } from './import-files.ts';
-import { MergedTables } from './merged-tables.ts';
+import { rewriteTables } from './rewrite-tables.ts';
 
 /** The first and last key that is here now, and the tables that have them. */
 export interface BatchDownloaded {
@@ -37,19 +36,19 @@ export async function batchDownload(
         throw new ImportError(`Cannot read ${name}: ${error instanceof Error ? error.message : error}`);
       });
     }
-    const rewrite = new Rewrite(world.disk, copy(request, { sst: meta }));
-    const writers: ExternalTableWriter[] = [];
-    try {
-      for (const [i, output] of outputs.entries()) {
-        const cf = columnFamilyByName(output.cfName) ?? 0;
-        writers.push(await ExternalTableWriter.create(world.disk, tables[i]?.path ?? '', cf, { compression: 'zstd' }));
-      }
-      const merge = new Merge(world, rewrite, fetched, writers);
-      await (latest ? merge.latest() : merge.all());
-      return await merge.finish(outputs, tables);
-    } finally {
-      for (const writer of writers) await writer.close();
+    const rewritten = await rewriteTables(world, copy(request, { sst: meta }), {
+      way: latest ? 'latest' : 'all',
+      tables: fetched,
+      outputs: tables.map(({ path }, i) => ({ path, cf: columnFamilyByName(outputs[i]?.cfName ?? '') ?? 0 })),
+    });
+    if (rewritten === undefined) return undefined;
+    const ssts: SSTMeta[] = [];
+    for (const [i, table] of tables.slice(0, rewritten.tables).entries()) {
+      const length = (await world.disk.stat(table.path))?.sizeBytes ?? 0;
+      await table.keep();
+      ssts.push(copy(outputs[i] as SSTMeta, { length }));
     }
+    return { range: rewritten.range, ssts };
   } finally {
     for (const table of tables) await table.discard();
     for (const { path } of fetched) await world.disk.remove(path).catch(() => {});
@@ -97,109 +96,4 @@ function commonMeta(request: DownloadRequest, latest: boolean): SSTMeta {
   const cfName = latest ? 'write' : ([...families][0] ?? 'default');
   const range = Object.assign(Object.create(Object.getPrototypeOf(sst.range ?? {})), { start, end });
   return copy(sst, { cfName, range });
-}
-
-class Merge {
-  readonly #world: DownloadWorld;
-  readonly #rewrite: Rewrite;
-  readonly #tables: readonly ExternalTable[];
-  readonly #writers: readonly ExternalTableWriter[];
-  #first: Uint8Array | undefined;
-  #last: Uint8Array = EMPTY_BYTES;
-  #values = 0;
-
-  constructor(
-    world: DownloadWorld,
-    rewrite: Rewrite,
-    tables: readonly ExternalTable[],
-    writers: readonly ExternalTableWriter[],
-  ) {
-    this.#world = world;
-    this.#rewrite = rewrite;
-    this.#tables = tables;
-    this.#writers = writers;
-  }
-
-  async all(): Promise<void> {
-    const [writer] = this.#writers as [ExternalTableWriter];
-    const rows = new MergedTables(this.#world.disk, this.#tables);
-    try {
-      while (await rows.next()) {
-        if (!this.#rewrite.takes(rows.key)) continue;
-        const key = this.#rewrite.keyOf(rows.key);
-        if (rows.isDelete) writer.delete(key);
-        else writer.add(key, this.#rewrite.valueOf(rows.value));
-        this.#note(key);
-        await writer.write();
-      }
-    } finally {
-      await rows.close();
-    }
-  }
-
-  async latest(): Promise<void> {
-    const [writes, defaults] = this.#writers as [ExternalTableWriter, ExternalTableWriter];
-    const { disk } = this.#world;
-    const records = new MergedTables(
-      disk,
-      this.#tables.filter(({ cf }) => cf === columnFamilyByName('write')),
-    );
-    const values = new MergedTables(
-      disk,
-      this.#tables.filter(({ cf }) => cf !== columnFamilyByName('write')),
-    );
-    /** The last key that has its version. */
-    let done: Uint8Array | undefined;
-    let hasValue = await values.next();
-    try {
-      while (await records.next()) {
-        const user = records.key.subarray(0, -TIMESTAMP_BYTES);
-        if (records.isDelete || (done !== undefined && compareBytes(user, done) === 0)) continue;
-        if (!this.#rewrite.takes(records.key)) continue;
-        const { kind, shortValue, startTs } = decodeWriteRecord(records.value);
-        if (kind !== 'put' && kind !== 'delete') continue;
-        done = user.slice();
-        const key = this.#rewrite.keyOf(records.key);
-        if (kind === 'put' && shortValue === undefined) {
-          const wanted = versionedKey(dataKey(done), startTs).subarray(1);
-          while (hasValue && compareBytes(values.key, wanted) < 0) hasValue = await values.next();
-          if (!hasValue || compareBytes(values.key, wanted) !== 0) {
-            throw new ImportError(`default value missing for a key at start_ts ${startTs}`);
-          }
-          const moved = versionedKey(key.subarray(0, -TIMESTAMP_BYTES), startTs);
-          defaults.add(moved, values.value);
-          this.#note(moved);
-          this.#values++;
-          await defaults.write();
-        }
-        writes.add(key, records.value);
-        this.#note(key);
-        await writes.write();
-      }
-    } finally {
-      await records.close();
-      await values.close();
-    }
-  }
-
-  /** Keeps the tables that have rows. */
-  async finish(metas: readonly SSTMeta[], tables: readonly NewTable[]): Promise<BatchDownloaded | undefined> {
-    if (this.#first === undefined) return undefined;
-    const ssts: SSTMeta[] = [];
-    for (const [i, writer] of this.#writers.entries()) {
-      const [meta, table] = [metas[i], tables[i]];
-      if (meta === undefined || table === undefined || (i === 1 && this.#values === 0)) continue;
-      await writer.finish({ sync: true });
-      const length = (await this.#world.disk.stat(table.path))?.sizeBytes ?? 0;
-      await table.keep();
-      ssts.push(copy(meta, { length }));
-    }
-    return { range: { start: this.#first, end: this.#last }, ssts };
-  }
-
-  #note(moved: Uint8Array): void {
-    const key = moved.subarray(1);
-    if (this.#first === undefined || compareBytes(key, this.#first) < 0) this.#first = concatBytes(key);
-    if (compareBytes(key, this.#last) > 0) this.#last = concatBytes(key);
-  }
 }

@@ -4,7 +4,7 @@
  */
 import { describeError, type Logger } from '@tessera/base';
 import { LsmEngine, runRead } from '@tessera/engine';
-import type { Clock, Disk, Tasks } from '@tessera/env';
+import type { Clock, Disk, Memory, Tasks } from '@tessera/env';
 import { type GrpcServerFace, PushedStream, type ServerCall, Status } from '@tessera/grpc';
 import * as sst from '@tessera/proto/import_sstpb';
 import type { Context } from '@tessera/proto/kvrpcpb';
@@ -21,17 +21,18 @@ import { ImportMode, SpeedLimits, Suspension } from './import-mode.ts';
 import { type IngestOptions, Ingests } from './ingest.ts';
 import { type PairTables, RawTables, TxnTables } from './pair-tables.ts';
 import { holdRegion } from './region-read.ts';
+import type { RewriteWorld } from './rewrite-tables.ts';
 import type { TableRooms } from './table-rooms.ts';
 import { Upload } from './upload.ts';
 
 const { ImportSST } = sst;
 
-export interface ImportServiceOptions extends Omit<IngestOptions, 'level0FilesMax'> {
+export interface ImportServiceOptions extends Omit<IngestOptions, 'level0FilesMax'>, RewriteWorld {
   readonly clock: Clock;
+  readonly memory: Memory | undefined;
   readonly tasks: Tasks;
   readonly log: Logger;
   readonly background: BackgroundMetrics;
-  readonly disk: Disk;
   /** Where backups in directories lie: not encrypted as this store's own files are. */
   readonly outside: Disk;
   readonly files: ImportFiles;

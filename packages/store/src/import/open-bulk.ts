@@ -1,4 +1,5 @@
 /** What moves data in bulk into and out of a store that is being put together: imports and backups. */
+import { Cancellation } from '@tessera/env';
 import type { GrpcServerFace } from '@tessera/grpc';
 import { BackupService, type LocalPeer } from '../backup/backup-service.ts';
 import { pauseMetrics, registerVolumePreparation } from '../backup/volume-preparation.ts';
@@ -30,12 +31,26 @@ function openImports(
   { store, kv, engine, imports }: Replicated,
   { server, peerStreams, storages, logBackup }: BulkParts,
 ): void {
-  const { clock, tasks, random } = env;
+  const { clock, tasks, random, helpers, memory } = env;
+  const cancellation = new Cancellation();
   const log = parent.child({ name: 'import' });
   const regionOf = (regionId: number) => store.peers.get(regionId)?.region;
   const rooms = new TableRooms(encryption.disk);
   const service = new ImportService({
-    ...{ clock, tasks, random, log, kv, engine, regionOf, outside: env.disk, background },
+    ...{
+      clock,
+      tasks,
+      random,
+      log,
+      kv,
+      engine,
+      regionOf,
+      outside: env.disk,
+      background,
+      helpers,
+      memory,
+      cancellation,
+    },
     ...{ disk: encryption.disk, files: imports, rooms, api: apiOf(online.current), streams: peerStreams },
     refusalOf: (regionId) => logBackup?.refusalOfTables(regionId),
     ingested: async (regionId, metas) => await logBackup?.takeTables(regionId, metas),
@@ -50,6 +65,7 @@ function openImports(
   const interval = online.current['raftstore.cleanup-import-sst-interval'];
   const cleanUp = new CleanUp({ clock, log, files: imports, rooms, regionOf, flush }, interval);
   parts.defer(async () => {
+    cancellation.cancel();
     service.mode.close();
     await cleanUp.close();
   });
