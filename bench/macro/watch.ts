@@ -16,7 +16,10 @@ import { regionKey, type Writing } from './watch/writer.ts';
 
 const REGIONS = 1000;
 const KEYS_PER_SECOND = 10_000;
-const WINDOWS = 3;
+/** Flushes and collections of garbage fall into one window or another: few say little. */
+const WINDOWS = 13;
+/** V8 compiles in them. */
+const WARM_UP_WINDOWS = 1;
 const WINDOW_MS = 6000;
 
 interface Written {
@@ -44,11 +47,11 @@ export async function run(): Promise<Row[]> {
     if (done.problem !== undefined) throw new Error(done.problem);
     return { ...done, cpuUs: store.cpuUs() - before };
   };
-  await write(WINDOW_MS);
   const [alone, followed]: [number[], number[]] = [[], []];
   const lags: number[] = [];
   const rates: number[] = [];
-  for (let i = 0; i < WINDOWS; i++) {
+  for (let i = -WARM_UP_WINDOWS; i < WINDOWS; i++) {
+    if (i === 0) for (const list of [alone, followed, lags, rates]) list.length = 0;
     const without = await write(WINDOW_MS);
     alone.push(without.cpuUs / without.keys);
     const watch = client.watch();
@@ -67,9 +70,9 @@ export async function run(): Promise<Row[]> {
     await watch.close();
     await reading;
   }
-  const extra = median(followed) - median(alone);
+  const extras = followed.map((cpuUs, i) => cpuUs - (alone[i] ?? 0));
   console.log(
-    `${Math.round(median(rates))} keys a second; a change costs the store ${extra.toFixed(1)} us more when it is followed`,
+    `${Math.round(median(rates))} keys a second; a change costs the store ${median(extras).toFixed(1)} us more when it is followed (${Math.min(...extras).toFixed(1)} to ${Math.max(...extras).toFixed(1)})`,
   );
   const figures = (cpuUsPerOp: number, of: readonly number[]): Figures => ({
     ...{ cpuUsPerOp, opsPerSec: Math.round(median(rates)), p50Ms: quantile(of, 0.5), p99Ms: quantile(of, 0.99) },
