@@ -5,10 +5,9 @@
 import { compareBytes, EMPTY_BYTES } from '@tessera/base';
 import { columnFamilyByName, type ExternalTable } from '@tessera/engine';
 import { type DownloadRequest, DownloadRequestType, type RangeInit, SSTMeta } from '@tessera/proto/import_sstpb';
-import { type DownloadWorld, fetchTable } from './download.ts';
+import { type DownloadWorld, fetchTable, rewriteTables } from './download.ts';
 import { ImportError } from './import-error.ts';
 import type { NewTable } from './import-files.ts';
-import { rewriteTables } from './rewrite-tables.ts';
 
 /** The first and last key that is here now, and the tables that have them. */
 export interface BatchDownloaded {

@@ -5,20 +5,24 @@
  */
 import { createDecipheriv } from 'node:crypto';
 import { columnFamilyByName, type ExternalTable, externalTableBounds } from '@tessera/engine';
-import type { Clock, Disk, Memory } from '@tessera/env';
+import type { Cancellation, Clock, Disk, Helpers, Memory } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
-import type { DownloadRequest, RangeInit, SSTMeta } from '@tessera/proto/import_sstpb';
+import { DownloadRequest, type RangeInit, type SSTMeta } from '@tessera/proto/import_sstpb';
 import { cipherOf } from '../backup/backup-table.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import { ImportError } from './import-error.ts';
 import type { ImportFiles } from './import-files.ts';
 import { Rewrite } from './rewrite.ts';
-import { type RewriteWorld, rewriteTables } from './rewrite-tables.ts';
+import { job, type Rewriting, type Rewritten } from './rewrite-tables.ts';
 
 /** A restore has many downloads under way, of some 100 MiB each. */
 const PIECE_BYTES = 4 * 1024 * 1024;
 
-export interface DownloadWorld extends RewriteWorld {
+export interface DownloadWorld {
+  readonly disk: Disk;
+  readonly helpers: Helpers;
+  /** When the store stops. */
+  readonly cancellation: Cancellation;
   /** Where external storage in directories lies. */
   readonly outside: Disk;
   readonly clock: Clock;
@@ -65,6 +69,16 @@ async function fit(
   }
   const outputs = [{ cf: fetched.cf, path }];
   return (await rewriteTables(world, request, { way: 'one', tables: [fetched], outputs }))?.range;
+}
+
+/** Undefined: no row lies in the region. */
+export function rewriteTables(
+  { disk, helpers, cancellation }: DownloadWorld,
+  { sst, rewriteRule, requestType }: DownloadRequest,
+  rewriting: Rewriting,
+): Promise<Rewritten | undefined> {
+  const request = DownloadRequest.encode({ sst, rewriteRule, requestType }).slice();
+  return helpers.run(job, { ...rewriting, request }, { disk, cancellation, answer: () => undefined });
 }
 
 /** The table of a backup as it was written there, decrypted. */

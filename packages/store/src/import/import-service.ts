@@ -4,7 +4,7 @@
  */
 import { describeError, type Logger } from '@tessera/base';
 import { LsmEngine, runRead } from '@tessera/engine';
-import type { Clock, Disk, Memory, Tasks } from '@tessera/env';
+import type { Clock, Disk, Tasks } from '@tessera/env';
 import { type GrpcServerFace, PushedStream, type ServerCall, Status } from '@tessera/grpc';
 import * as sst from '@tessera/proto/import_sstpb';
 import type { Context } from '@tessera/proto/kvrpcpb';
@@ -13,6 +13,7 @@ import { RateLimiter } from '@tessera/raftstore';
 import { EMPTY_CONTEXT, type StorageApi } from '@tessera/storage';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import { ClientStream, type StreamWork } from './client-stream.ts';
+import type { DownloadWorld } from './download.ts';
 import { duplicatesFrom, findDuplicates } from './duplicates.ts';
 import { registerFetches } from './fetches.ts';
 import { errorMessage, ImportError } from './import-error.ts';
@@ -21,15 +22,15 @@ import { ImportMode, SpeedLimits, Suspension } from './import-mode.ts';
 import { type IngestOptions, Ingests } from './ingest.ts';
 import { type PairTables, RawTables, TxnTables } from './pair-tables.ts';
 import { holdRegion } from './region-read.ts';
-import type { RewriteWorld } from './rewrite-tables.ts';
 import type { TableRooms } from './table-rooms.ts';
 import { Upload } from './upload.ts';
 
 const { ImportSST } = sst;
 
-export interface ImportServiceOptions extends Omit<IngestOptions, 'level0FilesMax'>, RewriteWorld {
+export interface ImportServiceOptions
+  extends Omit<IngestOptions, 'level0FilesMax'>,
+    Pick<DownloadWorld, 'helpers' | 'cancellation' | 'memory'> {
   readonly clock: Clock;
-  readonly memory: Memory | undefined;
   readonly tasks: Tasks;
   readonly log: Logger;
   readonly background: BackgroundMetrics;

@@ -9,7 +9,7 @@ import {
   ExternalTableWriter,
   readExternalTable,
 } from '@tessera/engine';
-import type { Cancellation, Disk, Helpers, Job, JobContext } from '@tessera/env';
+import type { Job, JobContext } from '@tessera/env';
 import { DownloadRequest, type RangeInit } from '@tessera/proto/import_sstpb';
 import { ImportError } from './import-error.ts';
 import { MergedTables } from './merged-tables.ts';
@@ -17,14 +17,7 @@ import { Rewrite } from './rewrite.ts';
 
 const READ_BYTES = 1024 * 1024;
 
-export interface RewriteWorld {
-  readonly disk: Disk;
-  readonly helpers: Helpers;
-  /** When the store stops. */
-  readonly cancellation: Cancellation;
-}
-
-interface Rewriting {
+export interface Rewriting {
   /** The rows of one table; those of all; or of each key the newest version, whose long value goes to a second output. */
   readonly way: 'one' | 'all' | 'latest';
   readonly tables: readonly ExternalTable[];
@@ -36,16 +29,6 @@ export interface Rewritten {
   readonly range: RangeInit;
   /** So many of the outputs, from the first on, have rows. They are whole and synced. */
   readonly tables: number;
-}
-
-/** Undefined: no row lies in the region. */
-export function rewriteTables(
-  { disk, helpers, cancellation }: RewriteWorld,
-  { sst, rewriteRule, requestType }: DownloadRequest,
-  rewriting: Rewriting,
-): Promise<Rewritten | undefined> {
-  const request = DownloadRequest.encode({ sst, rewriteRule, requestType }).slice();
-  return helpers.run(job, { ...rewriting, request }, { disk, cancellation, answer: () => undefined });
 }
 
 export const job: Job<Rewriting & { readonly request: Uint8Array }, Rewritten | undefined> = {
