@@ -44,3 +44,39 @@ test('entry cache: emptied for want of memory, but for what is not on disk yet',
   assert.equal(log.evictCache(), BYTES);
   await log.close();
 });
+
+test('entry cache: large entries leave when their owner is done with them, but not before they are on disk', async () => {
+  const log = await RaftLog.open(createMemoryEnv({ seed: 1 }), { directory: '/log', segmentBytes: 1 << 20 });
+  const append = (index: number, bytes: number) =>
+    log.append(1, [{ index, term: 1, data: new Uint8Array(bytes).fill(index) }]);
+  const cached = () => [1, 2, 3, 4].filter((index) => log.entries(1, index, index + 1) !== undefined);
+  append(1, 5 * BYTES);
+  append(2, BYTES);
+  await log.flushed();
+  append(3, 5 * BYTES);
+  append(4, 5 * BYTES);
+  log.release(1, 3);
+  assert.deepEqual(cached(), [2, 3, 4]);
+  await log.flushed();
+  log.release(1, 3);
+  assert.deepEqual([cached(), log.cache.bytes], [[2, 4], 6 * BYTES]);
+  const [third] = await log.load(1, 3, 4);
+  assert.deepEqual(third?.data, new Uint8Array(5 * BYTES).fill(3));
+  assert.equal(log.evictCache(), 6 * BYTES);
+  await log.close();
+});
+
+test('entry cache: an old entry is still found and evicted after thousands behind it were released', async () => {
+  const log = await RaftLog.open(createMemoryEnv({ seed: 1 }), { directory: '/log', segmentBytes: 1 << 24 });
+  log.append(2, [{ index: 1, term: 1, data: new Uint8Array(BYTES) }]);
+  const data = new Uint8Array(5 * BYTES);
+  for (let index = 1; index <= 3000; index++) {
+    log.append(1, [{ index, term: 1, data }]);
+    if (index % 100 !== 0) continue;
+    await log.flushed();
+    log.release(1, index);
+  }
+  assert.equal(log.entries(2, 1, 2)?.length, 1);
+  assert.deepEqual([log.evictCache(), log.cache.bytes], [BYTES, 0]);
+  await log.close();
+});

@@ -21,7 +21,7 @@ import {
 import { ITEM, type LogEntry, PayloadWriter } from './items.ts';
 import type { RaftLogOptions } from './options.ts';
 import { recover } from './recovery.ts';
-import { type BatchPlace, liveIn, RegionIndex, type Slot } from './region-index.ts';
+import { type BatchPlace, liveIn, RegionIndex, runsOf, type Slot } from './region-index.ts';
 import { RECYCLED_SUFFIX, SegmentFiles, writeDurably } from './segments.ts';
 
 const SEGMENT_BYTES = 64 << 20;
@@ -149,6 +149,12 @@ export class RaftLog {
   /** Memory is short: entries that are on disk leave the cache. Gives their bytes. */
   evictCache(): number {
     return this.cache.evict(this.#syncedSequence, 0);
+  }
+
+  /** The owner will hardly read the region's entries up to `index` again: large ones leave the cache. */
+  release(region: number, index: number): void {
+    const entries = this.#regions.get(region);
+    if (entries !== undefined) this.cache.release(entries, index, this.#syncedSequence);
   }
 
   #region(id: number): RegionIndex {
@@ -344,11 +350,7 @@ export class RaftLog {
       this.#pending.state(index.region, state);
       index.statePlace = place;
     }
-    const live = slots.filter((slot) => index.at(slot.index) === slot);
-    for (let start = 0; start < live.length; ) {
-      let end = start + 1;
-      while (end < live.length && (live[end] as Slot).index === (live[end - 1] as Slot).index + 1) end++;
-      const run = live.slice(start, end);
+    for (const run of runsOf(slots.filter((slot) => index.at(slot.index) === slot))) {
       const entries = run.map((slot) => ({ index: slot.index, term: slot.term, data: data.get(slot) as Uint8Array }));
       this.#pending.entries(ITEM.rewrite, index.region, entries, (i, position) => {
         const slot = run[i] as Slot;
@@ -359,7 +361,6 @@ export class RaftLog {
         slot.data = (entries[i] as LogEntry).data;
         this.cache.add(slot);
       });
-      start = end;
     }
   }
 

@@ -35,6 +35,8 @@ export class RegionIndex {
   #slots: Slot[] = [];
   /** Slots before it are compacted away; removed in bulk. */
   #head = 0;
+  /** Up to here the owner has no more use for cached entries. */
+  released = 0;
   state: Uint8Array | undefined;
   /** Where `state` was last written. */
   statePlace: BatchPlace | undefined;
@@ -104,6 +106,17 @@ export class RegionIndex {
     }
     return entries;
   }
+}
+
+/** Slots in order, cut where an index is missing. */
+export function runsOf(slots: readonly Slot[]): Slot[][] {
+  const runs: Slot[][] = [];
+  for (const slot of slots) {
+    const run = runs.at(-1);
+    if (run?.at(-1)?.index === slot.index - 1) run.push(slot);
+    else runs.push([slot]);
+  }
+  return runs;
 }
 
 /** What a segment holds of a region, `slots` of entries and perhaps its state. */

@@ -30,8 +30,8 @@ function collector(): Collect {
   return runInNewContext('gc') as Collect;
 }
 
-/** A quarter of what makes the runtime mark its whole heap: some of it is copied into whole messages, and it is counted as free a collection later. */
-const RECEIVED_BYTES = 16 * 1024 * 1024;
+/** An eighth of what makes the runtime mark its whole heap: much of it is copied twice, into messages and entries, and it is counted as free a collection later. */
+const RECEIVED_BYTES = 8 * 1024 * 1024;
 let receivedBytes = 0;
 
 /**

@@ -18,6 +18,13 @@ interface StoreWithSpace extends StoreCore {
   readonly pause: { readonly active: boolean };
 }
 
+/** Up to where a leader has applied its log and all other members have it. */
+function neededByNobody({ applied, region, peerId, raft }: Peer): number {
+  let index = applied;
+  for (const { id } of region.peers) if (id !== peerId) index = Math.min(index, raft.matchOf(id));
+  return index;
+}
+
 export class LogGc {
   readonly #store: StoreWithSpace;
   #ticks = 0;
@@ -37,6 +44,7 @@ export class LogGc {
   /** The batch with the truncation is the engine's write up to `sequence`. */
   onWritten(peer: Peer, sequence: number): void {
     if (this.#truncated.delete(peer)) peer.cuts.push({ sequence, index: peer.apply.truncatedIndex });
+    this.#store.raftLog.release(peer.region.id, peer.isLeader ? neededByNobody(peer) : peer.applied);
   }
 
   tick(): void {
@@ -62,10 +70,7 @@ export class LogGc {
 
   #propose(peer: Peer): void {
     const { config, space } = this.#store;
-    let index = peer.applied;
-    for (const { id } of peer.region.peers) {
-      if (id !== peer.peerId) index = Math.min(index, peer.raft.matchOf(id));
-    }
+    let index = neededByNobody(peer);
     const { truncatedIndex, applied } = peer.apply;
     // One that lags too far behind will take a snapshot.
     if (applied - truncatedIndex > config.logGcCountLimit) {
