@@ -26,6 +26,8 @@ export interface RaftstoreConfig {
   readonly pendingMax: number;
   /** From so many concurrent writers on, the leader waits for most of them, so that they share an entry (`proposal-batcher.ts`). */
   readonly batchWritersMin: number;
+  /** `defer-spare-replicas`: with so many writers, replicas that a commit does not need get several entries at a time (`spare-replicas.ts`). */
+  readonly defersSpares: boolean;
   /** `raft-max-inflight-msgs`. */
   readonly inflightMax: number;
   /** `raft-max-size-per-msg`. */
@@ -103,6 +105,7 @@ export const DEFAULT_RAFTSTORE_CONFIG: RaftstoreConfig = {
   pendingMax: 16_384,
   // Fewer gain less from sharing than a millisecond is worth to them.
   batchWritersMin: 16,
+  defersSpares: true,
   inflightMax: 256,
   messageBytesMax: MIB,
   transferLagMax: 128,

@@ -13,7 +13,7 @@
  * - initialised peers (and snapshots being installed) never overlap.
  */
 import type { FlushOptions, KvEngine } from '@tessera/engine';
-import type { Env, Timer } from '@tessera/env';
+import type { Env } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import type { StorageAppend } from '@tessera/raft';
 import type { RaftLog } from '@tessera/raft-log';
@@ -24,10 +24,10 @@ import { LogGc } from './apply/log-gc.ts';
 import { DEFAULT_RAFTSTORE_CONFIG, type RaftstoreConfig } from './config.ts';
 import { DiskSpace } from './disk-space.ts';
 import { undetermined } from './errors.ts';
-import { Lateness } from './lateness.ts';
 import { MemoryPressure } from './memory-pressure.ts';
 import { OtherStores } from './messages/other-stores.ts';
 import { Outbox } from './messages/outbox.ts';
+import { SpareReplicas } from './messages/spare-replicas.ts';
 import { Hibernation } from './peer/hibernation.ts';
 import type { ApplyState, Tombstone } from './peer/local-state.ts';
 import { Peer } from './peer/peer.ts';
@@ -45,6 +45,7 @@ import { Replicating } from './replication-mode.ts';
 import { SlowScore } from './slow-score.ts';
 import { installSnapshot } from './snapshot/snapshot-install.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
+import { Ticker } from './ticker.ts';
 
 type PendingAppend = { readonly peer: Peer; readonly append: StorageAppend };
 
@@ -78,7 +79,6 @@ export class RaftStore {
   readonly consistency: ConsistencyCheck;
   readonly replicating = new Replicating(this);
   readonly slowness = new SlowScore();
-  readonly #lateness = new Lateness();
   readonly pressure = new MemoryPressure();
   readonly space = new DiskSpace(this);
   readonly pause = new RegionPause(() => this.nowMs());
@@ -87,7 +87,8 @@ export class RaftStore {
   /** Syncs of the raft log under way. */
   #syncs = 0;
   readonly #batcher: ProposalBatcher<Peer>;
-  #timer: Timer | undefined;
+  readonly #spares = new SpareReplicas(this);
+  readonly #ticker: Ticker;
   #stopped = false;
   /** Called before each write to the engine: `RegionKv` gives up the snapshot that the reads of this turn share. */
   beforeWrite: () => void = () => {};
@@ -122,6 +123,18 @@ export class RaftStore {
     this.hibernation = new Hibernation(this);
     this.consistency = new ConsistencyCheck(this);
     this.lifecycle = new PeerLifecycle(this);
+    const { hibernation, space, snapshots, gc, splits, merging, consistency, applies } = this;
+    this.#ticker = new Ticker(this, [
+      hibernation,
+      space,
+      snapshots,
+      gc,
+      splits,
+      merging,
+      consistency,
+      applies,
+      this.#spares,
+    ]);
   }
 
   /** Continues from what engine and raft log hold. Rejects when either cannot be read. */
@@ -129,7 +142,7 @@ export class RaftStore {
     const store = new RaftStore(env, options);
     for (const [storeId, kind] of options.otherStores ?? []) store.others.described(storeId, kind);
     await restart(store);
-    store.#arm();
+    store.#ticker.arm();
     return store;
   }
 
@@ -233,7 +246,8 @@ export class RaftStore {
     }
     const { softState, messages, append, apply, readStates } = peer.raft.ready();
     if (softState !== undefined) this.#onSoftState(peer);
-    for (const message of messages) this.outbox.add(peer, message);
+    if (apply !== undefined) this.#spares.committed(peer, nowMs);
+    for (const message of messages) this.outbox.add(peer, message, this.#spares.mayBeLate(peer, message));
     for (const state of readStates) peer.onReadState(state);
     if (apply !== undefined) this.applies.add(peer, apply, nowMs);
     if (append?.snapshot !== undefined) installSnapshot(this, peer, append);
@@ -304,31 +318,6 @@ export class RaftStore {
     this.space.whenRoom(() => this.engine.flush(options)).then(flushed, (error) => this.fail(error));
   }
 
-  // ---- time
-
-  #arm(): void {
-    // Set anew after each tick. After a pause of the process ticks must not come in a burst: this store would vote before the lease that
-    // it granted to a leader elsewhere is over.
-    const tick = (): void => {
-      if (this.#stopped) return;
-      this.guard(() => this.#tick());
-      if (!this.#stopped) this.#arm();
-    };
-    this.#timer = this.env.clock.setTimer(this.config.tickMs, () => {
-      // A loop that was held up sees its timers before its sockets: what the others said meanwhile comes first.
-      if (this.#lateness.isLate(this.nowMs(), this.config.tickMs)) this.env.tasks.defer(tick);
-      else tick();
-    });
-  }
-
-  #tick(): void {
-    const nowMs = this.nowMs();
-    this.slowness.ticked(nowMs, this.config.tickMs);
-    if (this.#lateness.ticked(nowMs, this.config.tickMs)) this.others.runsLate(this.storeId, this.#lateness.patienceMs);
-    const { hibernation, space, snapshots, gc, splits, merging, consistency, applies } = this;
-    for (const part of [hibernation, space, snapshots, gc, splits, merging, consistency, applies]) part.tick();
-  }
-
   // ---- end
 
   /** Runs what enters the store from outside. When it throws (a stopped engine, a broken invariant), the store stops. */
@@ -352,7 +341,8 @@ export class RaftStore {
   close(): void {
     if (this.#stopped) return;
     this.#stopped = true;
-    this.#timer?.cancel();
+    this.#ticker.close();
+    this.#spares.close();
     this.#batcher.close();
     // Writes of a turn that broke off: they are committed, and may be visible after the next start.
     for (const answer of this.lifecycle.answers.splice(0)) answer(undetermined('the store has stopped'));

@@ -9,6 +9,7 @@ import type { Transport } from '../ports.ts';
 import { newEpoch, newPeer, peerById } from '../region/region.ts';
 import type { Replicating } from '../replication-mode.ts';
 import type { Snapshots } from '../snapshot/snapshots.ts';
+import { LateAppends } from './late-appends.ts';
 import { encodeGreeting, type OtherStores } from './other-stores.ts';
 
 /** What the outbox needs of the store. */
@@ -29,6 +30,7 @@ export class Outbox {
   readonly #transport: Transport;
   /** The lists stay, empty, when their messages have left. */
   readonly #byStore = new Map<number, RaftMessage[]>();
+  readonly #late = new Map<number, LateAppends>();
   #isDue = false;
   /** Since the start. */
   readonly #greeted = new Set<number>();
@@ -38,8 +40,8 @@ export class Outbox {
     this.#transport = transport;
   }
 
-  /** A message of raft; lost when nobody knows where its receiver lives. */
-  add(peer: Peer, message: Message): void {
+  /** A message of raft; lost when nobody knows where its receiver lives. `mayBeLate`: an append that nobody waits for. */
+  add(peer: Peer, message: Message, mayBeLate = false): void {
     const to = peerById(peer.region, message.to) ?? peer.known.get(message.to);
     const isSnapshot = message.msgType === MessageType.MsgSnapshot;
     if (to === undefined) {
@@ -53,7 +55,31 @@ export class Outbox {
       out.endKey = peer.region.endKey;
     }
     if (isSnapshot) this.#sendSnapshot(peer, to, out);
+    else if (mayBeLate) this.#pushLate(to.storeId, out, message);
     else this.#push(to.storeId, out);
+  }
+
+  #pushLate(storeId: number, envelope: RaftMessage, append: Message): void {
+    let late = this.#late.get(storeId);
+    if (late === undefined) {
+      late = new LateAppends();
+      this.#late.set(storeId, late);
+    }
+    late.add(envelope, append);
+    if (late.isFull) this.#release(storeId);
+  }
+
+  /** All late appends leave now. */
+  sendLate(): void {
+    for (const storeId of this.#late.keys()) this.#release(storeId);
+    this.flush();
+  }
+
+  #release(storeId: number): void {
+    const late = this.#late.get(storeId);
+    if (late === undefined || late.messages.length === 0) return;
+    this.#late.set(storeId, new LateAppends());
+    for (const message of late.messages) this.#push(storeId, message);
   }
 
   #sendSnapshot(peer: Peer, to: MetaPeer, head: RaftMessage): void {
@@ -179,6 +205,7 @@ export class Outbox {
       this.#greeted.add(storeId);
       this.greet(storeId);
     }
+    this.#release(storeId);
     this.#isDue = true;
     const list = this.#byStore.get(storeId);
     if (list === undefined) this.#byStore.set(storeId, [message]);

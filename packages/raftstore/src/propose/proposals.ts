@@ -42,6 +42,11 @@ export class Proposals {
     return this.#all.length;
   }
 
+  /** When the one was proposed that has waited longest. */
+  get oldestMs(): number | undefined {
+    return this.#all[0]?.proposedMs;
+  }
+
   /** A leader whose log was cut meanwhile proposes again where older proposals still wait for their end. */
   add(proposal: Proposal): void {
     let at = this.#all.length;
