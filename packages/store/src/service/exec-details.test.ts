@@ -5,7 +5,7 @@ import { Prng, silentLogger, utf8 } from '@tessera/base';
 import { ManualClock } from '@tessera/env/memory';
 import type { GrpcClient } from '@tessera/grpc';
 import { Writer } from '@tessera/proto';
-import { type ExecDetailsV2, GetResponse, Op } from '@tessera/proto/kvrpcpb';
+import { type ExecDetailsV2, GetResponse, Op, PrewriteResponse } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { WorkTimes } from '@tessera/storage';
 import { RequestMetrics } from '../metrics/request-metrics.ts';
@@ -157,6 +157,75 @@ test('exec details: a read tells the same fields however long it took', () => {
     near(timeDetail?.totalRpcWallTimeNs, waitNs + processNs);
     near(timeDetail?.processWallTimeMs, Math.floor(processNs / 1e6));
     near(timeDetail?.kvReadWallTimeMs, Math.floor((waitNs + processNs) / 1e6));
+  }
+});
+
+test('exec details: a write tells the same fields however long it took and whatever it met', () => {
+  const prng = new Prng(2);
+  const clock = new ManualClock(0);
+  const metrics = new RequestMetrics(clock, new SlowLog(clock, silentLogger));
+  for (let i = 0; i < 2000; i++) {
+    // Multiples of a 64th are exact as nanoseconds too.
+    const ms = (): number => prng.int(0, 2 ** prng.int(1, 13)) / 64;
+    const count = (): number => prng.int(0, 2 ** prng.int(1, 9));
+    const rare = (value: number): number => (prng.int(0, 12) === 0 ? value : 0);
+    const stages = { processMs: ms(), latchWaitMs: ms(), proposeMs: ms(), commitMs: ms(), applyMs: ms() };
+    const waits = { throttleMs: rare(ms()), lockWaitMs: rare(ms()), snapshotMs: rare(ms()) };
+    const times = Object.assign(new WorkTimes(), stages, waits, { persistMs: stages.commitMs / 2 });
+    const totalMs = Object.values({ ...stages, ...waits }).reduce((sum, part) => sum + part);
+    const work = {
+      totalVersions: count(),
+      processedVersions: count(),
+      processedBytes: count() ** 2,
+      blocksUsed: count(),
+      keysSkipped: rare(count()),
+      deletesSkipped: rare(count()),
+      keysAsked: 0,
+      writtenBytes: count() ** 4,
+      blockReads: 0,
+      blockReadBytes: 0,
+      times,
+    };
+    const receivedMs = clock.monotonicMs();
+    clock.advance(totalMs);
+    const writer = new Writer(prng.int(1, 100));
+    writeExecDetails(writer, { tag: (5 << 3) | 2, reads: false, isPointGet: false }, work, receivedMs, metrics, false);
+    const ns = (valueMs: number): number => Math.floor(valueMs * 1e6);
+    const execDetailsV2 = {
+      timeDetail: {
+        waitWallTimeMs: Math.floor(totalMs - times.processMs),
+        processWallTimeMs: Math.floor(times.processMs),
+        totalRpcWallTimeNs: ns(totalMs),
+      },
+      timeDetailV2: {
+        waitWallTimeNs: ns(totalMs - times.processMs),
+        processWallTimeNs: ns(times.processMs),
+        totalRpcWallTimeNs: ns(totalMs),
+      },
+      scanDetailV2: {
+        processedVersions: work.processedVersions,
+        processedVersionsSize: work.processedBytes,
+        totalVersions: work.totalVersions,
+        rocksdbBlockCacheHitCount: work.blocksUsed,
+        rocksdbKeySkippedCount: work.keysSkipped,
+        rocksdbDeleteSkippedCount: work.deletesSkipped,
+        getSnapshotNanos: ns(times.snapshotMs),
+      },
+      writeDetail: {
+        proposeSendWaitNanos: ns(times.proposeMs),
+        persistLogNanos: ns(times.persistMs),
+        raftDbSyncLogNanos: ns(times.persistMs),
+        commitLogNanos: ns(times.commitMs),
+        applyLogNanos: ns(times.applyMs),
+        latchWaitNanos: ns(times.latchWaitMs),
+        processNanos: ns(times.processMs),
+        throttleNanos: ns(times.throttleMs),
+        pessimisticLockWaitNanos: ns(times.lockWaitMs),
+      },
+      ruV2: { raftstoreStoreWriteTriggerWbBytes: work.writtenBytes },
+    };
+    const expected = PrewriteResponse.decode(PrewriteResponse.encode({ execDetailsV2 }));
+    assert.deepEqual(PrewriteResponse.decode(writer.finish()), expected);
   }
 });
 

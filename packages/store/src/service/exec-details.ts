@@ -12,7 +12,7 @@
  * last answer was done.
  */
 import type { Writer } from '@tessera/proto';
-import type { RequestWork } from '@tessera/storage';
+import type { RequestWork, WorkTimes } from '@tessera/storage';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
 
 const tagOf = (field: number): number => field << 3;
@@ -87,13 +87,16 @@ function message(from: number, number: number, first: number, last: number): num
       at = varint(varint(at, field << 3), Math.floor(value));
       continue;
     }
-    const bits = value | 0;
-    const spread = (bits & 0x7f) | ((bits & 0x3f80) << 1) | ((bits & 0x1f_c000) << 2) | ((bits & 0xfe0_0000) << 3);
     view.setUint8(at, field << 3);
-    view.setInt32(at + 1, spread | 0x80_8080, true);
+    view.setInt32(at + 1, varint4(value | 0), true);
     at += 5;
   }
   return head(from, messageTag(number), at);
+}
+
+/** A number below 2^28 as a varint of four bytes, little-endian. */
+function varint4(bits: number): number {
+  return (bits & 0x7f) | ((bits & 0x3f80) << 1) | ((bits & 0x1f_c000) << 2) | ((bits & 0xfe0_0000) << 3) | 0x80_8080;
 }
 
 function varint(from: number, value: number): number {
@@ -137,6 +140,10 @@ export function writeExecDetails(
     totalMs = Math.max(processMs, metrics.markMs - receivedMs);
   }
   const { tag, reads } = details;
+  if (!reads && !isRefused && times !== undefined && totalMs < USUAL_WRITE_MS_MAX && isUsualWrite(work, times)) {
+    writeUsualWrite(writer, tag, work, times, processMs, totalMs);
+    return;
+  }
   const suspendMs = Math.min(totalMs - processMs, times?.blockReadMs ?? 0);
   const waitMs = totalMs - processMs - suspendMs;
   const values = VALUES;
@@ -245,4 +252,82 @@ function writeQuickGet(writer: Writer, work: RequestWork, waitNs: number, totalN
 /** A number below 2^21 as a varint in the upper three bytes of a word. */
 function varint3(value: number): number {
   return ((value & 0x7f) << 8) | ((value & 0x3f80) << 9) | ((value & 0x1fc000) << 10) | 0x808000;
+}
+
+/** From here on, milliseconds take more than a byte. */
+const USUAL_WRITE_MS_MAX = 128;
+
+/** Whether {@link writeUsualWrite} can tell of it: a few keys, all in memory, and no wait but for latches and raft. */
+function isUsualWrite(work: RequestWork, times: WorkTimes): boolean {
+  return (
+    (work.processedVersions | work.totalVersions | work.blocksUsed) < 128 &&
+    (work.blockReads | work.keysSkipped | work.deletesSkipped | work.keysAsked) === 0 &&
+    work.processedBytes + work.writtenBytes < WORD_MAX &&
+    times.snapshotMs + times.scheduleWaitMs + times.blockReadMs + times.throttleMs + times.lockWaitMs === 0
+  );
+}
+
+const narrow = (field: number): number[] => [tagOf(field), 0];
+const wide = (field: number): number[] => [tagOf(field), 0x80, 0x80, 0x80, 0];
+const nested = (field: number, ...parts: number[][]): number[] => [
+  messageTag(field),
+  parts.flat().length,
+  ...parts.flat(),
+];
+
+/** The fields of such a write at fixed places, as in {@link QUICK}. The first tag depends on the command. */
+const USUAL_WRITE = Uint8Array.from(
+  nested(
+    0,
+    nested(DETAILS.scan, narrow(SCAN.processed), narrow(SCAN.total), narrow(SCAN.blockHits), wide(SCAN.processedSize)),
+    nested(DETAILS.time, narrow(TIME.wait), narrow(TIME.process), wide(TIME.total)),
+    nested(DETAILS.timeV2, wide(TIME_V2.wait), wide(TIME_V2.process), wide(TIME_V2.total)),
+    nested(DETAILS.ru, wide(RU.writtenBytes)),
+    nested(
+      DETAILS.write,
+      ...[WRITE.propose, WRITE.persist, WRITE.sync, WRITE.commit, WRITE.apply, WRITE.latchWait, WRITE.process].map(
+        wide,
+      ),
+    ),
+  ),
+);
+const USUAL_VIEW = new DataView(USUAL_WRITE.buffer);
+/** Where the first value of each message is. */
+const AT = { scan: 5, time: 18, timeV2: 29, ru: 46, write: 53 } as const;
+const WIDE_BYTES = 5;
+
+function writeUsualWrite(
+  writer: Writer,
+  tag: number,
+  work: RequestWork,
+  times: WorkTimes,
+  processMs: number,
+  totalMs: number,
+): void {
+  const bytes = USUAL_WRITE;
+  const view = USUAL_VIEW;
+  const totalNs = (totalMs * NANOS) | 0;
+  const processNs = (processMs * NANOS) | 0;
+  const total = varint4(totalNs);
+  const persist = varint4((times.persistMs * NANOS) | 0);
+  bytes[0] = tag;
+  bytes[AT.scan] = work.processedVersions;
+  bytes[AT.scan + 2] = work.totalVersions;
+  bytes[AT.scan + 4] = work.blocksUsed;
+  view.setInt32(AT.scan + 6, varint4(work.processedBytes), true);
+  bytes[AT.time] = totalMs - processMs;
+  bytes[AT.time + 2] = processMs;
+  view.setInt32(AT.time + 4, total, true);
+  view.setInt32(AT.timeV2, varint4(totalNs - processNs), true);
+  view.setInt32(AT.timeV2 + WIDE_BYTES, varint4(processNs), true);
+  view.setInt32(AT.timeV2 + 2 * WIDE_BYTES, total, true);
+  view.setInt32(AT.ru, varint4(work.writtenBytes), true);
+  view.setInt32(AT.write, varint4((times.proposeMs * NANOS) | 0), true);
+  view.setInt32(AT.write + WIDE_BYTES, persist, true);
+  view.setInt32(AT.write + 2 * WIDE_BYTES, persist, true);
+  view.setInt32(AT.write + 3 * WIDE_BYTES, varint4((times.commitMs * NANOS) | 0), true);
+  view.setInt32(AT.write + 4 * WIDE_BYTES, varint4((times.applyMs * NANOS) | 0), true);
+  view.setInt32(AT.write + 5 * WIDE_BYTES, varint4((times.latchWaitMs * NANOS) | 0), true);
+  view.setInt32(AT.write + 6 * WIDE_BYTES, varint4((times.processMs * NANOS) | 0), true);
+  writer.raw(bytes);
 }
