@@ -121,3 +121,20 @@ test('bucket: whoever is refused is told the bucket, the endpoint and what to ch
     server.closeAllConnections();
   }
 });
+
+test('bucket: a read that begins at the end of a file gives no bytes, as in a directory', async () => {
+  const server = createServer((_request, response) => {
+    response.writeHead(416, { 'content-type': 'application/xml' });
+    response.end('<?xml version="1.0"?><Error><Code>InvalidRange</Code></Error>');
+  });
+  server.listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  try {
+    const place = storageOf(`s3://b/daily?endpoint=${endpoint}&access-key=K&secret-access-key=S`);
+    assert.equal((await openStorage(createMemoryEnv(), place).read('empty', 0, 100)).length, 0);
+  } finally {
+    server.close();
+    server.closeAllConnections();
+  }
+});

@@ -135,8 +135,14 @@ export class S3Storage implements ExternalStorage {
     if (length === 0) return new Uint8Array(0);
     const end = Number.isFinite(length) ? offset + length : undefined;
     return await this.#run('get_object', `${this.url}: ${name}`, async (client) => {
-      const answer = await client.getObjectRaw(key, isWhole, offset, end);
-      return new Uint8Array(await answer.arrayBuffer());
+      try {
+        const answer = await client.getObjectRaw(key, isWhole, offset, end);
+        return new Uint8Array(await answer.arrayBuffer());
+      } catch (error) {
+        // The file ends before the range: whoever expected more calls it damaged.
+        if ((error as { status?: number }).status === 416) return new Uint8Array(0);
+        throw error;
+      }
     });
   }
 

@@ -103,7 +103,7 @@ export async function fetchTable(
   const file = await disk.open(path, 'create');
   try {
     for (let more = true; more; ) {
-      // One byte more tells whether the file goes on: S3 refuses a read that begins at its end.
+      // One byte more tells whether the file goes on, without another request.
       const read = await storage.read(name, size, pieceBytes + 1);
       more = read.length > pieceBytes;
       const piece = read.subarray(0, pieceBytes);
