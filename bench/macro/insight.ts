@@ -4,8 +4,10 @@
  *
  *   details-get, details-1pc,              answers with and without `exec_details_v2`, in turns of 20 ms that the leader takes. CPU is the
  *   details-2pc, details-pessimistic       leader's for a request; `cost` is a share of that of the whole cluster
- *   profiles-raw-get, profiles-raw-put,    continuous CPU profiles, 60 times as often as a store takes them. `cost` is a 60th of
- *   profiles-get, profiles-1pc             the difference
+ *   profiles-raw-get, profiles-raw-put,    continuous CPU profiles and the counting of allocations in all servers, 60 times as often as usual.
+ *   profiles-get, profiles-1pc,            `cost` is a 60th of the difference
+ *   profiles-2pc, profiles-pessimistic
+ *   both-get, both-1pc, ...                the sum of the two, where both were measured
  *
  * 64 operations in flight. `BENCH_PAIRS` sets another number of pairs. `cost` is the median of the pairs, with the interval in which it lies with 95 % certainty.
  */
@@ -21,7 +23,7 @@ import { type Measured, PROFILES_TIMES, TURN_MS, type Turns } from './kv-load/to
 const SHAPE = { connections: 4, inFlight: 16, valueBytes: 100 };
 const TOGGLES = join(import.meta.dirname, 'kv-load/toggles-preload.ts');
 const STORES = Number(process.env['BENCH_STORES'] ?? 3);
-const PAIRS = { details: 500, profiles: 30 } as const;
+const PAIRS = { details: 2000, profiles: 20 } as const;
 const PROFILES_WINDOW_MS = 1000;
 const WARM_UP_MS = 4000;
 
@@ -40,6 +42,8 @@ const CASES: readonly Case[] = [
   { name: 'profiles-raw-put', kind: 'tikv-put', measured: 'profiles' },
   { name: 'profiles-get', kind: 'txn-get', measured: 'profiles' },
   { name: 'profiles-1pc', kind: 'txn-1pc', measured: 'profiles' },
+  { name: 'profiles-2pc', kind: 'txn-2pc', measured: 'profiles' },
+  { name: 'profiles-pessimistic', kind: 'txn-pessimistic', measured: 'profiles' },
 ];
 
 export async function run(wanted: readonly string[]): Promise<Row[]> {
@@ -47,7 +51,19 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
   const rows: Row[] = [];
   for (const [measured, cases] of Map.groupBy(chosen, (one) => one.measured))
     rows.push(...(await group(measured, cases)));
-  return rows;
+  return [...rows, ...rows.flatMap((details) => both(details, rows))];
+}
+
+/** The two are measured apart, so their errors add up as independent ones do. */
+function both(details: Row, rows: readonly Row[]): Row[] {
+  const one = details.cost;
+  const other = rows.find(({ name }) => name === details.name.replace('details-', 'profiles-'))?.cost;
+  if (one === undefined || other === undefined || one === other) return [];
+  const percent = one.percent + other.percent;
+  const low = percent - Math.hypot(one.percent - one.low, other.percent - other.low);
+  const high = percent + Math.hypot(one.high - one.percent, other.high - other.percent);
+  const cost = scaled({ percent, low, high, pairs: one.pairs + other.pairs }, 1);
+  return [{ ...details, name: details.name.replace('details-', 'both-'), cost }];
 }
 
 async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]> {
@@ -56,13 +72,13 @@ async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]>
   parts.defer(() => rmSync(directory, { recursive: true, force: true }));
   const loader = new Loader();
   parts.defer(() => loader.stop());
-  const here = { host: '127.0.0.1', within: [] };
   const turnsFile = join(directory, 'turns.json');
   const within = ['env', `NODE_OPTIONS=--import=${TOGGLES}`, `BENCH_TOGGLE=${measured}`, `BENCH_TURNS=${turnsFile}`];
-  // Without profiles of its own, and in one region however long it is written to.
-  const storeConfig = `${ONE_REGION}[coprocessor]\nregion-split-size = "10GB"\nregion-split-keys = 1000000000\n[profiling]\nsize-limit = 0\n`;
-  const places = [here, ...Array.from({ length: STORES }, () => ({ host: '127.0.0.1', within }))];
-  const ours = await startOurs({ directory, stores: STORES, status: true, places, storeConfig });
+  // Without profiles of their own, and in one region however long it is written to.
+  const pdConfig = '[profiling]\nsize-limit = 0\n';
+  const storeConfig = `${ONE_REGION}[coprocessor]\nregion-split-size = "10GB"\nregion-split-keys = 1000000000\n${pdConfig}`;
+  const places = Array.from({ length: 1 + STORES }, () => ({ host: '127.0.0.1', within }));
+  const ours = await startOurs({ directory, stores: STORES, status: true, places, storeConfig, pdConfig });
   parts.defer(() => ours.stop());
   await loader.fill(ours, 'tikv-put', SHAPE);
   await loader.fill(ours, 'txn-1pc', SHAPE);
@@ -73,7 +89,7 @@ async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]>
     await loader.window(ours, one.kind, SHAPE, WARM_UP_MS);
     const used = pids.map((pid, i) => exactCpuUsOf(pid) - (before[i] ?? 0));
     const leader = pids.filter((_, i) => used[i] === Math.max(...used));
-    await using toggle = new Toggle(measured === 'details' ? leader : pids);
+    await using toggle = new Toggle(measured === 'details' ? leader : (ours.pids ?? []));
     const pairs = Number(process.env['BENCH_PAIRS'] ?? PAIRS[measured]);
     if (measured === 'details') rows.push(await measureDetails(one, pairs, loader, ours, toggle, turnsFile));
     else rows.push(await measureProfiles(one, pairs, loader, ours, toggle));
@@ -98,10 +114,10 @@ async function measureDetails(
   while (!existsSync(turnsFile)) await new Promise((resolve) => setTimeout(resolve, 10));
   const turns = JSON.parse(readFileSync(turnsFile, 'utf8')) as Turns;
   rmSync(turnsFile);
-  const both = turns.without.slice(0, pairs).map((without, i): Pair => [turns.with[i] ?? 0, without]);
+  const paired = turns.without.slice(0, pairs).map((without, i): Pair => [turns.with[i] ?? 0, without]);
   const figures = (of: readonly number[]): Figures => ({ ...window, cpuUsPerOp: round(median(of), 4) });
   const rows = row(name, summary([figures(turns.with)]), 'without details', summary([figures(turns.without)]));
-  return { ...rows, cost: scaled(pairedChange(both), share) };
+  return { ...rows, cost: scaled(pairedChange(paired), share) };
 }
 
 function scaled({ percent, low, high, pairs }: Change, factor: number): Change {
@@ -124,15 +140,15 @@ async function measureProfiles(
       taken[which].push(await loader.window(ours, kind, SHAPE, PROFILES_WINDOW_MS));
     }
   }
-  const both = taken.with.map((one, i): Pair => [one.cpuUsPerOp, taken.without[i]?.cpuUsPerOp ?? 0]);
+  const paired = taken.with.map((one, i): Pair => [one.cpuUsPerOp, taken.without[i]?.cpuUsPerOp ?? 0]);
   const figures = row(name, summary(taken.with), 'without profiles', summary(taken.without));
-  return { ...figures, cost: scaled(pairedChange(both), 1 / PROFILES_TIMES) };
+  return { ...figures, cost: scaled(pairedChange(paired), 1 / PROFILES_TIMES) };
 }
 
 /** For the signal to arrive, and for a thread to start. */
 const SETTLE_MS = 1500;
 
-/** What stores have been told to begin or to end. */
+/** What servers have been told to begin or to end. */
 class Toggle implements AsyncDisposable {
   readonly #pids: readonly number[];
   #isOn = false;

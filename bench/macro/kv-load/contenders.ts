@@ -19,6 +19,7 @@ export interface Contender {
   readonly target: Target;
   /** Of all its processes. */
   cpuUs(): number;
+  readonly pids?: readonly number[];
   readonly stores?: readonly { readonly pid: number; readonly statusAddress: string }[];
   /** Changes a key of every store's configuration while it runs. */
   configure?(key: string, value: boolean): Promise<void>;
@@ -43,6 +44,7 @@ export async function startOurs(options: ClusterOptions, name = 'tessera'): Prom
   return {
     name,
     target: { kind: 'tikv', pdPort: cluster.pd.port },
+    pids,
     stores: cluster.stores,
     cpuUs: () => pids.reduce((sum, pid) => sum + cpuUsOf(pid), 0),
     async configure(key, value) {

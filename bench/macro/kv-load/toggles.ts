@@ -1,13 +1,14 @@
 /**
- * For `bench -- insight`, loaded before a store: SIGUSR2 begins or ends what `BENCH_TOGGLE` names, in the same process, so that everything else stays as
+ * For `bench -- insight`, loaded before a server: SIGUSR2 begins or ends what `BENCH_TOGGLE` names, in the same process, so that everything else stays as
  * it is.
  */
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { Session } from 'node:inspector';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '@tessera/base';
 import type { Clock, Profiler } from '@tessera/env';
-import { createNodeEnv } from '@tessera/env/node';
+import { createNodeEnv, HEAP_SAMPLE_BYTES } from '@tessera/env/node';
 import { openProfiling } from '@tessera/profiling';
 import { ROOT } from '../../../tools/house.ts';
 import { exactCpuUsOf } from '../../harness/paired.ts';
@@ -87,8 +88,12 @@ function hurried(clock: Clock): Clock {
   };
 }
 
-/** The product's own profiler, in a hurry; without the heap sample that it takes every few minutes. */
+/** The product's own profiler, in a hurry; without the heap sample that it takes every half hour. */
 async function withProfiles(): Promise<End> {
+  // V8 samples allocations for whoever asks first.
+  const allocations = new Session();
+  allocations.connect();
+  allocations.post('HeapProfiler.startSampling', { samplingInterval: HEAP_SAMPLE_BYTES / PROFILES_TIMES });
   const env = createNodeEnv({ log: silentLogger, profiles: true });
   const { profiler: usual } = env;
   if (usual === undefined) throw new Error('nothing to measure');
@@ -103,6 +108,7 @@ async function withProfiles(): Promise<End> {
   const profiling = await openProfiling({ ...env, profiler, clock: hurried(env.clock) }, silentLogger, options);
   return async () => {
     await profiling.close();
+    allocations.disconnect();
     rmSync(directory, { recursive: true, force: true });
   };
 }

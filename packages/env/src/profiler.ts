@@ -40,7 +40,7 @@ export interface Profiler {
   readonly heapBytes: number;
   /**
    * Costs the loop some 0.2 ms a sample, however large its heap is. A sample is taken where the loop begins a function or another round, so what runs
-   * outside of JavaScript counts for what comes after it.
+   * outside of JavaScript counts for what comes after it. A loop that is often idle is looked at less often, down to a quarter.
    */
   sampleLoop(samplesPerSecond: number): LoopSampler;
   /**

@@ -2,7 +2,7 @@
  * Takes profiles without being asked, so that the reason of last night's slowness can be looked up in the morning: for each minute where all threads
  * spent their time, and now and then who holds their memory.
  *
- *   event loop   . . . . . . . . . . . . . . . . . . . . . .    looked at twice a second, at all times
+ *   event loop   . . . . . . . . . . . . . . . . . . . . . .    looked at up to twice a second, at all times
  *   helpers      |-- 58 s --|== 2 s ==|-- 58 s --|== 2 s ==|    recorded
  *   memory                            ^                         when it is due
  */

@@ -15,6 +15,7 @@ export { createNodeLogger, type LogLevel, type NodeLogger, type NodeLoggerOption
 export { nodeMachine } from './machine.ts';
 export { nodeMemory } from './memory.ts';
 export type { NodeNetworkOptions } from './network.ts';
+export { HEAP_SAMPLE_BYTES } from './thread-profiler.ts';
 export { nodeVariables } from './variables.ts';
 export { warnProgram } from './warning.ts';
 

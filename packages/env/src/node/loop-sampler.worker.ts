@@ -25,6 +25,9 @@ const STACK = `(() => {
 })()`;
 const QUESTION = { method: 'Runtime.evaluate', params: { expression: STACK, silent: true } } as const;
 
+/** After each look at an idle loop the next one comes twice as late, up to so many intervals, and counts for as many samples: sums stay right. */
+const INTERVALS_MAX = 4;
+
 /** Innermost first. */
 type Told = readonly (readonly [name: string | null, file: string | null, line: number | null])[];
 
@@ -64,12 +67,11 @@ class Place {
 const newRoot = (): Place => new Place('(root)', '', 0);
 let root = newRoot();
 
-function add(frames: Told): void {
-  if (frames.length === 0) return;
+function add(frames: Told, samples: number): void {
   const place = frames.reduceRight((caller, [name, file, line]) => {
     return caller.child(name || '(anonymous)', (file ?? '').replace(/^file:\/\//, ''), line ?? 0);
   }, root);
-  place.self++;
+  place.self += samples;
 }
 
 const session = new Session();
@@ -117,9 +119,11 @@ owner.on('message', (message: ToSampler) => {
 });
 
 const ask = threadId === 0 ? askMain : await throughMain();
-for (;;) {
+for (let intervals = 1; ; ) {
   // Not in step with the loop's own timers.
-  await sleep(intervalMs * (0.5 + Math.random()));
+  await sleep(intervals * intervalMs * (0.5 + Math.random()));
   const told = await ask();
-  if (typeof told === 'string') add(JSON.parse(told) as Told);
+  const frames = typeof told === 'string' ? (JSON.parse(told) as Told) : [];
+  if (frames.length > 0) add(frames, intervals);
+  intervals = frames.length > 0 ? 1 : Math.min(2 * intervals, INTERVALS_MAX);
 }

@@ -3,7 +3,7 @@ import type { Session } from 'node:inspector';
 import type { CallNode, ThreadProfile } from '../profiler.ts';
 
 /** With a quarter of it, TiKV's `memory.profiling-sample-per-bytes`, allocations cost a busy thread two per cent. */
-const HEAP_SAMPLE_BYTES = 2 * 1024 * 1024;
+export const HEAP_SAMPLE_BYTES = 2 * 1024 * 1024;
 const IDLE = '(idle)';
 
 interface CallFrame {
