@@ -2,8 +2,8 @@
 import type { Session } from 'node:inspector';
 import type { CallNode, ThreadProfile } from '../profiler.ts';
 
-/** With a quarter of it, TiKV's `memory.profiling-sample-per-bytes`, allocations cost a busy thread two per cent. */
-export const HEAP_SAMPLE_BYTES = 2 * 1024 * 1024;
+/** A sample costs 0.1 ms. With an eighth of this, TiKV's `memory.profiling-sample-per-bytes`, that is two per cent of a busy thread. */
+export const HEAP_SAMPLE_BYTES = 4 * 1024 * 1024;
 const IDLE = '(idle)';
 
 interface CallFrame {

@@ -36,6 +36,8 @@ export class Writer {
   buffer: Uint8Array;
   /** Bytes used so far. */
   position = 0;
+  /** Of the arena as it was at the last {@link reserve}. */
+  #viewed: { readonly arena: Uint8Array; readonly view: DataView } | undefined;
 
   constructor(capacityBytes = 1024) {
     this.buffer = plain(Buffer.allocUnsafeSlow(capacityBytes));
@@ -63,6 +65,17 @@ export class Writer {
     const grown = plain(Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2)));
     grown.set(this.buffer.subarray(0, this.position));
     this.buffer = grown;
+  }
+
+  /** Goes `count` bytes on, which the caller fills through the result: a view of the whole arena, good until the next write. */
+  reserve(count: number): DataView {
+    this.ensure(count);
+    this.position += count;
+    const arena = this.buffer;
+    if (this.#viewed?.arena !== arena) {
+      this.#viewed = { arena, view: new DataView(arena.buffer, arena.byteOffset, arena.length) };
+    }
+    return this.#viewed.view;
   }
 
   /** A field tag. */

@@ -114,7 +114,7 @@ function head(from: number, tag: number, end: number): number {
   return end;
 }
 
-/** Appends the details to a response; `isRefused`: by its region, before any work. */
+/** Appends the details to a response; `isRefused`: by its region, before any work. Short, so that it is compiled into its caller. */
 export function writeExecDetails(
   writer: Writer,
   details: ExecDetails,
@@ -123,22 +123,26 @@ export function writeExecDetails(
   metrics: RequestMetrics,
   isRefused: boolean,
 ): void {
-  const { times } = work;
-  let processMs: number;
-  let totalMs: number;
   const waitNs = metrics.toldNs;
   if (details.isPointGet && !isRefused && isQuick(work) && metrics.quickGet(receivedMs)) {
     const totalNs = metrics.toldNs;
-    if (totalNs < QUICK_NANOS_MAX) {
-      writeQuickGet(writer, work, waitNs, totalNs);
-      return;
-    }
-    processMs = (totalNs - waitNs) / 1e6;
-    totalMs = totalNs / 1e6;
-  } else {
-    processMs = metrics.workedMs(receivedMs, times?.startedMs) + (times?.processMs ?? 0);
-    totalMs = Math.max(processMs, metrics.markMs - receivedMs);
+    if (totalNs < QUICK_NANOS_MAX) writeQuickGet(writer, work, waitNs | 0, totalNs | 0);
+    else writeTimed(writer, details, work, (totalNs - waitNs) / NANOS, totalNs / NANOS, false);
+    return;
   }
+  const processMs = metrics.workedMs(receivedMs, work.times?.startedMs) + (work.times?.processMs ?? 0);
+  writeTimed(writer, details, work, processMs, Math.max(processMs, metrics.markMs - receivedMs), isRefused);
+}
+
+function writeTimed(
+  writer: Writer,
+  details: ExecDetails,
+  work: RequestWork,
+  processMs: number,
+  totalMs: number,
+  isRefused: boolean,
+): void {
+  const { times } = work;
   const { tag, reads } = details;
   if (!reads && !isRefused && times !== undefined && totalMs < USUAL_WRITE_MS_MAX && isUsualWrite(work, times)) {
     writeUsualWrite(writer, tag, work, times, processMs, totalMs);
@@ -215,38 +219,36 @@ function isQuick(work: RequestWork): boolean {
   );
 }
 
+/** Four bytes as a little-endian word. */
+const word = (a: number, b: number, c: number, d: number): number => a | (b << 8) | (c << 16) | (d << 24);
+
+const QUICK_BYTES = 44;
+const QUICK_HEAD = word(messageTag(6), QUICK_BYTES - 2, messageTag(DETAILS.time), 4);
+const QUICK_SCAN = word(messageTag(DETAILS.scan), 10, tagOf(SCAN.processed), 0);
+const QUICK_COUNTS = word(tagOf(SCAN.total), 0, tagOf(SCAN.blockHits), 0);
+const QUICK_RU = word(messageTag(DETAILS.ru), 2, tagOf(RU.keyOfGet), 1);
+const QUICK_TIME_V2 = word(messageTag(DETAILS.timeV2), 18, tagOf(TIME_V2.suspend), 0);
+
 /**
  * The same fields for `KvGet`, four bytes at a time: a tag and a number of three bytes, whatever it is, which protobuf allows, or two fields of one byte
- * each. The next get changes what differs. So it takes little code, which matters more than few instructions: between two answers so much else runs that
- * the processor has to fetch all of it anew.
+ * each. So it takes little code, which matters more than few instructions: between two answers so much else runs that the processor has to fetch all of
+ * it anew.
  */
-const QUICK = Uint8Array.from([
-  ...[messageTag(6), 42, messageTag(DETAILS.time), 4],
-  ...[tagOf(TIME.total), 0, 0, 0],
-  ...[messageTag(DETAILS.scan), 10, tagOf(SCAN.processed), 0],
-  ...[tagOf(SCAN.total), 0, tagOf(SCAN.blockHits), 0],
-  ...[tagOf(SCAN.processedSize), 0, 0, 0],
-  ...[messageTag(DETAILS.ru), 2, tagOf(RU.keyOfGet), 1],
-  ...[messageTag(DETAILS.timeV2), 18, tagOf(TIME_V2.suspend), 0],
-  ...[tagOf(TIME_V2.wait), 0, 0, 0],
-  ...[tagOf(TIME_V2.process), 0, 0, 0],
-  ...[tagOf(TIME_V2.kvRead), 0, 0, 0],
-  ...[tagOf(TIME_V2.total), 0, 0, 0],
-]);
-const QUICK_WORDS = new Int32Array(QUICK.buffer);
-
 function writeQuickGet(writer: Writer, work: RequestWork, waitNs: number, totalNs: number): void {
+  const at = writer.position;
+  const view = writer.reserve(QUICK_BYTES);
   const total = varint3(totalNs);
-  QUICK_WORDS[1] = total | tagOf(TIME.total);
-  QUICK[11] = work.processedVersions;
-  QUICK[13] = work.totalVersions;
-  QUICK[15] = work.blocksUsed;
-  QUICK_WORDS[4] = varint3(work.processedBytes) | tagOf(SCAN.processedSize);
-  QUICK_WORDS[7] = varint3(waitNs) | tagOf(TIME_V2.wait);
-  QUICK_WORDS[8] = varint3(totalNs - waitNs) | tagOf(TIME_V2.process);
-  QUICK_WORDS[9] = total | tagOf(TIME_V2.kvRead);
-  QUICK_WORDS[10] = total | tagOf(TIME_V2.total);
-  writer.raw(QUICK);
+  view.setInt32(at, QUICK_HEAD, true);
+  view.setInt32(at + 4, total | (TIME.total << 3), true);
+  view.setInt32(at + 8, QUICK_SCAN | (work.processedVersions << 24), true);
+  view.setInt32(at + 12, QUICK_COUNTS | (work.totalVersions << 8) | (work.blocksUsed << 24), true);
+  view.setInt32(at + 16, varint3(work.processedBytes) | (SCAN.processedSize << 3), true);
+  view.setInt32(at + 20, QUICK_RU, true);
+  view.setInt32(at + 24, QUICK_TIME_V2, true);
+  view.setInt32(at + 28, varint3(waitNs) | (TIME_V2.wait << 3), true);
+  view.setInt32(at + 32, varint3(totalNs - waitNs) | (TIME_V2.process << 3), true);
+  view.setInt32(at + 36, total | (TIME_V2.kvRead << 3), true);
+  view.setInt32(at + 40, total | (TIME_V2.total << 3), true);
 }
 
 /** A number below 2^21 as a varint in the upper three bytes of a word. */
@@ -275,7 +277,7 @@ const nested = (field: number, ...parts: number[][]): number[] => [
   ...parts.flat(),
 ];
 
-/** The fields of such a write at fixed places, as in {@link QUICK}. The first tag depends on the command. */
+/** The fields of such a write at fixed places. The next write changes the values; the first tag depends on the command. */
 const USUAL_WRITE = Uint8Array.from(
   nested(
     0,
