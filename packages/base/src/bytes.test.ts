@@ -5,6 +5,7 @@ import {
   compareBytes,
   concatBytes,
   copyBytes,
+  copyInto,
   EMPTY_BYTES,
   equalBytes,
   fromHex,
@@ -115,4 +116,21 @@ test('concatBytes and copyBytes: the results are owned', () => {
   assert.equal(fromUtf8(joined), 'abc');
   assert.equal(fromUtf8(copy), 'ab');
   assert.equal(concatBytes().length, 0);
+});
+
+test('copyInto: short or long, from and to shared memory, it changes just what set does', () => {
+  const memory = (isShared: boolean) => new Uint8Array(isShared ? new SharedArrayBuffer(3000) : new ArrayBuffer(3000));
+  const place = fc.nat(20);
+  fc.assert(
+    fc.property(fc.boolean(), fc.boolean(), place, place, fc.nat(2000), (fromShared, toShared, from, to, length) => {
+      const source = memory(fromShared).subarray(from, from + length);
+      for (let i = 0; i < length; i++) source[i] = (i % 251) + 1;
+      const target = memory(toShared).subarray(3);
+      const expected = new Uint8Array(target.length);
+      expected.set(source, to);
+      copyInto(target, to, source);
+      assert.ok(equalBytes(target, expected));
+    }),
+  );
+  assert.throws(() => copyInto(new Uint8Array(1000), 1, new Uint8Array(1000)), RangeError);
 });

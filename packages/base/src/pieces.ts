@@ -2,6 +2,8 @@
  * Memory for a file that is put together in pieces. It is used again for the next file: the runtime collects its garbage whenever so much new
  * memory was asked for, which would cost more than filling the pieces.
  */
+import { copyInto } from './bytes.ts';
+
 export class PieceMemory {
   readonly #pieceBytes: number;
   readonly #free: Uint8Array[];
@@ -29,7 +31,7 @@ export class PieceMemory {
   copy(bytes: Uint8Array): Uint8Array {
     if (bytes.length > this.#pieceBytes) return bytes.slice();
     const room = this.room();
-    room.set(bytes);
+    copyInto(room, 0, bytes);
     return room.subarray(0, bytes.length);
   }
 

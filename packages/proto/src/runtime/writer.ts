@@ -7,7 +7,7 @@
  *
  * HOT: no allocation per field.
  */
-import { assert } from '@tessera/base';
+import { assert, copyInto } from '@tessera/base';
 
 const U64_MAX = 2n ** 64n - 1n;
 const BIG = new BigUint64Array(1);
@@ -182,7 +182,7 @@ export class Writer {
   /** Bytes without a length. */
   raw(bytes: Uint8Array): void {
     this.ensure(bytes.length);
-    this.buffer.set(bytes, this.position);
+    copyInto(this.buffer, this.position, bytes);
     this.position += bytes.length;
   }
 
@@ -190,7 +190,7 @@ export class Writer {
   slice(source: Uint8Array, start: number, end: number): void {
     this.ensure(end - start);
     // A view costs as much as copying a few dozen bytes.
-    if (end - start > SHORT_SLICE) this.buffer.set(source.subarray(start, end), this.position);
+    if (end - start > SHORT_SLICE) copyInto(this.buffer, this.position, source.subarray(start, end));
     else {
       const { buffer } = this;
       let to = this.position;

@@ -7,6 +7,7 @@
  *   | n bytes  | 1 byte  | 7 bytes, little endian   |
  *   +----------+---------+--------------------------+
  */
+import { copyInto, LONG_COPY_BYTES } from '@tessera/base';
 import { EngineError } from '../../engine-error.ts';
 
 /** Kinds of entries; RocksDB's values, since they are in files. */
@@ -126,28 +127,11 @@ export class LastView {
   }
 }
 
-/** From here on the runtime's copy costs less than words. */
-const LONG_BYTES = 1024;
-
-/**
- * Copies `source[start, end)` to `target[to, ...)`. `Buffer` moves parts of a buffer as C does, in shared memory too, which is where memtables are; `set` goes
- * word by word there, or even byte by byte, where both sides do not begin at the same place in a word.
- */
-function copyLong(target: Uint8Array, to: number, source: Uint8Array, start: number, end: number): void {
-  Buffer.prototype.copy.call(source, target, to, start, end);
-}
-
 /** Copies `length` bytes exactly, eight at a time; the last ones overlap those before them. The ranges must not overlap. */
 export function copyRange(target: DataView, to: number, source: DataView, from: number, length: number): void {
-  if (length >= LONG_BYTES) {
-    const start = source.byteOffset + from;
-    copyLong(
-      new Uint8Array(target.buffer),
-      target.byteOffset + to,
-      new Uint8Array(source.buffer),
-      start,
-      start + length,
-    );
+  if (length >= LONG_COPY_BYTES) {
+    const bytes = new Uint8Array(source.buffer, source.byteOffset + from, length);
+    copyInto(new Uint8Array(target.buffer, target.byteOffset + to, length), 0, bytes);
   } else if (length >= 8) {
     const last = length - 8;
     let i = 0;
@@ -213,7 +197,8 @@ export class ByteWriter {
 
   append(source: Uint8Array, start = 0, end = source.length): void {
     this.reserve(end - start);
-    copyLong(this.bytes, this.length, source, start, end);
+    if (end - start < LONG_COPY_BYTES) Buffer.prototype.copy.call(source, this.bytes, this.length, start, end);
+    else copyInto(this.bytes, this.length, source.subarray(start, end));
     this.length += end - start;
   }
 

@@ -4,7 +4,7 @@
  *
  * Invariants: all versions of a user key are in one data block, so that separators are user keys and a point read looks into one block.
  */
-import { assert, latin1 } from '@tessera/base';
+import { assert, copyInto, latin1 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { BlobUses } from '../blob/blob-uses.ts';
 import { FILTER_NAME, FilterBuilder, filteredBytes, VERSIONED_FILTER_NAME } from './bloom.ts';
@@ -214,7 +214,7 @@ export class TableBuilder {
     this.append(keyView, 0, keyLength, this.#commonWith(key, 0, keyLength), 0, KIND_PUT, undefined, 0, value.length);
     // Copied once, and by the runtime, since values come in views of their own: another view of each would cost as much.
     const { bytes, length } = this.#out;
-    bytes.set(value, length - value.length);
+    copyInto(bytes, length - value.length, value);
   }
 
   /** How much the key has in common with the last one. */
