@@ -74,9 +74,9 @@ async function group(measured: Measured, cases: readonly Case[]): Promise<Row[]>
   parts.defer(() => loader.stop());
   const turnsFile = join(directory, 'turns.json');
   const within = ['env', `NODE_OPTIONS=--import=${TOGGLES}`, `BENCH_TOGGLE=${measured}`, `BENCH_TURNS=${turnsFile}`];
-  // Without profiles of their own, and in one region however long it is written to.
+  // Without profiles of their own.
   const pdConfig = '[profiling]\nsize-limit = 0\n';
-  const storeConfig = `${ONE_REGION}[coprocessor]\nregion-split-size = "10GB"\nregion-split-keys = 1000000000\n${pdConfig}`;
+  const storeConfig = ONE_REGION + pdConfig;
   const places = Array.from({ length: 1 + STORES }, () => ({ host: '127.0.0.1', within }));
   const ours = await startOurs({ directory, stores: STORES, status: true, places, storeConfig, pdConfig });
   parts.defer(() => ours.stop());

@@ -33,12 +33,18 @@ export interface Shape {
   readonly pauseMs?: number;
 }
 
-/** The load knows one region: it must not be split between its reads. */
-export const ONE_REGION = '[split]\nqps-threshold = 1000000000\nbyte-threshold = "1TB"\n';
+const NO_LOAD_SPLITS = '[split]\nqps-threshold = 1000000000\nbyte-threshold = "1TB"\n';
+/** The load knows one region: it must not be split, between its reads or however long it is written to. */
+export const ONE_REGION = `${NO_LOAD_SPLITS}[coprocessor]
+region-split-size = "10GB"
+region-max-size = "15GB"
+region-split-keys = 1000000000
+region-max-keys = 1500000000
+`;
 
 /** Waits until every region has all its replicas. */
 export async function startOurs(options: ClusterOptions, name = 'tessera'): Promise<Contender> {
-  const cluster = await Cluster.start({ storeConfig: ONE_REGION, ...options });
+  const cluster = await Cluster.start({ storeConfig: NO_LOAD_SPLITS, ...options });
   await cluster.replicated(options.stores, REPLICATED_MS);
   const pids = cluster.members.map((member) => member.pid);
   return {
@@ -61,7 +67,10 @@ export async function startOurs(options: ClusterOptions, name = 'tessera'): Prom
 /** Our stores and placement driver as they were at `commit`. */
 async function startRelease(directory: string, nodes: number, commit: string): Promise<Contender> {
   const main = unpackRelease(commit, join(directory, 'release'));
-  return await startOurs({ directory, stores: nodes, status: true, mainOf: () => main }, commit);
+  return await startOurs(
+    { directory, stores: nodes, status: true, storeConfig: ONE_REGION, mainOf: () => main },
+    commit,
+  );
 }
 
 async function startEtcd(directory: string, nodes: number): Promise<Contender> {
@@ -161,7 +170,7 @@ export async function withContenders<T>(
   use: (loader: Loader, ours: Contender, peer: Contender) => Promise<T>,
 ): Promise<T> {
   return await withBoth(
-    (directory) => startOurs({ directory, stores: nodes, status: true }),
+    (directory) => startOurs({ directory, stores: nodes, status: true, storeConfig: ONE_REGION }),
     (directory) => (COMMIT === undefined ? startEtcd(directory, nodes) : startRelease(directory, nodes, COMMIT)),
     use,
   );
