@@ -158,6 +158,24 @@ test('flow-controlled kv: waiting writes are made in order at the limited rate; 
   assert.ok(made.answers.every((answer) => answer === undefined));
 });
 
+test('flow-controlled kv: writes that wait go sooner when the limit rises, and at once when it ends', () => {
+  const made = world();
+  made.now = signals({ files: 39 });
+  for (let i = 0; i < 100; i++) made.write(10 * 1024);
+  const pass = (ms: number): number => {
+    const before = made.written.length;
+    for (let passed = 0; passed < ms; passed += 10) made.clock.advance(10);
+    return made.written.length - before;
+  };
+  assert.equal(pass(1000), 10);
+  made.now = signals({ files: 30 });
+  const sooner = pass(1000);
+  assert.ok(sooner > 28 && sooner < 36, `${sooner} writes`);
+  made.now = signals({});
+  pass(100);
+  assert.equal(made.written.length, 100);
+});
+
 test('flow-controlled kv: refusals say ServerIsBusy with TiKV’s reason; direct writes pass', () => {
   const made = world();
   made.now = signals({ memtables: 10 });

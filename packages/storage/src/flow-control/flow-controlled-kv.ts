@@ -8,16 +8,16 @@ import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
 import type { kvrpcpb } from '../messages.ts';
 import type { RaftKv, ReadGrant, RegionError, RegionRefusal, RegionSnapshot, WriteListener } from '../raft-kv.ts';
 import { deadlineExceeded, storeIsClosing } from '../region-errors.ts';
-import { type FlowControlConfig, FlowController, REFUSED } from './flow-controller.ts';
+import { type FlowControlConfig, FlowController, REFUSED, shortened } from './flow-controller.ts';
 
-/** The engine is looked at so often while there are writes. */
+/** The engine is looked at so often while writes come or wait. */
 const OBSERVE_MS = 50;
 /** Batches that wait are copies: TiKV's scheduler-pending-write-threshold. */
 const WAITING_BYTES_MAX = 100 * 1024 * 1024;
 
 interface Waiting {
   readonly sinceMs: number;
-  readonly dueMs: number;
+  dueMs: number;
   readonly deadlineMs: number;
   readonly context: kvrpcpb.Context;
   readonly batch: WriteBatch;
@@ -102,7 +102,8 @@ export class FlowControlledKv implements RaftKv {
 
   #observe(nowMs: number): void {
     this.#observedMs = nowMs;
-    this.controller.observe(this.#options.signals(), nowMs);
+    const left = this.controller.observe(this.#options.signals(), nowMs);
+    if (left < 1) for (const waiting of this.#waiting) waiting.dueMs = shortened(waiting.dueMs, nowMs, left);
   }
 
   #wait(
@@ -126,7 +127,7 @@ export class FlowControlledKv implements RaftKv {
   }
 
   #arm(delayMs: number): void {
-    this.#timer = this.#options.clock.setTimer(Math.max(1, delayMs), () => this.#due());
+    this.#timer = this.#options.clock.setTimer(Math.min(Math.max(1, delayMs), OBSERVE_MS), () => this.#due());
   }
 
   #due(): void {

@@ -96,8 +96,20 @@ export class FlowController {
     return this.#reason;
   }
 
-  /** Takes in how the engine does; several times a second while there are writes. */
-  observe(signals: EngineSignals, nowMs: number): void {
+  /**
+   * Takes in how the engine does; several times a second while there are writes. Gives the share of their wait that is left to writes which were
+   * admitted at a lower rate: 1 when the rate has not risen, 0 when the limit has ended.
+   */
+  observe(signals: EngineSignals, nowMs: number): number {
+    const before = this.#rate;
+    this.#adapt(signals, nowMs);
+    if (this.#rate <= before) return 1;
+    const left = before / this.#rate;
+    this.#paidUntilMs = shortened(this.#paidUntilMs, nowMs, left);
+    return left;
+  }
+
+  #adapt(signals: EngineSignals, nowMs: number): void {
     this.#closeSamples(nowMs);
     this.#speed.observe(signals, nowMs);
     if (!this.#config.enable) {
@@ -198,6 +210,11 @@ export class FlowController {
     this.#discardDebt -= 1;
     return true;
   }
+}
+
+/** The end of a wait of which only the share `left` remains from now on. */
+export function shortened(untilMs: number, nowMs: number, left: number): number {
+  return Math.min(untilMs, nowMs + (untilMs - nowMs) * left);
 }
 
 /** 0 up to the threshold, 1 from twice the threshold on. */
