@@ -233,9 +233,7 @@ export class LsmEngine implements KvEngine {
 
   async flush({ inBackground = false }: { readonly inBackground?: boolean } = {}): Promise<void> {
     this.health.check();
-    const target = this.sequence;
-    if (!(this.#view.memtables[0] as Memtable).empty) this.#view.rotate();
-    const flushed = this.#flusher.upTo(target);
+    const flushed = this.#flusher.all(this.sequence, () => this.#view.rotate());
     await (inBackground ? flushed : this.#runner.rate.hurry(flushed));
     this.#compactor.schedule();
   }

@@ -27,6 +27,12 @@ export interface FlusherOwner {
   flushed(): void;
 }
 
+/**
+ * While so many memtables wait, those who ask for a flush share one more when the flush under way has ended. With one each, however
+ * empty, a few splits would reach the number at which all writes stop.
+ */
+const WAITING_MAX = 3;
+
 export class Flusher {
   readonly #owner: FlusherOwner;
   #running: Promise<void> | undefined;
@@ -80,6 +86,17 @@ export class Flusher {
   #due(): readonly Memtable[] {
     const full = this.#owner.memtables().slice(1);
     return full.filter((memtable) => memtable.lastSequence <= this.barrier);
+  }
+
+  /** Resolves when all writes up to `sequence` are in tables; `rotate` begins a new memtable. */
+  async all(sequence: number, rotate: () => void): Promise<void> {
+    if (this.#running !== undefined && this.#owner.memtables().length > WAITING_MAX) {
+      await this.#running.catch(() => {});
+      this.#owner.context.health.check();
+    }
+    const newest = this.#owner.memtables()[0] as Memtable;
+    if (!newest.empty && newest.firstSequence <= sequence) rotate();
+    await this.upTo(sequence);
   }
 
   /** Resolves when all writes up to `sequence`, which are in full memtables, are in tables. */
