@@ -51,14 +51,15 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
   const rows: Row[] = [];
   for (const [measured, cases] of Map.groupBy(chosen, (one) => one.measured))
     rows.push(...(await group(measured, cases)));
-  return [...rows, ...rows.flatMap((details) => both(details, rows))];
+  const details = rows.filter(({ name }) => name.startsWith('details-'));
+  return [...rows, ...details.flatMap((one) => both(one, rows))];
 }
 
 /** The two are measured apart, so their errors add up as independent ones do. */
 function both(details: Row, rows: readonly Row[]): Row[] {
   const one = details.cost;
   const other = rows.find(({ name }) => name === details.name.replace('details-', 'profiles-'))?.cost;
-  if (one === undefined || other === undefined || one === other) return [];
+  if (one === undefined || other === undefined) return [];
   const percent = one.percent + other.percent;
   const low = percent - Math.hypot(one.percent - one.low, other.percent - other.low);
   const high = percent + Math.hypot(one.high - one.percent, other.high - other.percent);

@@ -36,6 +36,22 @@ export function writeLatin1(target: Uint8Array, text: string, offset: number): n
   return write.call(target, text, offset, text.length);
 }
 
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** A view of the last buffer that it was asked for: the next one is mostly the same. */
+export class LastView {
+  #bytes: Uint8Array | undefined;
+  #view: DataView = new DataView(new ArrayBuffer(0));
+
+  of(bytes: Uint8Array): DataView {
+    if (bytes !== this.#bytes) this.#view = viewOf(bytes);
+    this.#bytes = bytes;
+    return this.#view;
+  }
+}
+
 /** From here on a call of native code costs less than V8's way with shared memory. */
 export const LONG_COPY_BYTES = 512;
 

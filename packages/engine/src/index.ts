@@ -8,7 +8,7 @@ export { LsmEngine } from './lsm/lsm-engine.ts';
 export type { BlobSettings, LsmOptions } from './lsm/options.ts';
 export { type OpenedSnapshot, openSnapshot } from './lsm/read/sequential-snapshot.ts';
 export { type EngineStats, GARBAGE_BOUNDS } from './lsm/statistics.ts';
-export { compareRanges, copyRange, KIND_PUT, LastView, viewOf } from './lsm/table/coding.ts';
+export { compareRanges, copyRange, KIND_PUT } from './lsm/table/coding.ts';
 export { ExternalTableWriter, externalTableBounds, readExternalTable } from './lsm/table/external-table.ts';
 export type { Compression } from './lsm/table/sealed-block.ts';
 export { TableBuilder, type TableCollector, type TableOptions } from './lsm/table/table-builder.ts';

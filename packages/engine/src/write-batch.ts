@@ -8,10 +8,10 @@
  *   | 1 byte               | varint        | varint, no delete|     | absent in delete |
  *   +----------------------+---------------+------------------+-----+------------------+
  */
-import { assert } from '@tessera/base';
+import { assert, viewOf } from '@tessera/base';
 import type { ColumnFamily } from './column-family.ts';
 import { EngineError } from './engine-error.ts';
-import { copyRange, viewOf } from './lsm/table/coding.ts';
+import { copyRange } from './lsm/table/coding.ts';
 
 export const BATCH_PUT = 0;
 export const BATCH_DELETE = 1;

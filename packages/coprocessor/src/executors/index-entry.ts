@@ -7,6 +7,7 @@
  * Segments come in this order, each when there is one: 127, length u16 and a clustered primary key; 126 and a partition id; 128, a row of
  * format 2 with the texts that the key only has as sort keys.
  */
+import { viewOf } from '@tessera/base';
 import { QueryError } from '../eval-error.ts';
 
 const SHORT_BYTES = 9;
@@ -25,10 +26,6 @@ export interface IndexValue {
 
 export function isShortValue(value: Uint8Array): boolean {
   return value.length <= SHORT_BYTES;
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 export function readIndexValue(value: Uint8Array): IndexValue {

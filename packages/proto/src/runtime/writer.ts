@@ -7,7 +7,7 @@
  *
  * HOT: no allocation per field.
  */
-import { assert, copyInto } from '@tessera/base';
+import { assert, copyInto, LastView } from '@tessera/base';
 
 const U64_MAX = 2n ** 64n - 1n;
 const BIG = new BigUint64Array(1);
@@ -36,8 +36,8 @@ export class Writer {
   buffer: Uint8Array;
   /** Bytes used so far. */
   position = 0;
-  /** Of the arena as it was at the last {@link reserve}. */
-  #viewed: { readonly arena: Uint8Array; readonly view: DataView } | undefined;
+  /** Most writers never need one. */
+  #arenaView: LastView | undefined;
 
   constructor(capacityBytes = 1024) {
     this.buffer = plain(Buffer.allocUnsafeSlow(capacityBytes));
@@ -71,11 +71,7 @@ export class Writer {
   reserve(count: number): DataView {
     this.ensure(count);
     this.position += count;
-    const arena = this.buffer;
-    if (this.#viewed?.arena !== arena) {
-      this.#viewed = { arena, view: new DataView(arena.buffer, arena.byteOffset, arena.length) };
-    }
-    return this.#viewed.view;
+    return (this.#arenaView ??= new LastView()).of(this.buffer);
   }
 
   /** A field tag. */

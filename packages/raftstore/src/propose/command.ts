@@ -5,7 +5,7 @@
  * All writes of one region in a turn are one entry. It is applied completely or, when the region's version is no longer
  * the one in the header, not at all.
  */
-import { EMPTY_BYTES, equalBytes } from '@tessera/base';
+import { EMPTY_BYTES, equalBytes, LastView, viewOf } from '@tessera/base';
 import { DATA_END_KEY, DATA_PREFIX } from '@tessera/codec';
 import {
   BATCH_DELETE,
@@ -16,8 +16,6 @@ import {
   type ColumnFamily,
   columnFamilyByName,
   copyRange,
-  LastView,
-  viewOf,
   type WriteBatch,
 } from '@tessera/engine';
 import { fieldBytes, Reader, Writer } from '@tessera/proto';

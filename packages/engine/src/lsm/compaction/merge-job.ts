@@ -6,10 +6,10 @@
  * only the newest stays. The same holds for an entry and a range deletion of its key in one stripe. A deletion goes when it is in the oldest
  * stripe and nothing deeper holds its key.
  */
-import { latin1 } from '@tessera/base';
+import { LastView, latin1 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import type { BlobOutput } from '../blob/blob-output.ts';
-import { type ByteWriter, KIND_DELETE, KIND_PUT, LastView } from '../table/coding.ts';
+import { type ByteWriter, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 import { TableBuilder, type TableOptions } from '../table/table-builder.ts';

@@ -3,10 +3,10 @@
  * (`memtable-tree.ts`). Nothing is ever removed. One writer; other threads may read it once it is immutable and its buffer was posted to them.
  * A version that no snapshot sees any more is overwritten in place. Range deletions are few and live beside it as {@link RangeTombstones}.
  */
-import { assert, latin1 } from '@tessera/base';
+import { assert, latin1, viewOf } from '@tessera/base';
 import { CF, COLUMN_FAMILIES, type ColumnFamily, type RangeStats } from '../../kv-engine.ts';
 import { BATCH_DELETE, BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor } from '../../write-batch.ts';
-import { compareRanges, copyRange, KIND_DELETE, KIND_PUT, viewOf } from '../table/coding.ts';
+import { compareRanges, copyRange, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { Arenas } from './arenas.ts';
 import {

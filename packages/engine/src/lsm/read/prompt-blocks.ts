@@ -5,12 +5,12 @@
  * room, and copy what they find. Which of them are worth a place in the cache shows by itself: one that is wanted twice in a row, and every eighth
  * of the others. A block that is read often is soon among those; most of the others pass by without evicting anything.
  */
-import { xxh3Room } from '@tessera/base';
+import { viewOf, xxh3Room } from '@tessera/base';
 import { readCounts } from '../../read-counts.ts';
 import type { BlobFile, BlobValue } from '../blob/blob-file.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
 import type { BlockRooms } from '../table/block-rooms.ts';
-import { copyRange, viewOf } from '../table/coding.ts';
+import { copyRange } from '../table/coding.ts';
 import type { DataBlock, Table } from '../table/table.ts';
 
 /** Fewer: blocks that nobody wants again evict others. More: one that is often wanted is read longer. */

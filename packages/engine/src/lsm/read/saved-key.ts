@@ -1,6 +1,6 @@
 /** A copy of the key that a walk stands on or has passed: its run has moved on. Also what comparing and stepping keys takes. */
-import { latin1 } from '@tessera/base';
-import { compareRanges, copyRange, viewOf } from '../table/coding.ts';
+import { latin1, viewOf } from '@tessera/base';
+import { compareRanges, copyRange } from '../table/coding.ts';
 import type { InternalIterator } from './internal-iterator.ts';
 
 // HOT

@@ -3,7 +3,7 @@
  * for each few dozen megabytes of it; of large pieces the kernel has to clear every page, too. That costs a cold read more than the reading.
  * What a snapshot was lent may lie in a room, so it waits until all snapshots have ended that were there when it was left.
  */
-import { viewOf } from './coding.ts';
+import { viewOf } from '@tessera/base';
 
 /** A new room is larger by this share than what it is made for, and serves for as much less: most blocks differ by less. */
 const SPREAD = 1 / 16;

@@ -111,22 +111,6 @@ export function copyWords(target: DataView, to: number, source: DataView, from: 
   for (let i = 0; i < length; i += 4) target.setInt32(to + i, source.getInt32(from + i, true), true);
 }
 
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-}
-
-/** A view of the last buffer that it was asked for: the next one is mostly the same. */
-export class LastView {
-  #bytes: Uint8Array | undefined;
-  #view: DataView = new DataView(new ArrayBuffer(0));
-
-  of(bytes: Uint8Array): DataView {
-    if (bytes !== this.#bytes) this.#view = viewOf(bytes);
-    this.#bytes = bytes;
-    return this.#view;
-  }
-}
-
 /** Copies `length` bytes exactly, eight at a time; the last ones overlap those before them. The ranges must not overlap. */
 export function copyRange(target: DataView, to: number, source: DataView, from: number, length: number): void {
   if (length >= LONG_COPY_BYTES) {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { compareBytes, Prng } from '@tessera/base';
+import { compareBytes, Prng, viewOf } from '@tessera/base';
 import { BlockCursor } from './block-cursor.ts';
-import { ByteWriter, KIND_PUT, TRAILER_BYTES, trailerHigh, trailerLow, viewOf } from './coding.ts';
+import { ByteWriter, KIND_PUT, TRAILER_BYTES, trailerHigh, trailerLow } from './coding.ts';
 import { Found, PointCursor } from './point-cursor.ts';
 import { DataBlock, type Table } from './table.ts';
 import { BlockBuilder } from './table-format.ts';

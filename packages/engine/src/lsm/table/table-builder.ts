@@ -4,7 +4,7 @@
  *
  * Invariants: all versions of a user key are in one data block, so that separators are user keys and a point read looks into one block.
  */
-import { assert, copyInto, latin1 } from '@tessera/base';
+import { assert, copyInto, LastView, latin1, viewOf } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { BlobUses } from '../blob/blob-uses.ts';
 import { FILTER_NAME, FilterBuilder, filteredBytes, VERSIONED_FILTER_NAME } from './bloom.ts';
@@ -14,11 +14,9 @@ import {
   KIND_BLOB,
   KIND_DELETE,
   KIND_PUT,
-  LastView,
   TRAILER_BYTES,
   trailerHigh,
   trailerLow,
-  viewOf,
 } from './coding.ts';
 import { deletionBlock, encodedHandle, namedBlock, type RangeDeletion } from './named-block.ts';
 import { NEWEST_VERSION, NewestVersion } from './newest-version.ts';

@@ -2,7 +2,7 @@
  * Looks through a table made elsewhere before it becomes the engine's: every block whole, every entry well formed, keys strictly ascending, nothing that
  * only its old engine could read. Keys are compared where they differ from the one before, which blocks say.
  */
-import { latin1 } from '@tessera/base';
+import { latin1, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
 import {
   copyWords,
@@ -12,7 +12,6 @@ import {
   KIND_PUT,
   KIND_SINGLE_DELETE,
   TRAILER_BYTES,
-  viewOf,
 } from './coding.ts';
 import type { DataBlock, Table } from './table.ts';
 import type { SizeSample } from './table-summary.ts';

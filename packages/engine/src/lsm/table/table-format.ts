@@ -4,17 +4,8 @@
  *
  * Every block is followed by a trailer (`sealed-block.ts`), and the file ends with a footer (`table-footer.ts`).
  */
-import { latin1 } from '@tessera/base';
-import {
-  ByteReader,
-  type ByteWriter,
-  copyRange,
-  corruption,
-  readU32,
-  TRAILER_BYTES,
-  viewOf,
-  writeU32,
-} from './coding.ts';
+import { latin1, viewOf } from '@tessera/base';
+import { ByteReader, type ByteWriter, copyRange, corruption, readU32, TRAILER_BYTES, writeU32 } from './coding.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRAILER_BYTES } from './sealed-block.ts';
 
 export const INDEX_BLOCK = 'rocksdb.index';

@@ -2,12 +2,12 @@
  * A table file open for reading. What is in memory of it is found synchronously: `meta` (index and filter) and `blocks`; what is
  * not, a {@link BlockSource} reports as missing and `loadMeta` or `loadBlocks` bring in. Every block's checksum is checked when it is loaded.
  */
-import { fromUtf8, latin1, lowerBound, TransientMap } from '@tessera/base';
+import { fromUtf8, latin1, lowerBound, TransientMap, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
 import { CacheEntry } from './block-cache.ts';
 import type { BlockRooms } from './block-rooms.ts';
 import { FILTER_NAME, filteredBytes, hashKey, mayContain, VERSIONED_FILTER_NAME } from './bloom.ts';
-import { ByteReader, corruption, KIND_RANGE_DELETE, readSequence, TRAILER_BYTES, viewOf } from './coding.ts';
+import { ByteReader, corruption, KIND_RANGE_DELETE, readSequence, TRAILER_BYTES } from './coding.ts';
 import { LazyFile, type TableFiles } from './lazy-file.ts';
 import { NEWEST_VERSION, NewestVersion } from './newest-version.ts';
 import { RangeTombstones } from './range-tombstones.ts';
