@@ -20,7 +20,7 @@ test('describeError: joins the causes in one line', () => {
 test('describeError: ends on a circle of causes', () => {
   const error = new Error('loop');
   error.cause = error;
-  assert.equal(describeError(error), 'loop: loop: loop: loop: loop');
+  assert.equal(describeError(error), 'loop');
 });
 
 test('describeError: a cause that a message before it quotes is not said again', () => {

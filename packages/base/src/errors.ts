@@ -31,7 +31,7 @@ export function describeError(error: unknown): string {
   let current: unknown = error;
   for (let depth = 0; current !== undefined && depth < 5; depth++) {
     const text = current instanceof Error ? current.message || current.name : String(current);
-    const isSaid = parts.some((part) => part.includes(errnoOf(current) ?? text) && part !== text);
+    const isSaid = parts.some((part) => part.includes(errnoOf(current) ?? text));
     if (!isSaid) parts.push(text);
     current = current instanceof Error ? current.cause : undefined;
   }
