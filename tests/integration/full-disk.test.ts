@@ -1,7 +1,7 @@
 /** A store whose disk fills up under load runs on; one whose disk goes read-only says so and ends. When the cause is gone both catch up. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, statfsSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, test } from 'node:test';
@@ -207,8 +207,9 @@ async function runFull(part: string): Promise<void> {
     const client = await connect({ pdEndpoints: [cluster.pd.address] });
 
     const count = await putUntil(client, 0, (n) => n * VALUE_BYTES > 2 * NARROW_BYTES);
-    const { bavail, bsize } = statfsSync(narrow);
-    assert.ok(bavail * bsize < RESERVE_BYTES, `${bavail * bsize} bytes are free`);
+    // The free space says little: the store counts what it has not flushed yet, and makes room whenever it is full.
+    const filled = /disk usage normal -> (almost|already) full.*\[reserve=8MiB\] \[capacity=32MiB\]/;
+    assert.match(readFileSync(store.logFile, 'utf8'), filled);
     await expectAll(client, count);
 
     assert.equal((await store.stop('SIGTERM'))?.code, 0, 'runs until it is told to stop');

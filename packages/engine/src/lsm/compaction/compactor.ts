@@ -2,6 +2,7 @@
  * Runs compactions one after the other, and whatever else changes the levels below 0 in between.
  */
 import { assert } from '@tessera/base';
+import { isNoSpace } from '@tessera/env';
 import { CF_NAMES, type ColumnFamily } from '../../kv-engine.ts';
 import { pickBlobGc } from '../blob/blob-settings.ts';
 import { syncDirectory } from '../files.ts';
@@ -13,6 +14,7 @@ import { areDisjoint, type Compaction, compactionOf, pickCompaction } from './co
 import { coveredTables, hasRangeDeletions } from './covered-tables.ts';
 import { Garbage } from './garbage.ts';
 import { compactionTask, type Merged, type MergeRunner } from './merge-runner.ts';
+import { NoRoom } from './no-room.ts';
 
 export interface CompactorOwner {
   readonly context: { readonly options: ResolvedOptions; readonly health: Health };
@@ -35,6 +37,7 @@ export class Compactor {
   #running = false;
   /** The last version that was searched for tables that a range deletion covers, and had none. */
   #uncovered: Version | undefined;
+  readonly #noRoom = new NoRoom();
   readonly garbage: Garbage;
 
   constructor(owner: CompactorOwner) {
@@ -46,19 +49,20 @@ export class Compactor {
   schedule(): void {
     const { options } = this.#owner.context;
     if (this.#running || !options.automaticCompaction) return;
-    if (!this.#mayHaveCovered() && this.#pick() === undefined) {
+    if (!this.#mayHaveCovered() && this.#due().next().done) {
       this.#owner.idle();
       return;
     }
     this.#running = true;
-    const work = async (): Promise<void> => {
+    const work = async (): Promise<boolean> => {
       if (this.#mayHaveCovered()) await this.#dropCovered();
-      await this.#compactOnce();
+      if (!this.#noRoom.isEmpty) this.#noRoom.measured(await this.#freeBytes());
+      return await this.#compactOnce();
     };
     this.exclusively(work).then(
-      () => {
+      (goesOn) => {
         this.#running = false;
-        this.schedule();
+        if (goesOn) this.schedule();
       },
       (error) => {
         // Tried again at the next flush.
@@ -72,6 +76,8 @@ export class Compactor {
   async collectGarbage(): Promise<void> {
     const version = this.#owner.current().retain();
     await this.garbage.look(version).finally(() => version.release());
+    // A filter may drop more by now.
+    this.#noRoom.clear();
     this.schedule();
   }
 
@@ -128,16 +134,31 @@ export class Compactor {
     else this.#uncovered = version;
   }
 
-  async #compactOnce(): Promise<void> {
-    const due = this.#pick();
-    if (due === undefined) return;
-    const { compaction, reason } = due;
+  async #freeBytes(): Promise<number> {
+    const { disk, directory } = this.#owner.context.options;
+    return (await disk.space(directory)).freeBytes;
+  }
+
+  /** False when compactions are due and none has room: the next flush asks again. */
+  async #compactOnce(): Promise<boolean> {
+    let isDue = false;
+    for (const { compaction, reason } of this.#due()) {
+      isDue = true;
+      if (this.#noRoom.rulesOut(compaction)) continue;
+      await this.#compactDue(compaction, reason);
+      return true;
+    }
+    return !isDue;
+  }
+
+  async #compactDue(compaction: Compaction, reason: CompactionReason): Promise<void> {
     const { statistics } = this.#owner.runner;
     let outputs: readonly TableFile[];
     try {
       outputs = await this.#compact(compaction, reason);
     } catch (error) {
       if (reason === 'blobs') statistics.blobGcFailures++;
+      if (isNoSpace(error)) this.#noRoom.failed(compaction, await this.#freeBytes());
       throw error;
     }
     if (reason === 'blobs') statistics.blobGcs++;
@@ -145,17 +166,17 @@ export class Compactor {
   }
 
   /** Levels that are too large go first, then tables full of garbage, then blob files full of it, whose tables are rewritten in their place. */
-  #pick(): { readonly compaction: Compaction; readonly reason: CompactionReason } | undefined {
+  *#due(): Generator<{ readonly compaction: Compaction; readonly reason: CompactionReason }, void> {
     const version = this.#owner.current();
     const { options } = this.#owner.context;
     const forSize = pickCompaction(version, options);
-    if (forSize !== undefined) return { compaction: forSize, reason: 'size' };
+    if (forSize !== undefined) yield { compaction: forSize, reason: 'size' };
     const forGarbage = this.garbage.pick(version, this.#owner.snapshots()[0]);
-    if (forGarbage !== undefined) return { compaction: forGarbage, reason: 'garbage' };
+    if (forGarbage !== undefined) yield { compaction: forGarbage, reason: 'garbage' };
     const blobs = pickBlobGc(version, options);
-    if (blobs === undefined) return undefined;
+    if (blobs === undefined) return;
     const { cf, level, inputs } = blobs;
-    return { compaction: compactionOf(version, cf, level, level, inputs), reason: 'blobs' };
+    yield { compaction: compactionOf(version, cf, level, level, inputs), reason: 'blobs' };
   }
 
   async #compact(compaction: Compaction, reason: CompactionReason): Promise<readonly TableFile[]> {
