@@ -7,4 +7,6 @@ export const SERVER_FLAGS: readonly string[] = [
   // A quarter and a fifth of V8's own. What a store does once for each raft entry runs a few hundred times a second, and would stay slow for minutes.
   '--invocation-count-for-maglev=100',
   '--invocation-count-for-turbofan=600',
+  // Objects with more than 12 private fields must never become dictionaries (see `keepCompiled`).
+  '--fast-properties-soft-limit=128',
 ];

@@ -1,4 +1,5 @@
 /** A unary call at the client: one message out, one callback. */
+import { keepCompiled } from '@tessera/base';
 import { DecodeError, type Method } from '@tessera/proto';
 import { type CallOwner, ClientCallStream } from './client-call.ts';
 import { Flag } from './http2.ts';
@@ -63,3 +64,6 @@ export class UnaryCall<Q, QI, R, RI> extends ClientCallStream {
     }
   }
 }
+
+// A process may make its first calls seconds apart. This one is never begun.
+keepCompiled(new UnaryCall(undefined as never, { path: '' } as never, undefined, {}, () => {}));
