@@ -106,7 +106,6 @@ export class SimSocket implements Socket {
     const cut = bytes.length > 1 && prng.chance(SPLIT_CHANCE) ? prng.int(1, bytes.length) : 0;
     if (cut > 0) this.#push(copyBytes(bytes.subarray(0, cut)));
     this.#push(copyBytes(bytes.subarray(cut)));
-    if (this.bufferedBytes === 0) this.#later(() => this.#tellDrained());
   }
 
   pause(): void {

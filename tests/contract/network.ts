@@ -131,10 +131,50 @@ function bytes(makeFixture: MakeFixture): void {
     assert.equal(server.socket.bufferedBytes, 0);
   });
 
-  test('socket: "drained" comes after a small write too', async () => {
+  test('socket: an accepted one that is resumed and paused at once gets nothing, and then all in order before the end', async () => {
+    await using pair = await pairOf(await makeFixture());
+    const { client, server } = pair;
+    server.socket.pause();
+    let sent = HELLO;
+    for (const word of ['one', 'two', 'three']) {
+      client.socket.write(utf8(word));
+      sent += word;
+      server.socket.resume();
+      server.socket.pause();
+      // The other direction: whatever could arrive at the server has had its chance.
+      server.socket.write(utf8(word));
+      await client.untilText(sent.slice(HELLO.length));
+      assert.equal(server.sizeBytes, HELLO.length);
+    }
+    client.socket.end();
+    server.socket.resume();
+    await server.untilClosed();
+    assert.equal(fromUtf8(server.bytes), sent);
+  });
+
+  test('socket: chunks stay as they are, whatever arrives later on any connection', async () => {
+    const fixture = await makeFixture();
+    await using first = await pairOf(fixture);
+    await using second = await pairOf(fixture);
+    const sent = [first, second].map(() => [utf8(HELLO)]);
+    for (let i = 0; i < 60; i++) {
+      const { client, server } = i % 2 === 0 ? first : second;
+      const part = new Uint8Array(1 + ((i * 2477) % 12_000)).fill(i);
+      const sizeBytes = server.sizeBytes + part.length;
+      sent[i % 2]?.push(part);
+      client.socket.write(part);
+      await server.until(() => server.sizeBytes === sizeBytes);
+    }
+    assert.ok(Buffer.compare(first.server.bytes, Buffer.concat(sent[0] ?? [])) === 0);
+    assert.ok(Buffer.compare(second.server.bytes, Buffer.concat(sent[1] ?? [])) === 0);
+  });
+
+  test('socket: "drained" comes after a small write too, if that had to wait', async () => {
     await using pair = await pairOf(await makeFixture());
     pair.server.socket.write(utf8('x'));
-    await pair.server.until(() => pair.server.count('drained') > 0);
+    const waited = pair.server.socket.bufferedBytes > 0;
+    await pair.client.untilText('x');
+    if (waited) await pair.server.until(() => pair.server.count('drained') > 0);
     assert.equal(pair.server.socket.bufferedBytes, 0);
   });
 

@@ -27,7 +27,7 @@ export interface TlsOptions {
 export interface SocketEvents {
   /** Bytes in order, a plain Uint8Array. The chunk is owned by the receiver; views keep it alive. */
   data(chunk: Uint8Array): void;
-  /** `bufferedBytes` fell to zero after a `write`. */
+  /** `bufferedBytes` fell to zero. A write that the kernel takes at once need not cause it. */
   drained?(): void;
   /** The peer will send no more; we still may. Absent: our direction is ended too. */
   ended?(): void;
@@ -46,7 +46,7 @@ export interface Socket {
   readonly bufferedBytes: number;
   /** The receiver of the socket must call this once, synchronously. */
   attach(events: SocketEvents): void;
-  /** Queues bytes in order; borrowed until `done` runs, which it does once, also when the bytes are dropped. */
+  /** Queues bytes in order; borrowed until `done` runs: once, perhaps before this returns, also when the bytes are dropped. */
   write(bytes: Uint8Array, done?: () => void): void;
   /** Stops and restarts `data`: backpressure on the peer. */
   pause(): void;

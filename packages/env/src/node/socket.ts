@@ -1,5 +1,5 @@
 /**
- * The socket port over net.Socket or tls.TLSSocket. HOT: one `data` call per read event, one net.Socket.write per
+ * The socket port over net.Socket or tls.TLSSocket. HOT: one `data` call per read event, one system call per
  * `write`. The stream is opened half-closable: without a handler for `ended`, our direction is closed with the peer's.
  */
 import type { Socket as NetSocket } from 'node:net';
@@ -9,6 +9,7 @@ import { errnoOf, NetworkError } from '../faults.ts';
 import type { Socket, SocketEvents } from '../network.ts';
 import { received } from './memory.ts';
 import { plainBytes } from './plain-bytes.ts';
+import { descriptorOf, withDirectReads, writeNow } from './socket-handle.ts';
 
 export function joinAddress(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
@@ -31,13 +32,23 @@ export class NodeSocket implements Socket {
   #events: SocketEvents | undefined;
   #error: Error | undefined;
   #closed = false;
+  /** Undefined: all writes go through the stream. */
+  readonly #descriptor: number | undefined;
+  /** Read, and not given to the receiver yet. Nothing more is read meanwhile. */
+  readonly #held: Uint8Array[] = [];
+  #paused = true;
 
-  /** `socket` must be connected, and paused from now until {@link attach}. */
-  constructor(socket: NetSocket) {
+  /**
+   * `given` must be connected and paused, and is ours from now on. Chunks of an accepted connection may share their memory with those of others;
+   * a client's do not, because users get views of them.
+   */
+  constructor(given: NetSocket, side: 'accepted' | 'connected') {
+    this.peerAddress = joinAddress(given.remoteAddress ?? '', given.remotePort ?? 0);
+    this.alpnProtocol = (given instanceof TLSSocket && given.alpnProtocol) || undefined;
+    this.peerCommonName = commonName(given);
+    const socket = (side === 'accepted' && withDirectReads(given, (chunk) => this.#read(chunk))) || given;
     this.#socket = socket;
-    this.peerAddress = joinAddress(socket.remoteAddress ?? '', socket.remotePort ?? 0);
-    this.alpnProtocol = (socket instanceof TLSSocket && socket.alpnProtocol) || undefined;
-    this.peerCommonName = commonName(socket);
+    this.#descriptor = descriptorOf(socket);
     socket.on('error', (error) => {
       this.#error ??= new NetworkError('connection to', this.peerAddress, errnoOf(error, 'EIO'), error);
     });
@@ -63,20 +74,39 @@ export class NodeSocket implements Socket {
       return;
     }
     const socket = this.#socket;
-    socket.on('data', (chunk: Buffer) => {
-      events.data(plainBytes(chunk));
-      received(chunk.length);
-    });
+    socket.on('data', (chunk: Buffer) => this.#read(plainBytes(chunk)));
     socket.on('end', () => {
       if (events.ended === undefined) socket.end();
       else events.ended();
     });
-    socket.resume();
+    this.resume();
+  }
+
+  #read(chunk: Uint8Array): void {
+    if (this.#paused || this.#held.length > 0) {
+      this.#held.push(chunk);
+      // A stream that was resumed and paused in one tick begins to read all the same.
+      if (this.#events !== undefined) this.#socket.pause();
+      return;
+    }
+    this.#deliver(chunk);
+  }
+
+  #deliver(chunk: Uint8Array): void {
+    this.#events?.data(chunk);
+    received(chunk.length);
   }
 
   write(bytes: Uint8Array, done?: () => void): void {
-    this.#socket.write(
-      bytes,
+    const socket = this.#socket;
+    const isFree = this.#descriptor !== undefined && socket.writable && socket.writableLength === 0;
+    const taken = isFree ? writeNow(this.#descriptor, bytes) : 0;
+    if (taken > 0 && taken === bytes.length) {
+      done?.();
+      return;
+    }
+    socket.write(
+      taken === 0 ? bytes : bytes.subarray(taken),
       done === undefined
         ? this.#written
         : () => {
@@ -92,11 +122,25 @@ export class NodeSocket implements Socket {
   };
 
   pause(): void {
+    this.#paused = true;
     this.#socket.pause();
   }
 
   resume(): void {
-    this.#socket.resume();
+    this.#paused = false;
+    if (this.#held.length === 0) this.#socket.resume();
+    else process.nextTick(() => this.#release());
+  }
+
+  #release(): void {
+    while (!this.#paused && !this.#socket.destroyed) {
+      const chunk = this.#held.shift();
+      if (chunk === undefined) {
+        this.#socket.resume();
+        return;
+      }
+      this.#deliver(chunk);
+    }
   }
 
   end(): void {
