@@ -77,8 +77,9 @@ export class LsmEngine implements KvEngine {
     this.#wal = parts.wal;
     this.health = new Health(parts.options.log, parts.options.stopped);
     this.cache = new BlockCache(parts.options.blockCacheBytes);
-    this.promptBlocks = new PromptBlocks(this.cache, new BlockRooms(this.#snapshots));
-    this.#loads = new Loads(this.cache, parts.options.tasks);
+    const rooms = new BlockRooms(this.#snapshots);
+    this.promptBlocks = new PromptBlocks(this.cache, rooms);
+    this.#loads = new Loads(this.cache, rooms, parts.options.tasks);
     this.#view = new LiveView(parts.options, parts.versions, parts.wal, () => this.#changed());
     this.#scout = new GapScout(this, this.#view, this.#snapshots);
     this.readBeside = new ReadsBeside(this, this.#view, this.#loads).run;

@@ -72,5 +72,5 @@ export function withDirectReads(socket: NetSocket, onChunk: (chunk: Uint8Array) 
     return true;
   };
   const options = { handle, allowHalfOpen: true, pauseOnCreate: true, onread: { buffer: scratch, callback } };
-  return new NetSocket(options as SocketConstructorOpts);
+  return new NetSocket(options as unknown as SocketConstructorOpts);
 }

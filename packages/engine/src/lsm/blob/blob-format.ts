@@ -11,11 +11,11 @@
  *
  * Records are in the order of keys. An index entry has RocksDB's form and kind (17), so that its sst_dump lists our tables.
  */
-import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { crc32 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { ByteReader, type ByteWriter, corruption, readU32, writeU32 } from '../table/coding.ts';
 import type { Compression } from '../table/sealed-block.ts';
+import { packZstd, unpackZstd } from '../table/zstd.ts';
 
 export const BLOB_HEADER_BYTES = 28;
 export const BLOB_FOOTER_BYTES = 36;
@@ -82,7 +82,7 @@ export function appendBlobRecord(
   let packed: Uint8Array | undefined;
   if (compression === 'zstd') {
     // A memtable's value is in shared memory, which zlib does not take.
-    packed = zstdCompressSync(valueBytes.slice(valueStart, valueEnd));
+    packed = packZstd(valueBytes.slice(valueStart, valueEnd));
     if (packed.length > valueLength * COMPRESSED_SHARE_MAX) packed = undefined;
   }
   const storedLength = packed?.length ?? valueLength;
@@ -132,12 +132,9 @@ export function readBlobRecord(bytes: Uint8Array, at: number, size: number, file
 }
 
 function unpack(stored: Uint8Array, length: number, file: string, offset: number): Uint8Array {
-  try {
-    const value = zstdDecompressSync(stored, { maxOutputLength: Math.max(1, length) });
-    return new Uint8Array(value.buffer, value.byteOffset, value.length);
-  } catch (cause) {
-    throw corruption(file, offset, `blob does not decompress (${String(cause)})`);
-  }
+  const value = unpackZstd(stored, length);
+  if (value === undefined) throw corruption(file, offset, 'blob does not decompress');
+  return value;
 }
 
 export interface BlobTotals {

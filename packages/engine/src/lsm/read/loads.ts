@@ -3,6 +3,7 @@ import { Cancellation, type Tasks } from '@tessera/env';
 import type { BlockLoads, BlockMiss } from '../../kv-engine.ts';
 import type { MissingBlob } from '../blob/blob-file.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
+import type { BlockRooms } from '../table/block-rooms.ts';
 import type { MissingBlocks } from '../table/table.ts';
 import { type LsmSnapshot, PAUSE } from './lsm-snapshot.ts';
 
@@ -11,13 +12,15 @@ const LOAD_BYTES_MAX = 1024 * 1024;
 
 export class Loads {
   readonly #cache: BlockCache;
+  readonly #rooms: BlockRooms;
   readonly #tasks: Tasks;
   readonly #underWay = new Set<Promise<unknown>>();
   /** Of reading in other threads. */
   readonly cancellation = new Cancellation();
 
-  constructor(cache: BlockCache, tasks: Tasks) {
+  constructor(cache: BlockCache, rooms: BlockRooms, tasks: Tasks) {
     this.#cache = cache;
+    this.#rooms = rooms;
     this.#tasks = tasks;
   }
 
@@ -27,7 +30,7 @@ export class Loads {
     const parts = missing.map((one) =>
       one === PAUSE
         ? new Promise<void>((resolve) => this.#tasks.defer(resolve))
-        : loadMissing(this.#cache, one, snapshot as LsmSnapshot, loaded),
+        : loadMissing(this.#cache, this.#rooms, one, snapshot as LsmSnapshot, loaded),
     );
     const failed = (await this.during(Promise.allSettled(parts))).find((part) => part.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
@@ -49,6 +52,7 @@ export class Loads {
 /** Loads what a read missed into the cache, pinned by its snapshot. */
 async function loadMissing(
   cache: BlockCache,
+  rooms: BlockRooms,
   missing: MissingBlocks | MissingBlob,
   snapshot: LsmSnapshot,
   loaded: BlockLoads,
@@ -67,7 +71,7 @@ async function loadMissing(
     return;
   }
   if (table.blockCount === 0) await table.loadMeta();
-  for (const block of await table.loadBlocks(first, table.lastWithin(first, last, LOAD_BYTES_MAX))) {
+  for (const block of await table.loadBlocks(first, table.lastWithin(first, last, LOAD_BYTES_MAX), rooms)) {
     const known = table.blocks[block.ordinal];
     if (known !== undefined) {
       snapshot.pin(known);

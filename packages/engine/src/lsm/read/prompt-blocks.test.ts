@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { fromLatin1, Prng } from '@tessera/base';
-import { type DiskFile, DiskLayer, type Helpers, InlineHelpers, type OpenMode } from '@tessera/env';
+import { type Disk, type DiskFile, DiskLayer, type Helpers, InlineHelpers, type OpenMode } from '@tessera/env';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
-import { CF, runRead } from '../../kv-engine.ts';
+import { BlockMiss, CF, type EngineSnapshot, runRead } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import type { LsmOptions } from '../options.ts';
@@ -36,7 +36,7 @@ const keyOf = (i: number): Uint8Array => fromLatin1(`k${100 + i}`);
 
 /** Key `i` has `sizeOf(i)` bytes of `i`. The cache holds a few of them. */
 async function filled(
-  disk: CachingDisk,
+  disk: Disk,
   sizeOf: (i: number) => number,
   more: Partial<LsmOptions>,
 ): Promise<LsmEngine & AsyncDisposable> {
@@ -95,6 +95,45 @@ for (const [place, options] of Object.entries(PLACES)) {
     await using engine = await filled(disk, sizeOf, { ...options, blockBytes: KIB });
     await readInTurns(engine, sizeOf, 5);
     assert.ok(disk.bytesAtOnceMax > 0 && disk.bytesAtOnceMax < 600 * KIB, `${disk.bytesAtOnceMax} bytes at once`);
+  });
+}
+
+for (const [place, options] of Object.entries({ tables: {}, 'packed tables': PACKED['packed tables'] ?? {} })) {
+  for (const [way, diskOf] of Object.entries({
+    'at once': () => new CachingDisk(new MemoryDisk()),
+    'by loads': () => new MemoryDisk(),
+  })) {
+    it(`reads ${way}: blocks of ${place} take the memory of those before them`, async () => {
+      const sizeOf = (i: number): number => 20 * KIB + i;
+      await using engine = await filled(diskOf(), sizeOf, options);
+      const { size } = await readInTurns(engine, sizeOf, 50);
+      assert.ok(size < 40, `500 values lay in ${size} pieces of memory`);
+    });
+  }
+
+  it(`loads: a block of ${place} that two wait for holds for the second, though the first has gone and the cache keeps nothing`, async () => {
+    const sizeOf = (i: number): number => 20 * KIB + i;
+    await using engine = await filled(new MemoryDisk(), sizeOf, options);
+    engine.cache.resize(0);
+    engine.cache.resize(4 * KIB);
+    const missOf = (snapshot: EngineSnapshot): BlockMiss => {
+      try {
+        snapshot.get(CF.default, keyOf(7));
+      } catch (thrown) {
+        if (thrown instanceof BlockMiss) return thrown;
+      }
+      assert.fail('the block is not in the cache');
+    };
+    const first = engine.snapshot();
+    const second = engine.snapshot();
+    // The table's index.
+    await engine.load(missOf(second));
+    const loads = [missOf(first), missOf(second)].map((miss) => engine.load(miss));
+    first[Symbol.dispose]();
+    await Promise.all(loads);
+    engine.cache.resize(2 * KEYS * sizeOf(0));
+    second[Symbol.dispose]();
+    await readInTurns(engine, sizeOf, 20);
   });
 }
 

@@ -9,7 +9,7 @@ import { viewOf, xxh3Room } from '@tessera/base';
 import { readCounts } from '../../read-counts.ts';
 import type { BlobFile, BlobValue } from '../blob/blob-file.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
-import type { BlockRooms } from '../table/block-rooms.ts';
+import { type BlockRooms, bytesOf } from '../table/block-rooms.ts';
 import { copyRange } from '../table/coding.ts';
 import type { DataBlock, Table } from '../table/table.ts';
 
@@ -22,19 +22,29 @@ const COPIES_BYTES = 16 * 1024;
 
 /** All engines of this thread have one room, where blocks need not be copied to be checked. Larger blocks hold large values: to copy those costs what is saved. */
 let room: DataView | undefined;
-/** The block in it. */
+/** And one that a passing block is unpacked into. */
+let unpackedRoom: DataView | undefined;
+/** The block in one of the two. */
 let passing: DataBlock | undefined;
+/** Where a packed block that the cache will keep is read into. */
+let packedRoom: DataView | undefined;
+
+const ROOM_BYTES = 64 * 1024;
+const newRoom = (): DataView => viewOf(new Uint8Array(ROOM_BYTES));
 
 // HOT
 export class PromptBlocks {
   readonly #cache: BlockCache;
-  readonly #rooms: BlockRooms | undefined;
+  readonly #rooms: BlockRooms;
   #passed = 0;
   #copies = viewOf(new Uint8Array(COPIES_BYTES));
   #copied = 0;
 
-  /** Without `rooms` each block has new memory. */
-  constructor(cache: BlockCache, rooms?: BlockRooms) {
+  readonly #roomToKeep = (bytes: number): DataView => this.#rooms.take(bytes);
+  readonly #roomToPass = (bytes: number): DataView =>
+    bytes > ROOM_BYTES ? this.#rooms.take(bytes) : (unpackedRoom ??= newRoom());
+
+  constructor(cache: BlockCache, rooms: BlockRooms) {
     this.#cache = cache;
     this.#rooms = rooms;
   }
@@ -43,23 +53,22 @@ export class PromptBlocks {
   read(table: Table, ordinal: number): DataBlock | undefined {
     const bytes = table.storedBytes(ordinal);
     if (bytes > NOW_BYTES_MAX || !table.readsNow) return undefined;
-    const room = this.#rooms?.take(bytes);
-    const block = table.blockNow(ordinal, room);
-    // What was unpacked has memory of its own.
-    if (block !== undefined && block.view === room) block.rooms = this.#rooms;
-    else if (room !== undefined) this.#rooms?.leave(room);
+    const room = table.packs && bytes <= ROOM_BYTES ? (packedRoom ??= newRoom()) : this.#rooms.take(bytes);
+    const block = table.blockNow(ordinal, room, this.#roomToKeep);
+    if (room === packedRoom) return block && this.#keep(block.view === room ? block.copy() : block);
+    if (block?.view !== room) this.#rooms.leave(room);
     return block && this.#keep(block);
   }
 
   /** The same for the record of `size` bytes at `offset` of a blob file. One that passes by is lent to the snapshots of now. */
   value(file: BlobFile, offset: number, size: number): BlobValue | undefined {
     if (size > NOW_BYTES_MAX || !file.readsNow) return undefined;
-    const room = this.#rooms?.take(size);
+    const room = this.#rooms.take(size);
     const value = file.valueNow(offset, size, room);
     if (value !== undefined) count(value);
     const isKept = value !== undefined && this.#keepsNext();
     if (isKept && value.room === room) value.rooms = this.#rooms;
-    else if (room !== undefined) this.#rooms?.leave(room);
+    else this.#rooms.leave(room);
     if (!isKept) return value;
     file.values.set(offset, value);
     this.#cache.insert(value);
@@ -75,8 +84,9 @@ export class PromptBlocks {
     }
     room ??= viewOf(xxh3Room());
     if (this.#keepsNext() || table.storedBytes(ordinal) > room.byteLength) return this.read(table, ordinal);
-    const block = table.blockNow(ordinal, room);
-    if (block?.view !== room) return block && this.#keep(block);
+    const block = table.blockNow(ordinal, room, this.#roomToPass);
+    if (block === undefined) return undefined;
+    if (block.view !== room && block.view !== unpackedRoom) return this.#keep(block);
     passing = block;
     count(block);
     return block;
@@ -87,10 +97,9 @@ export class PromptBlocks {
     if (bytes !== passing?.bytes) return bytes.subarray(start, end);
     const length = end - start;
     if (length * 4 > COPIES_BYTES) {
-      const room = this.#rooms?.lend(length);
-      if (room === undefined) return bytes.slice(start, end);
+      const room = this.#rooms.lend(length);
       copyRange(room, 0, passing.view, start, length);
-      return new Uint8Array(room.buffer, room.byteOffset, length);
+      return bytesOf(room, length);
     }
     if (this.#copied + length > COPIES_BYTES) {
       this.#copies = viewOf(new Uint8Array(COPIES_BYTES));
@@ -107,6 +116,7 @@ export class PromptBlocks {
   }
 
   #keep(block: DataBlock): DataBlock {
+    block.rooms = this.#rooms;
     block.table.blocks[block.ordinal] = block;
     count(block);
     this.#cache.insert(block);

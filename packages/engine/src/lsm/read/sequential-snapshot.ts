@@ -9,6 +9,7 @@ import { BlobFile } from '../blob/blob-file.ts';
 import { Health } from '../health.ts';
 import { Memtable } from '../memtable/memtable.ts';
 import { BlockCache } from '../table/block-cache.ts';
+import { BlockRooms } from '../table/block-rooms.ts';
 import { FileCache } from '../table/file-cache.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 import { type DataBlock, Table } from '../table/table.ts';
@@ -45,8 +46,10 @@ export function openSnapshot(given: unknown, context: JobContext): OpenedSnapsho
   const cache = new BlockCache(CACHE_BYTES);
   const version = versionOf(shipped, disk);
   const view = new View(shipped.memtables.map(attach), version);
-  const owner = { cache, promptBlocks: new PromptBlocks(cache), health: new Health(), released: () => {} };
-  const loads = new Loads(cache, { defer: (task) => void context.pause().then(task) });
+  // The one snapshot never ends, so no memory is used twice.
+  const rooms = new BlockRooms({ last: 1, oldest: 1 });
+  const owner = { cache, promptBlocks: new PromptBlocks(cache, rooms), health: new Health(), released: () => {} };
+  const loads = new Loads(cache, rooms, { defer: (task) => void context.pause().then(task) });
   const snapshot = new SequentialSnapshot(owner, view, shipped.sequence, undefined);
   return {
     snapshot,

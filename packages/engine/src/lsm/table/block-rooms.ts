@@ -12,6 +12,14 @@ const WAITING_MAX = 64;
 /** Half of what V8 lets pile up before it collects. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 
+/** Memory for a block of so many bytes, at least as large; undefined: it takes new memory. */
+export type RoomFor = (bytes: number) => DataView | undefined;
+
+/** The beginning of a room. */
+export function bytesOf(room: DataView, length: number): Uint8Array {
+  return new Uint8Array(room.buffer, room.byteOffset, length);
+}
+
 /** Snapshots are numbered from 1 on as they are taken. */
 export interface SnapshotNumbers {
   readonly last: number;

@@ -1,31 +1,25 @@
 /**
- * Unpacks blocks of the kinds RocksDB packs them with, into a known number of bytes. Node brings zstd and deflate; LZ4 and Snappy, which
+ * Unpacks blocks of the kinds RocksDB packs them with, into a known number of bytes. Node brings deflate and zstd (`zstd.ts`); LZ4 and Snappy, which
  * TiKV's and RocksDB's defaults choose, are small enough to stand here. Hostile bytes end in `undefined`, never beyond `length`.
  */
-import { inflateRawSync, zstdDecompressSync } from 'node:zlib';
+import { inflateRawSync } from 'node:zlib';
 
-/** What `packed` unpacks to, or undefined when that is not `length` bytes. */
-type Unpack = (packed: Uint8Array, length: number) => Uint8Array | undefined;
+/** What `packed` unpacks to, or undefined when that is not `length` bytes. It may use `target`, which has that length. */
+export type Unpack = (packed: Uint8Array, length: number, target?: Uint8Array) => Uint8Array | undefined;
 
 /** No byte of either stands for more: a length above that is a lie, and no memory is taken for it. */
 const LZ4_RATIO_MAX = 256;
 const SNAPPY_RATIO_MAX = 64;
 
-export const unpackZstd: Unpack = (packed, length) =>
-  exact(() => zstdDecompressSync(packed, { maxOutputLength: Math.max(1, length) }), length);
-
-export const unpackDeflate: Unpack = (packed, length) =>
-  exact(() => inflateRawSync(packed, { maxOutputLength: Math.max(1, length) }), length);
-
-function exact(unpack: () => Uint8Array, length: number): Uint8Array | undefined {
+export const unpackDeflate: Unpack = (packed, length) => {
   try {
-    const unpacked = unpack();
-    return unpacked.length === length ? unpacked : undefined;
+    const { buffer, byteOffset, byteLength } = inflateRawSync(packed, { maxOutputLength: Math.max(1, length) });
+    return byteLength === length ? new Uint8Array(buffer, byteOffset, length) : undefined;
   } catch {
     // A failure to unpack and a wrong length are the same damage.
     return undefined;
   }
-}
+};
 
 /** github.com/lz4/lz4, doc/lz4_Block_format.md: runs of literals, each but the last followed by a copy of what came before. */
 export const unpackLz4: Unpack = (packed, length) => {

@@ -5,17 +5,15 @@
  *   +------------------+----------------------------------------------------+
  * Ours have XXH3, which takes half the time of crc32c, and those that travel to any RocksDB masked crc32c. The footer says which.
  */
-import { constants, zstdCompressSync } from 'node:zlib';
 import { crc32c, xxh3Low } from '@tessera/base';
+import { bytesOf, type RoomFor } from './block-rooms.ts';
 import { ByteReader, type ByteWriter, corruption, maskCrc, readU32 } from './coding.ts';
-import { unpackDeflate, unpackLz4, unpackSnappy, unpackZstd } from './decompress.ts';
+import { type Unpack, unpackDeflate, unpackLz4, unpackSnappy } from './decompress.ts';
+import { KEPT_STREAM_BYTES_MAX, packZstd, unpackZstd } from './zstd.ts';
 
 export const BLOCK_TRAILER_BYTES = 5;
 /** No block of ours or of any sane RocksDB is larger; a size above it is damage, not data. */
 export const BLOCK_BYTES_MAX = 2 ** 30;
-
-/** What does not pack grows a little. */
-const PACKED_EXTRA_BYTES = 512;
 
 export type Compression = 'none' | 'zstd';
 
@@ -26,7 +24,7 @@ export type Checksum = (typeof Checksum)[keyof typeof Checksum];
 /** As the trailer names it: RocksDB's `CompressionType`. */
 const Packing = { none: 0, snappy: 1, deflate: 2, lz4: 4, lz4hc: 5, zstd: 7 } as const;
 
-const UNPACK = new Map<number, typeof unpackZstd>([
+const UNPACK = new Map<number, Unpack>([
   [Packing.snappy, unpackSnappy],
   [Packing.deflate, unpackDeflate],
   [Packing.lz4, unpackLz4],
@@ -36,9 +34,6 @@ const UNPACK = new Map<number, typeof unpackZstd>([
 
 /** Folds the compression byte into XXH3 of the block before it (RocksDB, table/format.cc). */
 const LAST_BYTE_FACTOR = 0x6b9083d9;
-
-/** Level 0 is the library's own choice. */
-const LEVELS = Array.from({ length: 23 }, (_, level) => ({ [constants.ZSTD_c_compressionLevel]: level }));
 
 /** Makes a block with its trailer of what `target` holds from `start` on; compression is kept only when it saves an eighth. Its size without the trailer. */
 export function sealBlock(
@@ -51,10 +46,7 @@ export function sealBlock(
   let kind: number = Packing.none;
   const length = target.length - start;
   if (compression === 'zstd' && length > 64) {
-    // Knowing the size, it takes memory for a block instead of for a long stream: that costs more than the packing.
-    const sizes = { pledgedSrcSize: length, chunkSize: length + PACKED_EXTRA_BYTES };
-    const contents = target.bytes.subarray(start, target.length);
-    const packed = zstdCompressSync(contents, { ...sizes, params: LEVELS[level] });
+    const packed = packZstd(target.bytes.subarray(start, target.length), level);
     if (packed.length < length - length / 8) {
       kind = Packing.zstd;
       target.length = start;
@@ -85,8 +77,15 @@ export function checkBlock(raw: Uint8Array, checksum: Checksum, file: string, of
   }
 }
 
-/** Checks and unpacks the block in `raw`, which holds its trailer too; the result may be a view of it. */
-export function openBlock(raw: Uint8Array, checksum: Checksum, file: string, offset: number, context = 0): Uint8Array {
+/** Checks and unpacks the block in `raw`, which holds its trailer too. The result is a view of `raw`, of what `roomFor` gave, or of new memory. */
+export function openBlock(
+  raw: Uint8Array,
+  checksum: Checksum,
+  file: string,
+  offset: number,
+  context = 0,
+  roomFor?: RoomFor,
+): Uint8Array {
   const size = raw.length - BLOCK_TRAILER_BYTES;
   checkBlock(raw, checksum, file, offset, context);
   const kind = raw[size] as number;
@@ -96,7 +95,9 @@ export function openBlock(raw: Uint8Array, checksum: Checksum, file: string, off
   const reader = new ByteReader(raw.subarray(0, size), file, offset);
   const length = reader.varint();
   if (length > BLOCK_BYTES_MAX) reader.fail(`block of ${length} bytes`);
-  const unpacked = unpack(raw.subarray(reader.position, size), length);
+  const room = kind === Packing.zstd && length <= KEPT_STREAM_BYTES_MAX ? roomFor?.(length) : undefined;
+  const target = room && bytesOf(room, length);
+  const unpacked = unpack(raw.subarray(reader.position, size), length, target);
   if (unpacked === undefined) throw corruption(file, offset, 'block does not unpack');
   return unpacked;
 }

@@ -2,25 +2,24 @@
  * A table file open for reading. What is in memory of it is found synchronously: `meta` (index and filter) and `blocks`; what is
  * not, a {@link BlockSource} reports as missing and `loadMeta` or `loadBlocks` bring in. Every block's checksum is checked when it is loaded.
  */
-import { fromUtf8, latin1, lowerBound, TransientMap, viewOf } from '@tessera/base';
+import { lowerBound, TransientMap, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
 import { CacheEntry } from './block-cache.ts';
-import type { BlockRooms } from './block-rooms.ts';
+import { type BlockRooms, bytesOf, type RoomFor } from './block-rooms.ts';
 import { FILTER_NAME, filteredBytes, hashKey, mayContain, VERSIONED_FILTER_NAME } from './bloom.ts';
-import { ByteReader, corruption, KIND_RANGE_DELETE, readSequence, TRAILER_BYTES } from './coding.ts';
+import { corruption } from './coding.ts';
 import { LazyFile, type TableFiles } from './lazy-file.ts';
+import { readMetaindex, readProperties, readTombstones } from './meta-blocks.ts';
 import { NEWEST_VERSION, NewestVersion } from './newest-version.ts';
 import { RangeTombstones } from './range-tombstones.ts';
 import { BLOCK_TRAILER_BYTES, Checksum, checkBlock, isPacked, openBlock } from './sealed-block.ts';
 import { FOOTER_BYTES, readFooter } from './table-footer.ts';
 import {
   type BlockHandle,
-  eachEntry,
   INDEX_BLOCK,
   joinIndex,
   PROPERTIES_BLOCK,
   RANGE_DELETION_BLOCK,
-  readHandle,
   readIndex,
   restartsOf,
   type TableIndex,
@@ -42,6 +41,12 @@ export interface BlockSource {
   meta(table: Table): TableMeta;
   /** `ahead`: how many blocks in a row the reader took before this one; a guess of how many it will want. */
   block(table: Table, ordinal: number, ahead: number): DataBlock;
+}
+
+interface BlocksLoad {
+  readonly blocks: Promise<DataBlock[]>;
+  /** Several wait for it: one may still want a block that the cache has let go, so its memory is not used again. */
+  isShared: boolean;
 }
 
 export class DataBlock extends CacheEntry {
@@ -130,12 +135,14 @@ export class Table {
   readonly blocks: (DataBlock | undefined)[] = [];
   /** Undefined until the table was first read. */
   tombstones: RangeTombstones | undefined;
+  /** The block that was read last was packed: so the next one will be, most likely. */
+  packs = false;
   #layout: Layout | undefined;
   /** Of every block; the footer, which is read first, says which. */
   #checksum: Checksum = Checksum.crc32c;
   #context = 0;
   #loadingMeta: Promise<TableMeta> | undefined;
-  readonly #loadingBlocks = new TransientMap<string, Promise<DataBlock[]>>();
+  readonly #loadingBlocks = new TransientMap<string, BlocksLoad>();
   readonly #file: LazyFile;
   /** Of the last loaded index: blocks stay addressable while it is evicted. */
   #offsets: Float64Array = new Float64Array(0);
@@ -187,35 +194,65 @@ export class Table {
     return this.#loadingMeta;
   }
 
-  /** Reads blocks `[first, last]` in one go; those beyond the table are left out. The meta was loaded before. Equal reads at one time are one. */
-  loadBlocks(first: number, last: number): Promise<DataBlock[]> {
+  /**
+   * Reads blocks `[first, last]` in one go; those beyond the table are left out. The meta was loaded before. Equal reads at one time are one.
+   * The blocks take their memory from `rooms`, and give it back when the cache lets go of them.
+   */
+  loadBlocks(first: number, last: number, rooms: BlockRooms): Promise<DataBlock[]> {
     const key = `${first}-${last}`;
-    let loading = this.#loadingBlocks.get(key);
-    if (loading === undefined) {
-      loading = this.#loadBlocks(first, last).finally(() => this.#loadingBlocks.delete(key));
-      this.#loadingBlocks.set(key, loading);
+    const known = this.#loadingBlocks.get(key);
+    if (known !== undefined) {
+      known.isShared = true;
+      return known.blocks;
     }
-    return loading;
+    const [offset, length] = this.#extent(first, last);
+    const room = first === last && !this.packs ? rooms.take(length) : undefined;
+    const blocks = this.#read(offset, length, room && bytesOf(room, length))
+      .finally(() => this.#loadingBlocks.delete(key))
+      .then((raw) => {
+        const roomFor = (bytes: number): DataView => rooms.take(bytes);
+        const found =
+          first === last ? [this.#open(raw, first, room, roomFor)] : this.#blocksIn(raw, offset, first, last, roomFor);
+        if (!load.isShared) for (const block of found) block.rooms = rooms;
+        return found;
+      });
+    const load: BlocksLoad = { blocks, isShared: false };
+    this.#loadingBlocks.set(key, load);
+    return blocks;
   }
 
-  /** The block, if the disk gives it at once, in `room` where that is large enough. A damaged one is left to `loadBlocks`, whose failure stops the engine. */
-  blockNow(ordinal: number, room?: DataView): DataBlock | undefined {
+  /**
+   * The block, if the disk gives it at once. It is read into `room` where that is large enough, and unpacked into what `roomFor` gives.
+   * A damaged one is left to `loadBlocks`, whose failure stops the engine.
+   */
+  blockNow(ordinal: number, room: DataView, roomFor: RoomFor): DataBlock | undefined {
     const offset = this.#offsets[ordinal];
     if (offset === undefined || !this.#file.readsNow) return undefined;
-    const size = this.#sizes[ordinal] as number;
-    const length = size + BLOCK_TRAILER_BYTES;
-    const isPassing = room !== undefined && room.byteLength >= length;
-    const raw = isPassing ? new Uint8Array(room.buffer, room.byteOffset, length) : new Uint8Array(length);
+    const length = this.storedBytes(ordinal);
+    const fits = room.byteLength >= length;
+    const raw = fits ? bytesOf(room, length) : new Uint8Array(length);
     if (!this.#file.readNow(raw, offset)) return undefined;
     try {
-      if (!isPassing || isPacked(raw)) {
-        return new DataBlock(this, ordinal, openBlock(raw, this.#checksum, this.path, offset, this.#context));
-      }
-      checkBlock(raw, this.#checksum, this.path, offset, this.#context);
-      return new DataBlock(this, ordinal, raw, size, room);
+      return this.#open(raw, ordinal, fits ? room : undefined, roomFor);
     } catch {
       return undefined;
     }
+  }
+
+  /** The block in `raw`, checked. `room`: what `raw` is the beginning of. Its `view` is the room that it lies in, where it has one. */
+  #open(raw: Uint8Array, ordinal: number, room: DataView | undefined, roomFor: RoomFor | undefined): DataBlock {
+    const offset = this.offsetOf(ordinal);
+    this.packs = isPacked(raw);
+    if (!this.packs) {
+      checkBlock(raw, this.#checksum, this.path, offset, this.#context);
+      return new DataBlock(this, ordinal, raw, raw.length - BLOCK_TRAILER_BYTES, room);
+    }
+    let taken: DataView | undefined;
+    const bytes = openBlock(raw, this.#checksum, this.path, offset, this.#context, (length) => {
+      taken = roomFor?.(length);
+      return taken;
+    });
+    return new DataBlock(this, ordinal, bytes, bytes.length, taken?.buffer === bytes.buffer ? taken : undefined);
   }
 
   /**
@@ -271,13 +308,6 @@ export class Table {
     return new TableMeta(this, index, filter, layout);
   }
 
-  async #loadBlocks(first: number, last: number): Promise<DataBlock[]> {
-    const [offset, length] = this.#extent(first, last);
-    const raw = await this.#read(offset, length);
-    // A block must not keep the whole read alive.
-    return this.#blocksIn(raw, offset, first, last, last > first);
-  }
-
   /** Where blocks `[first, last]` are in the file. */
   #extent(first: number, last: number): readonly [offset: number, length: number] {
     const end = Math.min(last, this.blockCount - 1);
@@ -286,16 +316,20 @@ export class Table {
     return [from, this.#endOf(end) - from];
   }
 
-  /** Blocks `[first, last]`, checked, out of `raw`, which was read at `from`. */
-  #blocksIn(raw: Uint8Array, from: number, first: number, last: number, copied = false): DataBlock[] {
+  /** Blocks `[first, last]`, checked, out of `raw`, which was read at `from`. With `roomFor` none of them keeps `raw` alive. */
+  #blocksIn(raw: Uint8Array, from: number, first: number, last: number, roomFor?: RoomFor): DataBlock[] {
     const blocks: DataBlock[] = [];
     const end = Math.min(last, this.blockCount - 1);
     for (let i = first; i <= end; i++) {
-      const offset = this.#offsets[i] as number;
-      const at = offset - from;
-      const stored = raw.subarray(at, at + (this.#sizes[i] as number) + BLOCK_TRAILER_BYTES);
-      const bytes = openBlock(stored, this.#checksum, this.path, offset, this.#context);
-      blocks.push(new DataBlock(this, i, copied && bytes.buffer === raw.buffer ? bytes.slice() : bytes));
+      const at = this.offsetOf(i) - from;
+      let stored = raw.subarray(at, at + this.storedBytes(i));
+      const room = isPacked(stored) ? undefined : roomFor?.(stored.length);
+      if (room !== undefined) {
+        const copy = bytesOf(room, stored.length);
+        copy.set(stored);
+        stored = copy;
+      }
+      blocks.push(this.#open(stored, i, room, roomFor));
     }
     return blocks;
   }
@@ -312,14 +346,8 @@ export class Table {
     const footer = readFooter(tail.subarray(tail.length - FOOTER_BYTES), this.path, footerAt);
     this.#checksum = footer.checksum;
     this.#context = footer.context;
-    const handles = new Map<string, BlockHandle>();
-    eachEntry(await this.#readBlock(footer.metaindex, tail), this.path, footer.metaindex.offset, (key, value) => {
-      const handle = readHandle(new ByteReader(value, this.path, footer.metaindex.offset));
-      if (handle.offset + handle.size + BLOCK_TRAILER_BYTES > footerAt) {
-        throw corruption(this.path, footer.metaindex.offset, 'metaindex names a block beyond the file');
-      }
-      handles.set(fromUtf8(key), handle);
-    });
+    const metaindex = await this.#readBlock(footer.metaindex, tail);
+    const handles = readMetaindex(metaindex, this.path, footer.metaindex.offset, footerAt);
     const properties = await this.#loadProperties(handles.get(PROPERTIES_BLOCK), tail);
     this.tombstones = await this.#loadTombstones(handles.get(RANGE_DELETION_BLOCK), tail);
     const versioned = handles.get(VERSIONED_FILTER_NAME);
@@ -333,24 +361,13 @@ export class Table {
   }
 
   async #loadProperties(handle: BlockHandle | undefined, tail: Uint8Array): Promise<Map<string, Uint8Array>> {
-    const properties = new Map<string, Uint8Array>();
-    if (handle === undefined) return properties;
-    eachEntry(await this.#readBlock(handle, tail), this.path, handle.offset, (key, value) => {
-      properties.set(fromUtf8(key), value.slice());
-    });
-    return properties;
+    if (handle === undefined) return new Map();
+    return readProperties(await this.#readBlock(handle, tail), this.path, handle.offset);
   }
 
   async #loadTombstones(handle: BlockHandle | undefined, tail: Uint8Array): Promise<RangeTombstones> {
-    const tombstones = new RangeTombstones();
-    if (handle === undefined) return tombstones;
-    eachEntry(await this.#readBlock(handle, tail), this.path, handle.offset, (key, value) => {
-      const end = key.length - TRAILER_BYTES;
-      if (end < 0 || key[end] !== KIND_RANGE_DELETE) throw corruption(this.path, handle.offset, 'no range deletion');
-      const sequence = this.globalSequence > 0 ? this.globalSequence : readSequence(key, end);
-      tombstones.add(latin1(key, 0, end), latin1(value), sequence);
-    });
-    return tombstones;
+    if (handle === undefined) return new RangeTombstones();
+    return readTombstones(await this.#readBlock(handle, tail), this.path, handle.offset, this.globalSequence);
   }
 
   /** `tail` is the end of the file; a block that lies in it is a view of it. */

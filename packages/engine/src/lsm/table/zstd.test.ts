@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { Prng } from '@tessera/base';
+import { KEPT_STREAM_BYTES_MAX, packZstd, unpackZstd } from './zstd.ts';
+
+const textOf = (length: number, seed: number): Uint8Array =>
+  new Prng(seed).fill(new Uint8Array(length)).map((byte) => 97 + (byte & 3));
+
+test('zstd: frames are those that Node reads and writes, whatever their size and whether they pack', () => {
+  for (const length of [0, 1, 65, 16_400, 300_000, KEPT_STREAM_BYTES_MAX, KEPT_STREAM_BYTES_MAX + 1, 70]) {
+    for (const contents of [textOf(length, length), new Prng(length).fill(new Uint8Array(length))]) {
+      assert.ok(zstdDecompressSync(packZstd(contents, 1)).equals(contents), `packs ${length}`);
+      assert.deepEqual(unpackZstd(zstdCompressSync(contents), length), contents, `unpacks ${length}`);
+    }
+  }
+});
+
+test('zstd: a frame is unpacked into the memory that is given', () => {
+  const target = new Uint8Array(5000);
+  assert.equal(unpackZstd(packZstd(textOf(5000, 1)), 5000, target), target);
+  assert.deepEqual(target, textOf(5000, 1));
+});
+
+test('zstd: damage is refused and leaves no trace in the next frame', () => {
+  const contents = textOf(200_000, 1);
+  const frame = packZstd(contents).slice();
+  const damaged = [
+    [frame.subarray(0, frame.length - 1), contents.length],
+    [frame.subarray(0, frame.length >> 1), contents.length],
+    [frame.subarray(0, 3), contents.length],
+    [frame.subarray(1), contents.length],
+    [frame, contents.length - 1],
+    [frame, contents.length + 1],
+  ] as const;
+  for (const [i, [bytes, length]] of damaged.entries()) {
+    assert.equal(unpackZstd(bytes, length), undefined, `damage ${i}`);
+    const target = new Uint8Array(contents.length);
+    assert.equal(unpackZstd(frame, contents.length, target), target, `after damage ${i}`);
+    assert.deepEqual(target, contents);
+  }
+});
