@@ -20,6 +20,8 @@ export function drawSettings(prng: Prng, { memtableKib, product }: Scenario): Se
       heartbeatTicks,
       // In half of the worlds two writers are enough to wait for each other; not drawn, so that seeds stay what they were.
       batchWritersMin: heartbeatTicks > 2 ? 2 : 16,
+      // In a third of them regions go to sleep as soon as they can.
+      awakePeersMax: segmentBytes === 16 * 1024 ? 0 : 128,
       entryBytesMax: prng.pick([2048, 64 * 1024]),
       messageBytesMax: prng.pick([256, 4096, 1024 * 1024]),
       inflightMax: prng.pick([2, 16, 256]),

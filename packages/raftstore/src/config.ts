@@ -58,6 +58,8 @@ export interface RaftstoreConfig {
   readonly snapshotIdleTicks: number;
   /** `hibernate-regions`: idle ticks after which a region goes to sleep; 0 never. */
   readonly hibernateTicks: number;
+  /** While more peers than this are awake on a store, its leaders go to sleep one heartbeat after their last request. */
+  readonly awakePeersMax: number;
   /** Ticks without a leader after which a peer asks the others whether it is still a member. */
   readonly staleCheckTicks: number;
   /** `region-max-size`: a region that has grown beyond it is split. */
@@ -123,6 +125,8 @@ export const DEFAULT_RAFTSTORE_CONFIG: RaftstoreConfig = {
   snapshotIdleTicks: 600,
   // Two election timeouts: shorter and regions with a write now and then would fall asleep between them, longer and a restart costs more.
   hibernateTicks: 20,
+  // Their heartbeats take some per cent of a core.
+  awakePeersMax: 128,
   staleCheckTicks: 100,
   // Old TiKV's sizes: a region's snapshot is a third of today's 256 MB, and so is what a store holds of it on the way.
   regionMaxBytes: 144 * MIB,

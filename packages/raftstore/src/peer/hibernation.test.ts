@@ -4,6 +4,7 @@ import { must, utf8 } from '@tessera/base';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
 import { PeerRole } from '@tessera/proto/metapb';
 import { AdminCmdType, AdminRequest } from '@tessera/proto/raft_cmdpb';
+import type { RaftMessage } from '@tessera/proto/raft_serverpb';
 import { newPeer, peerOnStore } from '../region/region.ts';
 import { takeRegionFacts } from '../region/region-stats.ts';
 import { TestStores, type TestStoresOptions } from '../testing/test-stores.ts';
@@ -46,6 +47,26 @@ test('hibernation: an idle region costs nothing but the heartbeats of stores, an
     await stores.until(() => allAsleep(stores));
     for (const { store } of stores.nodes.values()) assert.equal(store.peers.get(1)?.applied, leader.applied);
   }));
+
+test('hibernation: where many regions are awake, a write is followed by one heartbeat and the question, no more', () => {
+  let messages = 0;
+  const onSend = (sent: readonly RaftMessage[]): void => {
+    messages += sent.filter(({ regionId }) => regionId !== 0).length;
+  };
+  return withStores({ config: { awakePeersMax: 0 }, onSend }, async (stores) => {
+    await stores.until(() => allAsleep(stores));
+    const leader = leaderOf(stores);
+    for (let i = 0; i < 5; i++) {
+      messages = 0;
+      assert.equal(await stores.put(leader, [row]), undefined);
+      await stores.advance(400);
+      assert.ok(allAsleep(stores));
+      // Append, heartbeat and question to two followers, and their answers.
+      assert.equal(messages, 12);
+      for (const { store } of stores.nodes.values()) assert.equal(store.peers.get(1)?.applied, leader.applied);
+    }
+  });
+});
 
 test('hibernation: a region with a write now and then stays awake, and one of a sole member sleeps at once', () =>
   withStores({ count: 1 }, async (stores) => {

@@ -6,6 +6,9 @@
  *   asleep --request, message of raft that is no answer or heartbeat, wake-up--> awake
  *   asleep, leader on a store that falls silent or starts anew --> awake and overdue: it campaigns within an election timeout
  *
+ * Where requests are spread over thousands of regions, the heartbeats of that idle time would be most of a store's work. So while many
+ * peers are awake, a leader asks after its first heartbeat.
+ *
  * Why leases hold: a follower's promise ends `electionTicks` after it heard its leader, counted in its own ticks. Asleep it counts
  * none, so the promise only lasts longer. It is overdue only when its leader's store was silent for that long, or is
  * another process than the one that had the lease.
@@ -127,8 +130,13 @@ export class Hibernation {
       if (peer.initialized) this.#store.observer.leaderMissing?.(peer.region, peer.peerId);
       this.#store.schedule();
     }
-    if (peer.raft.hasReady()) this.#store.markDirty(peer);
-    if (config.hibernateTicks > 0 && peer.isLeader && ++peer.idleTicks >= config.hibernateTicks) this.#ask(peer);
+    const hasReady = peer.raft.hasReady();
+    if (hasReady) this.#store.markDirty(peer);
+    if (config.hibernateTicks === 0 || !peer.isLeader) return;
+    peer.idleTicks++;
+    // The others have learned the commit index from a heartbeat in an earlier tick, and have applied it.
+    const isHurried = this.awake.size > config.awakePeersMax && peer.idleTicks >= config.heartbeatTicks && !hasReady;
+    if (isHurried || peer.idleTicks >= config.hibernateTicks) this.#ask(peer);
   }
 
   /** Asleep, and who led it leads no more: its store is silent, or another process than the one that led in this term. */
