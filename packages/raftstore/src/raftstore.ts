@@ -199,9 +199,10 @@ export class RaftStore {
   }
 
   /** A request came for the peer's region: it wakes up and takes part in the next turn. */
-  activate(peer: Peer): void {
+  activate(peer: Peer, isRead = false): void {
     peer.idleTicks = 0;
-    this.hibernation.wake(peer);
+    if (isRead) this.hibernation.wakeToRead(peer);
+    else this.hibernation.wake(peer);
     this.markDirty(peer);
   }
 

@@ -97,7 +97,7 @@ export class RegionKv implements RaftKv {
     const read = new WaitingRead(() => this.#again(context, readTs), check);
     if (leased) peer.reads.addApplied(read);
     else if (!peer.reads.add(read)) return { kind: 'refused', error: raftstoreIsBusy() };
-    this.#store.activate(peer);
+    this.#store.activate(peer, true);
     return read;
   }
 

@@ -5,6 +5,7 @@ import { DiskUsage } from '@tessera/proto/disk_usage';
 import type { Peer as MetaPeer } from '@tessera/proto/metapb';
 import { ExtraMessageType, type RaftMessage, RaftSnapshotData } from '@tessera/proto/raft_serverpb';
 import { type Message, MessageType } from '@tessera/raft';
+import { rests } from '../peer/hibernation.ts';
 import { EMPTY_APPLY_STATE } from '../peer/local-state.ts';
 import type { Peer } from '../peer/peer.ts';
 import { takeTransferOffer } from '../propose/transfer-offer.ts';
@@ -110,7 +111,7 @@ function step(store: RaftStore, peer: Peer, envelope: RaftMessage): void {
   }
   if (!isMember) remember(peer, fromPeer);
   peer.silentTicks = 0;
-  if (peer.asleep && !letsSleep(peer, message)) store.hibernation.wake(peer, message.from === peer.raft.leader);
+  if (rests(peer) && !letsSleep(peer, message)) store.hibernation.wake(peer, message.from === peer.raft.leader);
   if (!peer.initialized && peer.storage.awaited.keeps(envelope, (key) => store.regions.find(key))) return;
   if (takeTransferOffer(store, peer, message)) return;
   if (message.msgType === MessageType.MsgReadIndex && !checkLocks(store, peer, message)) return;

@@ -68,6 +68,60 @@ test('hibernation: where many regions are awake, a write is followed by one hear
   });
 });
 
+/** What a read at the leader comes to. */
+async function read(stores: TestStores, leader: Peer): Promise<string> {
+  const grant = stores.nodeOf(leader).kv.read(stores.contextOf(leader));
+  assert.equal(grant.kind, 'wait', 'the lease is over');
+  let kind: string | undefined;
+  if (grant.kind === 'wait') grant.onReady((given) => (kind = given.kind));
+  await stores.until(() => kind !== undefined);
+  return kind ?? '';
+}
+
+test('hibernation: a read of a sleeping region takes one round, and the region sleeps on', () => {
+  let messages = 0;
+  const onSend = (sent: readonly RaftMessage[]): void => {
+    messages += sent.filter(({ regionId }) => regionId !== 0).length;
+  };
+  return withStores({ onSend }, async (stores) => {
+    await stores.until(() => allAsleep(stores));
+    await stores.advance(1000);
+    messages = 0;
+    assert.notEqual(await read(stores, leaderOf(stores)), 'refused');
+    await stores.advance(100);
+    assert.ok(allAsleep(stores));
+    assert.equal(messages, 4);
+  });
+});
+
+test('hibernation: a follower that wakes while its leader is up for a read gets heartbeats, and does not campaign', () =>
+  withStores({}, async (stores) => {
+    await stores.until(() => allAsleep(stores));
+    await stores.advance(1000);
+    const leader = leaderOf(stores);
+    const { store } = must(
+      [...stores.nodes.values()].find((node) => node !== stores.nodeOf(leader)),
+      'a follower',
+    );
+    const follower = must(store.peers.get(1), 'its peer');
+    const reading = read(stores, leader);
+    store.activate(follower);
+    await reading;
+    await stores.advance(1500);
+    assert.ok(!leader.asleep && follower.silentTicks <= 2, `${follower.silentTicks} silent ticks`);
+    await stores.until(() => allAsleep(stores));
+  }));
+
+test('hibernation: a sleeping leader that is cut off refuses a read in the end, and steps down', () =>
+  withStores({}, async (stores) => {
+    await stores.until(() => allAsleep(stores));
+    await stores.advance(1000);
+    const leader = leaderOf(stores);
+    for (const id of stores.nodes.keys()) if (stores.node(id) !== stores.nodeOf(leader)) stores.deaf.add(`1/${id}`);
+    assert.equal(await read(stores, leader), 'refused');
+    assert.ok(!leader.isLeader);
+  }));
+
 test('hibernation: a region with a write now and then stays awake, and one of a sole member sleeps at once', () =>
   withStores({ count: 1 }, async (stores) => {
     for (let i = 0; i < 5; i++) {

@@ -4,6 +4,7 @@
  *
  *   awake --idle for hibernateTicks, all members equal and agreed (or on silent stores)--> asleep
  *   asleep --request, message of raft that is no answer or heartbeat, wake-up--> awake
+ *   asleep, leader --a read needs a round--> dozing --the round is over, and nothing else has happened--> asleep
  *   asleep, leader on a store that falls silent or starts anew --> awake and overdue: it campaigns within an election timeout
  *
  * Where requests are spread over thousands of regions, the heartbeats of that idle time would be most of a store's work. So while many
@@ -123,6 +124,10 @@ export class Hibernation {
 
   #tickPeer(peer: Peer): void {
     const { config, outbox } = this.#store;
+    if (peer.dozesAt === peer.raft.lastIndex && this.#mayLeaderSleep(peer)) {
+      this.#sleep(peer);
+      return;
+    }
     if (config.isRecovering) peer.raft.setElectionTimeout(Number.POSITIVE_INFINITY);
     peer.tick();
     if (peer.silentTicks > 0 && peer.silentTicks % config.staleCheckTicks === 0) {
@@ -235,6 +240,7 @@ export class Hibernation {
     this.#questions.delete(peer);
     this.awake.delete(peer);
     peer.asleep = true;
+    peer.dozesAt = 0;
     this.sleeps++;
   }
 
@@ -247,6 +253,7 @@ export class Hibernation {
 
   /** Somebody wants something of the region. `byLeader`: its leader is known to be awake. */
   wake(peer: Peer, byLeader = false): void {
+    peer.dozesAt = 0;
     if (!peer.asleep) return;
     const overdue = this.#isOverdue(peer);
     this.#rouse(peer, overdue);
@@ -254,6 +261,14 @@ export class Hibernation {
     if (!overdue && leader !== undefined && !peer.isLeader && !byLeader) {
       this.#say(peer, leader, ExtraMessageType.MsgRegionWakeUp, peer.term, 0);
     }
+  }
+
+  /** A read needs a round. Its heartbeats let the followers sleep, so a leader that slept need not ask them again. */
+  wakeToRead(peer: Peer): void {
+    const dozes = peer.isLeader && (peer.asleep ? !this.#queue.has(peer) : peer.dozesAt === peer.raft.lastIndex);
+    if (dozes && !peer.asleep) return;
+    this.wake(peer);
+    if (dozes) peer.dozesAt = peer.raft.lastIndex;
   }
 
   #rouse(peer: Peer, overdue: boolean): void {
@@ -328,7 +343,7 @@ export class Hibernation {
   /** Members there have missed something. */
   #onBack(storeId: number): void {
     for (const peer of this.#store.regions.peers) {
-      if (!peer.asleep || !peer.isLeader) continue;
+      if (!rests(peer) || !peer.isLeader) continue;
       const member = peer.region.peers.find((one) => one.storeId === storeId);
       if (member !== undefined && !peer.raft.caughtUp(member.id)) this.#queue.add(peer);
     }
@@ -337,11 +352,15 @@ export class Hibernation {
   /** Its peers know no leader any more, and lead nothing. */
   #onRestarted(storeId: number): void {
     for (const peer of this.#store.regions.peers) {
-      if (!peer.asleep) continue;
-      if (!peer.isLeader && peer.leader?.storeId === storeId) this.#leaderless.set(peer, peer.term);
-      else if (peer.isLeader && has(peer.region, storeId)) this.#queue.add(peer);
+      if (peer.asleep && !peer.isLeader && peer.leader?.storeId === storeId) this.#leaderless.set(peer, peer.term);
+      else if (rests(peer) && peer.isLeader && has(peer.region, storeId)) this.#queue.add(peer);
     }
   }
+}
+
+/** Asleep or dozing: it says nothing to the others unless it is woken. */
+export function rests(peer: Peer): boolean {
+  return peer.asleep || peer.dozesAt !== 0;
 }
 
 function has(region: Region, storeId: number): boolean {

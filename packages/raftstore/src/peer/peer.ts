@@ -84,6 +84,8 @@ export class Peer implements PeerState {
   asleep = false;
   /** Ticks of a leader since the last request. */
   idleTicks = 0;
+  /** The last index at which this leader slept, while only reads keep it awake; else 0. */
+  dozesAt = 0;
   /** The region of a snapshot that was accepted and is not installed yet. */
   incoming: Region | undefined;
   leaderReported = 0;
