@@ -96,7 +96,7 @@ class NodeListener implements Listener {
       socket.resume();
       return;
     }
-    const port = new NodeSocket(socket, 'accepted');
+    const port = new NodeSocket(socket);
     onSocket?.(port);
     assert(port.attached, 'onSocket attaches before it returns');
   }

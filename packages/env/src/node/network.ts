@@ -42,7 +42,7 @@ function connect({ host, port, tls, timeoutMs = CONNECT_TIMEOUT_MS }: ConnectOpt
       clearTimeout(timer);
       socket.off('error', fail);
       socket.pause();
-      resolve(new NodeSocket(socket, 'connected'));
+      resolve(new NodeSocket(socket));
     };
     try {
       socket =

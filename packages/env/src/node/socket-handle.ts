@@ -12,10 +12,6 @@ import { plainBytes } from './plain-bytes.ts';
 
 /** As much as Node reads at once. */
 const READ_BYTES = 64 * 1024;
-/** Whoever keeps a view of a chunk keeps its slab, so a slab is smaller than a chunk may be. */
-const SLAB_BYTES = 32 * 1024;
-/** Longer chunks have memory of their own: its cost is small beside what they hold. */
-const IN_SLAB_BYTES_MAX = SLAB_BYTES / 4;
 const IS_NODE = !('bun' in process.versions || 'deno' in process.versions);
 
 interface WithHandle {
@@ -39,18 +35,10 @@ export function writeNow(descriptor: number, bytes: Uint8Array): number {
 
 /** All sockets of a thread read into it: a chunk is copied out before the next read. */
 let scratch: Uint8Array | undefined;
-let slab = new ArrayBuffer(0);
-let slabUsed = SLAB_BYTES;
 
-// HOT
+// HOT: memory of its own. Were chunks to share it, whoever keeps a view of a short one would keep many others alive.
 function chunkOf(from: Uint8Array, length: number): Uint8Array {
-  const isShort = length <= IN_SLAB_BYTES_MAX;
-  if (isShort && slabUsed + length > SLAB_BYTES) {
-    slab = Buffer.allocUnsafeSlow(SLAB_BYTES).buffer;
-    slabUsed = 0;
-  }
-  const chunk = isShort ? new Uint8Array(slab, slabUsed, length) : plainBytes(Buffer.allocUnsafeSlow(length));
-  if (isShort) slabUsed += length;
+  const chunk = plainBytes(Buffer.allocUnsafeSlow(length));
   chunk.set(from.subarray(0, length));
   return chunk;
 }

@@ -38,15 +38,12 @@ export class NodeSocket implements Socket {
   readonly #held: Uint8Array[] = [];
   #paused = true;
 
-  /**
-   * `given` must be connected and paused, and is ours from now on. Chunks of an accepted connection may share their memory with those of others;
-   * a client's do not, because users get views of them.
-   */
-  constructor(given: NetSocket, side: 'accepted' | 'connected') {
+  /** `given` must be connected and paused, and is ours from now on. */
+  constructor(given: NetSocket) {
     this.peerAddress = joinAddress(given.remoteAddress ?? '', given.remotePort ?? 0);
     this.alpnProtocol = (given instanceof TLSSocket && given.alpnProtocol) || undefined;
     this.peerCommonName = commonName(given);
-    const socket = (side === 'accepted' && withDirectReads(given, (chunk) => this.#read(chunk))) || given;
+    const socket = withDirectReads(given, (chunk) => this.#read(chunk)) ?? given;
     this.#socket = socket;
     this.#descriptor = descriptorOf(socket);
     socket.on('error', (error) => {
