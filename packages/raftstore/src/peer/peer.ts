@@ -379,8 +379,7 @@ export class Peer implements PeerState {
     this.#rangeIndex = 0;
     this.#prepareIndex = 0;
     this.sentSnapshotIndex = 0;
-    if (this.raft.isLeader) return;
-    this.reads.fail(notLeader(this.region.id, this.leader));
+    if (!this.raft.isLeader) this.reads.fail(notLeader(this.region.id, this.leader));
   }
 
   /** The state machine jumped to `index` by a snapshot, or ended. This store cannot know whether these writes took effect. */
