@@ -11,29 +11,23 @@ import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, connect } from '@tessera/client';
 import { Cluster } from '../../tests/support/cluster.ts';
+import { cpuOf, keyOf, leadersBegun, REGIONS, split } from '../harness/many-regions.ts';
 import { type Figures, quantile, type Row, row, summary } from '../harness/row.ts';
-import { cpuUsOf } from '../harness/server-process.ts';
 
-const REGIONS = Number(process.env['BENCH_REGIONS'] ?? 10_000);
 const LOOPS = Number(process.env['BENCH_LOOPS'] ?? 2 * availableParallelism());
 const STORES = 3;
 const CLIENTS = 32;
 /** Between an answer and the next request of a client: the loops are to be what takes the processors. */
 const PAUSE_MS = 20;
-const SPLIT_AT_ONCE = 500;
 const WINDOW_MS = 15_000;
 const WINDOWS = { before: 1, loops: 6, after: 3 };
-const REPLICATED_MS = 60_000;
-const LED_MS = 180_000;
 
 export async function run(): Promise<Row[]> {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-starved-'));
   const loops: ChildProcess[] = [];
   const cluster = await Cluster.start({ directory, stores: STORES, status: true });
   try {
-    await cluster.replicated(STORES, REPLICATED_MS);
     await split(cluster);
-    await led(cluster);
     await using client = await connect({ pdEndpoints: cluster.pdEndpoints, timeoutMs: 60_000 });
     const load = new Load(client);
     const before = await watch('before', WINDOWS.before, cluster, load);
@@ -47,28 +41,6 @@ export async function run(): Promise<Row[]> {
     for (const loop of loops) loop.kill('SIGKILL');
     await cluster.stop('SIGKILL');
     rmSync(directory, { recursive: true, force: true });
-  }
-}
-
-function keyOf(region: number): string {
-  return `region/${String(region).padStart(6, '0')}`;
-}
-
-async function split(cluster: Cluster): Promise<void> {
-  for (let from = 1; from < REGIONS; from += SPLIT_AT_ONCE) {
-    const count = Math.min(SPLIT_AT_ONCE, REGIONS - from);
-    const split_keys = Array.from({ length: count }, (_, i) => Buffer.from(keyOf(from + i)).toString('hex'));
-    const body = JSON.stringify({ split_keys, retry_limit: 10 });
-    const response = await fetch(`http://${cluster.pd.address}/pd/api/v1/regions/split`, { method: 'POST', body });
-    if (!response.ok) throw new Error(`regions cannot be split: ${await response.text()}`);
-  }
-}
-
-/** Every region has had a leader. */
-async function led(cluster: Cluster): Promise<void> {
-  for (const endMs = performance.now() + LED_MS; (await leadersBegun(cluster)) < REGIONS; ) {
-    if (performance.now() > endMs) throw new Error(`not all regions are led within ${LED_MS} ms`);
-    await new Promise((resolve) => setTimeout(resolve, 500));
   }
 }
 
@@ -135,18 +107,4 @@ async function watch(name: string, windows: number, cluster: Cluster, load: Load
     );
   }
   return summary(all);
-}
-
-function cpuOf(cluster: Cluster): number {
-  return cluster.members.reduce((sum, { pid }) => sum + cpuUsOf(pid), 0);
-}
-
-/** Those that the placement driver's balance moves count, too. */
-async function leadersBegun(cluster: Cluster): Promise<number> {
-  let sum = 0;
-  for (const { statusAddress } of cluster.stores) {
-    const metrics = await (await fetch(`http://${statusAddress}/metrics`)).text();
-    sum += Number(/^tessera_elections_won_total (\d+)/m.exec(metrics)?.[1] ?? 0);
-  }
-  return sum;
 }
