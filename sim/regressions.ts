@@ -160,4 +160,10 @@ export const REGRESSIONS: readonly Regression[] = [
     story:
       'the answer to a single call did not fit the window of its client and waited for a word from it, which never came',
   },
+  {
+    scenario: 'full-disks',
+    seed: 1200010,
+    seconds: 20,
+    story: 'a region slept while a full follower got room, and its leader never sent that follower entries again',
+  },
 ];

@@ -71,6 +71,19 @@ test('disk space: a full follower gets no entries, and what it lacks when it has
   await stores.close();
 });
 
+test('disk space: a follower that got room while its region slept gets entries again', async () => {
+  const { stores, leader, others } = await open(3);
+  const [full = 0] = others;
+  assert.equal(await write(stores, leader, NotAllowedOnFull), undefined);
+  await fill(stores, { [full]: AlmostFull });
+  await stores.until(() => leader.asleep);
+  await fill(stores, { [full]: Normal });
+  assert.equal(await write(stores, leader, NotAllowedOnFull, 'later'), undefined);
+  await stores.advance(2000);
+  assert.ok(has(stores, full, 'later'));
+  await stores.close();
+});
+
 test('disk space: a region whose quorum needs a full disk refuses writes and names the stores', async () => {
   const { stores, leader, others } = await open(3);
   const [one = 0, two = 0] = others;

@@ -142,8 +142,12 @@ export class DiskSpace {
     if (this.isPlenty && !this.#holds) return;
     const { regions, hibernation } = this.#store;
     for (const storeId of this.#others.keys()) if (!regions.stores.has(storeId)) this.#others.delete(storeId);
-    this.#holds = !this.isPlenty;
-    for (const peer of hibernation.awake) if (peer.isLeader) this.#hold(peer, this.#neededUsage(peer));
+    // A sleeper's turn comes when it wakes; but after the last full disk there are no more turns.
+    const isLast = this.isPlenty;
+    for (const peer of isLast ? regions.peers : hibernation.awake) {
+      if (peer.isLeader) this.#hold(peer, this.#neededUsage(peer));
+    }
+    this.#holds = !isLast;
   }
 
   /** The least usage that some quorum of living members does not exceed. Without such a quorum disks are not what is in the way. */
