@@ -1,4 +1,5 @@
 /** A cluster of processes with 10,000 regions (`BENCH_REGIONS`). */
+import { setTimeout } from 'node:timers/promises';
 import type { Cluster } from '../../tests/support/cluster.ts';
 import { cpuUsOf } from './server-process.ts';
 
@@ -6,13 +7,16 @@ export const REGIONS = Number(process.env['BENCH_REGIONS'] ?? 10_000);
 const SPLIT_AT_ONCE = 500;
 const REPLICATED_MS = 60_000;
 const LED_MS = 180_000;
+const BALANCED_MS = 300_000;
+/** Without a new leader for so long, they are balanced. */
+const CALM_MS = 3000;
 
 /** Where a region begins. */
 export function keyOf(region: number): string {
   return `region/${String(region).padStart(6, '0')}`;
 }
 
-/** Resolves when the cluster has {@link REGIONS} regions that are led. Its stores need status ports. */
+/** Resolves when the cluster has {@link REGIONS} regions whose leaders have settled. Its stores need status ports. */
 export async function split(cluster: Cluster): Promise<void> {
   await cluster.replicated(cluster.stores.length, REPLICATED_MS);
   for (let from = 1; from < REGIONS; from += SPLIT_AT_ONCE) {
@@ -23,13 +27,24 @@ export async function split(cluster: Cluster): Promise<void> {
     if (!response.ok) throw new Error(`regions cannot be split: ${await response.text()}`);
   }
   await led(cluster);
+  await balanced(cluster);
 }
 
 /** Every region has had a leader. */
 async function led(cluster: Cluster): Promise<void> {
   for (const endMs = performance.now() + LED_MS; (await leadersBegun(cluster)) < REGIONS; ) {
     if (performance.now() > endMs) throw new Error(`not all regions are led within ${LED_MS} ms`);
-    await new Promise((resolve) => setTimeout(resolve, 500));
+    await setTimeout(500);
+  }
+}
+
+/** All regions begin with one leader's store; moving them costs more than the load. */
+async function balanced(cluster: Cluster): Promise<void> {
+  const endMs = performance.now() + BALANCED_MS;
+  for (let before = 0, now = await leadersBegun(cluster); now > before; now = await leadersBegun(cluster)) {
+    if (performance.now() > endMs) throw new Error(`leaders still move after ${BALANCED_MS} ms`);
+    before = now;
+    await setTimeout(CALM_MS);
   }
 }
 

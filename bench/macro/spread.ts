@@ -11,7 +11,7 @@ import { setTimeout } from 'node:timers/promises';
 import { type Client, connect } from '@tessera/client';
 import { Cluster } from '../../tests/support/cluster.ts';
 import { unpackRelease } from '../../tests/support/release.ts';
-import { cpuOf, keyOf, leadersBegun, REGIONS, split } from '../harness/many-regions.ts';
+import { cpuOf, keyOf, REGIONS, split } from '../harness/many-regions.ts';
 import { type Figures, quantile, type Row, row, summary } from '../harness/row.ts';
 import { ONE_REGION } from './kv-load/contenders.ts';
 
@@ -23,7 +23,6 @@ const WINDOWS = 3;
 const WINDOW_MS = 5000;
 /** Before a window: the regions of the one before go to sleep. */
 const REST_MS = 3000;
-const BALANCED_MS = 300_000;
 const NO_MERGES = '[schedule]\nmerge-schedule-limit = 0\n';
 
 type Verb = 'get' | 'put';
@@ -62,19 +61,8 @@ async function start(parts: AsyncDisposableStack, commit?: string): Promise<Subj
   const cluster = await Cluster.start(main === undefined ? options : { ...options, mainOf: () => main });
   parts.defer(() => cluster.stop('SIGKILL'));
   await split(cluster);
-  await balanced(cluster);
   const client = parts.use(await connect({ pdEndpoints: cluster.pdEndpoints, timeoutMs: 60_000 }));
   return { cluster, client, regions: REGIONS };
-}
-
-/** All regions begin with one leader's store; moving them costs more than the load. */
-async function balanced(cluster: Cluster): Promise<void> {
-  const endMs = performance.now() + BALANCED_MS;
-  for (let before = 0, now = await leadersBegun(cluster); now > before; now = await leadersBegun(cluster)) {
-    if (performance.now() > endMs) throw new Error(`leaders still move after ${BALANCED_MS} ms`);
-    before = now;
-    await setTimeout(REST_MS);
-  }
 }
 
 async function window({ cluster, client, regions }: Subject, verb: Verb, ms: number): Promise<Figures> {
