@@ -166,4 +166,11 @@ export const REGRESSIONS: readonly Regression[] = [
     seconds: 20,
     story: 'a region slept while a full follower got room, and its leader never sent that follower entries again',
   },
+  {
+    scenario: 'merge-coordinators',
+    seed: 1300004,
+    seconds: 20,
+    story:
+      'a lock in memory went with its leader, another transaction committed the key, and our client locked it anew when it was read again: a lost update',
+  },
 ];

@@ -112,7 +112,30 @@ export class PessimisticLocks {
     );
   }
 
+  /**
+   * Keys that are held are asked for again only for their values, and at the version that they were locked at. A store may have lost the lock, and
+   * at a newer version it would be taken anew above what others have committed since. So that is a WriteConflictError.
+   */
   async #lock(
+    requests: readonly LockRequest[],
+    fresh: readonly LockRequest[],
+    wish: LockWish,
+    operation: Operation,
+  ): Promise<Values> {
+    const byVersion = Map.groupBy(requests, ({ key }) => this.held.get(latin1(key))?.lockedAt ?? 0n);
+    const others = byVersion.get(0n);
+    byVersion.delete(0n);
+    const again = await Promise.all(
+      Array.from(byVersion, ([lockedAt, held]) => this.#attempt(held, lockedAt, wish, operation)),
+    ).catch((error) => {
+      throw error instanceof UndeterminedError ? error.cause : error;
+    });
+    const values: Values = others === undefined ? new Map() : await this.#lockNewest(others, fresh, wish, operation);
+    for (const found of again) for (const [name, value] of found) values.set(name, value);
+    return values;
+  }
+
+  async #lockNewest(
     requests: readonly LockRequest[],
     fresh: readonly LockRequest[],
     wish: LockWish,
@@ -233,7 +256,7 @@ export class PessimisticLocks {
     const { NotExist, None } = kvrpcpb.Assertion;
     const { WakeUpModeForceLock, WakeUpModeNormal } = kvrpcpb.PessimisticLockWakeUpMode;
     // Fair locking: the answer after a wait brings the lock, instead of a conflict after which the client must ask again. For one key only.
-    const isFair = items.length === 1 && !wish.isShared;
+    const isFair = items.length === 1 && !wish.isShared && !this.isHeld((items[0] as LockRequest).key);
     return {
       mutations: items.map(({ key, mustBeNew }) => ({
         op: isShared(key) ? SharedPessimisticLock : PessimisticLock,

@@ -135,6 +135,25 @@ test('pessimistic: without heartbeats the locks expire, and the commit is refuse
   await cluster.stop();
 });
 
+for (const [way, keys] of Object.entries({ alone: ['k'], 'with another key': ['j', 'k'] })) {
+  test(`pessimistic: a key whose lock got lost is not locked anew above a commit when it is read again, ${way}`, async () => {
+    const { cluster, client } = await start();
+    await cluster.until(client.transaction((txn) => txn.put('k', '1')));
+    const lost = await client.begin(PESSIMISTIC);
+    assert.equal(text(await cluster.until(lost.getForUpdate('k'))), '1');
+    assert.equal(text((await cluster.until(lost.batchGetForUpdate(keys))).at(-1)), '1', 'while it is held');
+    await lost.put('k', '1 and more');
+    const gone = new WriteBatch();
+    gone.delete(CF.lock, txnDataKey(utf8('k')));
+    cluster.txn.engine.write(gone);
+    await cluster.until(client.transaction((txn) => txn.put('k', '2')));
+    await assert.rejects(cluster.until(lost.batchGetForUpdate(keys)), { name: 'WriteConflictError', retryable: true });
+    await assert.rejects(cluster.until(lost.commit()));
+    assert.equal(text(await (await client.snapshot()).get('k')), '2');
+    await cluster.stop();
+  });
+}
+
 test('pessimistic: a lock that got lost, and is taken again by a request that was late, protects nothing', async () => {
   const { cluster, client } = await start();
   await cluster.until(client.transaction((txn) => txn.put('k', '1')));
