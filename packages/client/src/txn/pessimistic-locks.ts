@@ -3,7 +3,8 @@
  * waiting for the transactions that hold them. The first locked key is the transaction's primary; from then on a heartbeat keeps the
  * locks alive.
  *
- * Invariants: nothing is locked before the primary is; a call that fails leaves none of its own locks behind.
+ * Invariants: nothing is locked before the primary is; a call that fails leaves none of its own locks behind; calls that name the same key
+ * take turns, so a key is locked at one version, and no call gives back the lock of another.
  */
 import { equalBytes, latin1, toHex } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
@@ -57,6 +58,8 @@ export class PessimisticLocks {
   readonly #conflicts = new Map<string, bigint>();
   /** The call that locks the primary is under way. */
   #first: Promise<unknown> | undefined;
+  /** The call under way for each key. */
+  readonly #locking = new Map<string, Promise<unknown>>();
 
   constructor(world: TxnWorld, startTs: bigint, extra: ContextExtra | undefined, heartbeat: Heartbeat) {
     this.#world = world;
@@ -80,21 +83,38 @@ export class PessimisticLocks {
 
   /** The newest committed values, when asked for. */
   async lock(requests: readonly LockRequest[], wish: LockWish, operation: Operation): Promise<Values> {
-    while (this.#first !== undefined) await this.#first.catch(() => {});
+    const names = requests.map(({ key }) => latin1(key));
+    for (let other = this.#awaited(names); other !== undefined; other = this.#awaited(names)) {
+      await other.catch(() => {});
+    }
     this.#check(requests, wish);
     const fresh = requests.filter(({ key }) => !this.isHeld(key));
-    const work = this.#lock(requests, fresh, wish, operation);
-    if (this.primary !== undefined) return await work;
-    this.primary = fresh[0]?.key;
-    this.#first = work;
+    const work =
+      fresh.length === requests.length
+        ? this.#lockNewest(fresh, wish, operation)
+        : this.#lockAgain(requests, fresh, wish, operation);
+    for (const name of names) this.#locking.set(name, work);
+    const isFirst = this.primary === undefined;
+    if (isFirst) {
+      this.primary = fresh[0]?.key;
+      this.#first = work;
+    }
     try {
       return await work;
     } catch (error) {
-      this.primary = undefined;
+      if (isFirst) this.primary = undefined;
       throw error;
     } finally {
-      this.#first = undefined;
+      if (isFirst) this.#first = undefined;
+      for (const name of names) this.#locking.delete(name);
     }
+  }
+
+  /** A call under way that one for these keys must wait for. */
+  #awaited(names: readonly string[]): Promise<unknown> | undefined {
+    if (this.#first !== undefined) return this.#first;
+    const name = names.find((one) => this.#locking.has(one));
+    return name === undefined ? undefined : this.#locking.get(name);
   }
 
   /** What the protocol cannot do. */
@@ -116,31 +136,25 @@ export class PessimisticLocks {
    * Keys that are held are asked for again only for their values, and at the version that they were locked at. A store may have lost the lock, and
    * at a newer version it would be taken anew above what others have committed since. So that is a WriteConflictError.
    */
-  async #lock(
+  async #lockAgain(
     requests: readonly LockRequest[],
     fresh: readonly LockRequest[],
     wish: LockWish,
     operation: Operation,
   ): Promise<Values> {
     const byVersion = Map.groupBy(requests, ({ key }) => this.held.get(latin1(key))?.lockedAt ?? 0n);
-    const others = byVersion.get(0n);
     byVersion.delete(0n);
     const again = await Promise.all(
       Array.from(byVersion, ([lockedAt, held]) => this.#attempt(held, lockedAt, wish, operation)),
     ).catch((error) => {
       throw error instanceof UndeterminedError ? error.cause : error;
     });
-    const values: Values = others === undefined ? new Map() : await this.#lockNewest(others, fresh, wish, operation);
+    const values: Values = fresh.length === 0 ? new Map() : await this.#lockNewest(fresh, wish, operation);
     for (const found of again) for (const [name, value] of found) values.set(name, value);
     return values;
   }
 
-  async #lockNewest(
-    requests: readonly LockRequest[],
-    fresh: readonly LockRequest[],
-    wish: LockWish,
-    operation: Operation,
-  ): Promise<Values> {
+  async #lockNewest(requests: readonly LockRequest[], wish: LockWish, operation: Operation): Promise<Values> {
     for (;;) {
       const forUpdateTs = await this.#world.timestamp(operation);
       this.#askedTs = largest(this.#askedTs, forUpdateTs);
@@ -154,7 +168,7 @@ export class PessimisticLocks {
           // Somebody committed in between: lock at a newer version. At once, as stores keep the key for a moment for whoever has waited for it.
           if (operation.leftMs > 0) continue;
         }
-        await this.release(fresh);
+        await this.release(requests);
         throw error instanceof UndeterminedError ? error.cause : error;
       }
     }
@@ -171,11 +185,8 @@ export class PessimisticLocks {
   #hold(requests: readonly LockRequest[], forUpdateTs: bigint, isShared: boolean): void {
     for (const { key } of requests) {
       const name = latin1(key);
-      const before = this.held.get(name);
-      const atLeast = largest(forUpdateTs, this.#conflicts.get(name) ?? 0n);
-      const sharesKey = before?.isShared ?? isShared;
-      const lockedAt = sharesKey ? 0n : largest(atLeast, before?.lockedAt ?? 0n);
-      this.held.set(name, { key, isHeld: true, lockedAt, isShared: sharesKey });
+      const lockedAt = largest(forUpdateTs, this.#conflicts.get(name) ?? 0n);
+      this.held.set(name, { key, isHeld: true, lockedAt, isShared });
     }
   }
 

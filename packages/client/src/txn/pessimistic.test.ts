@@ -19,6 +19,13 @@ async function start(txnSplits: readonly string[] = ['m']): Promise<{ cluster: T
   return { cluster, client };
 }
 
+/** As a failover does to a lock in memory. */
+function loseLock(cluster: TestCluster, key: string): void {
+  const gone = new WriteBatch();
+  gone.delete(CF.lock, txnDataKey(utf8(key)));
+  cluster.txn.engine.write(gone);
+}
+
 test('pessimistic: a writer waits for the lock, then sees the newest value', async () => {
   const { cluster, client } = await start();
   const [a, b] = [await client.begin(PESSIMISTIC), await client.begin(PESSIMISTIC)];
@@ -143,9 +150,7 @@ for (const [way, keys] of Object.entries({ alone: ['k'], 'with another key': ['j
     assert.equal(text(await cluster.until(lost.getForUpdate('k'))), '1');
     assert.equal(text((await cluster.until(lost.batchGetForUpdate(keys))).at(-1)), '1', 'while it is held');
     await lost.put('k', '1 and more');
-    const gone = new WriteBatch();
-    gone.delete(CF.lock, txnDataKey(utf8('k')));
-    cluster.txn.engine.write(gone);
+    loseLock(cluster, 'k');
     await cluster.until(client.transaction((txn) => txn.put('k', '2')));
     await assert.rejects(cluster.until(lost.batchGetForUpdate(keys)), { name: 'WriteConflictError', retryable: true });
     await assert.rejects(cluster.until(lost.commit()));
@@ -153,6 +158,53 @@ for (const [way, keys] of Object.entries({ alone: ['k'], 'with another key': ['j
     await cluster.stop();
   });
 }
+
+test('pessimistic: a shared lock that got lost is not taken anew above a commit when its key is read again', async () => {
+  const { cluster, client } = await start();
+  const lost = await client.begin(PESSIMISTIC);
+  await cluster.until(lost.put('j', 'depends on k'));
+  assert.equal(text(await cluster.until(lost.getForShare('k'))), '0');
+  assert.equal(text(await cluster.until(lost.getForShare('k'))), '0', 'while it is held');
+  loseLock(cluster, 'k');
+  await cluster.until(client.transaction((txn) => txn.put('k', '1')));
+  await assert.rejects(cluster.until(lost.getForShare('k')), { name: 'WriteConflictError' });
+  await assert.rejects(cluster.until(lost.commit()));
+  assert.equal(await (await client.snapshot()).get('j'), undefined);
+  await cluster.stop();
+});
+
+test('pessimistic: calls that lock one key at the same time ask for it at one version', async () => {
+  const { cluster, client } = await start();
+  const txn = await client.begin(PESSIMISTIC);
+  await cluster.until(txn.put('j', 'the primary'));
+  const versions: bigint[] = [];
+  cluster.txn.alter = (kind, answer, request) => {
+    if (kind === 'pessimisticLock') versions.push((request as PessimisticLockRequest).forUpdateTs);
+    return answer;
+  };
+  const values = await cluster.until(Promise.all([txn.getForUpdate('k'), txn.getForUpdate('k')]));
+  assert.deepEqual(values.map(text), ['0', '0']);
+  // At a newer one, the second would take anew what the first has lost.
+  assert.deepEqual(versions, [versions[0], versions[0]]);
+  await cluster.until(txn.commit());
+  await cluster.stop();
+});
+
+test('pessimistic: a call that fails does not give back a key that another call has locked meanwhile', async () => {
+  const { cluster, client } = await start();
+  const [holder, txn] = [await client.begin(PESSIMISTIC), await client.begin(PESSIMISTIC)];
+  await cluster.until(holder.put('z', 'in the way'));
+  await cluster.until(txn.put('j', 'the primary'));
+  const calls = [txn.lockKeys(['k', 'z'], { lockWaitMs: 200 }), txn.lockKeys(['k'])];
+  const ends = await cluster.until(Promise.allSettled(calls));
+  assert.deepEqual(
+    ends.map(({ status }) => status),
+    ['rejected', 'fulfilled'],
+  );
+  await cluster.settle();
+  await assert.rejects(cluster.until(holder.lockKeys(['k'], { lockWaitMs: 0 })), LockWaitTimeoutError);
+  await cluster.stop();
+});
 
 test('pessimistic: a lock that got lost, and is taken again by a request that was late, protects nothing', async () => {
   const { cluster, client } = await start();
@@ -165,9 +217,7 @@ test('pessimistic: a lock that got lost, and is taken again by a request that wa
   const lost = await client.begin(PESSIMISTIC);
   assert.equal(text(await cluster.until(lost.getForUpdate('k'))), '1');
   const request = PessimisticLockRequest.decode(sent[0] ?? assert.fail('no lock was asked for'));
-  const gone = new WriteBatch();
-  gone.delete(CF.lock, txnDataKey(utf8('k')));
-  cluster.txn.engine.write(gone);
+  loseLock(cluster, 'k');
   await cluster.until(client.transaction((txn) => txn.put('k', '2')));
   await cluster.until(new Promise<object>((resolve) => cluster.txn.run('pessimisticLock', request as never, resolve)));
   await lost.put('k', '1 and more');
