@@ -75,7 +75,8 @@ test('damaged table: a read of it is an error that names file and offset, the st
     await cluster.replicated(3, REPLICATED_MS);
     const client = await connect({ pdEndpoints: [cluster.pd.address] });
     await putAll(client);
-    const store = cluster.stores[2] as Member;
+    // The founder got no snapshots. Those leave tables, and a compaction that is due at the start would meet the damage before any client.
+    const store = cluster.stores[0] as Member;
     // A stop in good order leaves everything in tables.
     assert.equal((await store.stop('SIGTERM'))?.code, 0);
     const table = largest(store.dataDir, /\.sst$/);

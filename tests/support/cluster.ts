@@ -218,6 +218,8 @@ export class Cluster {
     const id = await this.idOf(member);
     await this.ask('config', { method: 'POST', body: '{"leader-schedule-limit":0}' });
     const done = await until(timeoutMs, async () => {
+      const { program } = member;
+      if (program?.child.exitCode != null) throw new Error(`${member.name} ended: ${(await program.finished).err}`);
       const others = (await this.regions()).filter((region) => region.leader?.store_id !== id);
       for (const { id: regionId } of others) {
         const operator = { name: 'transfer-leader', region_id: regionId, to_store_id: id };
