@@ -73,8 +73,8 @@ export class RegionAdmin {
   #order(context: Context, init: AdminRequestInit): void {
     const { kv, log } = this.#options;
     const request = AdminRequest.decode(AdminRequest.encode(init));
-    const kind = AdminCmdType[request.cmdType as never] ?? request.cmdType;
-    log.info?.('a region is to change', { region: context.regionId, command: String(kind) });
+    const command = Object.entries(AdminCmdType).find(([, value]) => value === request.cmdType)?.[0];
+    log.info?.('a region is to change', { region: context.regionId, command });
     kv.admin(context, request, {
       written: (error) => {
         if (error !== undefined) {
