@@ -1,6 +1,6 @@
 /**
  * Plain TCP past Node's streams. For each read these ask for 64 KiB of memory and then for a buffer of the right size; for each write they make a request
- * object and a tick. Together that is a tenth of what a get costs.
+ * object and a tick. Together that is 2 to 13 % of what a get costs.
  *
  * Node offers reads into a given buffer (`onread`) only to sockets that it has yet to make, and does not tell a socket's descriptor. Both need `_handle`,
  * which is not documented. Where it is missing or the runtime is not Node, everything here answers undefined and the streams do the work.

@@ -47,7 +47,7 @@ export function openSnapshot(given: unknown, context: JobContext): OpenedSnapsho
   const version = versionOf(shipped, disk);
   const view = new View(shipped.memtables.map(attach), version);
   // The one snapshot never ends, so no memory is used twice.
-  const rooms = new BlockRooms({ last: 1, oldest: 1 });
+  const rooms = new BlockRooms();
   const owner = { cache, promptBlocks: new PromptBlocks(cache, rooms), health: new Health(), released: () => {} };
   const loads = new Loads(cache, rooms, { defer: (task) => void context.pause().then(task) });
   const snapshot = new SequentialSnapshot(owner, view, shipped.sequence, undefined);

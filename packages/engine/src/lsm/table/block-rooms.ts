@@ -12,8 +12,8 @@ const WAITING_MAX = 64;
 /** Half of what V8 lets pile up before it collects. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Memory for a block of so many bytes, at least as large; undefined: it takes new memory. */
-export type RoomFor = (bytes: number) => DataView | undefined;
+/** Memory for a block of so many bytes, at least as large. */
+export type RoomFor = (bytes: number) => DataView;
 
 /** The beginning of a room. */
 export function bytesOf(room: DataView, length: number): Uint8Array {
@@ -29,20 +29,21 @@ export interface SnapshotNumbers {
 
 // HOT
 export class BlockRooms {
-  readonly #snapshots: SnapshotNumbers;
+  readonly #snapshots: SnapshotNumbers | undefined;
   /** In the order in which they were left. */
   readonly #waiting: DataView[] = [];
   /** The last snapshot that may have looked into each. */
   readonly #seenBy: number[] = [];
   #waitingBytes = 0;
 
-  constructor(snapshots: SnapshotNumbers) {
+  /** Without `snapshots` nobody tells when a room is free, and none is used twice. */
+  constructor(snapshots?: SnapshotNumbers) {
     this.#snapshots = snapshots;
   }
 
   /** Of `bytes` at least, and not many more. Its contents mean nothing. */
   take(bytes: number): DataView {
-    const { oldest } = this.#snapshots;
+    const oldest = this.#snapshots?.oldest ?? 0;
     const bytesMax = bytes * (1 + 2 * SPREAD);
     for (let i = 0; i < this.#waiting.length && (this.#seenBy[i] as number) < oldest; i++) {
       const { byteLength } = this.#waiting[i] as DataView;
@@ -60,6 +61,7 @@ export class BlockRooms {
 
   /** Nobody finds what is in it any more. */
   leave(room: DataView): void {
+    if (this.#snapshots === undefined) return;
     this.#waiting.push(room);
     this.#seenBy.push(this.#snapshots.last);
     this.#waitingBytes += room.byteLength;

@@ -11,15 +11,22 @@ export type Unpack = (packed: Uint8Array, length: number, target?: Uint8Array) =
 const LZ4_RATIO_MAX = 256;
 const SNAPPY_RATIO_MAX = 64;
 
-export const unpackDeflate: Unpack = (packed, length) => {
+export const unpackDeflate: Unpack = (packed, length) => unpackByZlib(inflateRawSync, packed, length);
+
+/** As {@link Unpack}, by a function of `node:zlib`. */
+export function unpackByZlib(
+  unpack: (packed: Uint8Array, options: { maxOutputLength: number }) => Uint8Array,
+  packed: Uint8Array,
+  length: number,
+): Uint8Array | undefined {
   try {
-    const { buffer, byteOffset, byteLength } = inflateRawSync(packed, { maxOutputLength: Math.max(1, length) });
+    const { buffer, byteOffset, byteLength } = unpack(packed, { maxOutputLength: Math.max(1, length) });
     return byteLength === length ? new Uint8Array(buffer, byteOffset, length) : undefined;
   } catch {
     // A failure to unpack and a wrong length are the same damage.
     return undefined;
   }
-};
+}
 
 /** github.com/lz4/lz4, doc/lz4_Block_format.md: runs of literals, each but the last followed by a copy of what came before. */
 export const unpackLz4: Unpack = (packed, length) => {

@@ -248,10 +248,8 @@ export class Table {
       return new DataBlock(this, ordinal, raw, raw.length - BLOCK_TRAILER_BYTES, room);
     }
     let taken: DataView | undefined;
-    const bytes = openBlock(raw, this.#checksum, this.path, offset, this.#context, (length) => {
-      taken = roomFor?.(length);
-      return taken;
-    });
+    const take = roomFor && ((length: number): DataView => (taken = roomFor(length)));
+    const bytes = openBlock(raw, this.#checksum, this.path, offset, this.#context, take);
     return new DataBlock(this, ordinal, bytes, bytes.length, taken?.buffer === bytes.buffer ? taken : undefined);
   }
 

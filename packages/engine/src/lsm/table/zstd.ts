@@ -4,6 +4,7 @@
  * it is missing, the input is large or anything fails, Node's functions do the work.
  */
 import { constants, createZstdCompress, createZstdDecompress, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { unpackByZlib } from './decompress.ts';
 
 /** A stream keeps memory that grows with its largest input, and a damaged length must not take much. */
 export const KEPT_STREAM_BYTES_MAX = 1024 * 1024;
@@ -72,13 +73,7 @@ export function unpackZstd(frame: Uint8Array, length: number, target?: Uint8Arra
     // A frame that was cut off would take the next one for its rest.
     if (unpacker.run(frame, unpacked, true) === length) return unpacked;
   }
-  try {
-    const { buffer, byteOffset, byteLength } = zstdDecompressSync(frame, { maxOutputLength: Math.max(1, length) });
-    return byteLength === length ? new Uint8Array(buffer, byteOffset, length) : undefined;
-  } catch {
-    // A failure to unpack and a wrong length are the same damage.
-    return undefined;
-  }
+  return unpackByZlib(zstdDecompressSync, frame, length);
 }
 
 /** One frame, borrowed until the next call. Level 0 is the library's own choice. */
