@@ -50,14 +50,20 @@ test('register: swaps that saw what was there pass, two winners of one value do 
 });
 
 test('register: a search that needs too many steps says so', () => {
-  const calls = Array.from({ length: 12 }, (_, i) => write(`${i}`, 1 + i, 100 - i));
-  calls.push(...Array.from({ length: 12 }, (_, i) => read(`${i}`, 200 + i, 300 + i)));
+  const calls = Array.from({ length: 60 }, (_, i) => write(`${i}`, 2 * i, 2 * i + 1));
   assert.equal(checkRegister(calls, undefined, 50).kind, 'unknown');
+});
+
+test('register: dozens of writes and deletions that wait at once are judged', () => {
+  const calls = Array.from({ length: 60 }, (_, i) => write(i % 3 === 0 ? undefined : `${i}`, i, 1000 + i));
+  for (let i = 0; i < 20; i++) calls.push(read(i % 2 === 0 ? undefined : `${59 - 3 * i}`, 100 + 2 * i, 101 + 2 * i));
+  assert.equal(flawOf(calls), 'good');
+  assert.match(flawOf([...calls, read('56', 500, 501)]), /not linearizable/);
 });
 
 test('register: histories of one copy pass, and with one answer changed are judged like a slow search judges them', () => {
   const seen = { good: 0, bad: 0 };
-  for (let seed = 1; seed <= 400; seed++) {
+  for (let seed = 1; seed <= 4000; seed++) {
     const prng = new Prng(seed);
     const calls = drawHistory(prng);
     assert.equal(flawOf(calls), 'good', `seed ${seed}`);
@@ -82,13 +88,14 @@ function drawHistory(prng: Prng): RegisterCall[] {
   for (let point = 10; point < 80; point += 10) {
     const [start, end] = [point - prng.int(0, 25), point + prng.int(0, 25)];
     const kind = prng.float();
-    if (kind < 0.5) calls.push(read(value, start, end));
-    else if (kind < 0.75) calls.push(write((value = `${point}`), start, end));
+    const changeEnd = prng.chance(0.2) ? OPEN : end;
+    if (kind < 0.4) calls.push(read(value, start, end));
+    else if (kind < 0.8) calls.push(write((value = kind < 0.55 ? undefined : `${point}`), start, changeEnd));
     else {
       const seenValue = value;
       const expected = prng.chance(0.6) ? value : 'no';
       if (expected === value) value = `${point}`;
-      calls.push(swap(expected, `${point}`, seenValue, start, end));
+      calls.push(swap(expected, `${point}`, seenValue, start, changeEnd));
     }
   }
   return calls;
@@ -96,14 +103,16 @@ function drawHistory(prng: Prng): RegisterCall[] {
 
 /** Every order, without cleverness. */
 function someOrderFits(left: readonly RegisterCall[], value: Value): boolean {
-  if (left.length === 0) return true;
+  if (left.every(({ end }) => end === OPEN)) return true;
   const minEnd = Math.min(...left.map(({ end }) => end));
   return left.some((call) => {
     if (call.start > minEnd) return false;
     const rest = left.filter((other) => other !== call);
     if (call.kind === 'read') return call.value === value && someOrderFits(rest, value);
     if (call.kind === 'write') return someOrderFits(rest, call.value);
-    return call.seen === value && someOrderFits(rest, value === call.expected ? call.value : value);
+    return (
+      (call.end === OPEN || call.seen === value) && someOrderFits(rest, value === call.expected ? call.value : value)
+    );
   });
 }
 

@@ -2,7 +2,7 @@
  * Judges what clients saw. Times are positions in the one order of all calls and answers.
  *
  * Registers (each key by itself, values unique): linearizable, by search after Wing and Gong with the memory of Lowe. A call
- * that fits and changes nothing is placed at once; only changes branch. A change without an answer may have happened at any later
+ * that fits and changes nothing is placed at once; only changes branch, and few of them (`Search.#branch`). A change without an answer may have happened at any later
  * time, or never; one that was refused is not in the history at all, so a read that sees it is wrong. The search is bounded: a
  * history that needs more steps is 'unknown', and a run in which that is frequent fails.
  *
@@ -40,9 +40,8 @@ const isOpen = (call: Call): boolean => call.end === Number.POSITIVE_INFINITY;
 export function checkRegister(calls: readonly RegisterCall[], initial?: Value, stepsMax = STEPS_MAX): Verdict {
   const seen = new Set<Value>();
   for (const call of calls) {
-    if (isOpen(call)) continue;
-    if (call.kind === 'read') seen.add(call.value);
-    else if (call.kind === 'swap') seen.add(call.seen);
+    if (call.kind === 'swap') seen.add(isOpen(call) ? call.expected : call.seen);
+    else if (call.kind === 'read' && !isOpen(call)) seen.add(call.value);
   }
   // A change that nobody saw and nobody was told of need not have happened.
   const relevant = calls.filter((call) => !isOpen(call) || (call.kind !== 'read' && seen.has(call.value)));
@@ -83,11 +82,23 @@ class Search {
   readonly #stepsMax: number;
   readonly #seen = new Set<string>();
   readonly #stack: Frame[] = [];
+  /** By value, the calls that can come only while the register holds it. */
+  readonly #readers = new Map<Value, number[]>();
+  /** By value, the calls that may write it. */
+  readonly #writers = new Map<Value, number[]>();
   #furthest = 0;
 
   constructor(calls: readonly RegisterCall[], stepsMax: number) {
     this.#calls = calls;
     this.#stepsMax = stepsMax;
+    const note = (byValue: Map<Value, number[]>, value: Value, at: number): void => {
+      if (byValue.get(value)?.push(at) === undefined) byValue.set(value, [at]);
+    };
+    for (const [at, call] of calls.entries()) {
+      if (call.kind === 'read') note(this.#readers, call.value, at);
+      else note(this.#writers, call.value, at);
+      if (call.kind === 'swap') note(this.#readers, isOpen(call) ? call.expected : call.seen, at);
+    }
   }
 
   run(initial: Value): Verdict {
@@ -110,11 +121,38 @@ class Search {
     const key = `${first}|${[...done].sort((a, b) => a - b).join(',')}|${frame.value}`;
     if (this.#seen.has(key)) return false;
     this.#seen.add(key);
-    for (const at of this.#candidates(done, first).reverse()) {
-      const next = effect(this.#calls[at] as RegisterCall, frame.value);
-      if (next !== false) this.#stack.push({ first, done: new Set(done).add(at), value: next.value });
-    }
+    this.#branch({ first, done, value: frame.value });
     return false;
+  }
+
+  /**
+   * Tries each change that may come next. Dozens of writes wait at once for a full disk, so three rules leave out orders that cannot succeed where
+   * the others fail.
+   */
+  #branch({ first, done, value }: Frame): void {
+    const isLeft = (at: number): boolean => at >= first && !done.has(at);
+    const callAt = (at: number): RegisterCall => this.#calls[at] as RegisterCall;
+    const candidates = this.#candidates(done, first);
+    // A write that nobody is left to see may as well lie right before any other write.
+    const unseen = candidates.filter(
+      (at) => callAt(at).kind === 'write' && this.#readers.get(callAt(at).value)?.some(isLeft) !== true,
+    );
+    // Of writes of one value, the one that ends first may as well come first.
+    const written = new Set<Value>();
+    const frames: Frame[] = [];
+    for (const at of candidates.sort((a, b) => Math.sign(callAt(a).end - callAt(b).end) || a - b)) {
+      const call = callAt(at);
+      const next = effect(call, value);
+      if (next === false || (call.kind === 'write' && written.has(call.value))) continue;
+      // A value that somebody is left to see stays, unless it can be written again.
+      const isAwaited = this.#readers
+        .get(value)
+        ?.some((other) => other !== at && isLeft(other) && !isOpen(callAt(other)));
+      if (isAwaited === true && this.#writers.get(value)?.some(isLeft) !== true) continue;
+      if (call.kind === 'write') written.add(call.value);
+      frames.push({ first, done: new Set([...done, ...(call.kind === 'write' ? unseen : []), at]), value: next.value });
+    }
+    this.#stack.push(...frames.reverse());
   }
 
   #isLeft(done: ReadonlySet<number>, first: number): boolean {
