@@ -218,7 +218,8 @@ export interface Match {
 
 const WINDOWS = 5;
 const WINDOW_MS = 1500;
-const WARM_UP_MS = 2000;
+/** Of each row. V8 takes some 20 seconds of load to compile what a store runs; a server that has run for long is measured with that much. */
+const WARM_UP_MS = Number(process.env['BENCH_WARM_SECS'] ?? 2) * 1000;
 
 /** What the peer is asked for: what ours is, when it is ours of another day. */
 export function peerKind({ target }: Contender, ours: Kind, peer: Kind): Kind {
