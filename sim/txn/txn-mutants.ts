@@ -88,7 +88,7 @@ export const TXN_MUTANTS: readonly Mutant[] = [
         'get',
         (get) =>
           function (this: TxnStorage, request, reply) {
-            const context = Object.assign(request.context ?? new kvrpcpb.Context(), {
+            const context = Object.assign(new kvrpcpb.Context(), request.context, {
               isolationLevel: kvrpcpb.IsolationLevel.RC,
             });
             get.call(this, Object.assign(request, { context }), reply);

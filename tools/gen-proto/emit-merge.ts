@@ -2,6 +2,16 @@
 import { elementType, joined, type Property, tagOf, wireTypeOf } from './emit-parts.ts';
 import { type FieldPlan, type Scalar, typeReference } from './fields.ts';
 
+/** Point reads: their contexts are shared (`runtime/recent.ts`). Those of writes are not, because a store changes them. */
+const SHARING_CONTEXTS: ReadonlySet<string> = new Set(
+  ['RawGetRequest', 'RawBatchGetRequest', 'GetRequest', 'BatchGetRequest'].map((name) => `kvrpcpb.${name}`),
+);
+
+/** What `merge` needs at the end of the package's file. */
+export function emitMergeTables(pkg: string, out: string[]): void {
+  if (pkg === 'kvrpcpb') out.push('const RECENT_CONTEXTS = new RecentMessages<Context>(Context);', '');
+}
+
 /**
  * One case a field number, not a tag: dense numbers become a jump table, tags (multiples of eight) a chain of
  * comparisons. A field of another wire type than declared is skipped like an unknown one.
@@ -12,7 +22,10 @@ export function emitMerge(name: string, properties: readonly Property[], pkg: st
   if (properties.length > 0) out.push('      switch (tag >>> 3) {');
   for (const property of properties) {
     if (property.kind === 'oneof') for (const plan of property.plans) emitOneofCase(property.name, plan, pkg, out);
-    else emitCase(property.plan, pkg, out);
+    else if (property.plan.name === 'context' && SHARING_CONTEXTS.has(`${pkg}.${name}`)) {
+      const merge = 'm.context = RECENT_CONTEXTS.merge(m.context, r);';
+      out.push(caseOf(property.plan, ['const outer = r.enter();', merge, 'r.leave(outer);']));
+    } else emitCase(property.plan, pkg, out);
   }
   if (properties.length > 0) out.push('      }');
   out.push('      r.skip(tag);', '    }', '    return m;', '  }');

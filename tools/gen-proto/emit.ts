@@ -3,7 +3,7 @@
  * `merge` and `write`, services as tables of methods.
  */
 import protobuf from 'protobufjs';
-import { emitMerge } from './emit-merge.ts';
+import { emitMerge, emitMergeTables } from './emit-merge.ts';
 import { elementType, type Property } from './emit-parts.ts';
 import { emitWrite } from './emit-write.ts';
 import { moduleAlias, planField, typeReference } from './fields.ts';
@@ -11,9 +11,10 @@ import { moduleAlias, planField, typeReference } from './fields.ts';
 export function emitFile(file: string, namespace: protobuf.Namespace, pkg: string, imports: readonly string[]): string {
   const body: string[] = [];
   emitScope(namespace, pkg, body);
+  emitMergeTables(pkg, body);
   const text = body.join('\n');
   const uses = (name: string): boolean => new RegExp(`\\b${name}\\b`).test(text);
-  const values = ['EMPTY_LIST', 'EMPTY_MAP', 'encodeWith', 'Reader', 'type Writer'].filter((name) =>
+  const values = ['EMPTY_LIST', 'EMPTY_MAP', 'encodeWith', 'Reader', 'RecentMessages', 'type Writer'].filter((name) =>
     uses(name.replace('type ', '')),
   );
   const head = [

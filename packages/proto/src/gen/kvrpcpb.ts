@@ -1,6 +1,6 @@
 // Generated from proto/kvrpcpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, Reader, RecentMessages, type Writer } from '../runtime/index.ts';
 import * as apipb from './apipb.ts';
 import * as deadlock from './deadlock.ts';
 import * as errorpb from './errorpb.ts';
@@ -150,7 +150,7 @@ export class GetRequest {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = Context.merge(m.context ?? new Context(), r); r.leave(outer); continue; }
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = RECENT_CONTEXTS.merge(m.context, r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.key = r.bytes(); continue; }
         case 3: { if (tag !== 24) break; m.version = r.uint64Big(); continue; }
         case 4: { if (tag !== 32) break; m.needCommitTs = r.bool(); continue; }
@@ -1715,7 +1715,7 @@ export class BatchGetRequest {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = Context.merge(m.context ?? new Context(), r); r.leave(outer); continue; }
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = RECENT_CONTEXTS.merge(m.context, r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
         case 3: { if (tag !== 24) break; m.version = r.uint64Big(); continue; }
         case 4: { if (tag !== 32) break; m.needCommitTs = r.bool(); continue; }
@@ -2572,7 +2572,7 @@ export class RawGetRequest {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = Context.merge(m.context ?? new Context(), r); r.leave(outer); continue; }
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = RECENT_CONTEXTS.merge(m.context, r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.key = r.bytes(); continue; }
         case 3: { if (tag !== 26) break; m.cf = r.string(); continue; }
       }
@@ -2677,7 +2677,7 @@ export class RawBatchGetRequest {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = Context.merge(m.context ?? new Context(), r); r.leave(outer); continue; }
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = RECENT_CONTEXTS.merge(m.context, r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
         case 3: { if (tag !== 26) break; m.cf = r.string(); continue; }
       }
@@ -8708,3 +8708,5 @@ export class BroadcastTxnStatusResponse {
     return encodeWith(BroadcastTxnStatusResponse.write, m);
   }
 }
+
+const RECENT_CONTEXTS = new RecentMessages<Context>(Context);

@@ -1,5 +1,6 @@
 /** What generated code imports. */
 export * from './empty.ts';
 export * from './reader.ts';
+export * from './recent.ts';
 export * from './types.ts';
 export * from './writer.ts';

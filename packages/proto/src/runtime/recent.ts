@@ -1,0 +1,53 @@
+/**
+ * Messages that come again byte for byte are decoded once. A client sends the same context with each read of a region, and to decode it costs
+ * more than the rest of the request. As in `intern.ts`, a table of fixed size is filled by whatever comes, and every byte is compared.
+ *
+ * A message is kept from its second coming on, so one that never repeats costs no memory of its own.
+ */
+import { Reader } from './reader.ts';
+
+/** client-go's context has about 70 bytes. Longer ones name statements or locks, and seldom repeat. */
+const BYTES_MAX = 128;
+/** More regions than that are seldom busy at once; a slot is chosen by the first bytes, which hold the region's id. */
+const SLOTS = 256;
+
+interface Codec<T> {
+  read(reader: Reader): T;
+  merge(message: T, reader: Reader): T;
+  encode(message: T): Uint8Array;
+}
+
+// HOT: no allocation when the message is known.
+export class RecentMessages<T> {
+  readonly #codec: Codec<T>;
+  readonly #bytes = new Uint8Array(SLOTS * BYTES_MAX);
+  readonly #lengths = new Uint8Array(SLOTS);
+  readonly #messages = new Array<T | undefined>(SLOTS).fill(undefined);
+
+  constructor(codec: Codec<T>) {
+    this.#codec = codec;
+  }
+
+  /** As the codec's `merge` into `earlier`, or into a new message. Others may get the same object: nobody may change it. */
+  merge(earlier: T | undefined, reader: Reader): T {
+    const codec = this.#codec;
+    if (earlier !== undefined) return codec.merge(codec.read(new Reader(codec.encode(earlier))), reader);
+    const { buffer, position, limit } = reader;
+    const length = limit - position;
+    if (length < 3 || length > BYTES_MAX) return codec.read(reader);
+    const slot = ((buffer[position + 1] as number) + (buffer[position + 2] as number) * 31 + length * 7) & (SLOTS - 1);
+    const base = slot * BYTES_MAX;
+    const kept = this.#bytes;
+    let same = 0;
+    while (same < length && kept[base + same] === buffer[position + same]) same++;
+    if (same < length || this.#lengths[slot] !== length) {
+      for (let i = same; i < length; i++) kept[base + i] = buffer[position + i] as number;
+      this.#lengths[slot] = length;
+      this.#messages[slot] = undefined;
+      return codec.read(reader);
+    }
+    reader.position = limit;
+    // Fields of bytes are views, and the reader's buffer is only borrowed.
+    return (this.#messages[slot] ??= codec.read(new Reader(kept.slice(base, base + length))));
+  }
+}
