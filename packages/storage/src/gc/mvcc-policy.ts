@@ -161,12 +161,23 @@ function eight(value: bigint): Uint8Array {
 /** Versions in a table that a compaction now could remove: an estimate from its properties. */
 function garbageIn(properties: ReadonlyMap<string, Uint8Array>, safePoint: bigint): number {
   const found = readMvccProperties(properties);
-  if (found === undefined || safePoint <= found.safePoint || safePoint < found.minTs) return 0;
+  if (found === undefined || safePoint <= found.safePoint) return 0;
   // Old versions of rows, and rows that are gone.
-  const old = found.versions - found.rows + found.deletes;
-  if (safePoint >= found.maxTs) return old;
-  // As if versions were spread evenly over the time.
-  return Math.floor((old * Number(safePoint - found.minTs)) / Number(found.maxTs - found.minTs));
+  return Math.floor((found.versions - found.rows + found.deletes) * shareAtOrBelow(found, safePoint));
+}
+
+/** Rows of a table that have a version at or below the safe point. */
+function settledKeysIn(properties: ReadonlyMap<string, Uint8Array>, safePoint: bigint): number {
+  const found = readMvccProperties(properties);
+  if (found === undefined) return 0;
+  // Rollbacks and locks hide nothing.
+  return Math.floor(Math.min(found.rows, found.puts + found.deletes) * shareAtOrBelow(found, safePoint));
+}
+
+/** As if versions were spread evenly over the time. */
+function shareAtOrBelow({ minTs, maxTs }: MvccProperties, safePoint: bigint): number {
+  if (safePoint < minTs) return 0;
+  return safePoint >= maxTs ? 1 : Number(safePoint - minTs) / Number(maxTs - minTs);
 }
 
 /** Under this name helper threads look for it. */
@@ -190,6 +201,7 @@ export const policy: PolicyModule = {
         if (hasTtl(cf)) return ttlGarbageIn(properties, nowSeconds);
         return hasVersions(cf) && safePoint > 0n ? garbageIn(properties, safePoint) : 0;
       },
+      settledKeys: (cf, properties) => (cf === CF.write && safePoint > 0n ? settledKeysIn(properties, safePoint) : 0),
     };
   },
 };

@@ -39,3 +39,39 @@ test('engine gc: a new safe point makes the engine drop old versions, a lower on
   gc.close();
   await engine.close();
 });
+
+test('engine gc: a new safe point does not wait for the flush of versions in memory; it flushes once a minute at most', async () => {
+  const env = createMemoryEnv();
+  const gc = new EngineGc(
+    env,
+    silentLogger,
+    defaultStoreConfig({ 'raftstore.region-compact-min-redundant-rows': 100 }),
+  );
+  const engine = await LsmEngine.open({ directory: '/db', disk: env.disk, tasks: env.tasks, ...gc.engineOptions });
+  gc.start(engine);
+  const writeAndCollect = async (from: bigint): Promise<[entries: number, isFlushed: boolean]> => {
+    const key = txnDataKey(Buffer.from(`k${from}`));
+    const batch = new WriteBatch();
+    for (let ts = from; ts < from + 10_000n; ts++) {
+      const record = {
+        ...WRITE_DEFAULTS,
+        kind: 'put',
+        startTs: ts * 2n - 1n,
+        shortValue: new Uint8Array(100),
+      } as const;
+      batch.put(CF.write, versionedKey(key, ts * 2n), encodeWriteRecord(record));
+    }
+    engine.write(batch);
+    gc.advance((from + 10_000n) * 2n);
+    for (let i = 0; i < 500; i++) await new Promise((resolve) => setImmediate(resolve));
+    await engine.settle();
+    const entries = [...engine.version.files()].reduce((sum, file) => sum + file.entries, 0);
+    return [entries, engine.persistedSequence === engine.sequence];
+  };
+  assert.deepEqual(await writeAndCollect(1n), [1, true]);
+  assert.deepEqual(await writeAndCollect(20_000n), [1, false]);
+  env.clock.advance(60_000);
+  assert.deepEqual(await writeAndCollect(40_000n), [3, true]);
+  gc.close();
+  await engine.close();
+});

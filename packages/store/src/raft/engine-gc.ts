@@ -13,6 +13,9 @@ import { apiOf } from '../config/storage-api.ts';
 const TABLES_PER_REGION = 10;
 
 const INTERVAL = 'raftstore.region-compact-check-interval';
+/** Versions in memory are not looked at, nor those that they hide in tables. So a new safe point flushes them, unless they are few or the last one has just done that. */
+const FLUSHED_BYTES_MIN = 1024 * 1024;
+const FLUSH_PAUSE_MS = 60_000;
 
 export class EngineGc {
   readonly #clock: Clock;
@@ -23,6 +26,7 @@ export class EngineGc {
   #timer: Timer | undefined;
   #looking = false;
   #again = false;
+  #flushedMs = Number.NEGATIVE_INFINITY;
 
   constructor({ clock }: { readonly clock: Clock }, log: Logger, config: StoreConfig) {
     this.#clock = clock;
@@ -66,7 +70,17 @@ export class EngineGc {
   advance(safePoint: bigint): void {
     if (safePoint <= this.#safePoint) return;
     this.#safePoint = safePoint;
-    this.#look();
+    const nowMs = this.#clock.monotonicMs();
+    const engine = this.#engine;
+    const isFlushDue = nowMs - this.#flushedMs >= FLUSH_PAUSE_MS && this.#config['gc.enable-compaction-filter'];
+    if (!isFlushDue || engine === undefined || engine.signals().memtableBytes < FLUSHED_BYTES_MIN) {
+      this.#look();
+      return;
+    }
+    this.#flushedMs = nowMs;
+    // The engine tells of a flush that fails. Tables are worth a look all the same.
+    const look = (): void => this.#look();
+    engine.flush({ inBackground: true }).then(look, look);
   }
 
   close(): void {

@@ -74,11 +74,15 @@ export class Compactor {
 
   /** Looks for garbage in the tables; compactions for its sake begin. */
   async collectGarbage(): Promise<void> {
-    const version = this.#owner.current().retain();
-    await this.garbage.look(version).finally(() => version.release());
+    await this.#lookForGarbage();
     // A filter may drop more by now.
     this.#noRoom.clear();
     this.schedule();
+  }
+
+  async #lookForGarbage(only?: readonly TableFile[]): Promise<void> {
+    const version = this.#owner.current().retain();
+    await this.garbage.look(version, only).finally(() => version.release());
   }
 
   /** Resolves when all work that is queued, and automatic work that follows it, is done. */
@@ -162,7 +166,10 @@ export class Compactor {
       throw error;
     }
     if (reason === 'blobs') statistics.blobGcs++;
-    if (reason === 'garbage') this.garbage.compacted(compaction, outputs);
+    if (reason !== 'garbage') return;
+    this.garbage.compacted(compaction, outputs);
+    // What they hide may lie deeper still.
+    await this.#lookForGarbage(outputs);
   }
 
   /** Levels that are too large go first, then tables full of garbage, then blob files full of it, whose tables are rewritten in their place. */

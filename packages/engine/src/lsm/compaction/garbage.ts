@@ -3,12 +3,13 @@
  * too large. Deletions are counted in the manifest; of the rest the owner's policy makes an estimate from a table's properties.
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
-import { COLUMN_FAMILIES } from '../../kv-engine.ts';
+import { CF, COLUMN_FAMILIES } from '../../kv-engine.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { deletedKeysIn } from '../read/estimates.ts';
 import { SEQUENCE_MAX } from '../table/coding.ts';
 import { filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
 import { type Compaction, compactionOf } from './compaction-picker.ts';
+import { olderTables, shareWithOlderVersions } from './hidden-versions.ts';
 
 /** A rewrite that drops less than this share was in vain: its outputs are left alone until they move. */
 const FRUITFUL_SHARE = 0.1;
@@ -18,20 +19,25 @@ export class Garbage {
   /** By table number, as of the last look. */
   readonly #redundant = new Map<number, number>();
   readonly #fruitless = new Set<number>();
+  /** Of an entry of the default family, in the mean: where long values are, which go with their versions. */
+  #valueBytes = 0;
 
   constructor(options: ResolvedOptions) {
     this.#options = options;
   }
 
-  /** Asks the policy about every table. The caller holds `version`. */
-  async look(version: Version): Promise<void> {
-    const { policy } = this.#options;
-    const estimate = policy?.module.create(policy.settings()).garbage;
+  /** Asks the policy about every table, or `only` about some. The caller holds `version`. */
+  async look(version: Version, only?: readonly TableFile[]): Promise<void> {
+    const { policy: owner } = this.#options;
+    const policy = owner?.module.create(owner.settings()) ?? {};
+    this.#valueBytes = meanBytes([...version.files()].filter(({ cf }) => cf === CF.default));
     const live = new Set<number>();
-    for (const file of version.files()) {
+    for (const { file, level } of placedFiles(version)) {
       live.add(file.number);
-      if (estimate === undefined) continue;
-      const garbage = estimate(file.cf, await file.table.loadProperties());
+      if (policy.garbage === undefined || only?.includes(file) === false) continue;
+      const properties = await file.table.loadProperties();
+      const settledKeys = policy.settledKeys?.(file.cf, properties) ?? 0;
+      const garbage = policy.garbage(file.cf, properties) + (await this.#hidden(version, level, file, settledKeys));
       if (garbage > 0) this.#redundant.set(file.number, garbage);
       else this.#redundant.delete(file.number);
     }
@@ -39,19 +45,25 @@ export class Garbage {
     for (const number of this.#fruitless) if (!live.has(number)) this.#fruitless.delete(number);
   }
 
+  /** Versions in older tables that `file` makes garbage of; 0 unless they are worth the rewrite of all these tables, which in a deep tree they never are. */
+  async #hidden(version: Version, level: number, file: TableFile, settledKeys: number): Promise<number> {
+    if (settledKeys === 0) return 0;
+    const older = olderTables(version, level, file);
+    const worth = (entriesOf([file, ...older]) * this.#options.garbage.redundantPercent) / 100;
+    if (older.length === 0 || settledKeys < worth) return 0;
+    const hidden = Math.floor(settledKeys * (await shareWithOlderVersions(file, older)));
+    return hidden < worth ? 0 : hidden;
+  }
+
   /** The table with the largest share of garbage, if that is worth a rewrite. `oldestSnapshot` keeps what it sees. */
   pick(version: Version, oldestSnapshot: number | undefined): Compaction | undefined {
     let best = 0;
-    let found: { file: TableFile; level: number } | undefined;
-    for (const cf of COLUMN_FAMILIES) {
-      for (let level = 0; level < LEVELS; level++) {
-        for (const file of version.level(cf, level)) {
-          const share = this.#shareOf(version, file, oldestSnapshot);
-          if (share <= best) continue;
-          best = share;
-          found = { file, level };
-        }
-      }
+    let found: PlacedFile | undefined;
+    for (const placed of placedFiles(version)) {
+      const share = this.#shareOf(version, placed.file, oldestSnapshot);
+      if (share <= best) continue;
+      best = share;
+      found = placed;
     }
     if (found === undefined) return undefined;
     const { file, level } = found;
@@ -65,7 +77,6 @@ export class Garbage {
   /** What became of a compaction that {@link pick} chose. One that moved deletions down was not in vain: what they delete may lie deeper. */
   compacted({ level, outputLevel, inputs }: Compaction, outputs: readonly TableFile[]): void {
     if (level !== outputLevel) return;
-    const entriesOf = (files: readonly TableFile[]): number => files.reduce((sum, file) => sum + file.entries, 0);
     if (entriesOf(outputs) <= entriesOf(inputs) * (1 - FRUITFUL_SHARE)) return;
     for (const { number } of outputs) this.#fruitless.add(number);
   }
@@ -79,9 +90,40 @@ export class Garbage {
     const { tombstonesMin, redundantMin } = isTight ? { tombstonesMin: 1, redundantMin: 1 } : this.#options.garbage;
     const redundant = this.#redundant.get(file.number) ?? 0;
     const deleted = file.deletions + deletedKeysIn(version, file, oldestSnapshot ?? SEQUENCE_MAX);
-    const byTombstones = shareAbove(deleted, file.entries, tombstonesMin, tombstonesPercent);
-    return Math.max(byTombstones, shareAbove(redundant, file.entries, redundantMin, redundantPercent));
+    // So do fewer entries than the minimum, when their values would fill a table.
+    const filling = this.#options.tableBytes / this.#valueBytes;
+    const byTombstones = shareAbove(deleted, file.entries, Math.min(tombstonesMin, filling), tombstonesPercent);
+    return Math.max(
+      byTombstones,
+      shareAbove(redundant, file.entries, Math.min(redundantMin, filling), redundantPercent),
+    );
   }
+}
+
+interface PlacedFile {
+  readonly file: TableFile;
+  readonly level: number;
+}
+
+function* placedFiles(version: Version): Generator<PlacedFile, void> {
+  for (const cf of COLUMN_FAMILIES) {
+    for (let level = 0; level < LEVELS; level++) for (const file of version.level(cf, level)) yield { file, level };
+  }
+}
+
+function entriesOf(files: readonly TableFile[]): number {
+  return files.reduce((sum, file) => sum + file.entries, 0);
+}
+
+/** Of an entry that is no deletion, with what it has in blob files. */
+function meanBytes(files: readonly TableFile[]): number {
+  let bytes = 0;
+  let values = 0;
+  for (const file of files) {
+    bytes += file.blobs.reduce((sum, use) => sum + use.bytes, file.sizeBytes);
+    values += file.entries - file.deletions;
+  }
+  return values === 0 ? 0 : bytes / values;
 }
 
 function shareAbove(part: number, whole: number, min: number, percent: number): number {

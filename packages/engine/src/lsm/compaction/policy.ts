@@ -47,6 +47,8 @@ export interface MergePolicy {
   collectors?(cf: ColumnFamily, isFiltered: boolean): readonly TableCollector[];
   /** How many entries of a table with these properties a filter would remove now, about. */
   garbage?(cf: ColumnFamily, properties: ReadonlyMap<string, Uint8Array>): number;
+  /** Of how many keys of such a table a filter would remove older versions now, if it met them, about. For versioned families. */
+  settledKeys?(cf: ColumnFamily, properties: ReadonlyMap<string, Uint8Array>): number;
 }
 
 /** Exported under the name `policy` by the module at `module` (its import.meta.url). */
