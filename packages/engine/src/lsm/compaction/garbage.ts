@@ -19,6 +19,8 @@ export class Garbage {
   /** By table number, as of the last look. */
   readonly #redundant = new Map<number, number>();
   readonly #fruitless = new Set<number>();
+  /** Shares of keys that have versions in older tables. To find one takes reads, and it holds until the table is merged with those. */
+  readonly #hidingShares = new Map<number, number>();
   /** Of an entry of the default family, in the mean: where long values are, which go with their versions. */
   #valueBytes = 0;
 
@@ -41,8 +43,9 @@ export class Garbage {
       if (garbage > 0) this.#redundant.set(file.number, garbage);
       else this.#redundant.delete(file.number);
     }
-    for (const number of this.#redundant.keys()) if (!live.has(number)) this.#redundant.delete(number);
-    for (const number of this.#fruitless) if (!live.has(number)) this.#fruitless.delete(number);
+    for (const known of [this.#redundant, this.#fruitless, this.#hidingShares]) {
+      for (const number of known.keys()) if (!live.has(number)) known.delete(number);
+    }
   }
 
   /** Versions in older tables that `file` makes garbage of; 0 unless they are worth the rewrite of all these tables, which in a deep tree they never are. */
@@ -51,7 +54,9 @@ export class Garbage {
     const older = olderTables(version, level, file);
     const worth = (entriesOf([file, ...older]) * this.#options.garbage.redundantPercent) / 100;
     if (older.length === 0 || settledKeys < worth) return 0;
-    const hidden = Math.floor(settledKeys * (await shareWithOlderVersions(file, older)));
+    const share = this.#hidingShares.get(file.number) ?? (await shareWithOlderVersions(file, older));
+    this.#hidingShares.set(file.number, share);
+    const hidden = Math.floor(settledKeys * share);
     return hidden < worth ? 0 : hidden;
   }
 
@@ -90,7 +95,7 @@ export class Garbage {
     const { tombstonesMin, redundantMin } = isTight ? { tombstonesMin: 1, redundantMin: 1 } : this.#options.garbage;
     const redundant = this.#redundant.get(file.number) ?? 0;
     const deleted = file.deletions + deletedKeysIn(version, file, oldestSnapshot ?? SEQUENCE_MAX);
-    // So do fewer entries than the minimum, when their values would fill a table.
+    // Fewer entries than the minimum suffice when their values would fill a table.
     const filling = this.#options.tableBytes / this.#valueBytes;
     const byTombstones = shareAbove(deleted, file.entries, Math.min(tombstonesMin, filling), tombstonesPercent);
     return Math.max(

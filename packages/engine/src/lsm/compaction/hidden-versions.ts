@@ -6,7 +6,7 @@ import { latin1 } from '@tessera/base';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { VERSION_BYTES } from '../table/newest-version.ts';
 import type { DataBlock } from '../table/table.ts';
-import { endsBefore, filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
+import { endsBefore, fileAtOrAfter, filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
 
 /** Some 150 keys of a table, which tell a share to within a tenth where it is alike all over. */
 const SAMPLED_BLOCKS = 8;
@@ -26,7 +26,12 @@ export function olderTables(version: Version, level: number, file: TableFile): T
   const beside = level === 0 ? version.level(file.cf, 0) : [];
   const older = beside.slice(beside.indexOf(file) + 1).filter((other) => filesOverlap(other, file));
   for (let below = level + 1; below < LEVELS; below++) {
-    for (const other of version.level(file.cf, below)) if (filesOverlap(other, file)) older.push(other);
+    const files = version.level(file.cf, below);
+    for (let i = fileAtOrAfter(files, file.smallest); i < files.length; i++) {
+      const other = files[i] as TableFile;
+      if (!filesOverlap(other, file)) break;
+      older.push(other);
+    }
   }
   return older;
 }
@@ -36,7 +41,7 @@ export async function shareWithOlderVersions(file: TableFile, older: readonly Ta
   const keys = await sampleKeys(file);
   let unmatched = keys;
   for (const other of older) {
-    const meta = other.table.meta ?? (await other.table.loadMeta());
+    const meta = await other.table.loadMeta();
     unmatched = unmatched.filter((key) => !(mayLieIn(other, key) && meta.mayContain(key)));
   }
   return keys.length === 0 ? 0 : 1 - unmatched.length / keys.length;
@@ -49,7 +54,7 @@ function mayLieIn(file: TableFile, key: Uint8Array): boolean {
 }
 
 async function sampleKeys({ table }: TableFile): Promise<Uint8Array[]> {
-  if (table.meta === undefined) await table.loadMeta();
+  await table.loadMeta();
   const keys: Uint8Array[] = [];
   const cursor = new SampleCursor();
   let room: Uint8Array = new Uint8Array(0);
