@@ -4,7 +4,7 @@
  * locks alive.
  *
  * Invariants: nothing is locked before the primary is; a call that fails leaves none of its own locks behind; calls that name the same key
- * take turns, so a key is locked at one version, and no call gives back the lock of another.
+ * take turns, so a key is locked at one version. Locks are given back in the background: one that this takes from a later call counts as lost.
  */
 import { equalBytes, latin1, toHex } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
