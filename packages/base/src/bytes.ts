@@ -52,16 +52,29 @@ export class LastView {
   }
 }
 
-/** From here on a call of native code costs less than V8's way with shared memory. */
-export const LONG_COPY_BYTES = 512;
+/** From here on a call of native code costs less than a loop, and than V8's way with shared memory. */
+export const LONG_COPY_BYTES = 256;
+
+const { copy } = Buffer.prototype as {
+  copy(this: Uint8Array, to: Uint8Array, at: number, from: number, end: number): number;
+};
 
 /**
- * `target.set(source, at)` where one of them may lie in shared memory, as memtables do. There `set` and `Buffer.copy` go word by word, or byte by byte
- * where the two do not begin at the same place in a word. Filling with a pattern copies as C does: 16 KiB in a twelfth of the time. The two must not overlap.
+ * `target.set(source, at)` where one of them may lie in shared memory, as memtables do. There `set` goes word by word, or byte by byte where the two
+ * do not begin at the same place in a word: 16 KiB take twelve times as long.
  */
 export function copyInto(target: Uint8Array, at: number, source: Uint8Array): void {
   if (source.length < LONG_COPY_BYTES) target.set(source, at);
-  else Buffer.prototype.fill.call(target, source, at, at + source.length);
+  else copyPart(target, at, source, 0, source.length);
+}
+
+/** Copies `source[start, end)` to `at` as C does, and without a view of the part. */
+export function copyPart(target: Uint8Array, at: number, source: Uint8Array, start: number, end: number): void {
+  if (at + end - start > target.length || end > source.length) throw new RangeError('a copy leaves its memory');
+  // `Buffer.copy` leaves a whole source to `set`.
+  const last = start === 0 && end === source.length && end > 0 ? end - 1 : end;
+  copy.call(source, target, at, start, last);
+  if (last < end) target[at + last] = source[last] as number;
 }
 
 /** Negative, zero or positive as `a` sorts before, equal to or after `b`. */

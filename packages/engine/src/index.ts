@@ -15,4 +15,11 @@ export { TableBuilder, type TableCollector, type TableOptions } from './lsm/tabl
 export type { TableSummary } from './lsm/table/table-summary.ts';
 export { MemoryEngine } from './memory-engine.ts';
 export { type ReadCounts, readCounts } from './read-counts.ts';
-export { BATCH_DELETE, BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor, WriteBatch } from './write-batch.ts';
+export {
+  BATCH_DELETE,
+  BATCH_DELETE_RANGE,
+  BATCH_PUT,
+  BatchCursor,
+  type SliceSource,
+  WriteBatch,
+} from './write-batch.ts';

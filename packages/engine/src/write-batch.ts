@@ -8,7 +8,7 @@
  *   | 1 byte               | varint        | varint, no delete|     | absent in delete |
  *   +----------------------+---------------+------------------+-----+------------------+
  */
-import { assert, viewOf } from '@tessera/base';
+import { assert, copyPart, LONG_COPY_BYTES, viewOf } from '@tessera/base';
 import type { ColumnFamily } from './column-family.ts';
 import { EngineError } from './engine-error.ts';
 import { copyRange } from './lsm/table/coding.ts';
@@ -20,6 +20,12 @@ export const BATCH_DELETE_RANGE = 2;
 
 /** Half of what a typed array's 32-bit offsets can address, and more than any command may carry. */
 const MAX_BATCH_BYTES = 2 ** 30;
+
+/** The same memory twice: short parts are copied from the view, long ones from the array. */
+export interface SliceSource {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+}
 
 // HOT: every written key passes here.
 export class WriteBatch {
@@ -93,11 +99,11 @@ export class WriteBatch {
     this.#count++;
   }
 
-  /** As `put`, of parts of `bytes`, the key with `prefix` before it: for decoders, which then need no views. */
+  /** As `put`, of parts of `source`, the key with `prefix` before it: for decoders, which then need no views. */
   putSlices(
     cf: ColumnFamily,
     prefix: number,
-    bytes: DataView,
+    source: SliceSource,
     keyStart: number,
     keyEnd: number,
     valueStart: number,
@@ -108,18 +114,18 @@ export class WriteBatch {
     this.#varint(keyEnd - keyStart + 1);
     this.#varint(valueEnd - valueStart);
     this.#bytes[this.#length++] = prefix;
-    this.#slice(bytes, keyStart, keyEnd);
-    this.#slice(bytes, valueStart, valueEnd);
+    this.#slice(source, keyStart, keyEnd);
+    this.#slice(source, valueStart, valueEnd);
     this.#count++;
   }
 
-  /** As `delete`, of a part of `bytes` with `prefix` before it. */
-  deleteSlice(cf: ColumnFamily, prefix: number, bytes: DataView, keyStart: number, keyEnd: number): void {
+  /** As `delete`, of a part of `source` with `prefix` before it. */
+  deleteSlice(cf: ColumnFamily, prefix: number, source: SliceSource, keyStart: number, keyEnd: number): void {
     this.#reserve(keyEnd - keyStart + 7);
     this.#bytes[this.#length++] = (BATCH_DELETE << 4) | cf;
     this.#varint(keyEnd - keyStart + 1);
     this.#bytes[this.#length++] = prefix;
-    this.#slice(bytes, keyStart, keyEnd);
+    this.#slice(source, keyStart, keyEnd);
     this.#count++;
   }
 
@@ -189,8 +195,9 @@ export class WriteBatch {
     bytes[this.#length++] = rest;
   }
 
-  #slice(source: DataView, start: number, end: number): void {
-    copyRange(this.view, this.#length, source, start, end - start);
+  #slice({ bytes, view }: SliceSource, start: number, end: number): void {
+    if (end - start >= LONG_COPY_BYTES) copyPart(this.#bytes, this.#length, bytes, start, end);
+    else copyRange(this.view, this.#length, view, start, end - start);
     this.#length += end - start;
   }
 

@@ -24,8 +24,7 @@
  * One batch is one write and one sync, and the next is written only after that sync: so a power cut can tear the
  * last batch only, and an unreadable batch with a readable one behind it is corruption.
  */
-import { crc32 } from 'node:zlib';
-import { TesseraError } from '@tessera/base';
+import { crc32, TesseraError } from '@tessera/base';
 
 export const ALIGNMENT = 512;
 /** One block, so that the first batch is aligned too. */

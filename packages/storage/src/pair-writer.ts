@@ -4,7 +4,7 @@
  * would be one long step.
  */
 
-import { copyInto } from '@tessera/base';
+import { copyPart } from '@tessera/base';
 import { fieldBytes, type Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { ReadFlow } from './raft-kv.ts';
@@ -128,7 +128,7 @@ function addField(writer: Writer, tag: number, from: Uint8Array, start: number, 
   writer.buffer[writer.position++] = tag;
   writer.unsigned(length);
   const { buffer, position } = writer;
-  if (length > SHORT_BYTES) copyInto(buffer, position, from.subarray(start, start + length));
+  if (length > SHORT_BYTES) copyPart(buffer, position, from, start, start + length);
   else for (let i = 0; i < length; i++) buffer[position + i] = from[start + i] as number;
   writer.position = position + length;
 }

@@ -58,6 +58,15 @@ export class Reader {
 
   /** Low 32 bits of a varint as an int32; the other half goes to {@link high}. */
   #varint(): number {
+    const first = this.buffer[this.position] as number;
+    if (!(first < 128 && this.position < this.limit)) return this.#longVarint();
+    this.position++;
+    high = 0;
+    return first;
+  }
+
+  /** A method of its own, so that the usual case of one byte is short enough to be compiled into every caller. */
+  #longVarint(): number {
     const buffer = this.buffer;
     let position = this.position;
     high = 0;
@@ -217,6 +226,14 @@ export class Reader {
     const start = this.position;
     this.position = start + length;
     return this.buffer.subarray(start, start + length);
+  }
+
+  /** Goes behind a field of bytes without making a view of it; returns where they begin. */
+  passBytes(): number {
+    const length = this.#length();
+    const start = this.position;
+    this.position = start + length;
+    return start;
   }
 
   /** UTF-8; malformed sequences become U+FFFD. */

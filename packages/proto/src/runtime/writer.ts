@@ -7,7 +7,7 @@
  *
  * HOT: no allocation per field.
  */
-import { assert, copyInto, LastView } from '@tessera/base';
+import { assert, copyInto, copyPart, LastView } from '@tessera/base';
 
 const U64_MAX = 2n ** 64n - 1n;
 const BIG = new BigUint64Array(1);
@@ -185,8 +185,8 @@ export class Writer {
   /** A part of `source` without a length. */
   slice(source: Uint8Array, start: number, end: number): void {
     this.ensure(end - start);
-    // A view costs as much as copying a few dozen bytes.
-    if (end - start > SHORT_SLICE) copyInto(this.buffer, this.position, source.subarray(start, end));
+    // The call costs as much as copying a few dozen bytes.
+    if (end - start > SHORT_SLICE) copyPart(this.buffer, this.position, source, start, end);
     else {
       const { buffer } = this;
       let to = this.position;

@@ -5,7 +5,7 @@
  * All writes of one region in a turn are one entry. It is applied completely or, when the region's version is no longer
  * the one in the header, not at all.
  */
-import { EMPTY_BYTES, equalBytes, LastView, viewOf } from '@tessera/base';
+import { copyPart, EMPTY_BYTES, equalBytes, LastView, LONG_COPY_BYTES, viewOf } from '@tessera/base';
 import { DATA_END_KEY, DATA_PREFIX } from '@tessera/codec';
 import {
   BATCH_DELETE,
@@ -16,6 +16,7 @@ import {
   type ColumnFamily,
   columnFamilyByName,
   copyRange,
+  type SliceSource,
   type WriteBatch,
 } from '@tessera/engine';
 import { fieldBytes, Reader, Writer } from '@tessera/proto';
@@ -65,29 +66,41 @@ const FAMILY_FIELDS: readonly Uint8Array[] = CF_NAMES.map((cf) => DeleteRequest.
 /** Of the buffer that an entry was last written into. */
 const entryView = new LastView();
 
+/** Of a request beside its key and value: tags, lengths and the name of its family. */
+const REQUEST_BYTES_MAX = 48;
+
 /** A put or a deletion, as `Request` has it: lengths are known ahead, so nothing is moved, and no object is made. */
 function writeRequest(writer: Writer, { view }: WriteBatch, cursor: BatchCursor, cmdType: number, tag: number): void {
-  const { keyStart, keyEnd, valueStart, valueEnd } = cursor;
+  const { keyEnd, valueStart, valueEnd } = cursor;
+  const keyStart = cursor.keyStart + 1;
   const family = FAMILY_FIELDS[cursor.cf] as Uint8Array;
-  const length = family.length + fieldBytes(keyEnd - keyStart - 1) + fieldBytes(valueEnd - valueStart);
-  writer.tag(REQUEST_TAG);
-  writer.unsigned(2 + fieldBytes(length));
-  writer.tag(TAG.cmdType);
-  writer.unsigned(cmdType);
-  writer.tag(tag);
-  writer.unsigned(length);
-  writer.raw(family);
-  writePart(writer, TAG.key, view, keyStart + 1, keyEnd);
-  writePart(writer, TAG.value, view, valueStart, valueEnd);
+  const length = family.length + fieldBytes(keyEnd - keyStart) + fieldBytes(valueEnd - valueStart);
+  writer.ensure(valueEnd - keyStart + REQUEST_BYTES_MAX);
+  const { buffer } = writer;
+  let at = writeHead(buffer, writer.position, REQUEST_TAG, 2 + fieldBytes(length));
+  at = writeHead(buffer, at, TAG.cmdType, cmdType);
+  at = writeHead(buffer, at, tag, length);
+  for (let i = 0; i < family.length; i++) buffer[at++] = family[i] as number;
+  const target = entryView.of(buffer);
+  if (keyEnd > keyStart) {
+    at = writeHead(buffer, at, TAG.key, keyEnd - keyStart);
+    copyRange(target, at, view, keyStart, keyEnd - keyStart);
+    at += keyEnd - keyStart;
+  }
+  if (valueEnd > valueStart) at = writeHead(buffer, at, TAG.value, valueEnd - valueStart);
+  if (valueEnd - valueStart >= LONG_COPY_BYTES) copyPart(buffer, at, cursor.bytes, valueStart, valueEnd);
+  else copyRange(target, at, view, valueStart, valueEnd - valueStart);
+  writer.position = at + valueEnd - valueStart;
 }
 
-function writePart(writer: Writer, tag: number, source: DataView, start: number, end: number): void {
-  if (end === start) return;
-  writer.tag(tag);
-  writer.unsigned(end - start);
-  writer.ensure(end - start);
-  copyRange(entryView.of(writer.buffer), writer.position, source, start, end - start);
-  writer.position += end - start;
+/** A tag of one byte and a varint; returns where they end. */
+function writeHead(buffer: Uint8Array, from: number, tag: number, value: number): number {
+  let at = from;
+  let rest = value;
+  buffer[at++] = tag;
+  for (; rest > 127; rest >>>= 7) buffer[at++] = rest | 128;
+  buffer[at++] = rest;
+  return at;
 }
 
 function writeDeleteRange(writer: Writer, cursor: BatchCursor): void {
@@ -191,11 +204,11 @@ export function applyWrites(data: Uint8Array, region: Region, batch: WriteBatch)
   if (reader.tag() !== HEADER_TAG || !headerFits(reader, region)) return false;
   // One without requests has no effect in TiKV either.
   if (reader.position < reader.limit && data[reader.position] !== REQUEST_TAG) return false;
-  const view = viewOf(data);
+  const source = { bytes: data, view: viewOf(data) };
   while (reader.position < reader.limit) {
     const tag = reader.tag();
     if (tag !== REQUEST_TAG) unknownField('a command of writes', tag);
-    if (!applyRequest(reader, view, batch)) return false;
+    if (!applyRequest(reader, source, batch)) return false;
   }
   return true;
 }
@@ -232,20 +245,20 @@ function headerFits(reader: Reader, region: Region): boolean {
 }
 
 /** False: it brings a table. */
-function applyRequest(reader: Reader, view: DataView, batch: WriteBatch): boolean {
+function applyRequest(reader: Reader, source: SliceSource, batch: WriteBatch): boolean {
   const outer = reader.enter();
   let cmdType = 0;
   while (reader.position < reader.limit) {
     const tag = reader.tag();
     if (tag === TAG.cmdType) cmdType = reader.uint32();
-    else if (tag === TAG.put && cmdType === CmdType.Put) applyKey(reader, view, batch, true);
-    else if (tag === TAG.delete && cmdType === CmdType.Delete) applyKey(reader, view, batch, false);
+    else if (tag === TAG.put && cmdType === CmdType.Put) applyKey(reader, source, batch, true);
+    else if (tag === TAG.delete && cmdType === CmdType.Delete) applyKey(reader, source, batch, false);
     else if (tag === TAG.deleteRange && cmdType === CmdType.DeleteRange) applyDeleteRange(reader, batch);
     else if (cmdType === CmdType.Get || cmdType === CmdType.Snap) reader.skip(tag);
     else if (cmdType === CmdType.IngestSST) return false;
     else throw new UnknownEntryError(`it holds a request of type ${CMD_NAMES.get(cmdType) ?? cmdType}`);
   }
-  if (cmdType !== CmdType.Put && !APPLIED_TYPES.has(cmdType)) {
+  if (cmdType !== CmdType.Put && cmdType !== CmdType.Delete && !APPLIED_TYPES.has(cmdType)) {
     throw new UnknownEntryError(`it holds a request of type ${CMD_NAMES.get(cmdType) ?? cmdType}`);
   }
   reader.leave(outer);
@@ -258,8 +271,8 @@ const APPLIED_TYPES: ReadonlySet<number> = new Set([
 ]);
 const CMD_NAMES = new Map<number, string>(Object.entries(CmdType).map(([name, value]) => [value as number, name]));
 
-/** A put or a deletion, whose requests begin with the same fields. `view` is of the reader's bytes. */
-function applyKey(reader: Reader, view: DataView, batch: WriteBatch, isPut: boolean): void {
+/** A put or a deletion, whose requests begin with the same fields. `source` has the reader's bytes. */
+function applyKey(reader: Reader, source: SliceSource, batch: WriteBatch, isPut: boolean): void {
   const outer = reader.enter();
   let cf: ColumnFamily = CF.default;
   let keyStart = 0;
@@ -268,23 +281,33 @@ function applyKey(reader: Reader, view: DataView, batch: WriteBatch, isPut: bool
   let valueEnd = 0;
   while (reader.position < reader.limit) {
     const tag = reader.tag();
-    if (tag === TAG.cf) cf = family(reader.string());
+    if (tag === TAG.cf) cf = readFamily(reader);
     else if (tag === TAG.key) {
-      const end = reader.enter();
-      keyStart = reader.position;
-      keyEnd = reader.position = reader.limit;
-      reader.leave(end);
+      keyStart = reader.passBytes();
+      keyEnd = reader.position;
     } else if (!isPut) reader.skip(tag);
     else if (tag === TAG.value) {
-      const end = reader.enter();
-      valueStart = reader.position;
-      valueEnd = reader.position = reader.limit;
-      reader.leave(end);
+      valueStart = reader.passBytes();
+      valueEnd = reader.position;
     } else unknownField('a put', tag);
   }
   reader.leave(outer);
-  if (isPut) batch.putSlices(cf, DATA_PREFIX, view, keyStart, keyEnd, valueStart, valueEnd);
-  else batch.deleteSlice(cf, DATA_PREFIX, view, keyStart, keyEnd);
+  if (isPut) batch.putSlices(cf, DATA_PREFIX, source, keyStart, keyEnd, valueStart, valueEnd);
+  else batch.deleteSlice(cf, DATA_PREFIX, source, keyStart, keyEnd);
+}
+
+/** The field behind its tag, by its bytes: a string would cost as much as the rest of the request. */
+function readFamily(reader: Reader): ColumnFamily {
+  const { buffer, position } = reader;
+  for (let cf = 0; cf < FAMILY_FIELDS.length; cf++) {
+    const field = FAMILY_FIELDS[cf] as Uint8Array;
+    let i = 1;
+    while (i < field.length && field[i] === buffer[position + i - 1]) i++;
+    if (i < field.length) continue;
+    reader.passBytes();
+    return cf as ColumnFamily;
+  }
+  return family(reader.string());
 }
 
 function applyDeleteRange(reader: Reader, batch: WriteBatch): void {

@@ -7,7 +7,7 @@
  *   | n bytes  | 1 byte  | 7 bytes, little endian   |
  *   +----------+---------+--------------------------+
  */
-import { copyInto, LONG_COPY_BYTES } from '@tessera/base';
+import { copyPart } from '@tessera/base';
 import { EngineError } from '../../engine-error.ts';
 
 /** Kinds of entries; RocksDB's values, since they are in files. */
@@ -111,11 +111,14 @@ export function copyWords(target: DataView, to: number, source: DataView, from: 
   for (let i = 0; i < length; i += 4) target.setInt32(to + i, source.getInt32(from + i, true), true);
 }
 
+/** From here on it pays to make views for `copyPart`. Who has the arrays calls that much sooner. */
+const VIEWS_BYTES = 768;
+
 /** Copies `length` bytes exactly, eight at a time; the last ones overlap those before them. The ranges must not overlap. */
 export function copyRange(target: DataView, to: number, source: DataView, from: number, length: number): void {
-  if (length >= LONG_COPY_BYTES) {
+  if (length >= VIEWS_BYTES) {
     const bytes = new Uint8Array(source.buffer, source.byteOffset + from, length);
-    copyInto(new Uint8Array(target.buffer, target.byteOffset + to, length), 0, bytes);
+    copyPart(new Uint8Array(target.buffer, target.byteOffset + to, length), 0, bytes, 0, length);
   } else if (length >= 8) {
     const last = length - 8;
     let i = 0;
@@ -181,8 +184,7 @@ export class ByteWriter {
 
   append(source: Uint8Array, start = 0, end = source.length): void {
     this.reserve(end - start);
-    if (end - start < LONG_COPY_BYTES) Buffer.prototype.copy.call(source, this.bytes, this.length, start, end);
-    else copyInto(this.bytes, this.length, source.subarray(start, end));
+    copyPart(this.bytes, this.length, source, start, end);
     this.length += end - start;
   }
 
