@@ -194,7 +194,10 @@ export class History {
     const failChance = this.#failChance;
     this.#failChance = 0;
     const seed = this.#random.u32();
-    await runRead(this.#engine, snapshot, () => compareReads(snapshot, model, seed));
+    const compare = async (): Promise<void> =>
+      await runRead(this.#engine, snapshot, () => compareReads(snapshot, model, seed));
+    // A read may share a load that the engine began by itself while the disk still failed.
+    await compare().catch((error) => (error.code === 'KV:Engine:Io' ? compare() : Promise.reject(error)));
     if (this.#native !== undefined && model === this.#model) {
       using theirs = this.#native.snapshot();
       compareReads(theirs, model, seed);

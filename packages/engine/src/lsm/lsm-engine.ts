@@ -37,6 +37,7 @@ import { BlockRooms } from './table/block-rooms.ts';
 import { checkpoint } from './version/checkpoint.ts';
 import { tablesWithin, type Version, type VersionEdit } from './version/version.ts';
 import { VersionSet } from './version/version-set.ts';
+import { OlderLocks } from './write/older-locks.ts';
 import { WriteAheadLog } from './write/write-ahead-log.ts';
 import { WritePath } from './write/write-path.ts';
 
@@ -103,7 +104,7 @@ export class LsmEngine implements KvEngine {
     });
     this.#writes = new WritePath(parts.versions.lastSequence, {
       ...{ view: this.#view, flusher: this.#flusher, snapshots: this.#snapshots, scout: this.#scout },
-      ...{ log: parts.wal, logsAll: parts.options.wal },
+      ...{ log: parts.wal, logsAll: parts.options.wal, olderLocks: new OlderLocks(this, this.#view, this.#flusher) },
     });
     this.#compactor = new Compactor({
       context: this.#context,

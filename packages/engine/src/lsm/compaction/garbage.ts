@@ -32,7 +32,7 @@ export class Garbage {
   async look(version: Version, only?: readonly TableFile[]): Promise<void> {
     const { policy: owner } = this.#options;
     const policy = owner?.module.create(owner.settings()) ?? {};
-    this.#valueBytes = meanBytes([...version.files()].filter(({ cf }) => cf === CF.default));
+    if (only === undefined) this.#valueBytes = meanBytes(version.levels[CF.default]?.flat() ?? []);
     const live = new Set<number>();
     for (const { file, level } of placedFiles(version)) {
       live.add(file.number);

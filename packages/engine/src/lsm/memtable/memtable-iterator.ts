@@ -2,7 +2,7 @@
  * Walks a family of a memtable, both ways. Keys and values are the arena's bytes.
  *
  * It stands at a place of a leaf. Inserts between its moves may push its key on, within the leaf or into the next: it asks the leaf whether the
- * key is still there, and looks for it again when it is not.
+ * key is still there, and looks for it again when it is not. A lock that its snapshot does not see may also have left the tree.
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
 import type { MergeInput } from '../compaction/loser-tree.ts';
@@ -128,8 +128,7 @@ export class MemtableIterator implements MergeInput {
       this.#stand(newer);
       return;
     }
-    this.#settle(newer < 0 ? -newer : this.#entry);
-    this.#index--;
+    if (this.#settle(newer < 0 ? -newer : this.#entry)) this.#index--;
     this.#standOnKey(false);
   }
 
@@ -205,13 +204,14 @@ export class MemtableIterator implements MergeInput {
     return false;
   }
 
-  /** Makes the place that of this key again. */
-  #settle(keyEntry: number): void {
+  /** Makes the place that of this key again. False: the key is gone, and the place is that of the one before it. */
+  #settle(keyEntry: number): boolean {
     const table = this.#table;
-    if (table.entryAt(this.#leaf, this.#index) === keyEntry) return;
-    table.locateEntry(this.#cf, keyEntry);
+    if (table.entryAt(this.#leaf, this.#index) === keyEntry) return true;
+    const found = table.locateEntry(this.#cf, keyEntry);
     this.#leaf = table.leaf;
-    this.#index = table.index;
+    this.#index = found ? table.index : table.index - 1;
+    return found;
   }
 
   /** Stands on the newest version of the key at the place, which may be just behind its leaf, or on the oldest, where it may be just before. */

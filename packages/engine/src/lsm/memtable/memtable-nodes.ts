@@ -267,6 +267,19 @@ export class MemtableNodes extends MemtableEntries {
     if ((count & 3) === 3 && words[node + PREFIXES] === words[node + PREFIXES + count]) this.#narrow(node);
   }
 
+  /** Takes a key out of a leaf. */
+  protected remove(leaf: number, at: number): void {
+    const { words } = this;
+    const last = (words[leaf + COUNT] as number) - 1;
+    for (let i = leaf + PREFIXES + at; i < leaf + PREFIXES + last; i++) {
+      words[i] = words[i + 1] as number;
+      words[i + WIDTH] = words[i + WIDTH + 1] as number;
+    }
+    words[leaf + PREFIXES + last] = NOTHING;
+    words[leaf + COUNT] = last;
+    words[leaf + RUN] = Math.min(words[leaf + RUN] as number, last);
+  }
+
   /** The first child of an inner node may have lower keys by now than when it was made: keys stay in order. */
   protected replaceFirst(node: number, entry: number): void {
     const { words } = this;

@@ -4,8 +4,8 @@
  * arena and grow downwards, close together.
  *
  * A leaf has keys; an inner node has for each child the first key the child had when it was made. That of its first child counts as lower than
- * every key. A node is never freed, and keys only leave it for the next one, when it splits: so a place (leaf and index) is right
- * as long as its key entry is found there, which is how iterators live through inserts.
+ * every key. A node is never freed, and a leaf's first key is never removed: so no leaf is empty, and none begins behind what the node above says.
+ * A place (leaf and index) is right as long as its key entry is found there, which is how iterators live through writes.
  *
  * A full node splits in halves; or, when half of its keys at least came in order at its end and so does the new one, that one begins a node of
  * its own: keys that come in order fill nodes. Between two splits of a node lie HALF new keys, but for the one that may follow a node
@@ -120,8 +120,8 @@ export class MemtableTree extends MemtableNodes {
   }
 
   /** Finds the key of a key entry again. */
-  locateEntry(cf: ColumnFamily, entry: number): void {
-    this.locate(cf, this.bytes, entry, this.keyEnd(entry));
+  locateEntry(cf: ColumnFamily, entry: number): boolean {
+    return this.locate(cf, this.bytes, entry, this.keyEnd(entry));
   }
 
   firstLeaf(cf: ColumnFamily): number {

@@ -1,9 +1,9 @@
 /**
  * A memtable: recent writes of all families, sorted, in one fixed SharedArrayBuffer: entries (`memtable-entries.ts`) under a tree a family
- * (`memtable-tree.ts`). Nothing is ever removed. One writer; other threads may read it once it is immutable and its buffer was posted to them.
- * A version that no snapshot sees any more is overwritten in place. Range deletions are few and live beside it as {@link RangeTombstones}.
+ * (`memtable-tree.ts`). One writer; other threads may read it once it is immutable and its buffer was posted to them.
+ * A version that no snapshot sees any more is overwritten in place, and a deleted lock that hides nothing leaves its tree. Range deletions are few and live beside it as {@link RangeTombstones}.
  */
-import { assert, latin1, viewOf } from '@tessera/base';
+import { assert, copyPart, LONG_COPY_BYTES, latin1, viewOf } from '@tessera/base';
 import { CF, COLUMN_FAMILIES, type ColumnFamily, type RangeStats } from '../../kv-engine.ts';
 import { BATCH_DELETE, BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor } from '../../write-batch.ts';
 import { compareRanges, copyRange, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
@@ -37,6 +37,14 @@ const SAMPLE = 256;
 const UNLOCKED_IN_ROW = 8;
 const NO_VIEW: DataView = new DataView(new ArrayBuffer(0));
 
+/** What lies beneath a memtable in the lock family. */
+export interface OlderKeys {
+  /** False: no older memtable and no table has the key `bytes[start, end)`. */
+  mayHold(bytes: Uint8Array, start: number, end: number): boolean;
+}
+
+const ANY_KEY: OlderKeys = { mayHold: () => true };
+
 // HOT
 export class Memtable extends MemtableTree {
   readonly tombstones: RangeTombstones[] = COLUMN_FAMILIES.map(() => new RangeTombstones());
@@ -44,7 +52,9 @@ export class Memtable extends MemtableTree {
   /** Deletions of single keys that may have left gaps, and the key entry of the last one. */
   readonly deletions: number[] = COLUMN_FAMILIES.map(() => 0);
   readonly lastDeleted: number[] = COLUMN_FAMILIES.map(() => 0);
+  /** Keys that were added to the trees, and of the lock family those that have left again. */
   readonly #keys: number[] = COLUMN_FAMILIES.map(() => 0);
+  #forgottenLocks = 0;
   /** First and last sequence in it, 0 when empty. */
   firstSequence = 0;
   lastSequence = 0;
@@ -58,7 +68,7 @@ export class Memtable extends MemtableTree {
   #tombstoneBytes = 0;
   /** End of the entries. */
   #used = HEADS_BYTES;
-  /** Bytes of keys and values that took the place of older ones. */
+  /** Bytes of keys and values that took no room of their own. */
   #overwrittenBytes = 0;
   /** Of the batch being applied. */
   #batchView = NO_VIEW;
@@ -130,7 +140,7 @@ export class Memtable extends MemtableTree {
    * Applies a batch that {@link fits}; its operations get the sequences from `firstSequence` on. Versions after `seenSequence`, the
    * newest one that a snapshot sees, are overwritten.
    */
-  apply(encoded: Uint8Array, firstSequence: number, seenSequence: number): void {
+  apply(encoded: Uint8Array, firstSequence: number, seenSequence: number, olderLocks = ANY_KEY): void {
     assert(firstSequence > this.lastSequence, 'a batch is newer than those before it');
     this.#batchView = viewOf(encoded);
     const cursor = new BatchCursor(encoded);
@@ -139,7 +149,7 @@ export class Memtable extends MemtableTree {
     while (cursor.next()) {
       this.age = Math.min(sequence - first, AGE_MAX);
       if (cursor.kind === BATCH_DELETE_RANGE) this.#deleteRange(cursor, sequence);
-      else this.#insert(cursor, sequence, seenSequence);
+      else this.#insert(cursor, sequence, seenSequence, olderLocks);
       sequence++;
     }
     this.#batchView = NO_VIEW;
@@ -157,7 +167,7 @@ export class Memtable extends MemtableTree {
   /** Estimates of keys and their newest values. */
   stats(cf: ColumnFamily, start: Uint8Array | undefined, end: Uint8Array | undefined): RangeStats {
     const found = { sizeBytes: 0, keys: 0 };
-    const total = this.#keys[cf] as number;
+    const total = (this.#keys[cf] as number) - (cf === CF.lock ? this.#forgottenLocks : 0);
     if (total === 0) return found;
     if (start !== undefined && end !== undefined && compareRanges(start, 0, start.length, end, 0, end.length) >= 0) {
       return found;
@@ -172,9 +182,20 @@ export class Memtable extends MemtableTree {
     return found;
   }
 
-  #insert(cursor: BatchCursor, sequence: number, seenSequence: number): void {
-    const { cf, keyStart, keyEnd } = cursor;
-    if (this.locateToWrite(cf, cursor.bytes, this.#batchView, keyStart, keyEnd)) {
+  #insert(cursor: BatchCursor, sequence: number, seenSequence: number, olderLocks: OlderKeys): void {
+    const { cf, bytes, keyStart, keyEnd } = cursor;
+    const isThere = this.locateToWrite(cf, bytes, this.#batchView, keyStart, keyEnd);
+    const isUnlock = cf === CF.lock && cursor.kind === BATCH_DELETE;
+    if (isUnlock && (!isThere || this.#mayLeave(seenSequence)) && !olderLocks.mayHold(bytes, keyStart, keyEnd)) {
+      if (isThere) {
+        this.remove(this.leaf, this.index);
+        this.#forgottenLocks++;
+      }
+      // The log holds it all the same.
+      this.#overwrittenBytes += keyEnd - keyStart;
+      return;
+    }
+    if (isThere) {
       const keyEntry = this.entryAt(this.leaf, this.index);
       this.noteAge(this.leaf);
       if (cursor.kind === BATCH_DELETE) this.#noteDeletion(cf, keyEntry);
@@ -188,6 +209,11 @@ export class Memtable extends MemtableTree {
       if (cursor.kind === BATCH_DELETE) this.#noteDeletion(cf, entry);
     }
     this.entries[cf] = (this.entries[cf] as number) + 1;
+  }
+
+  /** Whether the key that was located may leave its tree: it is not its leaf's first, and no snapshot sees even its oldest version. */
+  #mayLeave(seenSequence: number): boolean {
+    return this.index > 0 && this.sequence(this.entryAt(this.leaf, this.index)) > seenSequence;
   }
 
   #noteDeletion(cf: ColumnFamily, keyEntry: number): void {
@@ -214,7 +240,7 @@ export class Memtable extends MemtableTree {
     const endAt = (valueAt + (words[header + VALUE_LENGTH] as number) + 3) & ~3;
     if (valueAt + valueEnd - valueStart > endAt) return false;
     this.#fill(header, cursor, sequence, (words[header] as number) & ~KIND_MASK);
-    this.#copy(valueStart, valueEnd, valueAt);
+    this.#copy(cursor, valueStart, valueAt);
     this.#overwrittenBytes += valueEnd - keyStart;
     return true;
   }
@@ -246,7 +272,7 @@ export class Memtable extends MemtableTree {
     this.#fill(header, cursor, sequence, first);
     words[header + NEWER] = 0;
     words[header + EXPRESS] = 0;
-    this.#copy(from, cursor.valueEnd, entry);
+    this.#copy(cursor, from, entry);
     return entry;
   }
 
@@ -259,9 +285,10 @@ export class Memtable extends MemtableTree {
     words[header + SEQUENCE_HIGH] = Math.floor(sequence / WORD_BASE);
   }
 
-  /** Copies bytes `[from, to)` of the batch to `at`. */
-  #copy(from: number, to: number, at: number): void {
-    copyRange(this.view, at, this.#batchView, from, to - from);
+  /** Copies the operation's bytes from `from` on to `at`. */
+  #copy({ bytes, valueEnd }: BatchCursor, from: number, at: number): void {
+    if (valueEnd - from >= LONG_COPY_BYTES) copyPart(this.bytes, at, bytes, from, valueEnd);
+    else copyRange(this.view, at, this.#batchView, from, valueEnd - from);
   }
 
   #deleteRange(cursor: BatchCursor, sequence: number): void {

@@ -23,7 +23,7 @@ import { KIND_BLOB, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
 import { Found, PointCursor } from '../table/point-cursor.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from '../table/table.ts';
-import { endsBefore, fileAtOrAfter, overlaps, type TableFile } from '../version/version.ts';
+import { fileAtOrAfter, overlaps, type TableFile } from '../version/version.ts';
 import type { Gaps } from './gaps.ts';
 import type { InternalIterator } from './internal-iterator.ts';
 import { LsmIterator } from './lsm-iterator.ts';
@@ -31,6 +31,7 @@ import { MergingIterator } from './merging-iterator.ts';
 import { nearest } from './near-row.ts';
 import type { PromptBlocks } from './prompt-blocks.ts';
 import { RunIterator } from './run-iterator.ts';
+import { SoughtKey } from './sought-key.ts';
 import type { View } from './view.ts';
 
 /** Blocks read at once by a long forward scan: one disk read of about a megabyte at the default block size. */
@@ -222,31 +223,24 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
 
   #getFromTables(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
     const levels = this.view.version.levels[cf] as readonly (readonly TableFile[])[];
-    let text: string | undefined;
-    for (let level = 0; level < levels.length; level++) {
+    sought.set(key, 0, key.length);
+    for (const file of levels[0] as readonly TableFile[]) if (this.#findIn(file, key)) return this.#found(cf, key);
+    for (let level = 1; level < levels.length; level++) {
       const files = levels[level] as readonly TableFile[];
-      if (files.length === 0) continue;
-      text ??= latin1(key);
-      if (level === 0) {
-        for (const file of files) {
-          if (text < file.smallest || endsBefore(file, text)) continue;
-          if (this.#findIn(file.table, key, text)) return this.#found(cf, key);
-        }
-      } else {
-        const file = files[fileAtOrAfter(files, text)];
-        if (file === undefined || text < file.smallest) continue;
-        if (this.#findIn(file.table, key, text)) return this.#found(cf, key);
-      }
+      const at = sought.firstOf(files);
+      if (at < files.length && this.#findIn(files[at] as TableFile, key)) return this.#found(cf, key);
     }
     return undefined;
   }
 
   /** Stands the shared point cursor on the key's newest version that we see. */
-  #findIn(table: Table, key: Uint8Array, text: string): boolean {
+  #findIn(file: TableFile, key: Uint8Array): boolean {
+    if (!sought.isWithin(file)) return false;
+    const { table } = file;
     const meta = this.meta(table);
-    if (!meta.mayContain(key)) return false;
+    if (!meta.mayContain(sought)) return false;
     const { separators } = meta.index;
-    for (let ordinal = meta.find(text); ordinal < separators.length; ordinal++) {
+    for (let ordinal = meta.find(sought.text); ordinal < separators.length; ordinal++) {
       const found = pointCursor.find(this.passingBlock(table, ordinal), key, this.sequence);
       if (found !== Found.beyond) return found === Found.yes;
     }
@@ -309,8 +303,9 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   }
 }
 
-/** Point reads are synchronous and leave nothing behind: all of them share one cursor. */
+/** Point reads are synchronous and leave nothing behind: all of them share one cursor and one key. */
 const pointCursor = new PointCursor();
+const sought = new SoughtKey();
 
 /** The part of a sorted level that may hold keys in the bounds. */
 export function within(files: readonly TableFile[], lower: string, upper: string | undefined): readonly TableFile[] {

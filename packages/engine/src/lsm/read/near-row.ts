@@ -5,14 +5,14 @@
  * Every memtable and table that may hold such a key is asked for its first, newest to oldest; the lowest key is the row. Where that one is
  * deleted, or a table ends meanwhile, the caller takes an iterator after all.
  */
-import { latin1 } from '@tessera/base';
 import { BlockMiss, type ColumnFamily, type NearRow } from '../../kv-engine.ts';
 import type { Memtable } from '../memtable/memtable.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { compareRanges, KIND_PUT, SEQUENCE_MAX } from '../table/coding.ts';
 import { VERSION_BYTES } from '../table/newest-version.ts';
 import type { DataBlock, Table, TableMeta } from '../table/table.ts';
-import { endsBefore, fileAtOrAfter, type TableFile } from '../version/version.ts';
+import type { TableFile } from '../version/version.ts';
+import { SoughtKey } from './sought-key.ts';
 import type { View } from './view.ts';
 
 /** What it needs of the snapshot. */
@@ -26,10 +26,11 @@ export interface NearSource {
   kept(bytes: Uint8Array, start: number, end: number): Uint8Array;
 }
 
-class NearCursor extends BlockCursor {
-  enterNear(block: DataBlock): void {
-    this.enter(block);
-  }
+/** Most keys are shorter. */
+const VIEWED_BYTES_MAX = 128;
+
+function noViews(): (Uint8Array | undefined)[] {
+  return new Array<Uint8Array | undefined>(VIEWED_BYTES_MAX + 1).fill(undefined);
 }
 
 // HOT
@@ -37,12 +38,18 @@ class Nearest implements NearRow {
   #value: Uint8Array = new Uint8Array(0);
   kind = KIND_PUT;
   sequence = 0;
-  #key = new Uint8Array(128);
+  #key = new Uint8Array(VIEWED_BYTES_MAX);
   #length = 0;
-  readonly #cursor = new NearCursor();
+  /** Views of the key by its length: a new one costs as much as a look into a table's filter. */
+  #keyViews = noViews();
+  readonly #cursor = new BlockCursor();
+  readonly #sought = new SoughtKey();
 
   key(): Uint8Array {
-    return this.#key.subarray(0, this.#length);
+    const length = this.#length;
+    return length > VIEWED_BYTES_MAX
+      ? this.#key.subarray(0, length)
+      : (this.#keyViews[length] ??= this.#key.subarray(0, length));
   }
 
   value(): Uint8Array {
@@ -94,22 +101,22 @@ class Nearest implements NearRow {
 
   #lookIntoTables(source: NearSource, cf: ColumnFamily, key: Uint8Array, prefixLength: number): boolean {
     const levels = source.view.version.levels[cf] as readonly (readonly TableFile[])[];
-    let text: string | undefined;
+    const sought = this.#sought;
+    sought.set(key, 0, key.length);
     let miss: BlockMiss | undefined;
     for (let level = 0; level < levels.length; level++) {
       const files = levels[level] as readonly TableFile[];
       if (files.length === 0) continue;
-      text ??= latin1(key);
-      const first = level === 0 ? 0 : fileAtOrAfter(files, text);
+      const first = level === 0 ? 0 : sought.firstOf(files);
       const last = level === 0 ? files.length - 1 : Math.min(first, files.length - 1);
       for (let i = first; i <= last; i++) {
         const file = files[i] as TableFile;
-        if (endsBefore(file, text) || (file.smallest > text && !sharesStart(file.smallest, text, prefixLength)))
-          continue;
+        if (level === 0 && this.#isOutdone(file.table.meta, prefixLength)) continue;
+        if (sought.isBehind(file) || sought.prefixIsBefore(file, prefixLength)) continue;
         try {
-          const isWhole = this.#lookIntoTable(file.table, source, key, text, prefixLength);
+          const isWhole = this.#lookIntoTable(file.table, source, key, prefixLength);
           const next = level === 0 || isWhole ? undefined : files[i + 1];
-          if (next !== undefined && sharesStart(next.smallest, text, prefixLength)) return false;
+          if (next !== undefined && !sought.prefixIsBefore(next, prefixLength)) return false;
         } catch (thrown) {
           // One miss names what all of them lack.
           if (!(thrown instanceof BlockMiss)) throw thrown;
@@ -122,14 +129,13 @@ class Nearest implements NearRow {
   }
 
   /** False: no key in it is known to lie behind those that begin so. */
-  #lookIntoTable(table: Table, source: NearSource, key: Uint8Array, text: string, prefixLength: number): boolean {
+  #lookIntoTable(table: Table, source: NearSource, key: Uint8Array, prefixLength: number): boolean {
     const meta = source.meta(table);
-    if (this.#length === prefixLength + VERSION_BYTES && meta.newest.isAtMost(this.#key, prefixLength)) return false;
-    if (!meta.mayHoldBeginning(key, prefixLength)) return false;
+    if (this.#isOutdone(meta, prefixLength) || !meta.mayHoldBeginning(this.#sought, prefixLength)) return false;
     const cursor = this.#cursor;
     const blocks = meta.index.separators.length;
-    for (let ordinal = meta.find(text); ordinal < blocks; ordinal++) {
-      cursor.enterNear(source.passingBlock(table, ordinal));
+    for (let ordinal = meta.find(this.#sought.text); ordinal < blocks; ordinal++) {
+      cursor.enter(source.passingBlock(table, ordinal));
       for (let at = cursor.seekInBlock(key, SEQUENCE_MAX); at; at = cursor.nextInBlock()) {
         const { keyBytes, keyEnd } = cursor;
         if (!beginsAs(keyBytes, 0, keyEnd, key, prefixLength)) return true;
@@ -144,6 +150,13 @@ class Nearest implements NearRow {
     return false;
   }
 
+  /** Whether the row that was found is as new as any in the table. */
+  #isOutdone(meta: TableMeta | undefined, prefixLength: number): boolean {
+    if (meta === undefined || this.#length !== prefixLength + VERSION_BYTES) return false;
+    meta.touched = true;
+    return meta.newest.isAtMost(this.#key, prefixLength);
+  }
+
   /** Of equal keys the first one that was found is the newest. */
   #isNearer(bytes: Uint8Array, start: number, end: number): boolean {
     return this.#length < 0 || compareRanges(bytes, start, end, this.#key, 0, this.#length) < 0;
@@ -151,7 +164,10 @@ class Nearest implements NearRow {
 
   #take(bytes: Uint8Array, start: number, end: number, kind: number, sequence: number): void {
     const length = end - start;
-    if (length > this.#key.length) this.#key = new Uint8Array(length * 2);
+    if (length > this.#key.length) {
+      this.#key = new Uint8Array(length * 2);
+      this.#keyViews = noViews();
+    }
     const key = this.#key;
     for (let i = 0; i < length; i++) key[i] = bytes[start + i] as number;
     this.#length = length;
@@ -175,8 +191,4 @@ function beginsAs(bytes: Uint8Array, start: number, end: number, key: Uint8Array
   if (end - start < length) return false;
   for (let i = length - 1; i >= 0; i--) if (bytes[start + i] !== key[i]) return false;
   return true;
-}
-
-function sharesStart(text: string, other: string, length: number): boolean {
-  return text.length >= length && text.startsWith(other.slice(0, length));
 }

@@ -53,7 +53,7 @@ export class BlockCursor {
   /** Walking back: the entries of one restart interval before the current one, decoded once; the last is the next to come. */
   #passed: PassedEntries | undefined;
 
-  protected enter(block: DataBlock): void {
+  enter(block: DataBlock): void {
     if (this.#passed !== undefined) this.#passed.count = 0;
     this.keyBytes = this.#scratch;
     this.keyView = this.#scratchView;

@@ -6,7 +6,7 @@ import { lowerBound, TransientMap, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
 import { CacheEntry } from './block-cache.ts';
 import { type BlockRooms, bytesOf, type RoomFor } from './block-rooms.ts';
-import { FILTER_NAME, filteredBytes, hashKey, mayContain, VERSIONED_FILTER_NAME } from './bloom.ts';
+import { FILTER_NAME, filteredBytes, mayContain, VERSIONED_FILTER_NAME } from './bloom.ts';
 import { corruption } from './coding.ts';
 import { LazyFile, type TableFiles } from './lazy-file.ts';
 import { readMetaindex, readProperties, readTombstones } from './meta-blocks.ts';
@@ -41,6 +41,13 @@ export interface BlockSource {
   meta(table: Table): TableMeta;
   /** `ahead`: how many blocks in a row the reader took before this one; a guess of how many it will want. */
   block(table: Table, ordinal: number, ahead: number): DataBlock;
+}
+
+/** A key that filters are asked for. */
+export interface HashedKey {
+  readonly length: number;
+  /** `hashKey` of its first `length` bytes. */
+  hash(length: number): number;
 }
 
 interface BlocksLoad {
@@ -103,17 +110,14 @@ export class TableMeta extends CacheEntry {
   }
 
   /** False: the table surely lacks the key. */
-  mayContain(key: Uint8Array): boolean {
-    return (
-      this.filter === undefined ||
-      mayContain(this.filter, hashKey(key, 0, filteredBytes(key.length, this.#isVersioned)))
-    );
+  mayContain(key: HashedKey): boolean {
+    return this.filter === undefined || mayContain(this.filter, key.hash(filteredBytes(key.length, this.#isVersioned)));
   }
 
   /** False: the table surely has no key that begins with `key[0, length)`. */
-  mayHoldBeginning(key: Uint8Array, length: number): boolean {
+  mayHoldBeginning(key: HashedKey, length: number): boolean {
     const isKnown = this.filter !== undefined && this.#isVersioned && length === filteredBytes(key.length, true);
-    return !isKnown || mayContain(this.filter, hashKey(key, 0, length));
+    return !isKnown || mayContain(this.filter, key.hash(length));
   }
 
   /** First block that may hold `key`, the number of blocks when all keys are smaller. */
@@ -135,6 +139,8 @@ export class Table {
   readonly blocks: (DataBlock | undefined)[] = [];
   /** Undefined until the table was first read. */
   tombstones: RangeTombstones | undefined;
+  /** Its first and last key as bytes, from the first point read on. */
+  bounds: { readonly smallest: Uint8Array; readonly largest: Uint8Array } | undefined;
   /** The block that was read last was packed: so the next one will be, most likely. */
   packs = false;
   #layout: Layout | undefined;

@@ -4,7 +4,7 @@
  */
 import { BATCH_DELETE_RANGE, BatchCursor, type WriteBatch } from '../../write-batch.ts';
 import type { Flusher } from '../compaction/flusher.ts';
-import type { Memtable } from '../memtable/memtable.ts';
+import type { Memtable, OlderKeys } from '../memtable/memtable.ts';
 import type { GapScout } from '../read/gap-scout.ts';
 import type { LiveView } from '../read/live-view.ts';
 import type { SnapshotList } from '../read/snapshot-list.ts';
@@ -15,6 +15,7 @@ export interface WritePathParts {
   readonly flusher: Flusher;
   readonly snapshots: SnapshotList;
   readonly scout: GapScout;
+  readonly olderLocks: OlderKeys;
   readonly log: WriteAheadLog;
   /** Whether the log holds every write, or only what filters delete. */
   readonly logsAll: boolean;
@@ -71,12 +72,12 @@ export class WritePath {
 
   #write(batch: WriteBatch, isLogged: boolean): number {
     if (batch.count === 0) return this.sequence;
-    const { log, snapshots, scout } = this.#parts;
+    const { log, snapshots, scout, olderLocks } = this.#parts;
     const encoded = batch.encoded();
     if (batch.hasRangeDeletions) this.#setApart(encoded);
     const memtable = this.#memtableFor(batch.sizeBytes, batch.count);
     if (isLogged) log.append(memtable.logNumber, this.sequence + 1, encoded);
-    memtable.apply(encoded, this.sequence + 1, snapshots.newestSequence);
+    memtable.apply(encoded, this.sequence + 1, snapshots.newestSequence, olderLocks);
     this.sequence += batch.count;
     scout.written(memtable);
     return this.sequence;
