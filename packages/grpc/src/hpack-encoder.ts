@@ -27,6 +27,9 @@ export class ConstantField {
   readonly staticField: number;
   readonly staticName: number;
   readonly sizeBytes: number;
+  /** The table that was last asked for it, and its answer: the calls of a turn ask one table again and again. */
+  lastTable: Map<ConstantField, number> | undefined = undefined;
+  lastInsertion = 0;
 
   /** `value` has one char per byte. */
   constructor(name: string, value: string) {
@@ -71,7 +74,11 @@ export class HpackEncoder {
       writeInteger(writer, 0x80, 0x7f, field.staticField);
       return;
     }
-    const age = this.#inserted - (this.#sent.get(field) ?? 0);
+    if (field.lastTable !== this.#sent) {
+      field.lastTable = this.#sent;
+      field.lastInsertion = this.#sent.get(field) ?? 0;
+    }
+    const age = this.#inserted - field.lastInsertion;
     if (age < this.#sizes.length) {
       writeInteger(writer, 0x80, 0x7f, STATIC_COUNT + 1 + age);
       return;
@@ -82,7 +89,8 @@ export class HpackEncoder {
     this.#evict(this.#maxBytes - field.sizeBytes);
     this.#sizes.push(field.sizeBytes);
     this.#sizeBytes += field.sizeBytes;
-    this.#sent.set(field, ++this.#inserted);
+    field.lastInsertion = ++this.#inserted;
+    this.#sent.set(field, this.#inserted);
   }
 
   /** `value` has one char per byte. */

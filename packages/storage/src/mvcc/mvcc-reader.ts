@@ -149,11 +149,13 @@ export class MvccReader implements Disposable {
     const isSameKey = this.#targetKey !== undefined && compareBytes(this.#targetKey, key) === 0;
     const mayStep = isSameKey && this.#isSent && ts <= this.#targetTs;
     if (!isSameKey) {
-      this.#target = versionedKey(key, ts);
+      // The reads of a turn share a reader, and their keys are mostly of one length.
+      if (this.#target.length !== key.length + TIMESTAMP_BYTES)
+        this.#target = new Uint8Array(key.length + TIMESTAMP_BYTES);
+      this.#target.set(key);
       this.#targetKey = key;
-    } else {
-      writeU64Desc(this.#target, this.#target.length - TIMESTAMP_BYTES, ts);
     }
+    writeU64Desc(this.#target, key.length, ts);
     this.#targetTs = ts;
     this.#notPlain = undefined;
     this.#isSent = isSameKey || snapshot.nearest === undefined;
