@@ -45,3 +45,9 @@ test('known committed: random small numbers against a model', () => {
   }
   assert.equal(known.size, 1024);
 });
+
+test('known committed: a transaction that began in the same millisecond as a committed one is not taken for it', () => {
+  const known = new KnownCommitted(1024);
+  for (let logical = 0n; logical < 200n; logical += 2n) known.add(tsOf(5) + logical);
+  for (let logical = 0n; logical < 200n; logical++) assert.equal(known.has(tsOf(5) + logical), logical % 2n === 0n);
+});

@@ -1,10 +1,11 @@
 /**
- * Start timestamps of the transactions that were committed here last, as doubles: two that round to the same only cost a look at the data.
- * The oldest goes when there are too many.
+ * Start timestamps of the transactions that were committed here last. The oldest goes when there are too many. All 64 bits count: a prewrite
+ * that is taken for a late retry checks keys that it has not locked, and fails where another transaction has written one.
  *
  * HOT: a commit adds one. Plain arrays of numbers: a `Set` would keep an object for each number, and finds its oldest member behind all
  * those that were deleted before.
  */
+import { halvesOf } from '@tessera/codec';
 
 const FIRST_CAPACITY = 1024;
 /** Of the table: half full at most, so that a probe ends soon. */
@@ -12,12 +13,12 @@ const SLOTS_PER_ITEM = 2;
 
 export class KnownCommitted {
   readonly #max: number;
-  /** In the order of commit, from `#oldest` on, round the end. */
-  #ring: Float64Array = new Float64Array(0);
+  /** In the order of commit, from `#oldest` on, round the end. An item is two words, the low half first; places count words. */
+  #ring: Uint32Array = new Uint32Array(0);
   #oldest = 0;
   #size = 0;
-  /** Open addressing with steps of one; 0: free. */
-  #table: Float64Array = new Float64Array(0);
+  /** Open addressing with steps of one item; 0: free. */
+  #table: Uint32Array = new Uint32Array(0);
 
   /** `max`: a power of two, at least 1024. */
   constructor(max: number) {
@@ -30,66 +31,70 @@ export class KnownCommitted {
 
   has(startTs: bigint): boolean {
     if (this.#size === 0) return false;
-    return this.#table[this.#slotOf(Number(startTs))] !== 0;
+    return isTaken(this.#table, this.#slotOf(halvesOf(startTs), 0));
   }
 
   /** `startTs` above 0. */
   add(startTs: bigint): void {
-    const item = Number(startTs);
-    if (this.#size === this.#ring.length && this.#size < this.#max) this.#grow();
-    if (this.#table[this.#slotOf(item)] !== 0) return;
+    if (this.#size * 2 === this.#ring.length && this.#size < this.#max) this.#grow();
+    const item = halvesOf(startTs);
+    if (isTaken(this.#table, this.#slotOf(item, 0))) return;
     const ring = this.#ring;
-    if (this.#size === ring.length) this.#forgetOldest();
-    ring[(this.#oldest + this.#size) & (ring.length - 1)] = item;
+    if (this.#size * 2 === ring.length) this.#forgetOldest();
+    copyItem(ring, (this.#oldest + this.#size * 2) & (ring.length - 1), item, 0);
     this.#size++;
-    this.#table[this.#slotOf(item)] = item;
+    copyItem(this.#table, this.#slotOf(item, 0), item, 0);
   }
 
+  /** Before any was forgotten, so the oldest is the first. */
   #grow(): void {
-    const ring = new Float64Array(Math.max(FIRST_CAPACITY, this.#ring.length * 2));
-    this.#table = new Float64Array(ring.length * SLOTS_PER_ITEM);
-    for (let i = 0; i < this.#size; i++) {
-      const item = this.#ring[(this.#oldest + i) & (this.#ring.length - 1)] as number;
-      ring[i] = item;
-      this.#table[this.#slotOf(item)] = item;
-    }
+    const ring = new Uint32Array(Math.max(FIRST_CAPACITY * 2, this.#ring.length * 2));
+    ring.set(this.#ring);
     this.#ring = ring;
-    this.#oldest = 0;
+    this.#table = new Uint32Array(ring.length * SLOTS_PER_ITEM);
+    for (let at = 0; at < this.#size * 2; at += 2) copyItem(this.#table, this.#slotOf(ring, at), ring, at);
   }
 
   #forgetOldest(): void {
     const table = this.#table;
     const mask = table.length - 1;
-    let free = this.#slotOf(this.#ring[this.#oldest] as number);
-    this.#oldest = (this.#oldest + 1) & (this.#ring.length - 1);
+    let free = this.#slotOf(this.#ring, this.#oldest);
+    this.#oldest = (this.#oldest + 2) & (this.#ring.length - 1);
     this.#size--;
-    table[free] = 0;
     // Those behind it that were pushed past its slot move up, or a probe for them would end there.
-    for (let at = (free + 1) & mask; table[at] !== 0; at = (at + 1) & mask) {
-      const item = table[at] as number;
-      const home = hashOf(item) & mask;
+    for (let at = (free + 2) & mask; isTaken(table, at); at = (at + 2) & mask) {
+      const home = hashOf(table, at) & mask;
       if (((at - home) & mask) < ((at - free) & mask)) continue;
-      table[free] = item;
-      table[at] = 0;
+      copyItem(table, free, table, at);
       free = at;
     }
+    table[free] = 0;
+    table[free + 1] = 0;
   }
 
-  /** Where the item is, or belongs. */
-  #slotOf(item: number): number {
+  /** Where the item at `from` of `words` is, or belongs. */
+  #slotOf(words: Uint32Array, from: number): number {
     const table = this.#table;
     const mask = table.length - 1;
-    let at = hashOf(item) & mask;
-    while (table[at] !== 0 && table[at] !== item) at = (at + 1) & mask;
+    const low = words[from];
+    const high = words[from + 1];
+    let at = hashOf(words, from) & mask;
+    while (isTaken(table, at) && (table[at] !== low || table[at + 1] !== high)) at = (at + 2) & mask;
     return at;
   }
 }
 
-const number = new Float64Array(1);
-const halves = new Uint32Array(number.buffer);
+function isTaken(table: Uint32Array, at: number): boolean {
+  return ((table[at] as number) | (table[at + 1] as number)) !== 0;
+}
 
-function hashOf(item: number): number {
-  number[0] = item;
-  const mixed = Math.imul((halves[0] as number) ^ Math.imul(halves[1] as number, 0x9e37_79b1), 0x85eb_ca6b);
-  return mixed ^ (mixed >>> 15);
+function copyItem(target: Uint32Array, to: number, source: Uint32Array, from: number): void {
+  target[to] = source[from] as number;
+  target[to + 1] = source[from + 1] as number;
+}
+
+/** Even, as places are. */
+function hashOf(words: Uint32Array, at: number): number {
+  const mixed = Math.imul((words[at] as number) ^ Math.imul(words[at + 1] as number, 0x9e37_79b1), 0x85eb_ca6b);
+  return (mixed ^ (mixed >>> 15)) << 1;
 }
