@@ -2,9 +2,11 @@
 import { elementType, joined, type Property, tagOf, wireTypeOf } from './emit-parts.ts';
 import { type FieldPlan, type Scalar, typeReference } from './fields.ts';
 
-/** Point reads: their contexts are shared (`runtime/recent.ts`). Those of writes are not, because a store changes them. */
+/** The requests that come most often: their contexts are shared (`runtime/recent.ts`). */
 const SHARING_CONTEXTS: ReadonlySet<string> = new Set(
-  ['RawGetRequest', 'RawBatchGetRequest', 'GetRequest', 'BatchGetRequest'].map((name) => `kvrpcpb.${name}`),
+  ['RawGet', 'RawBatchGet', 'RawPut', 'Get', 'BatchGet', 'PessimisticLock', 'Prewrite', 'Commit'].map(
+    (name) => `kvrpcpb.${name}Request`,
+  ),
 );
 
 /** What `merge` needs at the end of the package's file. */

@@ -2,6 +2,7 @@
 import type { Socket } from '@tessera/env';
 import { Connection } from './connection.ts';
 import { isAcceptedEncoding } from './gzip.ts';
+import { HeadMemo } from './head-memo.ts';
 import { HeaderList } from './header-list.ts';
 import type { ConnectionHost } from './host.ts';
 import { ConnectionError, ErrorCode, Flag, MAX_STREAM_ID, PREFACE, Setting } from './http2.ts';
@@ -19,8 +20,6 @@ export interface ServerHost extends ConnectionHost {
   socketClosed(connection: ServerConnection): void;
 }
 
-/** Blocks up to this size are compared with the last one: with tables warm a gRPC request takes 10 to 40 bytes. */
-const MEMO_BYTES = 128;
 const DRAIN_PING = 0x6472_6169;
 const PROBE_PING = 0x7072_6f62;
 
@@ -37,10 +36,7 @@ export class ServerConnection extends Connection {
   /** `warned`: the client knows, but calls on their way are taken. `final`: later streams are ignored. */
   #drain: 'no' | 'warned' | 'final' = 'no';
 
-  readonly #memo = new Uint8Array(MEMO_BYTES);
-  #memoLength = -1;
-  #memoGeneration = 0;
-  #memoHead: HeaderList;
+  readonly #heads: HeadMemo;
 
   readonly #openedMs: number;
   /** What the socket has taken as of the last sweep, and when it last moved or had nothing to take. */
@@ -54,7 +50,7 @@ export class ServerConnection extends Connection {
     this.#refusal = refusal;
     this.#admission = admission;
     this.#resets = new RateLimit(host.limits.resetsPerSecond, host.clock);
-    this.#memoHead = new HeaderList(0);
+    this.#heads = new HeadMemo(this.decoder, host.limits.headerListBytes);
     this.#openedMs = this.turnMs;
     this.#movedMs = this.turnMs;
     this.start(undefined, [
@@ -89,7 +85,7 @@ export class ServerConnection extends Connection {
       } else this.endRemote(stream);
       return;
     }
-    const head = this.#decodeHead(bytes, start, end);
+    const head = this.#heads.decode(bytes, start, end);
     if (streamId % 2 === 0) throw new ConnectionError(ErrorCode.PROTOCOL_ERROR, 'a client must use odd streams');
     if (streamId <= this.#lastStreamId) {
       const ended = this.recent.find(streamId);
@@ -101,27 +97,6 @@ export class ServerConnection extends Connection {
     const ended = (flags & Flag.END_STREAM) !== 0;
     if (this.#drain === 'final') this.recent.note(streamId, ended);
     else this.#request(streamId, ended, head);
-  }
-
-  /** Clients repeat themselves: an equal block under an unchanged table is an equal list. */
-  #decodeHead(bytes: Uint8Array, start: number, end: number): HeaderList {
-    const length = end - start;
-    if (length === this.#memoLength && this.#memoGeneration === this.decoder.generation) {
-      const memo = this.#memo;
-      let i = 0;
-      while (i < length && memo[i] === bytes[start + i]) i++;
-      if (i === length) return this.#memoHead;
-    }
-    const generation = this.decoder.generation;
-    const head = new HeaderList(this.host.limits.headerListBytes);
-    this.decoder.decode(bytes, start, end, head);
-    if (length <= MEMO_BYTES && this.decoder.generation === generation) {
-      this.#memo.set(bytes.subarray(start, end));
-      this.#memoLength = length;
-      this.#memoGeneration = generation;
-      this.#memoHead = head;
-    }
-    return head;
   }
 
   #request(streamId: number, ended: boolean, head: HeaderList): void {

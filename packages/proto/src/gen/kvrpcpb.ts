@@ -434,7 +434,7 @@ export class PrewriteRequest {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = Context.merge(m.context ?? new Context(), r); r.leave(outer); continue; }
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = RECENT_CONTEXTS.merge(m.context, r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.mutations === EMPTY_LIST) m.mutations = []; (m.mutations as Mutation[]).push(Mutation.merge(new Mutation(), r)); r.leave(outer); continue; }
         case 3: { if (tag !== 26) break; m.primaryLock = r.bytes(); continue; }
         case 4: { if (tag !== 32) break; m.startVersion = r.uint64Big(); continue; }
@@ -675,7 +675,7 @@ export class PessimisticLockRequest {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = Context.merge(m.context ?? new Context(), r); r.leave(outer); continue; }
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = RECENT_CONTEXTS.merge(m.context, r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.mutations === EMPTY_LIST) m.mutations = []; (m.mutations as Mutation[]).push(Mutation.merge(new Mutation(), r)); r.leave(outer); continue; }
         case 3: { if (tag !== 26) break; m.primaryLock = r.bytes(); continue; }
         case 4: { if (tag !== 32) break; m.startVersion = r.uint64Big(); continue; }
@@ -1402,7 +1402,7 @@ export class CommitRequest {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = Context.merge(m.context ?? new Context(), r); r.leave(outer); continue; }
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = RECENT_CONTEXTS.merge(m.context, r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.startVersion = r.uint64Big(); continue; }
         case 3: { if (tag !== 26) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
         case 4: { if (tag !== 32) break; m.commitVersion = r.uint64Big(); continue; }
@@ -2781,7 +2781,7 @@ export class RawPutRequest {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = Context.merge(m.context ?? new Context(), r); r.leave(outer); continue; }
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = RECENT_CONTEXTS.merge(m.context, r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.key = r.bytes(); continue; }
         case 3: { if (tag !== 26) break; m.value = r.bytes(); continue; }
         case 4: { if (tag !== 34) break; m.cf = r.string(); continue; }

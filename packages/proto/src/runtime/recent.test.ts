@@ -6,7 +6,7 @@ import { DecodeError } from './reader.ts';
 
 const contextOf = (bytes: Uint8Array): Context => RawGetRequest.decode(bytes).context ?? assert.fail('no context');
 
-test('recent: reads with the same context share it, and it does not lie in their bytes; writes have their own', () => {
+test('recent: requests with the same context share it, and it does not lie in their bytes', () => {
   const context = { regionId: 7, resourceGroupTag: utf8('tag') };
   const bytes = RawGetRequest.encode({ context });
   contextOf(bytes);
@@ -15,8 +15,7 @@ test('recent: reads with the same context share it, and it does not lie in their
   borrowed.fill(0);
   assert.equal(contextOf(bytes), kept);
   assert.deepEqual(kept, Context.decode(Context.encode(context)));
-  const puts = [1, 2, 3].map(() => RawPutRequest.decode(bytes).context);
-  assert.equal(new Set([kept, ...puts]).size, 4);
+  assert.equal(RawPutRequest.decode(bytes).context, kept);
 });
 
 test('recent: contexts that differ anywhere, or begin alike, are told apart', () => {

@@ -1,5 +1,5 @@
 /**
- * Messages that come again byte for byte are decoded once. A client sends the same context with each read of a region, and to decode it costs
+ * Messages that come again byte for byte are decoded once. A client sends the same context with each request to a region, and to decode it costs
  * more than the rest of the request. As in `intern.ts`, a table of fixed size is filled by whatever comes, and every byte is compared.
  *
  * A message is kept from its second coming on, so one that never repeats costs no memory of its own.
@@ -28,7 +28,7 @@ export class RecentMessages<T> {
     this.#codec = codec;
   }
 
-  /** As the codec's `merge` into `earlier`, or into a new message. Others may get the same object: nobody may change it. */
+  /** As the codec's `merge` into `earlier`, or into a new message. One that others may get too is frozen, and nobody may change its parts. */
   merge(earlier: T | undefined, reader: Reader): T {
     const codec = this.#codec;
     if (earlier !== undefined) return codec.merge(codec.read(new Reader(codec.encode(earlier))), reader);
@@ -48,6 +48,6 @@ export class RecentMessages<T> {
     }
     reader.position = limit;
     // Fields of bytes are views, and the reader's buffer is only borrowed.
-    return (this.#messages[slot] ??= codec.read(new Reader(kept.slice(base, base + length))));
+    return (this.#messages[slot] ??= Object.freeze(codec.read(new Reader(kept.slice(base, base + length)))));
   }
 }

@@ -5,13 +5,13 @@
  * - when they are full, too: deletions, and what ends transactions. TiKV stops those there; but then nobody could make room, and reads
  *   would meet locks that never go.
  */
-import { type Context, DiskFullOpt, type Mutation, Op } from '@tessera/proto/kvrpcpb';
+import { Context, DiskFullOpt, type Mutation, Op } from '@tessera/proto/kvrpcpb';
 import type { RequestType } from '../metrics/request-metrics.ts';
 
 const { NotAllowedOnFull, AllowedOnAlmostFull, AllowedOnAlreadyFull } = DiskFullOpt;
 
 interface ContextRequest {
-  readonly context: Context | undefined;
+  context: Context | undefined;
 }
 
 const ALLOWED: Partial<Record<RequestType, DiskFullOpt>> = {
@@ -39,15 +39,25 @@ function ofMutations(request: ContextRequest): DiskFullOpt {
   return removes ? AllowedOnAlreadyFull : NotAllowedOnFull;
 }
 
+/** A frozen context is shared with other requests. Its copy is kept, because it costs three times as much as to decode one. */
+function raised(context: Context, diskFullOpt: DiskFullOpt, copies: WeakMap<Context, Context>): Context {
+  const own = Object.isFrozen(context) ? Object.assign(new Context(), context) : context;
+  own.diskFullOpt = diskFullOpt;
+  if (own !== context) copies.set(context, own);
+  return own;
+}
+
 /** Raises `disk_full_opt` of a request to what its command allows by itself; undefined: there is nothing to raise. */
 export function diskFullRule(type: RequestType): ((request: ContextRequest) => void) | undefined {
   const own = ALLOWED[type];
   const isPrewrite = type === 'kv_prewrite' || type === 'kv_flush';
   if (own === undefined && !isPrewrite) return undefined;
+  // A rule raises to one value only.
+  const copies = new WeakMap<Context, Context>();
   return (request) => {
     const { context } = request;
-    if (context !== undefined && context.diskFullOpt !== AllowedOnAlreadyFull) {
-      context.diskFullOpt = Math.max(context.diskFullOpt, own ?? ofMutations(request));
-    }
+    if (context === undefined) return;
+    const diskFullOpt = own ?? ofMutations(request);
+    if (diskFullOpt > context.diskFullOpt) request.context = copies.get(context) ?? raised(context, diskFullOpt, copies);
   };
 }
