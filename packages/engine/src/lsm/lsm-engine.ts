@@ -26,6 +26,7 @@ import { GapScout } from './read/gap-scout.ts';
 import { LentSnapshot } from './read/lent-snapshot.ts';
 import { LiveView } from './read/live-view.ts';
 import { Loads } from './read/loads.ts';
+import { LockFilters } from './read/lock-filter.ts';
 import type { LsmSnapshot } from './read/lsm-snapshot.ts';
 import { PromptBlocks } from './read/prompt-blocks.ts';
 import { ReadsBeside } from './read/reads-beside.ts';
@@ -35,9 +36,8 @@ import { type EngineStats, holdingsOf } from './statistics.ts';
 import { BlockCache } from './table/block-cache.ts';
 import { BlockRooms } from './table/block-rooms.ts';
 import { checkpoint } from './version/checkpoint.ts';
-import { tablesWithin, type Version, type VersionEdit } from './version/version.ts';
+import { removalWithin, type Version, type VersionEdit } from './version/version.ts';
 import { VersionSet } from './version/version-set.ts';
-import { OlderLocks } from './write/older-locks.ts';
 import { WriteAheadLog } from './write/write-ahead-log.ts';
 import { WritePath } from './write/write-path.ts';
 
@@ -58,6 +58,7 @@ export class LsmEngine implements KvEngine {
   readonly #view: LiveView;
   readonly #snapshots = new SnapshotList();
   readonly #scout: GapScout;
+  readonly #lockFilters: LockFilters;
   readonly #flusher: Flusher;
   readonly #obsolete: ObsoleteTables;
   readonly #loads: Loads;
@@ -83,6 +84,7 @@ export class LsmEngine implements KvEngine {
     this.#loads = new Loads(this.cache, rooms, parts.options.tasks);
     this.#view = new LiveView(parts.options, parts.versions, parts.wal, () => this.#changed());
     this.#scout = new GapScout(this, this.#view, this.#snapshots);
+    this.#lockFilters = new LockFilters(() => this.#view.current.version, this.#loads, this.health);
     this.readBeside = new ReadsBeside(this, this.#view, this.#loads).run;
     const newFileNumber = (): number => this.#versions.newFileNumber();
     this.#context = { options: this.options, newFileNumber, health: this.health };
@@ -104,7 +106,7 @@ export class LsmEngine implements KvEngine {
     });
     this.#writes = new WritePath(parts.versions.lastSequence, {
       ...{ view: this.#view, flusher: this.#flusher, snapshots: this.#snapshots, scout: this.#scout },
-      ...{ log: parts.wal, logsAll: parts.options.wal, olderLocks: new OlderLocks(this, this.#view, this.#flusher) },
+      ...{ log: parts.wal, logsAll: parts.options.wal },
     });
     this.#compactor = new Compactor({
       context: this.#context,
@@ -137,6 +139,7 @@ export class LsmEngine implements KvEngine {
       const wal = new WriteAheadLog(disk, directory, () => versions.newFileNumber());
       const engine = new LsmEngine({ options, lock, versions, obsolete, wal });
       await engine.#replay();
+      engine.#lockFilters.renew();
       // Levels are as the last process left them, which may never write again.
       options.tasks.defer(() => engine.#compactor.schedule());
       return engine;
@@ -273,12 +276,8 @@ export class LsmEngine implements KvEngine {
    */
   async deleteFilesInRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void> {
     this.health.check();
-    await this.#compactor.exclusively(() =>
-      this.#commit((current) => {
-        const removed = tablesWithin(current, cf, latin1(start), latin1(end));
-        return removed.length === 0 ? undefined : { added: [], removed };
-      }, REVEALING),
-    );
+    const edit = (current: Version): VersionEdit | undefined => removalWithin(current, cf, latin1(start), latin1(end));
+    await this.#compactor.exclusively(() => this.#commit(edit, REVEALING));
   }
 
   /**
@@ -350,6 +349,7 @@ export class LsmEngine implements KvEngine {
 
   #changed(): void {
     this.#scout.renew();
+    this.#lockFilters.renew();
     this.#removeObsolete();
   }
 

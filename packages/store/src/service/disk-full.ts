@@ -58,6 +58,7 @@ export function diskFullRule(type: RequestType): ((request: ContextRequest) => v
     const { context } = request;
     if (context === undefined) return;
     const diskFullOpt = own ?? ofMutations(request);
-    if (diskFullOpt > context.diskFullOpt) request.context = copies.get(context) ?? raised(context, diskFullOpt, copies);
+    if (diskFullOpt > context.diskFullOpt)
+      request.context = copies.get(context) ?? raised(context, diskFullOpt, copies);
   };
 }

@@ -39,7 +39,7 @@ const NO_VIEW: DataView = new DataView(new ArrayBuffer(0));
 
 /** What lies beneath a memtable in the lock family. */
 export interface OlderKeys {
-  /** False: no older memtable and no table has the key `bytes[start, end)`. */
+  /** False: no older memtable and no table has a lock on the key `bytes[start, end)`. */
   mayHold(bytes: Uint8Array, start: number, end: number): boolean;
 }
 

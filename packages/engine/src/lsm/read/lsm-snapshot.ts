@@ -5,6 +5,7 @@
 import { assert, latin1, prefixEnd } from '@tessera/base';
 import {
   BlockMiss,
+  CF,
   type ColumnFamily,
   type EngineIterator,
   type EngineSnapshot,
@@ -26,6 +27,7 @@ import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from '..
 import { fileAtOrAfter, overlaps, type TableFile } from '../version/version.ts';
 import type { Gaps } from './gaps.ts';
 import type { InternalIterator } from './internal-iterator.ts';
+import { mayHaveLock } from './lock-filter.ts';
 import { LsmIterator } from './lsm-iterator.ts';
 import { MergingIterator } from './merging-iterator.ts';
 import { nearest } from './near-row.ts';
@@ -224,6 +226,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   #getFromTables(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
     const levels = this.view.version.levels[cf] as readonly (readonly TableFile[])[];
     sought.set(key, 0, key.length);
+    if (cf === CF.lock && !mayHaveLock(this.view.version, sought)) return undefined;
     for (const file of levels[0] as readonly TableFile[]) if (this.#findIn(file, key)) return this.#found(cf, key);
     for (let level = 1; level < levels.length; level++) {
       const files = levels[level] as readonly TableFile[];

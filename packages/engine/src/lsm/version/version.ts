@@ -67,13 +67,8 @@ export function filesOverlap(a: KeyBounds, b: KeyBounds): boolean {
   return !endsBefore(a, b.smallest) && !endsBefore(b, a.smallest);
 }
 
-/** The tables of every level that lie wholly in `[start, end)`. */
-export function tablesWithin(
-  version: Version,
-  cf: ColumnFamily,
-  start: string,
-  end: string,
-): { readonly level: number; readonly file: TableFile }[] {
+/** The edit that removes the tables of every level that lie wholly in `[start, end)`; undefined: there are none. */
+export function removalWithin(version: Version, cf: ColumnFamily, start: string, end: string): VersionEdit | undefined {
   const found: { level: number; file: TableFile }[] = [];
   (version.levels[cf] as readonly (readonly TableFile[])[]).forEach((files, level) => {
     for (const file of files) {
@@ -81,7 +76,7 @@ export function tablesWithin(
       if (file.smallest >= start && endsInside) found.push({ level, file });
     }
   });
-  return found;
+  return found.length === 0 ? undefined : { added: [], removed: found };
 }
 
 /** A blob file and what the tables of one version refer to in it; the rest is garbage. */
@@ -96,6 +91,8 @@ export class Version {
   /** `[family][level]`. */
   readonly levels: readonly (readonly (readonly TableFile[])[])[];
   references = 0;
+  /** Over the locks in its tables, empty where they have none; undefined: not known (`lock-filter.ts`). */
+  lockFilter: Uint8Array | undefined;
   readonly #tombstones: (RangeTombstones | undefined)[] = [];
   readonly #onObsolete: OnObsolete;
 

@@ -66,11 +66,15 @@ for (const [order, keyAt] of [
   });
 }
 
-test('older locks: the filter of a table that nobody reads is loaded, so that later deletions leave nothing', async () => {
-  await using engine = await open();
-  for (const key of ['a', 'z']) lock(engine, key);
-  await engine.flush();
-  unlock(engine, 'b');
+test('older locks: beside tables with locks, and after a start, deletions of other keys leave next to nothing', async () => {
+  const disk = new MemoryDisk();
+  const first = await open({ disk });
+  for (const key of ['a', 'z']) {
+    lock(first, key);
+    await first.flush();
+  }
+  await first.close();
+  await using engine = await open({ disk });
   await settled();
   transactions(engine, keyOf);
   await engine.flush();
@@ -85,6 +89,7 @@ test('older locks: a lock in a full memtable or in a table stays deleted, also w
   for (const key of ['a', 'b']) lock(engine, key);
   unlock(engine, 'b');
   await flushed;
+  await settled();
   assert.deepEqual(await locksOf(engine), ['a', 'c', 'd']);
   lock(engine, 'c');
   unlock(engine, 'c');
@@ -134,10 +139,15 @@ async function history(seed: number): Promise<void> {
   };
   for (let round = 0; round < 12; round++) {
     for (let i = random.int(0, keys); i > 0; i--) change();
-    if (random.chance(0.2)) await engine.flush();
+    if (random.chance(0.3)) await engine.flush();
+    if (random.chance(0.7)) await settled();
     using snapshot = engine.snapshot();
     const expected = [...held].sort();
     assert.deepEqual(await runRead(engine, snapshot, () => keysOf(snapshot)), expected, `seed ${seed}`);
+    for (const key of [...expected.slice(0, 50), keyOf(random.int(0, keys))]) {
+      const found = await runRead(engine, snapshot, () => snapshot.get(CF.lock, fromLatin1(key)));
+      assert.equal(found !== undefined, held.has(key), `seed ${seed}`);
+    }
     young = [];
     for (let i = 0; i < keys / 2; i++) change();
     using iterator = snapshot.iterator(CF.lock);
