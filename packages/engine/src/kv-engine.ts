@@ -133,9 +133,10 @@ export interface EngineSnapshot extends Disposable {
   multiGet(cf: ColumnFamily, keys: readonly Uint8Array[]): (Uint8Array | undefined)[];
   /**
    * The first row at or after `key`, when it begins with the same `prefixLength` bytes: what an iterator's seek finds, for one look. Borrowed until
-   * the next look of any snapshot. Absent where an iterator costs no more.
+   * the next look of any snapshot. Absent where an iterator costs no more. A row from `end` on may be left out: then tables with
+   * older versions only are not read.
    */
-  nearest?(cf: ColumnFamily, key: Uint8Array, prefixLength: number): NearRow | undefined;
+  nearest?(cf: ColumnFamily, key: Uint8Array, prefixLength: number, end?: Uint8Array): NearRow | undefined;
   /** Never misses; the first seek may. */
   iterator(cf: ColumnFamily, options?: IteratorOptions): EngineIterator;
   /** Throws a {@link BlockMiss} that ends with the turn of others: for reads that pass very much without a result. Absent where reads never miss. */

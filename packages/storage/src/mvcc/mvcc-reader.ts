@@ -71,6 +71,21 @@ function versionIn(row: NearRow): Version {
   return { commitTs: timestampOfKey(row.key()), write: decodeWriteRecord(row.value()) };
 }
 
+/** A versioned key for a call that only borrows it. Keys are mostly of one length, so its memory is used again. */
+class KeyAt {
+  #bytes = new Uint8Array(0);
+
+  of(key: Uint8Array, ts: bigint): Uint8Array {
+    if (this.#bytes.length !== key.length + TIMESTAMP_BYTES) this.#bytes = new Uint8Array(key.length + TIMESTAMP_BYTES);
+    this.#bytes.set(key);
+    writeU64Desc(this.#bytes, key.length, ts);
+    return this.#bytes;
+  }
+}
+
+const targets = new KeyAt();
+const ends = new KeyAt();
+
 /** TiKV's: a step costs an eighth of a seek. */
 const SEEK_BOUND = 8;
 
@@ -82,8 +97,7 @@ export class MvccReader implements Disposable {
   /** Whether a read met a lock or a version after its timestamp: a later read may then see something else. Undefined: nobody asks. */
   metNewer: boolean | undefined;
   #writes: EngineIterator | undefined;
-  /** Where a look or `#writes` was last sent: a versioned key of `#targetKey`. */
-  #target: Uint8Array = new Uint8Array(0);
+  /** Where a look or `#writes` was last sent. */
   #targetKey: Uint8Array | undefined;
   #targetTs = 0n;
   /** Whether `#writes` was sent there: a look comes first. */
@@ -129,6 +143,14 @@ export class MvccReader implements Disposable {
     return known ?? versionIn(found as NearRow);
   }
 
+  /** False: `key` has no version with commit ts >= `ts`. Costs less than {@link seekWrite}: tables that hold only older versions are not read. */
+  mayHaveVersionSince(key: Uint8Array, ts: bigint): boolean {
+    const { snapshot } = this;
+    if (snapshot.nearest === undefined || ts === 0n) return true;
+    const end = ends.of(key, ts - 1n);
+    return snapshot.nearest(CF.write, targets.of(key, TS_MAX), key.length, end) !== undefined;
+  }
+
   // HOT: most point reads end here, without an object or a copy.
   /**
    * The value at `ts` when the newest version there is a PUT with a plain short value, borrowed until the reader is used
@@ -148,30 +170,24 @@ export class MvccReader implements Disposable {
     const { snapshot } = this;
     const isSameKey = this.#targetKey !== undefined && compareBytes(this.#targetKey, key) === 0;
     const mayStep = isSameKey && this.#isSent && ts <= this.#targetTs;
-    if (!isSameKey) {
-      // The reads of a turn share a reader, and their keys are mostly of one length.
-      if (this.#target.length !== key.length + TIMESTAMP_BYTES)
-        this.#target = new Uint8Array(key.length + TIMESTAMP_BYTES);
-      this.#target.set(key);
-      this.#targetKey = key;
-    }
-    writeU64Desc(this.#target, key.length, ts);
+    if (!isSameKey) this.#targetKey = key;
+    const target = targets.of(key, ts);
     this.#targetTs = ts;
     this.#notPlain = undefined;
     this.#isSent = isSameKey || snapshot.nearest === undefined;
-    const found = this.#isSent ? this.#move(mayStep) : snapshot.nearest?.(CF.write, this.#target, key.length);
+    const found = this.#isSent ? this.#move(target, mayStep) : snapshot.nearest?.(CF.write, target, key.length);
     return found !== undefined && isVersionOf(found.key(), key) ? found : undefined;
   }
 
   /** Sends the cursor to the target: by steps where that is near, else by a seek. */
-  #move(mayStep: boolean): EngineIterator | undefined {
+  #move(target: Uint8Array, mayStep: boolean): EngineIterator | undefined {
     this.#writes ??= this.snapshot.iterator(CF.write);
     const iterator = this.#writes;
     for (let step = 0; mayStep && iterator.valid && step < SEEK_BOUND; step++) {
-      if (compareBytes(iterator.key(), this.#target) >= 0) return iterator;
+      if (compareBytes(iterator.key(), target) >= 0) return iterator;
       iterator.next();
     }
-    if (!mayStep || iterator.valid) iterator.seek(this.#target);
+    if (!mayStep || iterator.valid) iterator.seek(target);
     return iterator.valid ? iterator : undefined;
   }
 

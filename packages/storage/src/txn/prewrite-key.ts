@@ -116,7 +116,7 @@ class KeyPrewrite {
 
     let newest: Version | undefined;
     const checked = !this.#skipsConstraintCheck();
-    if (checked) {
+    if (checked && this.#needsNewest()) {
       const found = this.#checkNewerVersion();
       if (found instanceof MvccFailure) return found;
       newest = found;
@@ -206,6 +206,17 @@ class KeyPrewrite {
     return this.#item.pessimisticAction !== DO_CONSTRAINT_CHECK;
   }
 
+  /** A plain optimistic put or deletion asks only whether the key was written since its start, which seldom takes a table's blocks. */
+  #needsNewest(): boolean {
+    const isPlain = !this.#props.pessimistic && !this.#mustNotExist && this.#kind !== 'lock' && !this.#asserts;
+    return !isPlain || this.#reader.mayHaveVersionSince(this.#key, this.#props.startTs);
+  }
+
+  get #asserts(): boolean {
+    const { assertion } = this.#item.mutation;
+    return assertion !== kvrpcpb.Assertion.None && this.#props.assertionLevel !== kvrpcpb.AssertionLevel.Off;
+  }
+
   /** The newest version, when nothing newer than the transaction is there. */
   #checkNewerVersion(): Version | undefined | MvccFailure {
     const { startTs, pessimistic, forUpdateTs } = this.#props;
@@ -241,7 +252,7 @@ class KeyPrewrite {
   #checkAssertion(newest: Version | undefined, loaded: boolean): MvccFailure | undefined {
     const { assertionLevel, startTs } = this.#props;
     const { assertion, key } = this.#item.mutation;
-    if (assertion === kvrpcpb.Assertion.None || assertionLevel === kvrpcpb.AssertionLevel.Off) return undefined;
+    if (!this.#asserts) return undefined;
     if (assertionLevel !== kvrpcpb.AssertionLevel.Strict && !loaded) return undefined;
     let version = newest;
     // The newest version with a fence that is set was collected.

@@ -56,8 +56,8 @@ export class LentSnapshot implements EngineSnapshot {
     return values.map((value) => (value === undefined ? undefined : this.#loans.lend(value)));
   }
 
-  nearest(cf: ColumnFamily, key: Uint8Array, prefixLength: number): NearRow | undefined {
-    const found = this.#inner.nearest(cf, key, prefixLength);
+  nearest(cf: ColumnFamily, key: Uint8Array, prefixLength: number, end?: Uint8Array): NearRow | undefined {
+    const found = this.#inner.nearest(cf, key, prefixLength, end);
     if (found === undefined) return undefined;
     const [key_, value] = [found.key(), found.value()].map((bytes) => this.#loans.lend(bytes)) as [
       Uint8Array,

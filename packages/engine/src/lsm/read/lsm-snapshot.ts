@@ -102,9 +102,9 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     return values;
   }
 
-  nearest(cf: ColumnFamily, key: Uint8Array, prefixLength: number): NearRow | undefined {
+  nearest(cf: ColumnFamily, key: Uint8Array, prefixLength: number, end?: Uint8Array): NearRow | undefined {
     this.#assertLive();
-    if (nearest.find(this, cf, key, prefixLength)) {
+    if (nearest.find(this, cf, key, prefixLength, end)) {
       if (!nearest.found) return undefined;
       if (nearest.kind === KIND_PUT && !this.#isCovered(cf, nearest.key(), nearest.sequence)) return nearest;
     }

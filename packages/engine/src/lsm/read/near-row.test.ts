@@ -26,8 +26,8 @@ function byIterator(snapshot: EngineSnapshot, key: Uint8Array): string | undefin
   return found.startsWith(latin1(key, 0, PREFIX_BYTES)) ? `${found}=${latin1(iterator.value())}` : undefined;
 }
 
-function byLook(snapshot: EngineSnapshot, key: Uint8Array): string | undefined {
-  const found = snapshot.nearest?.(CF.write, key, PREFIX_BYTES);
+function byLook(snapshot: EngineSnapshot, key: Uint8Array, end?: Uint8Array): string | undefined {
+  const found = snapshot.nearest?.(CF.write, key, PREFIX_BYTES, end);
   return found && `${latin1(found.key())}=${latin1(found.value())}`;
 }
 
@@ -50,9 +50,14 @@ test('nearest: finds what an iterator finds, over memtables and tables of every 
     if (round === 5) await engine.compactRange(CF.write);
     for (const snapshot of [engine.snapshot(), ...old]) {
       for (let i = 0; i < 40; i++) {
-        const key = versionOf(random.int(0, KEYS + 1), random.int(0, ts + 2));
+        const [number, at] = [random.int(0, KEYS + 1), random.int(0, ts + 2)];
+        const key = versionOf(number, at);
         const expected = await runRead(engine, snapshot, () => byIterator(snapshot, key));
         assert.equal(await runRead(engine, snapshot, () => byLook(snapshot, key)), expected, latin1(key));
+        const end = versionOf(number, random.int(Math.max(0, at - 60), at + 1));
+        const before = await runRead(engine, snapshot, () => byLook(snapshot, key, end));
+        const mayLack = expected !== undefined && expected >= latin1(end);
+        assert.ok(before === expected || (mayLack && before === undefined), `${latin1(key)} to ${latin1(end)}`);
       }
       if (!old.includes(snapshot)) snapshot[Symbol.dispose]();
     }
@@ -76,5 +81,22 @@ test('nearest: tables without any version of a key are passed by their filter', 
   for (let key = 0; key < KEYS; key++) assert.notEqual(await look(key), undefined);
   const used = readCounts.blocksUsed - before;
   assert.ok(used < KEYS * 1.2, `${used} blocks for ${KEYS} keys`);
+  await engine.close();
+});
+
+test('nearest: with an end, a table whose versions all lie behind it is not read', async () => {
+  const engine = await open();
+  const batch = new WriteBatch();
+  for (let key = 0; key < KEYS; key++) batch.put(CF.write, versionOf(key, 100 + key), utf8('v'));
+  engine.write(batch);
+  await engine.flush();
+  using snapshot = engine.snapshot();
+  const newest = 100 + KEYS - 1;
+  const look = (key: number, after: number): unknown =>
+    runRead(engine, snapshot, () => byLook(snapshot, versionOf(key, 999), versionOf(key, after)));
+  const before = readCounts.blocksUsed;
+  for (let key = 0; key < KEYS; key++) assert.equal(await look(key, newest), undefined);
+  assert.equal(readCounts.blocksUsed, before);
+  assert.notEqual(await look(KEYS - 1, newest - 1), undefined);
   await engine.close();
 });

@@ -38,6 +38,7 @@ class Nearest implements NearRow {
   #value: Uint8Array = new Uint8Array(0);
   kind = KIND_PUT;
   sequence = 0;
+  found = false;
   #key = new Uint8Array(VIEWED_BYTES_MAX);
   #length = 0;
   /** Views of the key by its length: a new one costs as much as a look into a table's filter. */
@@ -57,16 +58,21 @@ class Nearest implements NearRow {
   }
 
   /** False: only an iterator can tell. Without a row, {@link found} is false. */
-  find(source: NearSource, cf: ColumnFamily, key: Uint8Array, prefixLength: number): boolean {
-    this.#length = -1;
+  find(
+    source: NearSource,
+    cf: ColumnFamily,
+    key: Uint8Array,
+    prefixLength: number,
+    end: Uint8Array | undefined,
+  ): boolean {
+    // The end stands in for a row: only what is nearer counts.
+    if (end === undefined) this.#length = -1;
+    else this.#take(end, 0, end.length, KIND_PUT, 0);
+    this.found = false;
     for (const memtable of source.view.memtables) {
       if ((memtable.entries[cf] as number) > 0) this.#lookIntoMemtable(memtable, source, cf, key, prefixLength);
     }
     return this.#lookIntoTables(source, cf, key, prefixLength);
-  }
-
-  get found(): boolean {
-    return this.#length >= 0;
   }
 
   #lookIntoMemtable(
@@ -171,6 +177,7 @@ class Nearest implements NearRow {
     const key = this.#key;
     for (let i = 0; i < length; i++) key[i] = bytes[start + i] as number;
     this.#length = length;
+    this.found = true;
     this.kind = kind;
     this.sequence = sequence;
   }

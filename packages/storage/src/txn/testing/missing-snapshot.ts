@@ -45,9 +45,9 @@ export class MissingSnapshot implements EngineSnapshot {
     return new MissingIterator(this, () => this.#inner.iterator(cf, options));
   }
 
-  nearest(cf: ColumnFamily, key: Uint8Array, prefixLength: number): NearRow | undefined {
+  nearest(cf: ColumnFamily, key: Uint8Array, prefixLength: number, end?: Uint8Array): NearRow | undefined {
     this.mayMiss();
-    using iterator = this.#inner.iterator(cf);
+    using iterator = this.#inner.iterator(cf, end === undefined ? {} : { upper: end });
     iterator.seek(key);
     if (!iterator.valid || iterator.key().length < prefixLength) return undefined;
     for (let i = 0; i < prefixLength; i++) if (iterator.key()[i] !== key[i]) return undefined;
