@@ -201,7 +201,7 @@ export const policy: PolicyModule = {
         if (hasTtl(cf)) return ttlGarbageIn(properties, nowSeconds);
         return hasVersions(cf) && safePoint > 0n ? garbageIn(properties, safePoint) : 0;
       },
-      settledKeys: (cf, properties) => (cf === CF.write && safePoint > 0n ? settledKeysIn(properties, safePoint) : 0),
+      settledKeys: (cf, properties) => (hasVersions(cf) && safePoint > 0n ? settledKeysIn(properties, safePoint) : 0),
     };
   },
 };

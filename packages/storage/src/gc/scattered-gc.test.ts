@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
-import { encodeWriteRecord, txnDataKey, versionedKey, WRITE_DEFAULTS } from '@tessera/codec';
+import { encodeRawValue, encodeWriteRecord, txnDataKey, versionedKey, WRITE_DEFAULTS } from '@tessera/codec';
 import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { policy } from './mvcc-policy.ts';
@@ -14,7 +14,7 @@ class Fixture {
   safePoint = 0n;
   engine!: LsmEngine;
 
-  static async open(): Promise<Fixture> {
+  static async open(api = 'V1'): Promise<Fixture> {
     const fixture = new Fixture();
     fixture.engine = await LsmEngine.open({
       directory: '/db',
@@ -23,7 +23,7 @@ class Fixture {
       tableBytes: 256 << 10,
       versionedFamilies: [CF.write],
       garbage: { tombstonesMin: 100, tombstonesPercent: 30, redundantMin: 100, redundantPercent: 20 },
-      policy: { module: policy, settings: () => ({ safePoint: fixture.safePoint, api: 'V1', nowSeconds: 0 }) },
+      policy: { module: policy, settings: () => ({ safePoint: fixture.safePoint, api, nowSeconds: 0 }) },
     });
     return fixture;
   }
@@ -37,6 +37,17 @@ class Fixture {
       batch.put(CF.default, versionedKey(key, startTs), new Prng(i).fill(new Uint8Array(valueBytes)));
       const record = encodeWriteRecord({ ...WRITE_DEFAULTS, kind: 'put', startTs });
       batch.put(CF.write, versionedKey(key, commitTs), record);
+    }
+    this.engine.write(batch);
+    await this.engine.flush();
+  }
+
+  /** The same for raw pairs of API V2. */
+  async putRaw(keys: readonly number[], ts: bigint): Promise<void> {
+    const batch = new WriteBatch();
+    for (const i of keys) {
+      const key = txnDataKey(Buffer.from(`r\0\0\0key${String(i).padStart(5, '0')}`));
+      batch.put(CF.default, versionedKey(key, ts), encodeRawValue('V2', new Prng(i).fill(new Uint8Array(100)), 0));
     }
     this.engine.write(batch);
     await this.engine.flush();
@@ -105,4 +116,20 @@ test('gc: few old versions are collected when their values are large, and left w
     assert.deepEqual(await fixture.collect(25n), [left, left], `values of ${valueBytes} bytes`);
     await fixture.engine.close();
   }
+});
+
+test('gc: raw versions that a table hides in another are collected; tables of other keys are not rewritten', async () => {
+  const fixture = await Fixture.open('V2');
+  for (const rest of [0, 1])
+    await fixture.putRaw(
+      all.filter((i) => i % 2 === rest),
+      10n + BigInt(rest),
+    );
+  const before = fixture.tables;
+  assert.deepEqual(await fixture.collect(15n), [0, KEYS]);
+  assert.deepEqual(fixture.tables, before);
+  await fixture.putRaw(all, 20n);
+  assert.deepEqual(await fixture.collect(19n), [0, 2 * KEYS]);
+  assert.deepEqual(await fixture.collect(25n), [0, KEYS]);
+  await fixture.engine.close();
 });

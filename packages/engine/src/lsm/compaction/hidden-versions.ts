@@ -1,10 +1,13 @@
 /**
  * Old versions that a table hides in older tables. No table's properties show them: each may hold a key only once. So some keys of the
- * newer table are tried on the filters of the older ones.
+ * newer table are tried on the filters of the older ones, or looked for in their blocks where a filter has keys with their timestamps.
  */
+import { EMPTY_BYTES } from '@tessera/base';
 import { SoughtKey } from '../read/sought-key.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
+import { SEQUENCE_MAX, sameBytes } from '../table/coding.ts';
 import { VERSION_BYTES } from '../table/newest-version.ts';
+import type { DataBlock } from '../table/table.ts';
 import { fileAtOrAfter, filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
 
 /** Some 150 keys of a table, which tell a share to within a tenth where it is alike all over. */
@@ -29,18 +32,37 @@ export function olderTables(version: Version, level: number, file: TableFile): T
 /** About which share of the keys of `file` has a version in one of `older`. The caller holds a version with all of them. */
 export async function shareWithOlderVersions(file: TableFile, older: readonly TableFile[]): Promise<number> {
   const keys = await sampleKeys(file);
-  const sought = new SoughtKey();
   let unmatched = keys;
-  for (const other of older) {
-    const meta = await other.table.loadMeta();
-    unmatched = unmatched.filter((key) => {
-      sought.set(key, 0, key.length);
-      // Each filter that is asked errs now and then, so only those of tables around the key are.
-      const mayLieIn = !sought.isBehind(other) && !sought.prefixIsBefore(other, key.length - VERSION_BYTES);
-      return !(mayLieIn && meta.mayContain(sought));
-    });
-  }
+  for (const other of older) unmatched = await withoutVersionIn(other, unmatched);
   return keys.length === 0 ? 0 : 1 - unmatched.length / keys.length;
+}
+
+/** Those of `keys`, which are in order, that have no older version in `file`. */
+async function withoutVersionIn(file: TableFile, keys: readonly Uint8Array[]): Promise<Uint8Array[]> {
+  const meta = await file.table.loadMeta();
+  const sought = new SoughtKey();
+  const cursor = new BlockCursor();
+  let block: DataBlock | undefined;
+  const isInBlock = async (key: Uint8Array, length: number): Promise<boolean> => {
+    const ordinal = meta.find(sought.text);
+    if (ordinal >= file.table.blockCount) return false;
+    if (block?.ordinal !== ordinal) [block] = (await file.table.loadRun(ordinal, ordinal, EMPTY_BYTES)).blocks;
+    cursor.enter(block as DataBlock);
+    return (
+      cursor.seekInBlock(key, SEQUENCE_MAX) &&
+      cursor.keyEnd - cursor.keyStart === key.length &&
+      sameBytes(key, 0, length, cursor.keyBytes, cursor.keyStart)
+    );
+  };
+  const without: Uint8Array[] = [];
+  for (const key of keys) {
+    sought.set(key, 0, key.length);
+    const length = key.length - VERSION_BYTES;
+    // Each filter that is asked errs now and then, so only those of tables around the key are.
+    const isAround = !sought.isBehind(file) && !sought.prefixIsBefore(file, length);
+    if (!isAround || !(meta.isVersioned ? meta.mayContain(sought) : await isInBlock(key, length))) without.push(key);
+  }
+  return without;
 }
 
 async function sampleKeys({ table }: TableFile): Promise<Uint8Array[]> {

@@ -98,7 +98,7 @@ export class TableMeta extends CacheEntry {
   /** Of its keys, where they end in one. */
   readonly newest: NewestVersion;
   /** The filter has keys without their timestamps. */
-  readonly #isVersioned: boolean;
+  readonly isVersioned: boolean;
 
   constructor(table: Table, index: TableIndex, filter: Uint8Array | undefined, { isVersioned, properties }: Layout) {
     super(index.sizeBytes + (filter?.length ?? 0) + 200);
@@ -106,17 +106,17 @@ export class TableMeta extends CacheEntry {
     this.index = index;
     this.filter = filter;
     this.newest = NewestVersion.of(properties.get(NEWEST_VERSION));
-    this.#isVersioned = isVersioned;
+    this.isVersioned = isVersioned;
   }
 
   /** False: the table surely lacks the key. */
   mayContain(key: HashedKey): boolean {
-    return this.filter === undefined || mayContain(this.filter, key.hash(filteredBytes(key.length, this.#isVersioned)));
+    return this.filter === undefined || mayContain(this.filter, key.hash(filteredBytes(key.length, this.isVersioned)));
   }
 
   /** False: the table surely has no key that begins with `key[0, length)`. */
   mayHoldBeginning(key: HashedKey, length: number): boolean {
-    const isKnown = this.filter !== undefined && this.#isVersioned && length === filteredBytes(key.length, true);
+    const isKnown = this.filter !== undefined && this.isVersioned && length === filteredBytes(key.length, true);
     return !isKnown || mayContain(this.filter, key.hash(length));
   }
 
