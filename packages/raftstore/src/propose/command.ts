@@ -63,6 +63,10 @@ const TAG = {
 /** PutRequest.cf and DeleteRequest.cf, encoded. */
 const FAMILY_FIELDS: readonly Uint8Array[] = CF_NAMES.map((cf) => DeleteRequest.encode({ cf }));
 
+/** The only family whose name may begin with a byte. */
+const FAMILY_BY_INITIAL = new Uint8Array(256);
+for (const [cf, name] of CF_NAMES.entries()) FAMILY_BY_INITIAL[name.charCodeAt(0)] = cf;
+
 /** Of the buffer that an entry was last written into. */
 const entryView = new LastView();
 
@@ -299,15 +303,11 @@ function applyKey(reader: Reader, source: SliceSource, batch: WriteBatch, isPut:
 /** The field behind its tag, by its bytes: a string would cost as much as the rest of the request. */
 function readFamily(reader: Reader): ColumnFamily {
   const { buffer, position } = reader;
-  for (let cf = 0; cf < FAMILY_FIELDS.length; cf++) {
-    const field = FAMILY_FIELDS[cf] as Uint8Array;
-    let i = 1;
-    while (i < field.length && field[i] === buffer[position + i - 1]) i++;
-    if (i < field.length) continue;
-    reader.passBytes();
-    return cf as ColumnFamily;
-  }
-  return family(reader.string());
+  const cf = FAMILY_BY_INITIAL[buffer[position + 1] ?? 0] as ColumnFamily;
+  const field = FAMILY_FIELDS[cf] as Uint8Array;
+  for (let i = 1; i < field.length; i++) if (field[i] !== buffer[position + i - 1]) return family(reader.string());
+  reader.passBytes();
+  return cf;
 }
 
 function applyDeleteRange(reader: Reader, batch: WriteBatch): void {

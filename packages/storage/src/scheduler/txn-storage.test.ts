@@ -554,3 +554,14 @@ test('resolve lock without keys: leaves pessimistic locks that only memory knows
   assert.deepEqual([answer.now.error, answer.now.regionError], [undefined, undefined]);
   assert.equal(r.scanLock(50n).now.locks[0]?.lockVersion, 10n);
 });
+
+test('a pessimistic prewrite of a key without a lock is a late retry only when its own transaction has committed', async () => {
+  const r = await rig();
+  const start = 1_800_000_000_000n << 18n;
+  r.write(start + 1n, start + 3n, { a: '1' });
+  const prewrite = (ts: bigint) => r.prewrite(ts, 'a', { a: '2' }, { forUpdateTs: ts }).now.errors;
+  assert.deepEqual(prewrite(start + 1n), []);
+  assert.deepEqual(r.scanLock(TS_MAX).now.locks, [], 'the committed one locks nothing anew');
+  assert.deepEqual(prewrite(start + 2n), []);
+  assert.equal(r.scanLock(TS_MAX).now.locks.length, 1);
+});

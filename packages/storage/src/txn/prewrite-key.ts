@@ -18,7 +18,7 @@ import { fail, MvccFailure, type PessimisticLockNotFoundReason } from '../mvcc/m
 import type { MvccReader, Version } from '../mvcc/mvcc-reader.ts';
 import { checkNotExists, NOTHING_BELOW, nextLastChange } from './data-constraint.ts';
 import type { MvccTxn } from './mvcc-txn.ts';
-import { type PrewriteKey, type PrewriteProps, refusalOfShared } from './prewrite-props.ts';
+import { lockKindOf, type PrewriteKey, type PrewriteProps, refusalOfShared } from './prewrite-props.ts';
 
 const { SKIP_PESSIMISTIC_CHECK, DO_PESSIMISTIC_CHECK, DO_CONSTRAINT_CHECK } = kvrpcpb.PrewriteRequest_PessimisticAction;
 
@@ -46,24 +46,6 @@ export function prewriteKey(
     return fail({ kind: 'Other', text: 'cannot handle checkNotExists in pessimistic prewrite' });
   }
   return new KeyPrewrite(txn, reader, props, item, kind).run();
-}
-
-/** Undefined: nothing is written, only checked. */
-function lockKindOf(op: kvrpcpb.Op): LockKind | undefined | MvccFailure {
-  switch (op) {
-    case kvrpcpb.Op.Put:
-    case kvrpcpb.Op.Insert:
-      return 'put';
-    case kvrpcpb.Op.Del:
-      return 'delete';
-    case kvrpcpb.Op.Lock:
-    case kvrpcpb.Op.SharedLock:
-      return 'lock';
-    case kvrpcpb.Op.CheckNotExists:
-      return undefined;
-    default:
-      return fail({ kind: 'Other', text: `mismatch Op in prewrite mutations: ${op}` });
-  }
 }
 
 class KeyPrewrite {

@@ -1,5 +1,6 @@
 /** What prewrite is told: of its transaction, and of each key. */
-import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import type { LockKind } from '@tessera/codec';
+import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { fail, type MvccFailure } from '../mvcc/mvcc-error.ts';
 
 /** How a transaction means to commit; a request may fall back to `twoPhase` between keys. */
@@ -49,4 +50,22 @@ export function refusalOfShared(generation: number, commitKind: CommitKind): Mvc
       ? 'shared lock prewrite is incompatible with one-phase commit'
       : 'shared lock prewrite cannot use async-commit, falling back to 2PC';
   return fail({ kind: 'Other', text });
+}
+
+/** Undefined: nothing is written, only checked. */
+export function lockKindOf(op: kvrpcpb.Op): LockKind | undefined | MvccFailure {
+  switch (op) {
+    case kvrpcpb.Op.Put:
+    case kvrpcpb.Op.Insert:
+      return 'put';
+    case kvrpcpb.Op.Del:
+      return 'delete';
+    case kvrpcpb.Op.Lock:
+    case kvrpcpb.Op.SharedLock:
+      return 'lock';
+    case kvrpcpb.Op.CheckNotExists:
+      return undefined;
+    default:
+      return fail({ kind: 'Other', text: `mismatch Op in prewrite mutations: ${op}` });
+  }
 }

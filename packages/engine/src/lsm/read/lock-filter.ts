@@ -13,7 +13,7 @@ import { KIND_DELETE } from '../table/coding.ts';
 import type { HashedKey, Table } from '../table/table.ts';
 import type { TableFile, Version } from '../version/version.ts';
 
-/** Their filter takes 128 KiB, and a millisecond to build for each version. */
+/** Their filter takes 128 KiB, and milliseconds to build for each version. */
 const LOCKS_MAX = 65_536;
 /** Of all tables: read in a tenth of a second. More are deletions of a large transaction, which a compaction is about to drop. */
 const TABLE_BYTES_MAX = 16 * 1024 * 1024;
