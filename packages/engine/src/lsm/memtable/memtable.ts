@@ -1,7 +1,8 @@
 /**
  * A memtable: recent writes of all families, sorted, in one fixed SharedArrayBuffer: entries (`memtable-entries.ts`) under a tree a family
  * (`memtable-tree.ts`). One writer; other threads may read it once it is immutable and its buffer was posted to them.
- * A version that no snapshot sees any more is overwritten in place, and a deleted lock that hides nothing leaves its tree. Range deletions are few and live beside it as {@link RangeTombstones}.
+ * A version that no snapshot sees any more is overwritten in place, and a deleted lock that hides nothing leaves its tree.
+ * Range deletions are few and live beside it as {@link RangeTombstones}.
  */
 import { assert, copyPart, LONG_COPY_BYTES, latin1, viewOf } from '@tessera/base';
 import { CF, COLUMN_FAMILIES, type ColumnFamily, type RangeStats } from '../../kv-engine.ts';
