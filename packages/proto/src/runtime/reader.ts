@@ -221,11 +221,8 @@ export class Reader {
 
   /** A view into the buffer: borrowed for as long as the buffer is. */
   bytes(): Uint8Array {
-    const length = this.#length();
-    if (length === 0) return EMPTY_BYTES;
-    const start = this.position;
-    this.position = start + length;
-    return this.buffer.subarray(start, start + length);
+    const start = this.passBytes();
+    return start === this.position ? EMPTY_BYTES : this.buffer.subarray(start, this.position);
   }
 
   /** Goes behind a field of bytes without making a view of it; returns where they begin. */
@@ -238,10 +235,8 @@ export class Reader {
 
   /** UTF-8; malformed sequences become U+FFFD. */
   string(): string {
-    const length = this.#length();
-    const start = this.position;
-    this.position = start + length;
-    return textOf(this.buffer, start, length);
+    const start = this.passBytes();
+    return textOf(this.buffer, start, this.position - start);
   }
 
   /** Enters a length-delimited field: narrows `limit` and returns the old one for {@link leave}. */
