@@ -23,8 +23,9 @@ import { freePort, threadCpuUsOf } from '../harness/server-process.ts';
 import { Loader } from './kv-load/contenders.ts';
 
 const SHAPE = { connections: 4, inFlight: 16, valueBytes: 100 };
-const ROUNDS = 5;
-const WINDOW_MS = 1500;
+const ROUNDS = 21;
+const WINDOW_MS = 500;
+const WARM_UP_WINDOW_MS = 1500;
 /** Of the CPU: above it V8 still compiles what runs often, which is no cost of operations. Collecting garbage takes less. */
 const COMPILING_SHARE_MAX = 0.06;
 const WARM_UP_WINDOWS_MIN = 3;
@@ -44,7 +45,13 @@ merge-schedule-limit = 0
 [replication]
 max-replicas = 1
 `;
-const STORE_CONFIG = '[split]\nqps-threshold = 1000000000\nbyte-threshold = "1TB"\n';
+/** A store that has given a region away flushes soon after. All do so, or some would answer from tables and others, for less, from memtables. */
+const STORE_CONFIG = `[storage]
+flush-interval = "2s"
+[split]
+qps-threshold = 1000000000
+byte-threshold = "1TB"
+`;
 
 export async function run(): Promise<Row[]> {
   const cores = availableParallelism();
@@ -209,7 +216,7 @@ class Host implements AsyncDisposable {
 
   async warmUp(verb: (typeof VERBS)[number]): Promise<void> {
     for (let i = 1; i <= WARM_UP_WINDOWS_MAX; i++) {
-      const { cpuUsPerOp } = await this.window(verb, WINDOW_MS);
+      const { cpuUsPerOp } = await this.window(verb, WARM_UP_WINDOW_MS);
       const compiling = (this.#parts.get('V8Worker') ?? 0) / cpuUsPerOp;
       if (i >= WARM_UP_WINDOWS_MIN && compiling < COMPILING_SHARE_MAX) return;
     }
