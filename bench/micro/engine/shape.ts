@@ -22,6 +22,7 @@ export interface Shape {
   readonly kind: 'speed' | 'churn' | 'large';
 }
 
+const BLOCK_BYTES = 16 * 1024;
 const COLD_READS_MIN = 20_000;
 const COLD_BYTES_MIN = 1024 * MIB;
 
@@ -38,7 +39,9 @@ export function readsOf(shape: Shape): number {
 /** Enough to fill the cache first. */
 export function coldReadsOf(shape: Shape): number {
   const few = Math.min(COLD_READS_MIN, Math.ceil(COLD_BYTES_MIN / rowBytes(shape)));
-  return Math.min(50_000, Math.max(Math.ceil(shape.keys / 10), few));
+  // Half as many as there are blocks meet two fifths of them.
+  const blocks = Math.min(shape.keys, (shape.keys * rowBytes(shape)) / BLOCK_BYTES);
+  return Math.max(Math.min(50_000, Math.ceil(shape.keys / 10)), Math.ceil(blocks / 2), few);
 }
 
 /** Written one by one. */

@@ -214,6 +214,7 @@ function moduleBytes(): Uint8Array {
 /** Hashes inputs of more than 240 bytes. */
 export class Xxh3Vectors {
   readonly #exports: Exports;
+  readonly #buffer: ArrayBuffer;
   readonly #memory: Uint8Array;
   readonly #sums: Uint8Array;
   /** What lies in these is hashed without a copy. */
@@ -223,7 +224,8 @@ export class Xxh3Vectors {
   /** Throws where the process may not have the memory: an address space with a limit. */
   constructor(secret: Uint8Array, sums: BigUint64Array) {
     this.#exports = new WebAssembly.Instance(new WebAssembly.Module(moduleBytes())).exports as Exports;
-    this.#memory = new Uint8Array(this.#exports.memory.buffer);
+    this.#buffer = this.#exports.memory.buffer;
+    this.#memory = new Uint8Array(this.#buffer);
     this.#memory.set(secret);
     this.#sums = new Uint8Array(sums.buffer);
     this.room = this.#memory.subarray(PAGE_BYTES, 2 * PAGE_BYTES);
@@ -245,7 +247,7 @@ export class Xxh3Vectors {
     const memory = this.#memory;
     const stripesEnd = end - 1 - ((end - start - 1) % STRIPE_BYTES);
     memory.set(this.#sums, SUMS);
-    if (bytes.buffer === memory.buffer) {
+    if (bytes.buffer === this.#buffer) {
       const { byteOffset } = bytes;
       this.#exports.stripes(byteOffset + start, byteOffset + stripesEnd);
       return byteOffset + end - STRIPE_BYTES;

@@ -100,6 +100,8 @@ export class MergeJob {
         this.#outputStart = cutAt;
         return 'cut';
       }
+      // Before the next block has anything, which would have to be moved when these are written.
+      if (newKey && this.builder.closeFullBlock() && this.builder.readyBytes >= STEP_OUTPUT_BYTES) break;
       this.#take(top, newKey);
       this.read++;
       this.#advance = true;

@@ -157,12 +157,19 @@ export class MergeRunner {
       case 'file number':
         return this.#owner.newFileNumber();
       case 'write':
-        return urgent || this.#owner.options.freeBytesMin === 0
-          ? this.rate.take(question.bytes, urgent)
-          : this.#checkRoom(question.bytes).then(() => this.rate.take(question.bytes, urgent));
+        return this.#allow(question.bytes, urgent);
       case 'apply':
         return this.#apply(WriteBatch.from(question.batch));
     }
+  }
+
+  /** How many bytes a merge may write, `asked` at least. */
+  async #allow(asked: number, urgent: boolean): Promise<number> {
+    const isTight = !urgent && this.#owner.options.freeBytesMin > 0;
+    if (isTight) await this.#checkRoom(asked);
+    const bytes = isTight ? asked : Math.max(asked, this.rate.portionBytes);
+    await this.rate.take(bytes, urgent);
+    return bytes;
   }
 
   async #checkRoom(bytes: number): Promise<void> {

@@ -94,7 +94,7 @@ export interface MergeOutcome {
 
 export type Question =
   | { readonly kind: 'file number' }
-  /** Answered when so many more bytes may be written. */
+  /** Answered when so many more bytes may be written, with their number or a greater one. */
   | { readonly kind: 'write'; readonly bytes: number }
   /** An encoded batch to apply. */
   | { readonly kind: 'apply'; readonly batch: Uint8Array };
@@ -135,6 +135,8 @@ class MergeRun implements FilterJob {
   /** Every table read, to be closed. */
   readonly #tables: Table[] = [];
   readonly #blobs = new Map<number, BlobFile>();
+  /** What it may write without asking. */
+  #allowedBytes = 0;
 
   constructor(task: MergeTask, policy: MergePolicy, directory: string, context: JobContext) {
     this.cf = task.cf;
@@ -235,7 +237,10 @@ class MergeRun implements FilterJob {
       directory: this.#directory,
       newFileNumber: async () => (await ask({ kind: 'file number' })) as number,
       mayWrite: async (bytes) => {
-        await ask({ kind: 'write', bytes });
+        if (bytes > this.#allowedBytes) {
+          this.#allowedBytes += (await ask({ kind: 'write', bytes: bytes - this.#allowedBytes })) as number;
+        }
+        this.#allowedBytes -= bytes;
       },
       betweenSteps: async () => {
         if (this.#deletes.sizeBytes >= DELETES_BYTES) await this.#applyDeletes();

@@ -229,9 +229,7 @@ export class ByteReader {
   }
 
   u32(): number {
-    if (this.position + 4 > this.bytes.length) this.fail('data ends early');
-    this.position += 4;
-    return readU32(this.bytes, this.position - 4);
+    return readU32(this.bytes, this.pass(4));
   }
 
   u64(): number {
@@ -254,11 +252,16 @@ export class ByteReader {
     }
   }
 
-  /** `count` bytes as a view. */
-  take(count: number): Uint8Array {
+  /** Goes past `count` bytes; where they begin. */
+  pass(count: number): number {
     if (this.position + count > this.bytes.length) this.fail('data ends early');
     this.position += count;
-    return this.bytes.subarray(this.position - count, this.position);
+    return this.position - count;
+  }
+
+  /** `count` bytes as a view. */
+  take(count: number): Uint8Array {
+    return this.bytes.subarray(this.pass(count), this.position);
   }
 
   block(): Uint8Array {

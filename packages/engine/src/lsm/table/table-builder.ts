@@ -18,18 +18,13 @@ import {
   trailerHigh,
   trailerLow,
 } from './coding.ts';
+import { IndexBuilder, shortenToSeparator } from './index-builder.ts';
 import { deletionBlock, encodedHandle, namedBlock, type RangeDeletion } from './named-block.ts';
 import { NEWEST_VERSION, NewestVersion } from './newest-version.ts';
 import { PendingBlocks } from './pending-blocks.ts';
 import { Checksum, type Compression, PackingTrials, sealBlock } from './sealed-block.ts';
 import { writeFooter } from './table-footer.ts';
-import {
-  BlockBuilder,
-  type BlockHandle,
-  PROPERTIES_BLOCK,
-  RANGE_DELETION_BLOCK,
-  separatorBetween,
-} from './table-format.ts';
+import { type BlockBuilder, type BlockHandle, PROPERTIES_BLOCK, RANGE_DELETION_BLOCK } from './table-format.ts';
 import { tableProperties } from './table-properties.ts';
 import type { SizeSample, TableSummary } from './table-summary.ts';
 
@@ -81,7 +76,7 @@ export class TableBuilder {
   readonly #checksum: Checksum;
   readonly #isVersioned: boolean;
   readonly #data: BlockBuilder;
-  readonly #index = new BlockBuilder(new ByteWriter(4096), 1);
+  readonly #index = new IndexBuilder();
   readonly #filter = new FilterBuilder();
   /** The last added user key is the first `#lastKeyLength` bytes. */
   #last = new Uint8Array(256);
@@ -90,7 +85,6 @@ export class TableBuilder {
   /** Of what {@link add} is given. */
   readonly #keyView = new LastView();
   readonly #valueView = new LastView();
-  #pendingHandle: BlockHandle | undefined;
   readonly #tombstones: RangeDeletion[] = [];
   #entries = 0;
   #deletions = 0;
@@ -132,9 +126,9 @@ export class TableBuilder {
     return this.#entries === 0 && this.#tombstones.length === 0;
   }
 
-  /** Takes the complete blocks, borrowed until more is added; the driver writes them at the position after what it took before. */
-  drain(): Uint8Array {
-    return this.#blocks.drain();
+  /** Takes the complete blocks, in whole units, borrowed until more is added; the driver writes them at the position after what it took before. */
+  drain(unitBytes = 1): Uint8Array {
+    return this.#blocks.drain(unitBytes);
   }
 
   /** As {@link drain}, but the memory is the caller's then; `next` is that for what follows. */
@@ -176,16 +170,15 @@ export class TableBuilder {
     const keyLength = keyEnd - keyStart;
     const valueLength = valueEnd - valueStart;
     const isNewKey = this.#entries === 0 || common !== keyLength || common !== this.#lastKeyLength;
-    const data = this.#data;
     if (isNewKey) {
-      if (data.sizeBytes >= this.#options.blockBytes && data.count > 0) this.#closeBlock();
-      if (this.#pendingHandle !== undefined) {
-        this.#addIndexEntry(new Uint8Array(key.buffer, key.byteOffset + keyStart, keyLength), keyLength);
+      this.closeFullBlock();
+      if (this.#index.isWaiting) {
+        this.#index.add(this.#last, shortenToSeparator(this.#last, this.#lastKeyLength, key, keyStart, keyEnd));
       }
       this.#setLast(key, keyStart, keyLength, this.#entries === 0 ? 0 : common);
     }
     const [low, high] = [trailerLow(sequence, kind), trailerHigh(sequence)];
-    data.addVersion(this.#lastView, keyLength, common, low, high, value, valueStart, valueLength);
+    this.#data.addVersion(this.#lastView, keyLength, common, low, high, value, valueStart, valueLength);
     this.#entries++;
     if (sequence < this.#smallestSequence) this.#smallestSequence = sequence;
     if (sequence > this.#largestSequence) this.#largestSequence = sequence;
@@ -193,6 +186,14 @@ export class TableBuilder {
     this.#rawValueBytes += valueLength;
     if (kind === KIND_PUT && this.#collectors.length === 0) return;
     this.#count(kind, keyLength, valueLength);
+  }
+
+  /** HOT. Between two user keys. Whether there was such a block. */
+  closeFullBlock(): boolean {
+    const data = this.#data;
+    if (data.sizeBytes < this.#options.blockBytes || data.count === 0) return false;
+    this.#closeBlock();
+    return true;
   }
 
   /** What is more to know of the entry that was just added. */
@@ -234,14 +235,13 @@ export class TableBuilder {
     assert(!this.empty, 'an empty table is not written');
     this.#blocks.settle();
     if (this.#data.count > 0) this.#closeBlock();
-    if (this.#pendingHandle !== undefined) this.#addIndexEntry(undefined, 0);
+    if (this.#index.isWaiting) this.#index.add(this.#last, this.#lastKeyLength);
     const dataSize = this.#blocks.sizeBytes;
     const meta = new Map<string, BlockHandle>();
     const filter = this.#filter.build(this.#options.bloomBitsPerKey);
     const filterName = this.#isVersioned ? VERSIONED_FILTER_NAME : FILTER_NAME;
     if (filter !== undefined) meta.set(filterName, this.#writeBlock(filter));
-    this.#index.finish();
-    const index = this.#writeBlock(this.#index.out.view());
+    const index = this.#writeBlock(this.#index.finish());
     if (this.#tombstones.length > 0) meta.set(RANGE_DELETION_BLOCK, this.#writeBlock(deletionBlock(this.#tombstones)));
     meta.set(PROPERTIES_BLOCK, this.#writeProperties(dataSize, index.size, meta.get(filterName)?.size ?? 0));
     const handles = [...meta].map(([name, handle]) => [name, encodedHandle(handle)] as const);
@@ -297,8 +297,9 @@ export class TableBuilder {
   }
 
   #closeBlock(): void {
+    this.#blocks.settle();
     this.#data.finish();
-    this.#pendingHandle = this.#sealData();
+    this.#index.closed(this.#sealData());
     this.#data.begin();
     this.#dataBlocks++;
     const written = this.#blocks.sizeBytes + this.#blobs.bytes;
@@ -315,14 +316,6 @@ export class TableBuilder {
     const handle = this.#sealFrom(start, this.#options.compression, this.#options.compressionLevel);
     this.#packing.tried(handle.size < length);
     return handle;
-  }
-
-  #addIndexEntry(next: Uint8Array | undefined, nextLength: number): void {
-    assert(this.#pendingHandle !== undefined, 'a block waits for its index entry');
-    const separator = separatorBetween(this.#last, this.#lastKeyLength, next, nextLength);
-    const handle = encodedHandle(this.#pendingHandle);
-    this.#index.add(separator, separator.length, handle, 0, handle.length);
-    this.#pendingHandle = undefined;
   }
 
   #writeProperties(dataSize: number, indexSize: number, filterSize: number): BlockHandle {

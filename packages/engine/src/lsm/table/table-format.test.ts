@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { compareBytes, fromLatin1, Prng } from '@tessera/base';
+import { compareBytes, fromLatin1, Prng, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
 import { readLog } from '../write/record-log.ts';
 import { buildFilter, hashKey, mayContain } from './bloom.ts';
 import { ByteReader, ByteWriter } from './coding.ts';
+import { shortenToSeparator } from './index-builder.ts';
 import { Checksum, openBlock } from './sealed-block.ts';
 import { FOOTER_BYTES, readFooter } from './table-footer.ts';
-import { eachEntry, readIndex, separatorBetween } from './table-format.ts';
+import { eachEntry, readIndex } from './table-format.ts';
 
 it('separator: between the last key and the next, never longer than the last', () => {
   const random = new Prng(4);
@@ -15,7 +16,8 @@ it('separator: between the last key and the next, never longer than the last', (
   for (let i = 0; i < 5000; i++) {
     const [a, b] = [key(), key()];
     if (compareBytes(a, b) >= 0) continue;
-    const separator = separatorBetween(a, a.length, b, b.length);
+    const last = a.slice();
+    const separator = last.subarray(0, shortenToSeparator(last, a.length, viewOf(b), 0, b.length));
     assert.ok(compareBytes(a, separator) <= 0 && compareBytes(separator, b) < 0);
     assert.ok(separator.length <= a.length);
   }

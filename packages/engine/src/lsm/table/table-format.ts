@@ -5,7 +5,7 @@
  * Every block is followed by a trailer (`sealed-block.ts`), and the file ends with a footer (`table-footer.ts`).
  */
 import { latin1, viewOf } from '@tessera/base';
-import { ByteReader, type ByteWriter, copyRange, corruption, readU32, TRAILER_BYTES, writeU32 } from './coding.ts';
+import { ByteReader, ByteWriter, copyRange, corruption, readU32, TRAILER_BYTES, writeU32 } from './coding.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRAILER_BYTES } from './sealed-block.ts';
 
 export const INDEX_BLOCK = 'rocksdb.index';
@@ -56,23 +56,22 @@ export function eachEntry(
 ): void {
   const restarts = restartsOf(block, block.length, file, offset);
   const reader = new ByteReader(block.subarray(0, restarts.at), file, offset);
-  let key = new Uint8Array(0);
+  const key = new ByteWriter();
   while (!reader.done) {
     const shared = reader.varint();
     const unshared = reader.varint();
     const valueLength = reader.varint();
-    key = nextKey(reader, key, shared, unshared);
-    callback(key, reader.take(valueLength));
+    nextKey(reader, key, shared, unshared);
+    callback(key.view(), reader.take(valueLength));
   }
 }
 
-function nextKey(reader: ByteReader, previous: Uint8Array, shared: number, unshared: number): Uint8Array<ArrayBuffer> {
-  if (shared > previous.length) reader.fail('entry shares more than its predecessor has');
-  const tail = reader.take(unshared);
-  const key = new Uint8Array(shared + unshared);
-  key.set(previous.subarray(0, shared));
-  key.set(tail, shared);
-  return key;
+/** Turns `key` into the one that follows it. */
+function nextKey(reader: ByteReader, key: ByteWriter, shared: number, unshared: number): void {
+  if (shared > key.length) reader.fail('entry shares more than its predecessor has');
+  const start = reader.pass(unshared);
+  key.length = shared;
+  key.append(reader.bytes, start, start + unshared);
 }
 
 /** An index block in memory: block `i` holds keys up to `separators[i]` and above `separators[i - 1]` (or equal, between versions of a key). */
@@ -96,14 +95,14 @@ export function readIndex(block: Uint8Array, shape: IndexShape, file: string, of
   const separators: string[] = [];
   const offsets: number[] = [];
   const sizes: number[] = [];
-  let key = new Uint8Array(0);
+  const key = new ByteWriter();
   let handle: BlockHandle = { offset: 0, size: 0 };
   let sizeBytes = 0;
   while (!reader.done) {
     const shared = reader.varint();
     const unshared = reader.varint();
     if (!shape.deltaValues) reader.varint();
-    key = nextKey(reader, key, shared, unshared);
+    nextKey(reader, key, shared, unshared);
     if (shape.deltaValues && shared > 0) {
       const zigzag = reader.varint();
       const delta = zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
@@ -113,7 +112,7 @@ export function readIndex(block: Uint8Array, shape: IndexShape, file: string, of
     }
     const length = shape.userKeys ? key.length : key.length - TRAILER_BYTES;
     if (length < 0) reader.fail('index key is too short');
-    const separator = latin1(key, 0, length);
+    const separator = latin1(key.bytes, 0, length);
     if (separators.length > 0 && separator < (separators[separators.length - 1] as string))
       reader.fail('index keys are out of order');
     if (handle.size < 0 || handle.offset + handle.size + BLOCK_TRAILER_BYTES > end) {
@@ -281,28 +280,6 @@ export class BlockBuilder {
     for (let i = shared; i < keyLength; i++) last[i] = key[i] as number;
     this.#lastLength = keyLength;
   }
-}
-
-/** A separator `s` with `last <= s < next`, as short as we find one; `next` undefined: only `last <= s`. */
-export function separatorBetween(
-  last: Uint8Array,
-  lastLength: number,
-  next: Uint8Array | undefined,
-  nextLength: number,
-): Uint8Array {
-  if (next === undefined) return last.slice(0, lastLength);
-  const limit = Math.min(lastLength, nextLength);
-  let shared = 0;
-  while (shared < limit && last[shared] === next[shared]) shared++;
-  if (shared < limit) {
-    const byte = last[shared] as number;
-    if (byte + 1 < (next[shared] as number)) {
-      const separator = last.slice(0, shared + 1);
-      separator[shared] = byte + 1;
-      return separator;
-    }
-  }
-  return last.slice(0, lastLength);
 }
 
 /** Fixed-width property values. */

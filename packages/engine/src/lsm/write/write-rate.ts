@@ -6,6 +6,10 @@ import { assert } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 
 const BURST_MS = 100;
+/** What a merge leaves unused of its last portion delays the others by so much at most. */
+const PORTION_MS = 1;
+/** So much a merge may still write when the rate is lowered. */
+const PORTION_BYTES_MAX = 8 * 1024 * 1024;
 
 interface Waiter {
   readonly bytes: number;
@@ -38,6 +42,11 @@ export class WriteRate {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#release();
+  }
+
+  /** Worth handing out at once: a question from another thread and its answer take as long as merging 100 KiB. */
+  get portionBytes(): number {
+    return Math.min(PORTION_BYTES_MAX, Math.floor((this.#bytesPerSec * PORTION_MS) / 1000));
   }
 
   /** While `work` is under way flushes are not limited: requests wait for it. */
