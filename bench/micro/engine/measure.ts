@@ -4,6 +4,7 @@
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { Prng } from '@tessera/base';
 import { quantile } from '../../harness/row.ts';
 import { directoryBytes, MIB } from './fill-shape.ts';
@@ -17,6 +18,7 @@ import {
   coldSizesOf,
   drawnOf,
   limitOf,
+  READ_SECONDS,
   readsOf,
   rowBytes,
   type Shape,
@@ -35,6 +37,8 @@ const SAMPLE = 5000;
 /** Keys and reads of each kind. */
 const WARM_UP = 50_000;
 const WARM_UP_BYTES = 16 * MIB;
+/** For the compilers and the collector, which work in threads of their own on what came before. */
+const REST_MS = 300;
 /** A scan is measured for so long, and once at least. */
 const SCAN_US = 300_000;
 
@@ -75,13 +79,13 @@ class Measurement {
     await this.#fill('insert-1', this.#draw(singlesOf(this.#shape)), 1);
     if (this.#isLarge) this.#noteWritten('random', 2 * keys + singlesOf(this.#shape));
     await subject.compact();
-    await this.#reads(this.#draw(readsOf(this.#shape)));
+    await this.#reads(readsOf(this.#shape));
     await subject.close();
     await subject.open(join(this.#directory, 'random'), this.#shape, coldSizesOf(this.#shape));
     const coldReads = coldReadsOf(this.#shape);
     // Once unmeasured, as db_bench does it: fills the cache.
     for (const number of this.#draw(coldReads)) await subject.get(number);
-    await this.#each('get-cold', this.#draw(coldReads), (number) => subject.get(number));
+    await this.#each('get-cold', coldReads, (number) => subject.get(number));
     await subject.close();
     return { rows: this.#rows, notes: this.#notes };
   }
@@ -100,6 +104,15 @@ class Measurement {
     const directory = join(this.#directory, 'warm-up');
     const keys = Math.min(WARM_UP, this.#shape.keys, Math.ceil(WARM_UP_BYTES / rowBytes(this.#shape)));
     const draw = (): Uint32Array => Uint32Array.from({ length: WARM_UP }, () => this.#random.int(0, keys));
+    if (keys < WARM_UP) {
+      // Too few large rows fit for that.
+      await subject.open(directory, this.#shape, sizesOf(this.#shape));
+      const value = this.#value.subarray(0, WARM_UP_BYTES / WARM_UP);
+      const others = Uint32Array.from({ length: 2 * WARM_UP }, () => this.#random.int(0, 2 * WARM_UP));
+      for (const numbers of [inOrder(WARM_UP), others]) await this.#write(numbers, BATCH, undefined, value);
+      await subject.close();
+      rmSync(directory, { recursive: true });
+    }
     await subject.open(directory, this.#shape, sizesOf(this.#shape));
     // Keys in order take another way than others.
     await this.#write(inOrder(keys), BATCH);
@@ -121,13 +134,13 @@ class Measurement {
     rmSync(directory, { recursive: true });
   }
 
-  async #reads(numbers: Uint32Array): Promise<void> {
+  async #reads(count: number): Promise<void> {
     const subject = this.#subject;
     // Once unmeasured: fills the cache.
     await subject.scan(false);
-    await this.#each('get-hot', numbers, (number) => subject.get(number));
-    await this.#each('get-missing', numbers, (number) => subject.get(number, 0x31));
-    await this.#each('seek', numbers, (number) => subject.seek(number));
+    await this.#each('get-hot', count, (number) => subject.get(number));
+    await this.#each('get-missing', count, (number) => subject.get(number, 0x31));
+    await this.#each('seek', count, (number) => subject.seek(number));
     for (const reverse of [false, true]) {
       const name = reverse ? 'scan-reverse' : 'scan-forward';
       await subject.scan(reverse);
@@ -177,6 +190,7 @@ class Measurement {
 
   async #fill(name: string, numbers: Uint32Array, batch: number): Promise<void> {
     const delays: number[] = [];
+    await setTimeout(REST_MS);
     const cpu = await cpuOf(async () => {
       await this.#write(numbers, batch, delays);
       if (this.#isLarge) await this.#subject.settle();
@@ -185,32 +199,38 @@ class Measurement {
   }
 
   /** `delays` gets those of the batches of the last rows. Rows written only to be timed would be flushed and compacted at the cost of the next figure. */
-  async #write(numbers: Uint32Array, batch: number, delays?: number[]): Promise<void> {
+  async #write(numbers: Uint32Array, batch: number, delays?: number[], value = this.#value): Promise<void> {
     const pause = Math.max(batch, Math.floor((256 * 1024) / rowBytes(this.#shape) / batch) * batch);
     for (let i = 0; i < numbers.length; i += batch) {
       const isTimed = delays !== undefined && i >= numbers.length - SAMPLE;
       const start = isTimed ? performance.now() : 0;
-      this.#subject.write(numbers, i, Math.min(i + batch, numbers.length), this.#value);
+      this.#subject.write(numbers, i, Math.min(i + batch, numbers.length), value);
       if (isTimed) delays.push(performance.now() - start);
       if (i % pause === 0) await this.#subject.breathe();
     }
   }
 
-  async #each(name: string, numbers: Uint32Array, one: (number: number) => unknown): Promise<void> {
-    for (let i = 0; i < numbers.length; i += 10) await one(numbers[i] as number);
-    const cpu = await cpuOf(async () => {
-      for (let i = 0; i < numbers.length; i++) {
-        const pending = one(numbers[i] as number);
-        if (pending instanceof Promise) await pending;
-      }
-    });
+  /** Runs of `count` reads, each of keys drawn anew. */
+  async #each(name: string, count: number, one: (number: number) => unknown): Promise<void> {
+    for (const number of this.#draw(count / 10)) await one(number);
+    let reads = 0;
+    let cpu = 0;
+    for (; cpu < READ_SECONDS * 1e6; reads += count) {
+      const numbers = this.#draw(count);
+      cpu += await cpuOf(async () => {
+        for (let i = 0; i < count; i++) {
+          const pending = one(numbers[i] as number);
+          if (pending instanceof Promise) await pending;
+        }
+      });
+    }
     const delays: number[] = [];
-    for (let i = 0; i < Math.min(SAMPLE, numbers.length); i++) {
+    for (const number of this.#draw(Math.min(SAMPLE, count))) {
       const start = performance.now();
-      await one(numbers[i] as number);
+      await one(number);
       delays.push(performance.now() - start);
     }
-    this.#found(name, cpu / numbers.length, quantile(delays, 0.99));
+    this.#found(name, cpu / reads, quantile(delays, 0.99));
   }
 
   #draw(count: number): Uint32Array {

@@ -15,6 +15,7 @@ import {
   coldReadsOf,
   coldSizesOf,
   drawnOf,
+  READ_SECONDS,
   readsOf,
   rowBytes,
   type Shape,
@@ -26,8 +27,6 @@ export function measureNative(shape: Shape, directory: string): Measured {
   return shape.kind === 'churn' ? churn(shape, directory) : speed(shape, directory);
 }
 
-/** Of each kind of read: a hundred ticks of the clock that counts CPU. */
-const READ_SECONDS = 1;
 const RUNS_MAX = 500;
 /** Values share the cache with blocks, as ours do. */
 const BLOB_OPTIONS = [

@@ -22,6 +22,8 @@ export interface Shape {
   readonly kind: 'speed' | 'churn' | 'large';
 }
 
+/** Runs of each kind of read are repeated for so long: a hundred ticks of the clock that counts the CPU of `db_bench`. */
+export const READ_SECONDS = 1;
 const BLOCK_BYTES = 16 * 1024;
 const COLD_READS_MIN = 20_000;
 const COLD_BYTES_MIN = 1024 * MIB;

@@ -5,8 +5,9 @@
  */
 import { readFileSync, readSync } from 'node:fs';
 
-/** Longer than any copy out of the page cache, shorter than most devices take. */
+/** Longer than any call that finds its bytes in the page cache, shorter than most devices take. The copy comes on top. */
 const SLOW_MS = 0.1;
+const COPIED_BYTES_PER_MS = 4 * 1024 * 1024;
 const CLOSED_FACTOR = 100;
 
 /** What {@link PromptReads} needs of the system. */
@@ -52,7 +53,8 @@ export class PromptReads {
     }
     const endedMs = this.#system.nowMs();
     const tookMs = endedMs - beganMs;
-    if (tookMs > SLOW_MS && this.#waitedForDevice()) this.#closedUntilMs = endedMs + tookMs * CLOSED_FACTOR;
+    const isSlow = tookMs > SLOW_MS + count / COPIED_BYTES_PER_MS;
+    if (isSlow && this.#waitedForDevice()) this.#closedUntilMs = endedMs + tookMs * CLOSED_FACTOR;
     return count === target.length;
   }
 
