@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { Prng } from '@tessera/base';
-import { quantile } from '../../harness/row.ts';
+import { median, quantile } from '../../harness/row.ts';
 import { directoryBytes, MIB } from './fill-shape.ts';
 import { type Measured, NOT_INSTALLED } from './measured.ts';
 import { Ours } from './ours.ts';
@@ -39,6 +39,8 @@ const WARM_UP = 50_000;
 const WARM_UP_BYTES = 16 * MIB;
 /** For the compilers and the collector, which work in threads of their own on what came before. */
 const REST_MS = 300;
+/** The second half of them counts. */
+const CHURN_PASSES = 10;
 /** A scan is measured for so long, and once at least. */
 const SCAN_US = 300_000;
 
@@ -151,18 +153,25 @@ class Measurement {
     }
   }
 
+  /** The first pass starts threads and compiles code, which takes longer than the work: a note. Memory is that of the first. */
   async #churn(): Promise<Measured> {
-    const { keys } = this.#shape;
     const subject = this.#subject;
-    await subject.open(join(this.#directory, 'churn'), this.#shape, sizesOf(this.#shape));
-    const all = this.#draw(keys * CHURN_ROUNDS);
-    const cpu = await cpuOf(async () => {
-      await this.#write(all, BATCH);
-      await subject.settle();
-    });
-    this.#found('fill', cpu / all.length, 0);
-    this.#noteWritten('churn', all.length);
-    await subject.close();
+    const directory = join(this.#directory, 'churn');
+    const passes: number[] = [];
+    for (let pass = 0; pass < CHURN_PASSES; pass++) {
+      await subject.open(directory, this.#shape, sizesOf(this.#shape));
+      const all = this.#draw(this.#shape.keys * CHURN_ROUNDS);
+      const cpu = await cpuOf(async () => {
+        await this.#write(all, BATCH);
+        await subject.settle();
+      });
+      passes.push(cpu / all.length);
+      if (pass === 0) this.#noteWritten('churn', all.length);
+      await subject.close();
+      rmSync(directory, { recursive: true });
+    }
+    this.#notes['firstPassUs'] = passes[0] as number;
+    this.#found('fill', median(passes.slice(CHURN_PASSES / 2)), 0);
     return { rows: this.#rows, notes: this.#notes };
   }
 

@@ -37,6 +37,19 @@ test('prompt reads: one that waited for the device closes the way for a hundred 
   }
 });
 
+test('prompt reads: few short waits among many hits close nothing; many in a row do, after 2 ms at most', () => {
+  const { system, reads } = start();
+  const read = (tookMs: number): boolean => {
+    system.tookMs = tookMs;
+    if (tookMs > 0.1) system.bytes = (system.bytes ?? 0) + 4096;
+    return reads.tryRead(3, target, 0);
+  };
+  for (let i = 1; i <= 10_000; i++) assert.equal(read(i % 50 === 0 ? 0.3 : 0.004), true);
+  let waits = 0;
+  while (read(0.3)) waits++;
+  assert.equal(waits, 6);
+});
+
 test('prompt reads: one that only waited for a processor closes nothing', () => {
   const { system, reads } = start();
   system.tookMs = 5;

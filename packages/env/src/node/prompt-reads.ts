@@ -1,7 +1,8 @@
 /**
  * Reads on the caller's thread, for bytes that the page cache probably holds: a call of the system takes a few microseconds then, a way
  * through libuv's pool with its promise ten times as long. Nothing in Node tells beforehand whether a read will wait for the device. So each
- * read is timed, and one that waited closes this way for a hundred times as long: wrong guesses take at most a hundredth of the thread.
+ * read is timed. A short wait is paid from what the reads before it have spared the thread. Any other closes this way for a hundred times as long:
+ * wrong guesses take at most a hundredth of the thread more than right ones have given.
  */
 import { readFileSync, readSync } from 'node:fs';
 
@@ -9,6 +10,10 @@ import { readFileSync, readSync } from 'node:fs';
 const SLOW_MS = 0.1;
 const COPIED_BYTES_PER_MS = 4 * 1024 * 1024;
 const CLOSED_FACTOR = 100;
+/** What the way through the pool costs the caller's thread alone, at least. */
+const SPARED_MS = 0.015;
+/** Waits in a row hold up others, however much was spared before. */
+const CREDIT_MS_MAX = 2;
 
 /** What {@link PromptReads} needs of the system. */
 export interface PromptReadsSystem {
@@ -35,6 +40,7 @@ const SYSTEM: PromptReadsSystem = {
 export class PromptReads {
   readonly #system: PromptReadsSystem;
   #closedUntilMs = 0;
+  #creditMs = 0;
   #deviceBytes: number | undefined = 0;
 
   constructor(system: PromptReadsSystem = SYSTEM) {
@@ -54,7 +60,9 @@ export class PromptReads {
     const endedMs = this.#system.nowMs();
     const tookMs = endedMs - beganMs;
     const isSlow = tookMs > SLOW_MS + count / COPIED_BYTES_PER_MS;
-    if (isSlow && this.#waitedForDevice()) this.#closedUntilMs = endedMs + tookMs * CLOSED_FACTOR;
+    if (!isSlow || !this.#waitedForDevice()) this.#creditMs = Math.min(CREDIT_MS_MAX, this.#creditMs + SPARED_MS);
+    else if (tookMs <= this.#creditMs) this.#creditMs -= tookMs;
+    else this.#closedUntilMs = endedMs + tookMs * CLOSED_FACTOR;
     return count === target.length;
   }
 

@@ -119,11 +119,12 @@ export class BlobFile implements BlobSummary {
     return found;
   }
 
-  /** Bytes of records from `offset` on, fewer where they end. */
-  async read(offset: number, length: number): Promise<Uint8Array> {
+  /** Bytes of records from `offset` on, fewer where they end. They lie in `room` where that is large enough. */
+  async read(offset: number, length: number, room?: ArrayBufferLike): Promise<Uint8Array> {
     const end = Math.min(offset + length, this.sizeBytes - BLOB_FOOTER_BYTES);
     if (end <= offset) throw corruption(this.path, offset, 'no blob record there');
-    const bytes = new Uint8Array(end - offset);
+    const fits = room !== undefined && room.byteLength >= end - offset;
+    const bytes = fits ? new Uint8Array(room, 0, end - offset) : new Uint8Array(end - offset);
     const read = await this.#file.read(bytes, offset);
     if (read !== bytes.length) throw corruption(this.path, offset + read, 'blob file ends early');
     return bytes;

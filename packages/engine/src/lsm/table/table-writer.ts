@@ -121,7 +121,9 @@ export class JobSource implements BlockSource {
   }
 
   async #loadBlobs({ number, offset, size }: BlobReference): Promise<void> {
-    const bytes = await this.#blob(number).read(offset, Math.max(size, READ_CHUNK_BYTES));
+    const room = this.#blobRuns.get(number)?.bytes.buffer;
+    this.#blobRuns.delete(number);
+    const bytes = await this.#blob(number).read(offset, Math.max(size, READ_CHUNK_BYTES), room);
     // A reference beyond the records would be asked for again and again.
     if (bytes.length < size) throw corruption(this.#blob(number).path, offset, 'blob record is cut off');
     this.#blobRuns.set(number, { offset, bytes });
