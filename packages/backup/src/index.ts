@@ -2,6 +2,7 @@
 export { type BackUpOptions, type BackUpResult, backUp, type Progress } from './back-up.ts';
 export type { UserRange } from './bulk-cluster.ts';
 export { BulkError } from './bulk-error.ts';
+export { compactStore } from './compact-store.ts';
 export { checkFiles, type FileFlaw } from './files.ts';
 export { type FlashbackOptions, type FlashbackResult, flashback } from './flashback.ts';
 export { type HeldRegions, holdRegions } from './hold-regions.ts';

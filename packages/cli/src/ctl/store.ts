@@ -6,6 +6,7 @@ import { json, print } from '../terminal.ts';
 import { table } from './listing.ts';
 import { withPd } from './pd-api.ts';
 import { isJson } from './session.ts';
+import { compactCommand } from './store-compact.ts';
 
 interface StoreJson {
   readonly store: {
@@ -51,6 +52,7 @@ export function storeCommand(): Command {
     .addCommand(labelCommand())
     .addCommand(weightCommand())
     .addCommand(limitCommand())
+    .addCommand(compactCommand())
     .addCommand(removeTombstoneCommand());
 }
 

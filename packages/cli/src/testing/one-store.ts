@@ -9,6 +9,7 @@ import { createStore, defaultStoreConfig } from '@tessera/store';
 
 export interface OneStore {
   readonly pdUrl: string;
+  readonly storeDirectory: string;
   close(): Promise<void>;
 }
 
@@ -28,6 +29,7 @@ export async function startOneStore(settings: Parameters<typeof defaultStoreConf
   const store = await createStore(env, config, { processMetrics: false });
   return {
     pdUrl: pd.clientUrl,
+    storeDirectory: config['storage.data-dir'],
     async close() {
       await store.close();
       await pd.close();
