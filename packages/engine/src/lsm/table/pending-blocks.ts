@@ -32,15 +32,15 @@ export class PendingBlocks {
     return this.growing.start - this.#taken;
   }
 
-  drain(unitBytes: number): Uint8Array {
+  drain(): Uint8Array {
     this.settle();
-    this.#taken = this.growing.start - (this.growing.start % unitBytes);
+    this.#taken = this.growing.start;
     this.drainedBytes += this.#taken;
     return this.out.bytes.subarray(0, this.#taken);
   }
 
   take(next: Uint8Array): Uint8Array {
-    const bytes = this.drain(1);
+    const bytes = this.drain();
     const { out } = this;
     const growing = out.bytes.subarray(this.#taken, out.length);
     out.bytes = next;
@@ -57,7 +57,7 @@ export class PendingBlocks {
     const { out } = this;
     out.bytes.copyWithin(0, this.#taken, out.length);
     out.length -= this.#taken;
-    this.growing.start -= this.#taken;
+    this.growing.start = 0;
     this.#taken = 0;
   }
 }

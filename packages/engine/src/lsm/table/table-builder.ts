@@ -126,9 +126,9 @@ export class TableBuilder {
     return this.#entries === 0 && this.#tombstones.length === 0;
   }
 
-  /** Takes the complete blocks, in whole units, borrowed until more is added; the driver writes them at the position after what it took before. */
-  drain(unitBytes = 1): Uint8Array {
-    return this.#blocks.drain(unitBytes);
+  /** Takes the complete blocks, borrowed until more is added; the driver writes them at the position after what it took before. */
+  drain(): Uint8Array {
+    return this.#blocks.drain();
   }
 
   /** As {@link drain}, but the memory is the caller's then; `next` is that for what follows. */

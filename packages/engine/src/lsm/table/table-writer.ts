@@ -17,8 +17,6 @@ import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from './
 const STEP_ENTRIES = 512;
 /** One write to the disk. */
 const WRITE_CHUNK_BYTES = 512 * 1024;
-/** A write that ends where such a unit does costs the kernel a tenth less: it takes pages in larger pieces. */
-const WRITE_UNIT_BYTES = 64 * 1024;
 /** One read of an input. */
 const READ_CHUNK_BYTES = 512 * 1024;
 
@@ -153,7 +151,7 @@ export async function writeTables(
         job.nextOutput();
       } else if (job.builder.readyBytes >= WRITE_CHUNK_BYTES) {
         output ??= await OutputFile.create(writer);
-        await output.write(job.builder.drain(WRITE_UNIT_BYTES));
+        await output.write(job.builder.drain());
       }
       await writer.betweenSteps();
     }
