@@ -23,7 +23,7 @@ import { freePort, threadCpuUsOf } from '../harness/server-process.ts';
 import { Loader } from './kv-load/contenders.ts';
 
 const SHAPE = { connections: 4, inFlight: 16, valueBytes: 100 };
-const ROUNDS = 21;
+const ROUNDS = 20;
 const WINDOW_MS = 500;
 const WARM_UP_WINDOW_MS = 1500;
 /** Of the CPU: above it V8 still compiles what runs often, which is no cost of operations. Collecting garbage takes less. */
@@ -72,7 +72,11 @@ async function compare(stores: number): Promise<Row[]> {
     for (const host of hosts) await host.warmUp(verb);
     const windows: Figures[][] = hosts.map(() => []);
     for (let round = 0; round < ROUNDS; round++) {
-      for (const [i, host] of hosts.entries()) windows[i]?.push(await host.window(verb, WINDOW_MS));
+      // Cores of a virtual machine differ.
+      one.pin(Math.floor(round / 2) % stores);
+      // Each follows each of the others equally often.
+      const turns = round % 2 === 0 ? [...hosts.entries()] : [0, 2, 1].map((i) => [i, hosts[i] as Host] as const);
+      for (const [i, host] of turns) windows[i]?.push(await host.window(verb, WINDOW_MS));
     }
     const [alone = [], ours = [], peer = []] = windows;
     rows.push(row(`${verb}-${stores}`, summary(ours), `${stores} processes`, summary(peer)));
@@ -148,18 +152,18 @@ class Host implements AsyncDisposable {
       const [text] = await program.waitFor(ready);
       ids.push(...[...text.matchAll(/store (\d+) /g)].map(([, id]) => Number(id)));
     }
-    this.#pin();
+    this.pin();
     await this.#place(ids);
     await Promise.all(this.#loads((loader, contender) => loader.fill(contender, 'tikv-put', SHAPE)));
   }
 
-  /** Store i and its load share core i; helper threads go where there is room. */
-  #pin(): void {
+  /** Store i and its load share core `first + i`; helper threads go where there is room. */
+  pin(first = 0): void {
     const loops = this.#stores.flatMap(({ child: { pid = -1 } }) =>
       this.#threads === 1 ? [pid] : storeThreads(pid, this.#threads),
     );
     for (const [i, loader] of this.#loaders.entries()) {
-      const core = String(i % availableParallelism());
+      const core = String((first + i) % availableParallelism());
       spawnSync('taskset', ['-pc', core, String(loops[i])]);
       spawnSync('taskset', ['-apc', core, String(loader.pid)]);
     }

@@ -35,7 +35,7 @@ export class Ours implements Subject {
   async breathe(): Promise<void> {
     await new Promise((resolve) => setImmediate(resolve));
     // Asleep, as db_bench's writer is then.
-    while (this.#engine.signals().immutableMemtables > 4) await setTimeout(1);
+    while (this.#engine.signals().immutableMemtables > 4) await setTimeout(5);
   }
 
   async compact(): Promise<void> {
