@@ -40,7 +40,7 @@ const WARM_UP_BYTES = 16 * MIB;
 /** For the compilers and the collector, which work in threads of their own on what came before. */
 const REST_MS = 300;
 /** The second half of them counts. */
-const CHURN_PASSES = 10;
+const CHURN_PASSES = 6;
 /** A scan is measured for so long, and once at least. */
 const SCAN_US = 300_000;
 
