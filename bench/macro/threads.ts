@@ -75,8 +75,8 @@ async function compare(stores: number): Promise<Row[]> {
       // Cores of a virtual machine differ.
       one.pin(Math.floor(round / 2) % stores);
       // Each follows each of the others equally often.
-      const turns = round % 2 === 0 ? [...hosts.entries()] : [0, 2, 1].map((i) => [i, hosts[i] as Host] as const);
-      for (const [i, host] of turns) windows[i]?.push(await host.window(verb, WINDOW_MS));
+      const order = round % 2 === 0 ? [0, 1, 2] : [0, 2, 1];
+      for (const i of order) windows[i]?.push(await must(hosts[i], 'three hosts').window(verb, WINDOW_MS));
     }
     const [alone = [], ours = [], peer = []] = windows;
     rows.push(row(`${verb}-${stores}`, summary(ours), `${stores} processes`, summary(peer)));

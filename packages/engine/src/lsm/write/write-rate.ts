@@ -1,5 +1,5 @@
 /**
- * The rate limit of background writes (rocksdb.rate-bytes-per-sec): flushes and compactions ask before each piece they write. Flushes go first: while
+ * The rate limit of background writes (rocksdb.rate-bytes-per-sec): flushes and compactions ask for leave before they write. Flushes go first: while
  * they wait, memory fills. A token bucket that holds a tenth of a second.
  */
 import { assert } from '@tessera/base';
