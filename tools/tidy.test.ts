@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { ROOT, readText } from './house.ts';
-import { fileProblems, lockFileProblems, staleExceptions, tidyProblems } from './tidy.ts';
+import { fileProblems, lockFileProblems, tidyProblems } from './tidy.ts';
 
 const OPENING = '/** What it is. */\n';
 
@@ -15,8 +15,6 @@ describe('rules', () => {
     ['unfinished work', 'packages/x/src/a.ts', `${OPENING}// ${'TO'}${'DO'} later\n`],
     ['a drawer for everything', 'packages/x/src/utils.ts', OPENING],
     ['a drawer in the name', 'packages/x/src/key-util.ts', OPENING],
-    ['too long', 'packages/x/src/a.ts', OPENING + 'x();\n'.repeat(301)],
-    ['too long a test', 'packages/x/src/a.test.ts', 'x();\n'.repeat(601)],
     ['ambient randomness', 'packages/x/src/a.ts', `${OPENING}const x = Math.${'random'}();\n`],
     ['a detour to ambient things', 'packages/x/src/a.ts', `${OPENING}const x = global${'This'}.Date;\n`],
     ['locale order', 'packages/x/src/a.ts', `${OPENING}a.locale${'Compare'}(b);\n`],
@@ -30,8 +28,8 @@ describe('rules', () => {
     test(`refused: ${name}`, () => assert.equal(fileProblems(path, text).length, 1, String(fileProblems(path, text))));
   }
 
-  test('fine: opening comment, 300 lines of code, tests without a comment, randomness in tools', () => {
-    assert.deepEqual(fileProblems('packages/x/src/a.ts', `${OPENING}${'x();\n\n// why\n'.repeat(300)}`), []);
+  test('fine: opening comment, a long file, tests without a comment, randomness in tools', () => {
+    assert.deepEqual(fileProblems('packages/x/src/a.ts', `${OPENING}${'x();\n\n// why\n'.repeat(1000)}`), []);
     assert.deepEqual(fileProblems('packages/x/src/a.test.ts', 'x();\n'.repeat(600)), []);
     assert.deepEqual(fileProblems('tools/a.ts', `#!/usr/bin/env node\nMath.${'random'}();\n`), []);
     assert.deepEqual(fileProblems('packages/x/src/utility-of-it.ts', OPENING), []);
@@ -40,21 +38,6 @@ describe('rules', () => {
   test('fine: pages of this repository, or that a build writes, sections of an RFC, pages of others by their address', () => {
     const text = `${OPENING}// docs/README.md, dist-api/index.md, RFC 9113 section 5.2, two facts; github.com/lz4/lz4, doc/lz4_Block_format.md\n`;
     assert.deepEqual(fileProblems('packages/x/src/a.ts', text), []);
-  });
-
-  test('an exception that is no longer needed, or whose file is gone, is named', () => {
-    const table = { 'a.ts': { lines: 400, why: '' }, 'b.ts': { lines: 400, why: '' }, 'c.ts': { lines: 400, why: '' } };
-    const stale = staleExceptions(
-      new Map([
-        ['a.ts', 301],
-        ['b.ts', 300],
-      ]),
-      table,
-    );
-    assert.deepEqual(
-      stale,
-      ['b.ts', 'c.ts'].map((path) => `tools/tidy.ts: ${path} no longer needs its exception`),
-    );
   });
 
   test('a lock file names no registry', () => {
