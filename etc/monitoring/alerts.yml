@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Each says what is wrong; docs/monitoring.md and docs/troubleshooting.md what to do.
+# Alert rules for Prometheus. Each says what is wrong; docs/operations/monitoring.md and docs/operations/troubleshooting.md what to do.
 groups:
   - name: tessera
     rules:

@@ -1,5 +1,5 @@
 # Prometheus for a cluster: start it with --config.file=prometheus.yml. Write the addresses of your placement drivers in both places. If the
-# cluster has users, give Prometheus one (docs/users.md), its token in the file tessera.token, and take the # from the lines with it.
+# cluster has users, give Prometheus one (docs/operations/authentication.md), its token in the file tessera.token, and take the # from the lines with it.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

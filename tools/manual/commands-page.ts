@@ -62,8 +62,8 @@ export async function commandsPage(): Promise<string> {
   const program = await createProgram([]);
   return `# Commands
 
-Every command has \`--help\`. What to use when: [cluster](../cluster.md), [files of a store](../store-files.md),
-[keys and values](../ctl-keys.md). Exit codes: 0 done, 1 it failed, 2 the command line or a config file is wrong.
+Every command has \`--help\`. What to use when: [cluster](../operations/cluster-administration.md), [files of a store](../operations/inspecting-store-files.md),
+[keys and values](ctl-keys.md). Exit codes: 0 done, 1 it failed, 2 the command line or a config file is wrong.
 
 ${program.commands.map(section).join('\n')}`;
 }

@@ -112,9 +112,9 @@ test('manual: TypeScript that no example has is found', () => {
 });
 
 test('manual: an error code without its line, and a line without its code, are found', () => {
-  const page = readText('docs/errors.md').replaceAll('Client:Deadlock', 'Client:Headlock');
+  const page = readText('docs/reference/errors.md').replaceAll('Client:Deadlock', 'Client:Headlock');
   assert.deepEqual(errorCodeProblems(page), [
-    'docs/errors.md: lacks Client:Deadlock',
-    'docs/errors.md: no error has the code Client:Headlock',
+    'docs/reference/errors.md: lacks Client:Deadlock',
+    'docs/reference/errors.md: no error has the code Client:Headlock',
   ]);
 });

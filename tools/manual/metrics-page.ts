@@ -27,7 +27,7 @@ export function metricsPage({ metrics }: Told): string {
   return `# Metrics
 
 For Prometheus. Names that begin with \`tikv_\`, \`pd_\` or \`etcd_\` are those of TiKV and PD, so that their dashboards work; \`tessera_\` are our own. Both programs also
-have \`process_*\` and \`nodejs_*\`. What to look at first: [monitoring](../monitoring.md).
+have \`process_*\` and \`nodejs_*\`. What to look at first: [monitoring](../operations/monitoring.md).
 
 ## Store
 

@@ -1,4 +1,4 @@
-/** `npm run docs:pictures`: the pictures of docs/console.md, of a made cluster with six hours behind it, in Chromium. */
+/** `npm run docs:pictures`: the pictures of docs/operations/console.md, of a made cluster with six hours behind it, in Chromium. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex, utf8 } from '@tessera/base';

@@ -7,9 +7,9 @@ import { commandChecker, commandLines, unnamedCommands } from './commands.ts';
 import { brokenLinks } from './links.ts';
 import { codeBlocks } from './markdown.ts';
 import { monitoringProblems } from './monitoring.ts';
-import { referencePages } from './reference.ts';
+import { GENERATED_NOTE, referencePages } from './reference.ts';
 
-const ERRORS = 'docs/errors.md';
+const ERRORS = 'docs/reference/errors.md';
 /** The manual names the published package, an example the packages of the workspace. */
 const PUBLISHED = [
   ["'tessera-kv/backup'", "'@tessera/backup/program'"],
@@ -20,7 +20,7 @@ const PUBLISHED = [
 /** Each as `path:line: what`. */
 export async function manualProblems(): Promise<string[]> {
   const pages = filesMatching('*.md', 'docs/**/*.md').map((path) => ({ path, text: readText(path) }));
-  const writtenByHand = pages.filter(({ path }) => !path.startsWith('docs/reference/')).map(({ text }) => text);
+  const writtenByHand = pages.filter(({ text }) => !text.startsWith(GENERATED_NOTE)).map(({ text }) => text);
   return [
     ...brokenLinks(),
     ...(await refusedCommands(pages)),

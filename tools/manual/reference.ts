@@ -6,7 +6,7 @@ import { protocolPage } from './protocol-page.ts';
 import { askServers } from './servers.ts';
 
 const FOLDER = 'docs/reference';
-const NOTE = '<!-- Written by `npm run docs`. -->\n';
+export const GENERATED_NOTE = '<!-- Written by `npm run docs`. -->\n';
 
 /** Texts by path. */
 export async function referencePages(): Promise<Map<string, string>> {
@@ -17,5 +17,7 @@ export async function referencePages(): Promise<Map<string, string>> {
     'protocol.md': protocolPage(told),
     'metrics.md': metricsPage(told),
   };
-  return new Map(Object.entries(pages).map(([name, text]) => [`${FOLDER}/${name}`, `${NOTE}${text.trimEnd()}\n`]));
+  return new Map(
+    Object.entries(pages).map(([name, text]) => [`${FOLDER}/${name}`, `${GENERATED_NOTE}${text.trimEnd()}\n`]),
+  );
 }

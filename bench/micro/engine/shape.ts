@@ -73,7 +73,7 @@ export function sizesOf(shape: Shape): Sizes {
   return SIZES[shape.kind];
 }
 
-/** What the program takes with an idle heap, two helper threads, and what the heap may grow by (the parts of `memory-usage-limit`, docs/memory.md). */
+/** What the program takes with an idle heap, two helper threads, and what the heap may grow by (the parts of `memory-usage-limit`, docs/operations/memory.md). */
 const FIXED_BYTES = (88 + 2 * 36 + 13) * MIB;
 /** Five memtables wait at most and one takes writes, each with the order of its keys. */
 const MEMTABLES = (6 * 9) / 8;

@@ -1,5 +1,5 @@
 /**
- * The first 4096 bytes of an encrypted file (docs/formats/encryption.md): which key and which IV. They travel with the file
+ * The first 4096 bytes of an encrypted file (docs/internals/formats/encryption.md): which key and which IV. They travel with the file
  * through renames, links and crashes, so there is no dictionary of files that could disagree with the directory.
  *
  *   0     72  copy 1

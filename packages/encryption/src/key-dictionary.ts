@@ -1,5 +1,5 @@
 /**
- * key.dict, the dictionary of data keys (docs/formats/encryption.md). Little endian:
+ * key.dict, the dictionary of data keys (docs/internals/formats/encryption.md). Little endian:
  *
  *   0   8  magic "TSKEYDIC"
  *   8   4  version, 1

@@ -1,5 +1,5 @@
 /**
- * The bytes of a segment file (drawn in docs/formats/raft-log.md as well). Little endian.
+ * The bytes of a segment file (drawn in docs/internals/formats/raft-log.md as well). Little endian.
  *
  * A segment is a header block and then batches, each starting at a multiple of 512 bytes:
  *

@@ -1,6 +1,6 @@
 /**
  * The metadata of all regions, and who led them last, on this member's disk, beside the replicated journal: a log of what became of them,
- * written anew when most of it is out of date. Format: docs/formats/pd-regions.md.
+ * written anew when most of it is out of date. Format: docs/internals/formats/pd-regions.md.
  *
  * It is a memory, not a promise: changes are written a second later, and what a crash loses comes back with the next heartbeats. A
  * fault of the disk is reported and tried again; nothing else waits for it.

@@ -6,7 +6,7 @@ const ONLINE = { online: true } as const;
 
 export const GC_ITEMS = {
   'gc.enable': flag(false, {
-    about: 'old versions of keys are collected without a TiDB; see docs/transactions.md',
+    about: 'old versions of keys are collected without a TiDB; see docs/guides/transactions.md',
     ...ONLINE,
   }),
   // The least that TiDB allows: clients believe that younger snapshots can always be read.

@@ -110,7 +110,9 @@ export const ITEMS = {
   'security.cert-allowed-cn': list([], {
     about: 'a client certificate must contain one of these as common name; empty: any',
   }),
-  'security.users': flag(false, { about: 'clients need a token or a known certificate; see docs/users.md' }),
+  'security.users': flag(false, {
+    about: 'clients need a token or a known certificate; see docs/operations/authentication.md',
+  }),
   'security.cluster-token-path': text('', {
     about: 'file with the token that placement drivers and stores show each other',
   }),

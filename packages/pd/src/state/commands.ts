@@ -1,6 +1,6 @@
 /**
  * The commands of PD's state machine and their bytes: one kind byte, then a protobuf message. They are what the
- * journal stores and raft replicates; the bytes are a file format (docs/formats/pd-journal.md), so a
+ * journal stores and raft replicates; the bytes are a file format (docs/internals/formats/pd-journal.md), so a
  * kind or a field is never reused.
  */
 import { TesseraError } from '@tessera/base';

@@ -1,6 +1,6 @@
 /**
  * The journal as version 0.1.0 wrote it, when a placement driver had one member: commands, numbered from 1, each of them
- * committed when it was durable. They are read as entries of raft's first term. (docs/formats/pd-journal.md)
+ * committed when it was durable. They are read as entries of raft's first term. (docs/internals/formats/pd-journal.md)
  *
  *     frame   "FRM1", length u32, first u64, count u32, crc u32, count x (size u32, command)
  *     file    "TSPDJNL1", base u64, crc u32 over bytes 0..16, frames

@@ -79,7 +79,7 @@ export class PdState {
   }
 
   /**
-   * The whole state in one buffer, for a snapshot file (layout in docs/formats/pd-journal.md).
+   * The whole state in one buffer, for a snapshot file (layout in docs/internals/formats/pd-journal.md).
    * One synchronous pass: some 10 ms per 10 MiB.
    */
   encode(): Uint8Array {

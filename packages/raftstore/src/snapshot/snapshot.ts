@@ -1,5 +1,5 @@
 /**
- * A region's data on its way to another store: files of one family each (docs/formats/snapshots.md).
+ * A region's data on its way to another store: files of one family each (docs/internals/formats/snapshots.md).
  *
  *   RaftMessage, its raft message's snapshot holding RaftSnapshotData: region, sum of sizes, and of each file, in order, family, size
  *   and checksum (`SnapshotMeta.cf_files`)

@@ -9,7 +9,7 @@ export const SECURITY_ITEMS = {
   'security.cert-path': text('', 'PEM file of this store'),
   'security.key-path': text('', 'PEM file of its private key'),
   'security.cert-allowed-cn': list([], 'a client certificate must contain one of these as common name; empty: any'),
-  'security.users': flag(false, 'clients need a token or a known certificate; see docs/users.md'),
+  'security.users': flag(false, 'clients need a token or a known certificate; see docs/operations/authentication.md'),
   'security.cluster-token-path': text('', 'file with the token that placement drivers and stores show each other'),
   'security.cluster-cn': list(
     [],

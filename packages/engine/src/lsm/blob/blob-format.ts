@@ -1,6 +1,6 @@
 /**
  * Blob files hold large values outside of the tables, so that compaction does not carry them along; tables hold an index entry
- * instead. Little endian, drawn in docs/formats/engine-blobs.md too:
+ * instead. Little endian, drawn in docs/internals/formats/engine-blobs.md too:
  *
  *   file     = header record* footer
  *   header   = "TSRBLOB1", version (u32), family (u32), file number (u64), crc32 of these 24 bytes (u32)           28 bytes

@@ -1,6 +1,6 @@
 /**
  * RocksDB's block-based table format, version 5, as far as one needs it to write tables and to read those of RocksDB.
- * docs/formats/engine-tables.md draws a whole file.
+ * docs/internals/formats/engine-tables.md draws a whole file.
  *
  * Every block is followed by a trailer (`sealed-block.ts`), and the file ends with a footer (`table-footer.ts`).
  */

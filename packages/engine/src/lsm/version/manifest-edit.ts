@@ -1,5 +1,5 @@
 /**
- * The payload of a manifest record: an edit of the version before it, and counters (docs/formats/engine-manifest.md).
+ * The payload of a manifest record: an edit of the version before it, and counters (docs/internals/formats/engine-manifest.md).
  */
 import { assert, fromLatin1, latin1 } from '@tessera/base';
 import type { Disk } from '@tessera/env';

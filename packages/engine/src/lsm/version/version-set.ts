@@ -1,7 +1,7 @@
 /**
  * The manifest: which tables the engine has, as a log of version edits that starts with a whole version.
  *   CURRENT          names the manifest: "MANIFEST-000007 1a2b3c4d\n", the number being the crc32c of the name
- *   MANIFEST-NNNNNN  a record log (record-log.ts); each record is one edit (docs/formats/engine-manifest.md)
+ *   MANIFEST-NNNNNN  a record log (record-log.ts); each record is one edit (docs/internals/formats/engine-manifest.md)
  *
  * An edit is synced before the version it makes is used, and edits are written one after the other. A manifest whose write failed is never
  * appended to again: the next edit starts a new one. CURRENT changes by rename and directory sync.
