@@ -90,7 +90,7 @@ export function restoreCommand(): Command {
     if (options.log !== undefined) return await restoreToMoment(opened, options.log, options);
     if (options.to !== undefined) throw new UsageError('--to needs --log: a backup alone has one moment');
     const { restore } = await import('@tessera/backup');
-    await withDatabase(options, async (client, signal) => {
+    await withDatabase({ ...options, createIfMissing: true }, async (client, signal) => {
       const bar = progressBar('restore');
       try {
         const { files, pairs, bytes, checked, resumed } = await restore(client, {
@@ -113,7 +113,7 @@ async function restoreToMoment(full: Place, logText: string, options: RestoreFla
   const { readLog, restoreTo } = await import('@tessera/backup');
   const to =
     options.to === undefined ? (await readLog(log.storage)).checkpoint : momentOf('--to', options.to, Date.now());
-  await withDatabase(options, async (client, signal) => {
+  await withDatabase({ ...options, createIfMissing: true }, async (client, signal) => {
     const bar = progressBar('restore');
     try {
       const { pairs, parts } = await restoreTo(client, {

@@ -1,5 +1,7 @@
 /** What commands on whole data sets share: a running cluster, or the database of an embedded program, and how far they are. */
-import { silentLogger } from '@tessera/base';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { describeError, silentLogger } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
 import type { Command } from 'commander';
@@ -21,6 +23,8 @@ export interface DatabaseOptions {
   readonly certPath?: string;
   readonly keyPath?: string;
   readonly tokenFile?: string;
+  /** Set by commands that load data. All other commands reject an `--embedded` database or keyspace that is missing. */
+  readonly createIfMissing?: boolean;
 }
 
 export function withDatabaseOptions(command: Command): Command {
@@ -64,6 +68,7 @@ async function open(options: DatabaseOptions): Promise<Client> {
   const keys = keysOf(options);
   if (options.embedded !== undefined) {
     const { openEmbedded } = await import('@tessera/embedded');
+    if (options.createIfMissing !== true) await checkExists(options.embedded, keys.keyspace);
     return await openEmbedded(options.embedded, keys);
   }
   const tls = tlsOptions(options);
@@ -74,5 +79,18 @@ async function open(options: DatabaseOptions): Promise<Client> {
     env: createNodeEnv({ log: silentLogger }),
     ...(tls && { tls }),
     ...(token !== undefined && { token }),
+  });
+}
+
+/** `openEmbedded` creates a missing directory or keyspace, so a misspelled name would look like an empty database. */
+async function checkExists(directory: string, keyspace: string | undefined): Promise<void> {
+  if (!existsSync(join(directory, 'pd')) || !existsSync(join(directory, 'store'))) {
+    throw new UsageError(`there is no embedded database in ${directory}: check the path given to --embedded`);
+  }
+  if (keyspace === undefined) return;
+  const { openEmbedded } = await import('@tessera/embedded');
+  await using database = await openEmbedded(directory, { apiVersion: 2 });
+  await database.pd.loadKeyspace(keyspace).catch((error: unknown) => {
+    throw new UsageError(`cannot open keyspace "${keyspace}" in ${directory}: ${describeError(error)}`);
   });
 }

@@ -53,7 +53,7 @@ export function importCommand(): Command {
       return;
     }
     await withDatabase(
-      options,
+      { ...options, createIfMissing: true },
       async (client, signal) => {
         const bar = progressBar('import');
         const slower = (why: string): void => terminal.err(`${why}\nOrdinary writes go on, which takes longer.\n`);
