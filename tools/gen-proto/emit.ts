@@ -5,6 +5,7 @@
 import protobuf from 'protobufjs';
 import { emitMerge, emitMergeTables } from './emit-merge.ts';
 import { elementType, type Property } from './emit-parts.ts';
+import { emitShape } from './emit-shape.ts';
 import { emitWrite } from './emit-write.ts';
 import { moduleAlias, planField, typeReference } from './fields.ts';
 
@@ -14,9 +15,15 @@ export function emitFile(file: string, namespace: protobuf.Namespace, pkg: strin
   emitMergeTables(pkg, body);
   const text = body.join('\n');
   const uses = (name: string): boolean => new RegExp(`\\b${name}\\b`).test(text);
-  const values = ['EMPTY_LIST', 'EMPTY_MAP', 'encodeWith', 'Reader', 'RecentMessages', 'type Writer'].filter((name) =>
-    uses(name.replace('type ', '')),
-  );
+  const values = [
+    'EMPTY_LIST',
+    'EMPTY_MAP',
+    'encodeWith',
+    'type FieldShape',
+    'Reader',
+    'RecentMessages',
+    'type Writer',
+  ].filter((name) => uses(name.replace('type ', '')));
   const head = [
     `// Generated from proto/${file} by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.`,
   ];
@@ -139,6 +146,7 @@ function emitMessage(type: protobuf.Type, pkg: string, out: string[]): void {
   }
   emitMerge(name, properties, pkg, out);
   emitWrite(name, properties, pkg, out);
+  emitShape(properties, pkg, out);
   out.push(
     '',
     `  static read(r: Reader): ${name} {`,

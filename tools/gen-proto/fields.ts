@@ -42,7 +42,7 @@ function integer64(type: string, policy: string): Scalar {
   const signed = type === 'int64';
   if (policy === 'bigint') return scalar('bigint', '0n', signed ? 'int64Big' : 'uint64Big', 'big', 0);
   const saturates = policy === 'saturating';
-  const read = `${signed ? 'int64' : 'uint64'}${saturates ? 'Saturating' : ''}`;
+  const read = `${signed ? 'int64' : 'uint64'}${policy === 'number' ? '' : 'Saturating'}`;
   return scalar('number', '0', read, signed ? 'signed' : saturates ? 'unsignedSaturating' : 'unsigned', 0);
 }
 

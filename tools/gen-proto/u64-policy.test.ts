@@ -1,6 +1,7 @@
 /** The table of 64-bit fields: each has a form that loses nothing of what peers send in it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SearchLogRequest } from '@tessera/proto/diagnosticspb';
 import protobuf from 'protobufjs';
 import { loadProtos } from './main.ts';
 import { u64Policy } from './u64-policy.ts';
@@ -72,6 +73,8 @@ test('u64 policy: everything named like a cluster id keeps all 64 bits', () => {
 const KEEP_ALL_BITS: Readonly<Record<string, string>> = {
   'metapb.Cluster.id': '(unix seconds << 32) + random',
   'metapb.Store.last_heartbeat': 'nanoseconds since 1970',
+  'tikvpb.BatchRaftMessage.last_observed_time': 'nanoseconds since 1970',
+  'tsopb.Participant.id': 'a hash',
   'pdpb.Member.member_id': 'random',
   'pdpb.AdvanceTxnSafePointRequest.target': 'a timestamp',
   'pdpb.UpdateServiceGCSafePointRequest.TTL': 'the largest int64 means for ever and is sent back',
@@ -136,7 +139,25 @@ test('u64 policy: lengths of time and limits saturate', () => {
   }
 });
 
-test('u64 policy: ids, terms, indexes and sizes are numbers', () => {
+test('u64 policy: bounds, statistics and unused fields accept every 64-bit value', () => {
+  const search = SearchLogRequest.decode(Uint8Array.of(0x10, ...Array(8).fill(0xff), 0x7f));
+  assert.equal(search.endTime, Number.MAX_SAFE_INTEGER);
+  const lenient = [
+    'etcdserverpb.RangeRequest.revision',
+    'resource_manager.TokenLimitSettings.fill_rate',
+    'pdpb.StoreStats.capacity',
+    'kvrpcpb.Context.buckets_version',
+    'eraftpb.Message.deprecated_priority',
+    'raft_serverpb.RegionLocalState.tablet_index',
+    'mpp.TaskMeta.local_query_id',
+  ];
+  for (const field of lenient) {
+    assert.ok(FIELDS.includes(field), `${field} does not exist`);
+    assert.equal(u64Policy(field), 'clamped', field);
+  }
+});
+
+test('u64 policy: ids, terms and indexes are exact numbers', () => {
   for (const field of NUMBERS) {
     assert.ok(FIELDS.includes(field), `${field} does not exist`);
     assert.equal(u64Policy(field), 'number', field);

@@ -1,12 +1,15 @@
 /**
- * How a 64-bit field is held in TypeScript. A number decodes in half the time of a bigint and is a fast key of a Map, but
- * it is exact only up to 2^53.
+ * How a 64-bit field is held in TypeScript. A number decodes in half the time of a bigint and is a fast Map key, but it
+ * is exact only up to 2^53.
  *
- * `number`: ids, terms, indexes, counts; the decoder refuses values that do not fit 53 bits.
- * `bigint`: timestamps of the oracle, random 64-bit ids, hashes, and fields whose "for ever" must come back as sent.
- * `saturating`: lengths of time and limits, where a client's "no limit" may be 2^64-1 and 2^53-1 means the same.
+ * - `bigint`: TSO timestamps, random 64-bit ids, hashes, Unix nanoseconds, and values that must be echoed as sent.
+ * - `number`: sequentially allocated ids, terms, indexes and bit sets. The decoder rejects a value above 53 bits,
+ *   because any substitute would name a different object.
+ * - `saturating`: durations and limits, where 2^64-1 means "no limit". It is read as 2^53-1 and written back as 2^64-1.
+ * - `clamped`: everything else, such as sizes, counters, revisions and bounds of a search. A larger value is read as
+ *   2^53-1 and written as such. This is the default, so that a field that Tessera does not use cannot fail a message.
  */
-export type U64Policy = 'number' | 'bigint' | 'saturating';
+export type U64Policy = 'number' | 'bigint' | 'saturating' | 'clamped';
 
 const BIGINT_NAMES: readonly RegExp[] = [
   // Timestamps of the oracle: physical milliseconds << 18 exceed 2^53.
@@ -21,7 +24,7 @@ const BIGINT_NAMES: readonly RegExp[] = [
   // Ids that others draw at random, or make of a server id and a counter.
   /^(trace_id|span_id|parent_id|connection_id|connID|client_unique_id|test_id|txn_file_chunks)$/,
   // Nanoseconds since 1970.
-  /^(begin_unix_ns|client_send_time_ns|tikv_send_time_ns)$/,
+  /^(begin_unix_ns|client_send_time_ns|tikv_send_time_ns|last_observed_time)$/,
 ];
 
 const BIGINT_FIELDS: ReadonlySet<string> = new Set([
@@ -75,6 +78,9 @@ const BIGINT_FIELDS: ReadonlySet<string> = new Set([
   'pdpeer.MembersResponse.leader_member_id',
   'pdpeer.MembersResponse.removed_member_id',
   'debugpb.FlashbackToVersionRequest.version',
+  // PD derives these ids from a SHA-256 hash of the member's name.
+  'tsopb.Participant.id',
+  'resource_manager.Participant.id',
 ]);
 
 /** Lease, member and alarm ids of etcd are random 64-bit numbers. */
@@ -88,10 +94,25 @@ const SATURATING_NAMES: readonly RegExp[] = [
   /^txn_size$/,
 ];
 
+/** Fields whose exact value identifies something or is stored. */
+const EXACT_NAMES: readonly RegExp[] = [
+  /(^|_)(id|ids|index|term|conf_ver|id_map)$/,
+  /^(to|from|commit|vote|voters|learners|voters_outgoing|learners_next|request_snapshot|reject_hint)$/,
+  /^(regions|failed_stores|abnormal_stores|available_stores|enter_force_leaders|tombstones)$/,
+  /^(physical|logical|generation|txn_source|flags|epoch_version)$/,
+];
+const EXACT_FIELDS: ReadonlySet<string> = new Set(['metapb.RegionEpoch.version']);
+
+/** Ids that belong to TiDB and TiFlash, or that nothing in Tessera reads. */
+const UNUSED_IDS =
+  /^(mpp|disaggregated)\.|\.(stmt_id|shard_id|tablet_index|voter_replicated_index)$|^(kvrpcpb|coprocessor)\..*(table|index)_id$/;
+
 /** `field` is the full protobuf name, such as `kvrpcpb.GetRequest.version`. */
 export function u64Policy(field: string): U64Policy {
   const name = field.slice(field.lastIndexOf('.') + 1);
   if (BIGINT_FIELDS.has(field) || ETCD_LEASE_FIELDS.test(field)) return 'bigint';
   if (BIGINT_NAMES.some((pattern) => pattern.test(name))) return 'bigint';
-  return SATURATING_NAMES.some((pattern) => pattern.test(name)) ? 'saturating' : 'number';
+  if (SATURATING_NAMES.some((pattern) => pattern.test(name))) return 'saturating';
+  const isExact = EXACT_FIELDS.has(field) || EXACT_NAMES.some((pattern) => pattern.test(name));
+  return isExact && !UNUSED_IDS.test(field) ? 'number' : 'clamped';
 }

@@ -13,6 +13,7 @@ export { PieceMemory } from './pieces.ts';
 export * from './prng.ts';
 export * from './search.ts';
 export * from './text-file.ts';
+export * from './throttled-log.ts';
 export * from './transient-map.ts';
 export * from './units.ts';
 export * from './xxh3.ts';

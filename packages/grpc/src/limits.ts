@@ -1,6 +1,6 @@
 /** Limits and the counters that enforce them. */
 import type { Clock } from '@tessera/env';
-import type { Limits } from './types.ts';
+import type { Limits, RequestBudget } from './types.ts';
 
 const MIB = 1024 * 1024;
 
@@ -22,6 +22,24 @@ export const DEFAULT_LIMITS: Limits = {
   controlFramesPerSecond: 10_000,
   resetsPerSecond: 2000,
   stallMs: 60_000,
+};
+
+export const DEFAULT_BUDGET: RequestBudget = {
+  messageBytes: DEFAULT_LIMITS.receiveMessageBytes,
+  // Decompression is one synchronous step of about 2 ms for each MiB.
+  decompressedBytes: 64 * MIB,
+  // A write of the default maximum size, 8 MiB, holds fewer keys than this.
+  elements: 1024 * 1024,
+};
+
+/** Messages up to this size are within every budget, so the server does not look theirs up. */
+export const SMALL_MESSAGE_BYTES = 4096;
+
+/** Health checks need no token, and their only field is the name of a service. */
+export const HEALTH_BUDGET: RequestBudget = {
+  messageBytes: SMALL_MESSAGE_BYTES,
+  decompressedBytes: SMALL_MESSAGE_BYTES,
+  elements: SMALL_MESSAGE_BYTES,
 };
 
 /** Bytes held for peers by all connections of one server or client. */

@@ -6,11 +6,11 @@ export class MethodTable implements Methods {
   readonly #entries = new Map<string, MethodEntry>();
 
   unary(method: AnyMethod, handler: UnaryHandler): void {
-    this.#add(method, { kind: 'unary', handler });
+    this.#add(method, { kind: 'unary', handler, method });
   }
 
   stream(method: AnyMethod, handler: StreamHandler): void {
-    this.#add(method, { kind: 'stream', handler });
+    this.#add(method, { kind: 'stream', handler, method });
   }
 
   #add(method: AnyMethod, entry: MethodEntry): void {

@@ -1,18 +1,24 @@
 /**
  * A call at the server: an HTTP/2 stream whose messages go to a handler and whose answers are framed in place.
- * One object per call; headers, message and trailers of a unary answer lie side by side in the output.
+ * There is one object for each call. The headers, message and trailers of a unary response are adjacent in the output.
+ *
+ * This is the service boundary. A request message is checked against its budget before a handler sees it, and an
+ * exception from a handler, including a failed assertion, fails this call only. Code that owns durable state stops its
+ * server explicitly and does not rely on an exception reaching the event loop.
  */
-import { AssertionError, assert, describeError } from '@tessera/base';
-import { DecodeError } from '@tessera/proto';
+import { assert, describeError, type Logger } from '@tessera/base';
+import { BudgetError, checkBudget, DecodeError } from '@tessera/proto';
 import type { Connection } from './connection.ts';
+import type { DecompressionQuota } from './decompression-quota.ts';
 import { ACCEPTED_ENCODINGS } from './gzip.ts';
 import type { HeaderList } from './header-list.ts';
 import { ConstantField } from './hpack-encoder.ts';
 import { ErrorCode, Flag, FrameType } from './http2.ts';
+import { SMALL_MESSAGE_BYTES } from './limits.ts';
 import { encodeMessage, encodeMetadata } from './metadata.ts';
 import { GrpcError, type Metadata, Status } from './status.ts';
 import { Stream } from './stream.ts';
-import type { Admission, Encoder, MethodEntry, ServerCall, StreamReceiver } from './types.ts';
+import type { Admission, AnyMethod, Encoder, MethodEntry, RequestBudget, ServerCall, StreamReceiver } from './types.ts';
 
 const STATUS_200 = new ConstantField(':status', '200');
 const CONTENT_TYPE = new ConstantField('content-type', 'application/grpc');
@@ -53,9 +59,32 @@ export function writeTrailers(
   output.closeFrame(start, FrameType.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, streamId, connection.peerFrameBytes);
 }
 
+/** What a call needs from its server. */
+export interface CallHost {
+  /** A rate-limited log for failures that requests cause. */
+  readonly requestLog: Logger;
+  readonly decompression: DecompressionQuota;
+  budgetOf(path: string): RequestBudget;
+  batchEnd(): void;
+}
+
+/** A message that waits to be decompressed, or that arrived after one that does. */
+interface HeldMessage {
+  readonly bytes: Uint8Array;
+  readonly isCompressed: boolean;
+}
+
+/** Charged for each held message in addition to its bytes, so that empty messages count. */
+const HELD_MESSAGE_OVERHEAD_BYTES = 128;
+
 export class ServerStream extends Stream implements ServerCall {
   readonly receivedMs: number;
+  readonly #server: CallHost;
   readonly #head: HeaderList;
+  readonly #method: AnyMethod | undefined;
+  /** In order of arrival. The messages before `#heldFrom` have been delivered. */
+  #held: (HeldMessage | undefined)[] | undefined = undefined;
+  #heldFrom = 0;
   #entry: MethodEntry;
   #receiver: StreamReceiver | undefined = undefined;
   /** Of a unary call: the message, until the client has ended its side. */
@@ -65,8 +94,10 @@ export class ServerStream extends Stream implements ServerCall {
   /** How to end when the queue is empty. */
   #end: CallEnd | undefined = undefined;
 
-  constructor(entry: MethodEntry, head: HeaderList, receivedMs: number) {
+  constructor(server: CallHost, entry: MethodEntry, head: HeaderList, receivedMs: number) {
     super();
+    this.#server = server;
+    this.#method = entry.method;
     this.#entry = entry;
     this.#head = head;
     this.receivedMs = receivedMs;
@@ -96,15 +127,14 @@ export class ServerStream extends Stream implements ServerCall {
   /** The stream is on its connection. `admission`: undefined where everybody may call everything. */
   start(admission: Admission | undefined): void {
     const connection = this.connection;
-    if (admission !== undefined) this.#entry = admission(this, this.#entry);
     const timeoutMs = this.#head.timeoutMs;
     if (timeoutMs !== undefined) {
       this.deadlineMs = this.receivedMs + timeoutMs;
       connection.host.wheel.add(this);
     }
-    if (this.#entry.kind === 'unary') return;
     try {
-      this.#receiver = this.#entry.handler(this);
+      if (admission !== undefined) this.#entry = admission(this, this.#entry);
+      if (this.#entry.kind === 'stream') this.#receiver = this.#entry.handler(this);
     } catch (error) {
       this.#failed(error);
     }
@@ -112,7 +142,104 @@ export class ServerStream extends Stream implements ServerCall {
 
   // ---- what the client does
 
+  protected override sizeLimit(length: number): number {
+    const limit = super.sizeLimit(length);
+    return length <= SMALL_MESSAGE_BYTES ? limit : Math.min(limit, this.#server.budgetOf(this.path).messageBytes);
+  }
+
   protected onMessage(message: Uint8Array): void {
+    if (this.holdsMessages) this.#hold(message, false);
+    else this.#dispatch(message);
+  }
+
+  /** A call is paused while its token is being verified, so nothing is decompressed for an unauthenticated caller. */
+  protected override onCompressedMessage(bytes: Uint8Array): void {
+    if (this.holdsMessages || this.paused || this.#server.decompression.isUsedUp) this.#hold(bytes, true);
+    else this.#dispatchCompressed(bytes);
+  }
+
+  #hold(bytes: Uint8Array, isCompressed: boolean): void {
+    if (!this.connection.assembly.reserve(bytes.length + HELD_MESSAGE_OVERHEAD_BYTES)) {
+      this.onReceiveFault(
+        new GrpcError(Status.RESOURCE_EXHAUSTED, 'too many bytes of messages wait for decompression'),
+      );
+      return;
+    }
+    this.#held ??= [];
+    this.#held.push({ bytes, isCompressed });
+    if (this.holdsMessages) return;
+    this.holdsMessages = true;
+    if (!this.paused) this.#deliverLater();
+  }
+
+  override resume(): void {
+    const wasPaused = this.paused;
+    super.resume();
+    if (wasPaused && this.holdsMessages) this.#deliverLater();
+  }
+
+  #deliverLater(): void {
+    this.#server.decompression.wait(() => this.#deliverHeld());
+  }
+
+  #deliverHeld(): void {
+    if (!this.holdsMessages) return;
+    while (!this.closed && !this.paused && !this.#server.decompression.isUsedUp) {
+      const message = this.#takeHeld();
+      if (message === undefined) break;
+      if (message.isCompressed) this.#dispatchCompressed(message.bytes);
+      else this.#dispatch(message.bytes);
+    }
+    if (this.#held !== undefined) {
+      if (!this.closed && !this.paused) this.#deliverLater();
+    } else if (!this.closed) {
+      this.holdsMessages = false;
+      if (this.remoteEnded) this.onRemoteEnd();
+      else if (!this.paused) super.resume();
+    }
+    this.#server.batchEnd();
+  }
+
+  #takeHeld(): HeldMessage | undefined {
+    const held = this.#held;
+    if (held === undefined) return undefined;
+    const message = held[this.#heldFrom] as HeldMessage;
+    held[this.#heldFrom++] = undefined;
+    if (this.#heldFrom === held.length) {
+      this.#held = undefined;
+      this.#heldFrom = 0;
+    }
+    this.connection.assembly.release(message.bytes.length + HELD_MESSAGE_OVERHEAD_BYTES);
+    return message;
+  }
+
+  override release(): void {
+    super.release();
+    while (this.#held !== undefined) this.#takeHeld();
+  }
+
+  #dispatchCompressed(bytes: Uint8Array): void {
+    const { messageBytes, decompressedBytes } = this.#server.budgetOf(this.path);
+    const limit = Math.min(messageBytes, decompressedBytes, this.connection.host.limits.receiveMessageBytes);
+    const message = this.decompress(bytes, limit);
+    // A rejected message may have been expanded up to the limit. Setting zlib up costs as much as a small message.
+    this.#server.decompression.charge(Math.max(SMALL_MESSAGE_BYTES, message?.length ?? limit));
+    if (message !== undefined) this.#dispatch(message);
+  }
+
+  #isWithinBudget(message: Uint8Array): boolean {
+    if (this.#method === undefined) return true;
+    try {
+      checkBudget(this.#method.request, message, this.#server.budgetOf(this.path).elements);
+      return true;
+    } catch (error) {
+      this.#failed(error);
+      return false;
+    }
+  }
+
+  #dispatch(message: Uint8Array): void {
+    if (message.length > SMALL_MESSAGE_BYTES && !this.#isWithinBudget(message)) return;
     if (this.#entry.kind === 'unary') {
       if (this.#request === undefined) this.#request = message;
       else this.#stop(new GrpcError(Status.INTERNAL, 'more than one message in a unary call'), ErrorCode.CANCEL);
@@ -126,6 +253,7 @@ export class ServerStream extends Stream implements ServerCall {
   }
 
   protected onRemoteEnd(): void {
+    if (this.holdsMessages) return;
     try {
       if (this.#entry.kind === 'stream') this.#receiver?.halfClosed();
       else if (this.#request === undefined) this.finish(Status.INTERNAL, 'unary call without a message');
@@ -141,11 +269,16 @@ export class ServerStream extends Stream implements ServerCall {
   }
 
   protected onReceiveFault(error: GrpcError): void {
+    this.#server.requestLog.warn?.('request rejected', {
+      path: this.path,
+      peer: this.peerAddress,
+      error: error.message,
+    });
     this.#stop(error, ErrorCode.CANCEL);
   }
 
   protected onSendFault(error: GrpcError): void {
-    this.connection.host.log.warn?.('call stopped', { path: this.path, peer: this.peerAddress, reason: error.message });
+    this.#server.requestLog.warn?.('call stopped', { path: this.path, peer: this.peerAddress, reason: error.message });
     this.#stop(error, ErrorCode.ENHANCE_YOUR_CALM);
   }
 
@@ -186,10 +319,11 @@ export class ServerStream extends Stream implements ServerCall {
   }
 
   #failed(error: unknown): void {
-    if (error instanceof AssertionError) throw error;
-    const { log } = this.connection.host;
-    if (error instanceof DecodeError) {
-      log.debug?.('malformed request', { path: this.path, peer: this.peerAddress, error: error.message });
+    const log = this.#server.requestLog;
+    if (error instanceof BudgetError) {
+      this.onReceiveFault(new GrpcError(Status.RESOURCE_EXHAUSTED, error.message));
+    } else if (error instanceof DecodeError) {
+      log.warn?.('malformed request', { path: this.path, peer: this.peerAddress, error: error.message });
       this.#stop(new GrpcError(Status.INTERNAL, `malformed request: ${error.message}`), ErrorCode.CANCEL);
     } else if (error instanceof GrpcError) {
       this.#stop(error, ErrorCode.CANCEL);
@@ -206,8 +340,7 @@ export class ServerStream extends Stream implements ServerCall {
     try {
       receiver?.cancelled?.();
     } catch (error) {
-      if (error instanceof AssertionError) throw error;
-      this.connection.host.log.error?.('handler failed', { path: this.path, error: describeError(error) });
+      this.#server.requestLog.error?.('handler failed', { path: this.path, error: describeError(error) });
     }
   }
 

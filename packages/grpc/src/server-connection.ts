@@ -7,16 +7,15 @@ import { HeaderList } from './header-list.ts';
 import type { ConnectionHost } from './host.ts';
 import { ConnectionError, ErrorCode, Flag, MAX_STREAM_ID, PREFACE, Setting } from './http2.ts';
 import { RateLimit } from './limits.ts';
-import { ServerStream, writeTrailers } from './server-call.ts';
+import { type CallHost, ServerStream, writeTrailers } from './server-call.ts';
 import { GrpcError, Status } from './status.ts';
 import { TextAnswer } from './text-answer.ts';
 import type { Admission, MethodEntry } from './types.ts';
 
-export interface ServerHost extends ConnectionHost {
+export interface ServerHost extends ConnectionHost, CallHost {
   readonly gzipFromBytes: number;
   find(path: string): MethodEntry | undefined;
   started(): void;
-  batchEnd(): void;
   socketClosed(connection: ServerConnection): void;
 }
 
@@ -132,7 +131,7 @@ export class ServerConnection extends Connection {
   }
 
   #open(streamId: number, ended: boolean, head: HeaderList, entry: MethodEntry): void {
-    const call = new ServerStream(entry, head, this.turnMs);
+    const call = new ServerStream(this.server, entry, head, this.turnMs);
     if (head.acceptsGzip) call.gzipFromBytes = this.server.gzipFromBytes;
     this.addStream(call, streamId);
     if (head.contentLength >= 0) call.bodyLeft = head.contentLength;

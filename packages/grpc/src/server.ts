@@ -1,6 +1,9 @@
 /** The gRPC server of one port: methods, connections, graceful end. The owner listens and hands over sockets. */
+import { type Logger, throttledLog } from '@tessera/base';
 import type { Socket, Timer } from '@tessera/env';
+import { DecompressionQuota } from './decompression-quota.ts';
 import { Host } from './host.ts';
+import { DEFAULT_BUDGET, HEALTH_BUDGET } from './limits.ts';
 import { MethodTable } from './method-table.ts';
 import { ServerConnection, type ServerHost } from './server-connection.ts';
 import { GrpcError, Status } from './status.ts';
@@ -9,6 +12,7 @@ import type {
   AnyMethod,
   GrpcServerFace,
   MethodEntry,
+  RequestBudget,
   ServerOptions,
   ServerStats,
   StreamHandler,
@@ -21,6 +25,9 @@ const SWEEPS_PER_STALL = 4;
 
 export class GrpcServer extends Host implements GrpcServerFace, ServerHost {
   readonly gzipFromBytes: number;
+  readonly requestLog: Logger;
+  readonly decompression: DecompressionQuota;
+  readonly #budgetOf: ServerOptions['budgetOf'];
   readonly #authorize: ((socket: Socket) => string | undefined) | undefined;
   readonly #admit: ((socket: Socket) => Admission) | undefined;
   readonly #methods = new MethodTable();
@@ -37,6 +44,9 @@ export class GrpcServer extends Host implements GrpcServerFace, ServerHost {
   constructor(options: ServerOptions) {
     super(options);
     this.gzipFromBytes = options.gzipFromBytes ?? Number.POSITIVE_INFINITY;
+    this.requestLog = throttledLog(options.log, options.clock);
+    this.decompression = new DecompressionQuota(options.tasks);
+    this.#budgetOf = options.budgetOf;
     this.#authorize = options.authorize;
     this.#admit = options.admit;
     this.#route = options.route;
@@ -52,6 +62,10 @@ export class GrpcServer extends Host implements GrpcServerFace, ServerHost {
 
   find(path: string): MethodEntry | undefined {
     return this.#methods.find(path) ?? this.#route?.(path);
+  }
+
+  budgetOf(path: string): RequestBudget {
+    return this.#budgetOf?.(path) ?? (path.startsWith('/grpc.health.v1.Health/') ? HEALTH_BUDGET : DEFAULT_BUDGET);
   }
 
   onSocket(socket: Socket): void {

@@ -46,7 +46,9 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   wheelNext: WheelEntry | undefined = undefined;
   wheelPrevious: WheelEntry | undefined = undefined;
 
-  #paused = false;
+  protected paused = false;
+  /** Received messages wait to be delivered, so the peer is granted no more window. */
+  protected holdsMessages = false;
   #owedBytes = 0;
 
   #prefixHave = 0;
@@ -96,10 +98,15 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     }
   }
 
-  /** Returns where to go on in `bytes`. */
+  /** Returns the size limit that applies to a message of `length` bytes. */
+  protected sizeLimit(_length: number): number {
+    return this.connection.host.limits.receiveMessageBytes;
+  }
+
+  /** Returns the offset in `bytes` at which to continue. */
   #startMessage(bytes: Uint8Array, at: number, end: number): number {
     const length = this.#length;
-    const limit = this.connection.host.limits.receiveMessageBytes;
+    const limit = this.sizeLimit(length);
     if (length > limit) {
       this.#refuse(Status.RESOURCE_EXHAUSTED, `message of ${length} bytes is larger than the limit of ${limit}`);
       return end;
@@ -150,22 +157,29 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   }
 
   #deliver(bytes: Uint8Array): void {
-    let message = bytes;
-    if (this.#compressed !== 0) {
-      if (this.#compressed !== 1 || this.encoding === 'identity') {
-        this.#refuse(Status.INTERNAL, 'compressed message without an encoding');
-        return;
-      }
-      try {
-        message = decompress(this.encoding, bytes, this.connection.host.limits.receiveMessageBytes);
-      } catch (error) {
-        if (!(error instanceof GrpcError)) throw error;
-        this.onReceiveFault(error);
-        return;
-      }
+    if (this.#compressed !== 0 && (this.#compressed !== 1 || this.encoding === 'identity')) {
+      this.#refuse(Status.INTERNAL, 'compressed message without an encoding');
+      return;
     }
     this.connection.delivered();
-    this.onMessage(message);
+    if (this.#compressed === 0) this.onMessage(bytes);
+    else this.onCompressedMessage(bytes);
+  }
+
+  protected onCompressedMessage(bytes: Uint8Array): void {
+    const message = this.decompress(bytes, this.connection.host.limits.receiveMessageBytes);
+    if (message !== undefined) this.onMessage(message);
+  }
+
+  /** Returns undefined after failing the call, if the message is corrupt or expands beyond `limitBytes`. */
+  protected decompress(bytes: Uint8Array, limitBytes: number): Uint8Array | undefined {
+    try {
+      return decompress(this.encoding, bytes, limitBytes);
+    } catch (error) {
+      if (!(error instanceof GrpcError)) throw error;
+      this.onReceiveFault(error);
+      return undefined;
+    }
   }
 
   #refuse(status: Status, message: string): void {
@@ -186,7 +200,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   /** Bytes of DATA were taken in: grants them anew, half a window at a time. */
   consumed(count: number): void {
     this.#owedBytes += count;
-    if (!this.#paused) this.#grant();
+    if (!this.paused && !this.holdsMessages) this.#grant();
   }
 
   #grant(): void {
@@ -197,13 +211,13 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   }
 
   pause(): void {
-    this.#paused = true;
+    this.paused = true;
   }
 
   resume(): void {
-    this.#paused = false;
+    this.paused = false;
     if (this.connection === undefined) return;
-    this.#grant();
+    if (!this.holdsMessages) this.#grant();
     this.connection.wrote();
   }
 

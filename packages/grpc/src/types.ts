@@ -64,8 +64,8 @@ export interface ServerCall {
   /** `bufferedBytes` is below `limits.streamBufferBytes`. */
   readonly writable: boolean;
   /**
-   * Backpressure on the client: no more flow control window is granted until `resume`. Messages that are under way
-   * (at most a stream window, 4 MiB by default) still arrive.
+   * Backpressure on the client: no more flow control window is granted until `resume`. Uncompressed messages that are
+   * in flight (at most a stream window, 4 MiB by default) still arrive. Nothing is decompressed while a call is paused.
    */
   pause(): void;
   resume(): void;
@@ -74,7 +74,7 @@ export interface ServerCall {
 /**
  * Answers a unary call, now or later, with `reply` or `finish`. `message` is a view into the received chunk: valid
  * for good, but it keeps up to 64 KiB alive, so copy what is stored.
- * Throwing ends the call: GrpcError with its status, DecodeError and anything else with INTERNAL (logged).
+ * An exception fails the call and nothing else: a GrpcError with its status, any other error with INTERNAL.
  */
 export type UnaryHandler = (call: ServerCall, message: Uint8Array) => void;
 
@@ -96,9 +96,23 @@ export interface StreamReceiver {
  */
 export type StreamHandler = (call: ServerCall) => StreamReceiver;
 
-export type MethodEntry =
+export type MethodEntry = (
   | { readonly kind: 'unary'; readonly handler: UnaryHandler }
-  | { readonly kind: 'stream'; readonly handler: StreamHandler };
+  | { readonly kind: 'stream'; readonly handler: StreamHandler }
+) & {
+  /** Lets the server count the elements of a request. Absent for an entry that only forwards or rejects calls. */
+  readonly method?: AnyMethod | undefined;
+};
+
+/** The budget of one request message. A message over it fails its call with RESOURCE_EXHAUSTED before it is decoded. */
+export interface RequestBudget {
+  /** Maximum size, both on the wire and after decompression. `Limits.receiveMessageBytes` applies as well. */
+  readonly messageBytes: number;
+  /** Maximum size to which a compressed message may expand. */
+  readonly decompressedBytes: number;
+  /** Maximum number of nested messages and entries of repeated fields, at all depths together. */
+  readonly elements: number;
+}
 
 /**
  * Says what serves a call that begins: the `entry` of its method, or something in its place, such as a refusal. Has no
@@ -154,6 +168,8 @@ export interface ServerOptions {
   readonly tasks: Tasks;
   readonly log: Logger;
   readonly limits?: Partial<Limits>;
+  /** Returns the budget of a method's request messages. Default: `DEFAULT_BUDGET`, and a small one for health checks. */
+  readonly budgetOf?: (path: string) => RequestBudget | undefined;
   /** Compress answers of this size or more for clients that accept gzip. Absent: never. */
   readonly gzipFromBytes?: number;
   /**

@@ -4,7 +4,7 @@ import type { Clock, Tasks } from '@tessera/env';
 import type { kvrpcpb } from './messages.ts';
 import type { RaftKv, ReadGrant, RegionError, RegionSnapshot } from './raft-kv.ts';
 import type { ReadPool } from './read-pool.ts';
-import { noteSnapshot, type Reply } from './reply.ts';
+import { continueRequest, noteSnapshot, type Reply } from './reply.ts';
 
 export interface DriverOptions {
   readonly kv: RaftKv;
@@ -40,6 +40,6 @@ export function refuseOrWait(
   grant.onReady((ready) => {
     noteSnapshot(reply.work, grant, beganMs, clock.monotonicMs());
     if (ready.kind === 'refused') reply.done({ regionError: ready.error });
-    else run(ready);
+    else continueRequest(reply, () => run(ready));
   });
 }

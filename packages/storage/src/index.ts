@@ -15,7 +15,7 @@ export type { WriteOutcome } from './raw/writes.ts';
 export { defaultReadPoolConfig, ReadPool, type ReadPoolConfig } from './read-pool.ts';
 export * from './region-check.ts';
 export * from './region-errors.ts';
-export { type Reply, type RequestWork, WorkTimes } from './reply.ts';
+export { continueRequest, type Reply, type RequestWork, WorkTimes } from './reply.ts';
 export { SafeTsTable } from './resolved-ts/safe-ts-table.ts';
 export { type Admissible, type GroupSettings, type Lane, unitsOf } from './resource-control/lanes.ts';
 export { ResourceControl } from './resource-control/resource-control.ts';

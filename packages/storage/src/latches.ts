@@ -11,6 +11,8 @@ import { assert, TransientMap } from '@tessera/base';
 export interface LatchJob {
   /** Holds all latches now; must call `release` when its write has ended, maybe before this returns. */
   run(): void;
+  /** Called with what `run` threw. A job may run inside the completion of another one, which must not be affected. */
+  fault?(thrown: unknown): void;
   /** The latches' own: what it has or waits for. */
   latched: Latched | undefined;
 }
@@ -101,10 +103,19 @@ export class Latches {
   #drain(first: Latched | undefined): void {
     this.#draining = true;
     try {
-      for (let next = first; next !== undefined; next = this.#ready.shift()) next.job.run();
+      for (let next = first; next !== undefined; next = this.#ready.shift()) runJob(next.job);
     } finally {
       this.#draining = false;
     }
+  }
+}
+
+function runJob(job: LatchJob): void {
+  try {
+    job.run();
+  } catch (thrown) {
+    if (job.fault === undefined) throw thrown;
+    job.fault(thrown);
   }
 }
 

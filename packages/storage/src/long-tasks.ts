@@ -9,7 +9,7 @@ import type { RegionSnapshot } from './raft-kv.ts';
 import { markReads } from './read-mark.ts';
 import { type PooledRead, ReadPool } from './read-pool.ts';
 import { deadlineExceeded } from './region-errors.ts';
-import { type Reply, type RequestWork, WorkTimes } from './reply.ts';
+import { continueRequest, type Reply, type RequestWork, WorkTimes } from './reply.ts';
 
 export interface LongTask<Response> {
   /** Absent: none but those of every read. */
@@ -63,7 +63,7 @@ export class LongTasks {
       if (!this.#step(task, start, read)) return;
       this.pool.end(read);
       region.release();
-      task.end?.();
+      continueRequest(start.reply, () => task.end?.());
       ended?.();
     };
     const read = this.pool.begin(run, context, startTs, task.limits !== undefined);

@@ -18,6 +18,21 @@ export interface Reply<Response> {
    * it is the reply's from now on.
    */
   doneEncoded(fields: Uint8Array, before?: readonly Uint8Array[]): void;
+  /** Fails the request with an exception that its command threw. It may be called after the response was sent. */
+  fail?(thrown: unknown): void;
+}
+
+/**
+ * Runs a part of a request that was deferred, so that an exception fails that request only. Such parts are called by
+ * the raftstore or the event loop, where an exception would stop the store.
+ */
+export function continueRequest(reply: Reply<never>, work: () => void): void {
+  try {
+    work();
+  } catch (thrown) {
+    if (reply.fail === undefined) throw thrown;
+    reply.fail(thrown);
+  }
 }
 
 /** What a request has cost so far. Clients charge their users for it (`exec_details_v2`). */

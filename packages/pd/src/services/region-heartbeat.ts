@@ -1,5 +1,4 @@
 /** The stream on which a store tells of the regions that it leads, and hears what it is to do with them. */
-import { AssertionError } from '@tessera/base';
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import type * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -46,7 +45,6 @@ export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
     try {
       if (!this.#takeQuiet(bytes)) this.#take(bytes);
     } catch (error) {
-      if (error instanceof AssertionError) throw error;
       this.#rpc.fail(this.#call, error);
     }
   }

@@ -2,7 +2,7 @@
  * The edge between gRPC and PD: decodes, checks the cluster id, puts the header on every answer, turns a
  * {@link Failure} into `header.error` and a thrown GrpcError into the status of the call.
  */
-import { describeError, type Logger } from '@tessera/base';
+import { describeError, type Logger, throttledLog } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import { type AnyMethod, GrpcError, type Methods, type ServerCall, Status, type StreamHandler } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
@@ -53,7 +53,7 @@ export class Rpc {
   }) {
     this.server = options.server;
     this.#clock = options.clock;
-    this.#log = options.log;
+    this.#log = throttledLog(options.log, options.clock);
     this.#clusterId = options.clusterId;
     this.#observer = options.observer;
     this.#limits = options.limits;
@@ -111,17 +111,19 @@ export class Rpc {
         this.#observer.call(method.path, this.#clock.monotonicMs() - call.receivedMs);
         return;
       }
-      answer.then(
-        (response) => {
-          limits?.end('grpc', name);
-          call.reply(method.response, response);
-          this.#observer.call(method.path, this.#clock.monotonicMs() - call.receivedMs);
-        },
-        (error: unknown) => {
-          limits?.end('grpc', name);
-          this.fail(call, error);
-        },
-      );
+      answer
+        .then(
+          (response) => {
+            limits?.end('grpc', name);
+            call.reply(method.response, response);
+            this.#observer.call(method.path, this.#clock.monotonicMs() - call.receivedMs);
+          },
+          (error: unknown) => {
+            limits?.end('grpc', name);
+            throw error;
+          },
+        )
+        .catch((error: unknown) => this.fail(call, error));
     });
   }
 
@@ -144,13 +146,10 @@ export class Rpc {
     this.#streams.clear();
   }
 
-  /** Ends a call whose handler failed later. */
+  /** Fails a call whose handler threw outside the transport's own call to it. */
   fail(call: ServerCall, error: unknown): void {
-    if (error instanceof GrpcError) {
-      call.finish(error.status, error.message);
-      return;
-    }
-    this.#log.error?.('handler failed', { path: call.path, error: describeError(error) });
-    call.finish(Status.INTERNAL, describeError(error));
+    if (error instanceof GrpcError) call.finish(error.status, error.message);
+    else if (!call.closed) call.fail(error);
+    else this.#log.error?.('handler failed after its call had ended', { path: call.path, error: describeError(error) });
   }
 }

@@ -1,5 +1,5 @@
 // Generated from proto/apipb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 
 export interface KeyspaceIdentityInit {
   readonly namespaceId?: number | undefined;
@@ -32,6 +32,8 @@ export class KeyspaceIdentity {
     { const v = m.namespaceId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.keyspaceId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): KeyspaceIdentity {
     return KeyspaceIdentity.merge(new KeyspaceIdentity(), r);

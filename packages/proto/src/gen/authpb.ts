@@ -1,6 +1,6 @@
 // Generated from proto/authpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 
 export interface UserAddOptionsInit {
   readonly noPassword?: boolean | undefined;
@@ -28,6 +28,8 @@ export class UserAddOptions {
   static write(m: UserAddOptionsInit, w: Writer): void {
     { const v = m.noPassword; if (v !== undefined && v) { w.tag(8); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): UserAddOptions {
     return UserAddOptions.merge(new UserAddOptions(), r);
@@ -84,6 +86,14 @@ export class User {
     { const v = m.options; if (v !== undefined) { w.tag(34); const at = w.begin(); UserAddOptions.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return 'list';
+      case 4: return UserAddOptions;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): User {
     return User.merge(new User(), r);
   }
@@ -133,6 +143,8 @@ export class Permission {
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
     { const v = m.rangeEnd; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Permission {
     return Permission.merge(new Permission(), r);
@@ -185,6 +197,13 @@ export class Role {
   static write(m: RoleInit, w: Writer): void {
     { const v = m.name; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
     { const v = m.keyPermission; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Permission.write(v[i] as PermissionInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Permission;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Role {

@@ -1,6 +1,6 @@
 // Generated from proto/backup.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, EMPTY_MAP, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, EMPTY_MAP, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as encryptionpb from './encryptionpb.ts';
 import * as errorpb from './errorpb.ts';
@@ -97,6 +97,13 @@ export class PrepareSnapshotBackupRequest {
     { const v = m.leaseInSeconds; if (v !== undefined && v !== 0) { w.tag(24); w.unsignedSaturating(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.Region;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PrepareSnapshotBackupRequest {
     return PrepareSnapshotBackupRequest.merge(new PrepareSnapshotBackupRequest(), r);
   }
@@ -150,6 +157,14 @@ export class PrepareSnapshotBackupResponse {
     { const v = m.region; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined) { w.tag(26); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.lastLeaseIsValid; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.Region;
+      case 3: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PrepareSnapshotBackupResponse {
@@ -277,7 +292,7 @@ export class BackupMeta {
         case 22: { if (tag !== 178) break; const outer = r.enter(); if (m.dbMaps === EMPTY_LIST) m.dbMaps = []; (m.dbMaps as PitrDBMap[]).push(PitrDBMap.merge(new PitrDBMap(), r)); r.leave(outer); continue; }
         case 23: { if (tag !== 184) break; m.mode = r.int32(); continue; }
         case 24: { if (tag !== 194) break; const outer = r.enter(); if (m.ranges === EMPTY_LIST) m.ranges = []; (m.ranges as BackupRange[]).push(BackupRange.merge(new BackupRange(), r)); r.leave(outer); continue; }
-        case 25: { if (tag !== 200) break; m.backupSize = r.uint64(); continue; }
+        case 25: { if (tag !== 200) break; m.backupSize = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -310,6 +325,22 @@ export class BackupMeta {
     { const v = m.mode; if (v !== undefined && v !== 0) { w.tag(184); w.signed(v); } }
     { const v = m.ranges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(194); const at = w.begin(); BackupRange.write(v[i] as BackupRangeInit, w); w.end(at); } } }
     { const v = m.backupSize; if (v !== undefined && v !== 0) { w.tag(200); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return File;
+      case 13: return MetaFile;
+      case 7: return Schema;
+      case 14: return MetaFile;
+      case 9: return RawRange;
+      case 15: return MetaFile;
+      case 16: return MetaFile;
+      case 19: return PlacementPolicy;
+      case 22: return PitrDBMap;
+      case 24: return BackupRange;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BackupMeta {
@@ -362,6 +393,13 @@ export class BackupRange {
     { const v = m.files; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); File.write(v[i] as FileInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return File;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BackupRange {
     return BackupRange.merge(new BackupRange(), r);
   }
@@ -402,8 +440,8 @@ export class TableMeta {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.physicalId = r.int64(); continue; }
         case 2: { if (tag !== 16) break; m.crc64xor = r.uint64Big(); continue; }
-        case 3: { if (tag !== 24) break; m.totalKvs = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.totalBytes = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.totalKvs = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.totalBytes = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -416,6 +454,8 @@ export class TableMeta {
     { const v = m.totalKvs; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.totalBytes; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TableMeta {
     return TableMeta.merge(new TableMeta(), r);
@@ -489,11 +529,11 @@ export class File {
         case 5: { if (tag !== 40) break; m.startVersion = r.uint64Big(); continue; }
         case 6: { if (tag !== 48) break; m.endVersion = r.uint64Big(); continue; }
         case 7: { if (tag !== 56) break; m.crc64xor = r.uint64Big(); continue; }
-        case 8: { if (tag !== 64) break; m.totalKvs = r.uint64(); continue; }
-        case 9: { if (tag !== 72) break; m.totalBytes = r.uint64(); continue; }
+        case 8: { if (tag !== 64) break; m.totalKvs = r.uint64Saturating(); continue; }
+        case 9: { if (tag !== 72) break; m.totalBytes = r.uint64Saturating(); continue; }
         case 13: { if (tag !== 106) break; const outer = r.enter(); if (m.tableMetas === EMPTY_LIST) m.tableMetas = []; (m.tableMetas as TableMeta[]).push(TableMeta.merge(new TableMeta(), r)); r.leave(outer); continue; }
         case 10: { if (tag !== 82) break; m.cf = r.string(); continue; }
-        case 11: { if (tag !== 88) break; m.size = r.uint64(); continue; }
+        case 11: { if (tag !== 88) break; m.size = r.uint64Saturating(); continue; }
         case 12: { if (tag !== 98) break; m.cipherIv = r.bytes(); continue; }
       }
       r.skip(tag);
@@ -515,6 +555,13 @@ export class File {
     { const v = m.cf; if (v !== undefined && v !== '') { w.tag(82); w.string(v); } }
     { const v = m.size; if (v !== undefined && v !== 0) { w.tag(88); w.unsigned(v); } }
     { const v = m.cipherIv; if (v !== undefined && v.length > 0) { w.tag(98); w.bytes(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 13: return TableMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): File {
@@ -582,6 +629,18 @@ export class MetaFile {
     { const v = m.ddls; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(42); w.bytes(v[i] as Uint8Array); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return File;
+      case 2: return File;
+      case 3: return Schema;
+      case 4: return RawRange;
+      case 6: return BackupRange;
+      case 5: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MetaFile {
     return MetaFile.merge(new MetaFile(), r);
   }
@@ -621,6 +680,8 @@ export class PlacementPolicy {
   static write(m: PlacementPolicyInit, w: Writer): void {
     { const v = m.info; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): PlacementPolicy {
     return PlacementPolicy.merge(new PlacementPolicy(), r);
@@ -667,6 +728,8 @@ export class StatsBlock {
     { const v = m.jsonTable; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): StatsBlock {
     return StatsBlock.merge(new StatsBlock(), r);
   }
@@ -705,6 +768,13 @@ export class StatsFile {
 
   static write(m: StatsFileInit, w: Writer): void {
     { const v = m.blocks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); StatsBlock.write(v[i] as StatsBlockInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return StatsBlock;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): StatsFile {
@@ -753,8 +823,8 @@ export class StatsFileIndex {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.name = r.string(); continue; }
         case 2: { if (tag !== 18) break; m.sha256 = r.bytes(); continue; }
-        case 3: { if (tag !== 24) break; m.sizeEnc = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.sizeOri = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.sizeEnc = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.sizeOri = r.uint64Saturating(); continue; }
         case 5: { if (tag !== 42) break; m.cipherIv = r.bytes(); continue; }
         case 6: { if (tag !== 50) break; m.inlineData = r.bytes(); continue; }
       }
@@ -771,6 +841,8 @@ export class StatsFileIndex {
     { const v = m.cipherIv; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
     { const v = m.inlineData; if (v !== undefined && v.length > 0) { w.tag(50); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): StatsFileIndex {
     return StatsFileIndex.merge(new StatsFileIndex(), r);
@@ -831,8 +903,8 @@ export class Schema {
         case 1: { if (tag !== 10) break; m.db = r.bytes(); continue; }
         case 2: { if (tag !== 18) break; m.table = r.bytes(); continue; }
         case 3: { if (tag !== 24) break; m.crc64xor = r.uint64Big(); continue; }
-        case 4: { if (tag !== 32) break; m.totalKvs = r.uint64(); continue; }
-        case 5: { if (tag !== 40) break; m.totalBytes = r.uint64(); continue; }
+        case 4: { if (tag !== 32) break; m.totalKvs = r.uint64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.totalBytes = r.uint64Saturating(); continue; }
         case 6: { if (tag !== 48) break; m.tiflashReplicas = r.uint32(); continue; }
         case 7: { if (tag !== 58) break; m.stats = r.bytes(); continue; }
         case 8: { if (tag !== 66) break; const outer = r.enter(); if (m.statsIndex === EMPTY_LIST) m.statsIndex = []; (m.statsIndex as StatsFileIndex[]).push(StatsFileIndex.merge(new StatsFileIndex(), r)); r.leave(outer); continue; }
@@ -870,6 +942,14 @@ export class Schema {
     { const v = m.statsIndex; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(66); const at = w.begin(); StatsFileIndex.write(v[i] as StatsFileIndexInit, w); w.end(at); } } }
     { const v = m.isMergeOptionAllowed; if (v !== undefined && v) { w.tag(72); w.bool(v); } }
     { const v = m.partitionMergeOptionAllowed; if (v !== undefined) { for (const [key, value] of v) { w.tag(82); const entry = w.begin(); w.tag(10); w.string(key); w.tag(16); w.bool(value); w.end(entry); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 8: return StatsFileIndex;
+      case 10: return { typeName: 'map entry' };
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Schema {
@@ -916,6 +996,8 @@ export class IDMap {
     { const v = m.upstreamId; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.downstreamId; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): IDMap {
     return IDMap.merge(new IDMap(), r);
@@ -970,6 +1052,14 @@ export class PitrTableMap {
     { const v = m.idMap; if (v !== undefined) { w.tag(18); const at = w.begin(); IDMap.write(v, w); w.end(at); } }
     { const v = m.partitions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); IDMap.write(v[i] as IDMapInit, w); w.end(at); } } }
     { const v = m.filteredOut; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return IDMap;
+      case 3: return IDMap;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PitrTableMap {
@@ -1032,6 +1122,14 @@ export class PitrDBMap {
     { const v = m.reused; if (v !== undefined && v) { w.tag(40); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return IDMap;
+      case 3: return PitrTableMap;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PitrDBMap {
     return PitrDBMap.merge(new PitrDBMap(), r);
   }
@@ -1082,6 +1180,8 @@ export class RawRange {
     { const v = m.cf; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RawRange {
     return RawRange.merge(new RawRange(), r);
   }
@@ -1126,6 +1226,8 @@ export class ClusterIDError {
     { const v = m.current; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.request; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ClusterIDError {
     return ClusterIDError.merge(new ClusterIDError(), r);
@@ -1181,6 +1283,15 @@ export class Error {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return ClusterIDError;
+      case 4: return kvrpcpb.KeyError;
+      case 5: return errorpb.Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Error {
     return Error.merge(new Error(), r);
   }
@@ -1225,6 +1336,14 @@ export class StreamBackupTaskSecurityConfig {
         case 'plaintextDataKey': { w.tag(10); const at = w.begin(); CipherInfo.write(encryption_.value, w); w.end(at); break; }
         case 'masterKeyConfig': { w.tag(18); const at = w.begin(); MasterKeyConfig.write(encryption_.value, w); w.end(at); break; }
       }
+    }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return CipherInfo;
+      case 2: return MasterKeyConfig;
+      default: return undefined;
     }
   }
 
@@ -1273,6 +1392,8 @@ export class CipherInfo {
     { const v = m.cipherKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): CipherInfo {
     return CipherInfo.merge(new CipherInfo(), r);
   }
@@ -1318,6 +1439,13 @@ export class MasterKeyConfig {
     { const v = m.masterKeys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); encryptionpb.MasterKey.write(v[i] as encryptionpb.MasterKeyInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return encryptionpb.MasterKey;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MasterKeyConfig {
     return MasterKeyConfig.merge(new MasterKeyConfig(), r);
   }
@@ -1356,6 +1484,13 @@ export class SortedSubRanges {
 
   static write(m: SortedSubRangesInit, w: Writer): void {
     { const v = m.subRanges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); kvrpcpb.KeyRange.write(v[i] as kvrpcpb.KeyRangeInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.KeyRange;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SortedSubRanges {
@@ -1493,6 +1628,17 @@ export class BackupRequest {
     { const v = m.context; if (v !== undefined) { w.tag(162); const at = w.begin(); kvrpcpb.Context.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 9: return StorageBackend;
+      case 14: return CipherInfo;
+      case 16: return kvrpcpb.KeyRange;
+      case 21: return SortedSubRanges;
+      case 20: return kvrpcpb.Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BackupRequest {
     return BackupRequest.merge(new BackupRequest(), r);
   }
@@ -1563,6 +1709,15 @@ export class StreamBackupTaskInfo {
     { const v = m.securityConfig; if (v !== undefined) { w.tag(58); const at = w.begin(); StreamBackupTaskSecurityConfig.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return StorageBackend;
+      case 5: return 'list';
+      case 7: return StreamBackupTaskSecurityConfig;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): StreamBackupTaskInfo {
     return StreamBackupTaskInfo.merge(new StreamBackupTaskInfo(), r);
   }
@@ -1620,6 +1775,19 @@ export class StorageBackend {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Noop;
+      case 2: return Local;
+      case 3: return S3;
+      case 4: return GCS;
+      case 5: return CloudDynamic;
+      case 6: return HDFS;
+      case 7: return AzureBlobStorage;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): StorageBackend {
     return StorageBackend.merge(new StorageBackend(), r);
   }
@@ -1649,6 +1817,8 @@ export class Noop {
 
   static write(_m: NoopInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Noop {
     return Noop.merge(new Noop(), r);
@@ -1689,6 +1859,8 @@ export class Local {
   static write(m: LocalInit, w: Writer): void {
     { const v = m.path; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Local {
     return Local.merge(new Local(), r);
@@ -1810,6 +1982,8 @@ export class S3 {
     { const v = m.profile; if (v !== undefined && v !== '') { w.tag(138); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): S3 {
     return S3.merge(new S3(), r);
   }
@@ -1875,6 +2049,8 @@ export class GCS {
     { const v = m.credentialsBlob; if (v !== undefined && v !== '') { w.tag(50); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): GCS {
     return GCS.merge(new GCS(), r);
   }
@@ -1919,6 +2095,8 @@ export class AzureCustomerKey {
     { const v = m.encryptionKey; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.encryptionKeySha256; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AzureCustomerKey {
     return AzureCustomerKey.merge(new AzureCustomerKey(), r);
@@ -2000,6 +2178,13 @@ export class AzureBlobStorage {
     { const v = m.encryptionKey; if (v !== undefined) { w.tag(82); const at = w.begin(); AzureCustomerKey.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 10: return AzureCustomerKey;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AzureBlobStorage {
     return AzureBlobStorage.merge(new AzureBlobStorage(), r);
   }
@@ -2059,6 +2244,8 @@ export class Bucket {
     { const v = m.prefix; if (v !== undefined && v !== '') { w.tag(42); w.string(v); } }
     { const v = m.storageClass; if (v !== undefined && v !== '') { w.tag(50); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Bucket {
     return Bucket.merge(new Bucket(), r);
@@ -2125,6 +2312,14 @@ export class CloudDynamic {
     { const v = m.attrs; if (v !== undefined) { for (const [key, value] of v) { w.tag(26); const entry = w.begin(); w.tag(10); w.string(key); w.tag(18); w.string(value); w.end(entry); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Bucket;
+      case 3: return { typeName: 'map entry' };
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CloudDynamic {
     return CloudDynamic.merge(new CloudDynamic(), r);
   }
@@ -2164,6 +2359,8 @@ export class HDFS {
   static write(m: HDFSInit, w: Writer): void {
     { const v = m.remote; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): HDFS {
     return HDFS.merge(new HDFS(), r);
@@ -2225,6 +2422,14 @@ export class BackupResponse {
     { const v = m.apiVersion; if (v !== undefined && v !== 0) { w.tag(40); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      case 4: return File;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BackupResponse {
     return BackupResponse.merge(new BackupResponse(), r);
   }
@@ -2264,6 +2469,8 @@ export class CleanupRequest {
   static write(m: CleanupRequestInit, w: Writer): void {
     { const v = m.uniqueId; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CleanupRequest {
     return CleanupRequest.merge(new CleanupRequest(), r);
@@ -2310,6 +2517,13 @@ export class CleanupResponse {
     { const v = m.success; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CleanupResponse {
     return CleanupResponse.merge(new CleanupResponse(), r);
   }
@@ -2349,6 +2563,8 @@ export class PrepareRequest {
   static write(m: PrepareRequestInit, w: Writer): void {
     { const v = m.saveToStorage; if (v !== undefined && v) { w.tag(8); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): PrepareRequest {
     return PrepareRequest.merge(new PrepareRequest(), r);
@@ -2390,8 +2606,8 @@ export class PrepareResponse {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.error = Error.merge(m.error ?? new Error(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.uniqueId = r.string(); continue; }
-        case 3: { if (tag !== 24) break; m.collectFileCount = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.collectFileSize = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.collectFileCount = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.collectFileSize = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -2403,6 +2619,13 @@ export class PrepareResponse {
     { const v = m.uniqueId; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
     { const v = m.collectFileCount; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.collectFileSize; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PrepareResponse {
@@ -2434,6 +2657,8 @@ export class CheckAdminRequest {
 
   static write(_m: CheckAdminRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CheckAdminRequest {
     return CheckAdminRequest.merge(new CheckAdminRequest(), r);
@@ -2485,6 +2710,14 @@ export class CheckAdminResponse {
     { const v = m.hasPendingAdmin; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      case 2: return metapb.Region;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CheckAdminResponse {
     return CheckAdminResponse.merge(new CheckAdminResponse(), r);
   }
@@ -2526,7 +2759,7 @@ export class ExternalStorageRestoreRequest {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.storageBackend = StorageBackend.merge(m.storageBackend ?? new StorageBackend(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.objectName = r.string(); continue; }
         case 3: { if (tag !== 26) break; m.restoreName = r.string(); continue; }
-        case 4: { if (tag !== 32) break; m.contentLength = r.uint64(); continue; }
+        case 4: { if (tag !== 32) break; m.contentLength = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -2538,6 +2771,13 @@ export class ExternalStorageRestoreRequest {
     { const v = m.objectName; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
     { const v = m.restoreName; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
     { const v = m.contentLength; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return StorageBackend;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ExternalStorageRestoreRequest {
@@ -2569,6 +2809,8 @@ export class ExternalStorageRestoreResponse {
 
   static write(_m: ExternalStorageRestoreResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ExternalStorageRestoreResponse {
     return ExternalStorageRestoreResponse.merge(new ExternalStorageRestoreResponse(), r);
@@ -2607,7 +2849,7 @@ export class ExternalStorageSaveRequest {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.storageBackend = StorageBackend.merge(m.storageBackend ?? new StorageBackend(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.objectName = r.string(); continue; }
-        case 3: { if (tag !== 24) break; m.contentLength = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.contentLength = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -2618,6 +2860,13 @@ export class ExternalStorageSaveRequest {
     { const v = m.storageBackend; if (v !== undefined) { w.tag(10); const at = w.begin(); StorageBackend.write(v, w); w.end(at); } }
     { const v = m.objectName; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
     { const v = m.contentLength; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return StorageBackend;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ExternalStorageSaveRequest {
@@ -2649,6 +2898,8 @@ export class ExternalStorageSaveResponse {
 
   static write(_m: ExternalStorageSaveResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ExternalStorageSaveResponse {
     return ExternalStorageSaveResponse.merge(new ExternalStorageSaveResponse(), r);
@@ -2720,6 +2971,14 @@ export class Metadata {
     { const v = m.metaVersion; if (v !== undefined && v !== 0) { w.tag(56); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return DataFileInfo;
+      case 6: return DataFileGroup;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Metadata {
     return Metadata.merge(new Metadata(), r);
   }
@@ -2769,7 +3028,7 @@ export class DataFileGroup {
         case 3: { if (tag !== 24) break; m.minTs = r.uint64Big(); continue; }
         case 4: { if (tag !== 32) break; m.maxTs = r.uint64Big(); continue; }
         case 5: { if (tag !== 40) break; m.minResolvedTs = r.uint64Big(); continue; }
-        case 6: { if (tag !== 48) break; m.length = r.uint64(); continue; }
+        case 6: { if (tag !== 48) break; m.length = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -2783,6 +3042,13 @@ export class DataFileGroup {
     { const v = m.maxTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
     { const v = m.minResolvedTs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
     { const v = m.length; if (v !== undefined && v !== 0) { w.tag(48); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return DataFileInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DataFileGroup {
@@ -2882,7 +3148,7 @@ export class DataFileInfo {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.sha256 = r.bytes(); continue; }
         case 2: { if (tag !== 18) break; m.path = r.string(); continue; }
-        case 3: { if (tag !== 24) break; m.numberOfEntries = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.numberOfEntries = r.int64Saturating(); continue; }
         case 4: { if (tag !== 32) break; m.minTs = r.uint64Big(); continue; }
         case 5: { if (tag !== 40) break; m.maxTs = r.uint64Big(); continue; }
         case 6: { if (tag !== 48) break; m.resolvedTs = r.uint64Big(); continue; }
@@ -2893,10 +3159,10 @@ export class DataFileInfo {
         case 11: { if (tag !== 88) break; m.type = r.int32(); continue; }
         case 12: { if (tag !== 96) break; m.isMeta = r.bool(); continue; }
         case 13: { if (tag !== 104) break; m.tableId = r.int64(); continue; }
-        case 14: { if (tag !== 112) break; m.length = r.uint64(); continue; }
+        case 14: { if (tag !== 112) break; m.length = r.uint64Saturating(); continue; }
         case 15: { if (tag !== 120) break; m.minBeginTsInDefaultCf = r.uint64Big(); continue; }
-        case 16: { if (tag !== 128) break; m.rangeOffset = r.uint64(); continue; }
-        case 17: { if (tag !== 136) break; m.rangeLength = r.uint64(); continue; }
+        case 16: { if (tag !== 128) break; m.rangeOffset = r.uint64Saturating(); continue; }
+        case 17: { if (tag !== 136) break; m.rangeLength = r.uint64Saturating(); continue; }
         case 18: { if (tag !== 144) break; m.compressionType = r.int32(); continue; }
         case 19: { if (tag !== 152) break; m.crc64xor = r.uint64Big(); continue; }
         case 20: { if (tag !== 162) break; m.regionStartKey = r.bytes(); continue; }
@@ -2933,6 +3199,14 @@ export class DataFileInfo {
     { const v = m.regionEndKey; if (v !== undefined && v.length > 0) { w.tag(170); w.bytes(v); } }
     { const v = m.regionEpoch; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(178); const at = w.begin(); metapb.RegionEpoch.write(v[i] as metapb.RegionEpochInit, w); w.end(at); } } }
     { const v = m.fileEncryptionInfo; if (v !== undefined) { w.tag(186); const at = w.begin(); encryptionpb.FileEncryptionInfo.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 22: return metapb.RegionEpoch;
+      case 23: return encryptionpb.FileEncryptionInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DataFileInfo {
@@ -2973,7 +3247,7 @@ export class StreamBackupError {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.happenAt = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.happenAt = r.uint64Saturating(); continue; }
         case 2: { if (tag !== 18) break; m.errorCode = r.string(); continue; }
         case 3: { if (tag !== 26) break; m.errorMessage = r.string(); continue; }
         case 4: { if (tag !== 32) break; m.storeId = r.uint64(); continue; }
@@ -2989,6 +3263,8 @@ export class StreamBackupError {
     { const v = m.errorMessage; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
     { const v = m.storeId; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): StreamBackupError {
     return StreamBackupError.merge(new StreamBackupError(), r);
@@ -3022,8 +3298,8 @@ export class Span {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.offset = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.length = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.offset = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.length = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -3034,6 +3310,8 @@ export class Span {
     { const v = m.offset; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.length; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Span {
     return Span.merge(new Span(), r);
@@ -3078,6 +3356,13 @@ export class SpansOfFile {
   static write(m: SpansOfFileInit, w: Writer): void {
     { const v = m.path; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.spans; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Span.write(v[i] as SpanInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Span;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SpansOfFile {
@@ -3142,7 +3427,7 @@ export class LogFileSubcompactionMeta {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.size = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.size = r.uint64Saturating(); continue; }
         case 2: { if (tag !== 16) break; m.regionId = r.uint64(); continue; }
         case 3: { if (tag !== 26) break; m.cf = r.string(); continue; }
         case 4: { if (tag !== 32) break; m.inputMaxTs = r.uint64Big(); continue; }
@@ -3173,6 +3458,13 @@ export class LogFileSubcompactionMeta {
     { const v = m.ty; if (v !== undefined && v !== 0) { w.tag(80); w.signed(v); } }
     { const v = m.tableId; if (v !== undefined && v !== 0) { w.tag(88); w.signed(v); } }
     { const v = m.sources; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(98); const at = w.begin(); SpansOfFile.write(v[i] as SpansOfFileInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 12: return SpansOfFile;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LogFileSubcompactionMeta {
@@ -3225,6 +3517,15 @@ export class LogFileSubcompaction {
     { const v = m.regionMetaHints; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); RegionMetaHint.write(v[i] as RegionMetaHintInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return LogFileSubcompactionMeta;
+      case 2: return File;
+      case 3: return RegionMetaHint;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): LogFileSubcompaction {
     return LogFileSubcompaction.merge(new LogFileSubcompaction(), r);
   }
@@ -3275,6 +3576,13 @@ export class RegionMetaHint {
     { const v = m.regionEpoch; if (v !== undefined) { w.tag(26); const at = w.begin(); metapb.RegionEpoch.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return metapb.RegionEpoch;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RegionMetaHint {
     return RegionMetaHint.merge(new RegionMetaHint(), r);
   }
@@ -3313,6 +3621,13 @@ export class LogFileSubcompactions {
 
   static write(m: LogFileSubcompactionsInit, w: Writer): void {
     { const v = m.subcompactions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); LogFileSubcompaction.write(v[i] as LogFileSubcompactionInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return LogFileSubcompaction;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LogFileSubcompactions {
@@ -3383,8 +3698,8 @@ export class LogFileCompaction {
         case 7: { if (tag !== 58) break; m.generatedFiles = r.string(); continue; }
         case 8: { if (tag !== 64) break; m.inputMinTs = r.uint64Big(); continue; }
         case 9: { if (tag !== 72) break; m.inputMaxTs = r.uint64Big(); continue; }
-        case 10: { if (tag !== 80) break; m.generatedCmetaFilesTotalSize = r.uint64(); continue; }
-        case 11: { if (tag !== 88) break; m.generatedSstFilesTotalSize = r.uint64(); continue; }
+        case 10: { if (tag !== 80) break; m.generatedCmetaFilesTotalSize = r.uint64Saturating(); continue; }
+        case 11: { if (tag !== 88) break; m.generatedSstFilesTotalSize = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -3404,6 +3719,8 @@ export class LogFileCompaction {
     { const v = m.generatedCmetaFilesTotalSize; if (v !== undefined && v !== 0) { w.tag(80); w.unsigned(v); } }
     { const v = m.generatedSstFilesTotalSize; if (v !== undefined && v !== 0) { w.tag(88); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): LogFileCompaction {
     return LogFileCompaction.merge(new LogFileCompaction(), r);
@@ -3465,6 +3782,14 @@ export class MetaEdit {
     { const v = m.allDataFilesCompacted; if (v !== undefined && v) { w.tag(40); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'list';
+      case 3: return DeleteSpansOfFile;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MetaEdit {
     return MetaEdit.merge(new MetaEdit(), r);
   }
@@ -3497,8 +3822,8 @@ export class RewrittenTableID {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.ancestorUpstream = r.int64(); continue; }
-        case 2: { if (tag !== 16) break; m.upstream = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.ancestorUpstream = r.int64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.upstream = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -3509,6 +3834,8 @@ export class RewrittenTableID {
     { const v = m.ancestorUpstream; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.upstream; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RewrittenTableID {
     return RewrittenTableID.merge(new RewrittenTableID(), r);
@@ -3575,6 +3902,14 @@ export class IngestedSSTs {
     { const v = m.backupUuid; if (v !== undefined && v.length > 0) { w.tag(50); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RewrittenTableID;
+      case 2: return File;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): IngestedSSTs {
     return IngestedSSTs.merge(new IngestedSSTs(), r);
   }
@@ -3612,7 +3947,7 @@ export class DeleteSpansOfFile {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.path = r.string(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.spans === EMPTY_LIST) m.spans = []; (m.spans as Span[]).push(Span.merge(new Span(), r)); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.wholeFileLength = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.wholeFileLength = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -3623,6 +3958,13 @@ export class DeleteSpansOfFile {
     { const v = m.path; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.spans; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Span.write(v[i] as SpanInit, w); w.end(at); } } }
     { const v = m.wholeFileLength; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Span;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DeleteSpansOfFile {
@@ -3693,6 +4035,16 @@ export class Migration {
     { const v = m.compactions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); LogFileCompaction.write(v[i] as LogFileCompactionInit, w); w.end(at); } } }
     { const v = m.destructPrefix; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); w.string(v[i] as string); } } }
     { const v = m.ingestedSstPaths; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(58); w.string(v[i] as string); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return MetaEdit;
+      case 3: return LogFileCompaction;
+      case 4: return 'list';
+      case 7: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Migration {

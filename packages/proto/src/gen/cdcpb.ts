@@ -1,6 +1,6 @@
 // Generated from proto/cdcpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as errorpb from './errorpb.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
@@ -47,6 +47,8 @@ export class Header {
     { const v = m.ticdcVersion; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Header {
     return Header.merge(new Header(), r);
   }
@@ -87,6 +89,8 @@ export class DuplicateRequest {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): DuplicateRequest {
     return DuplicateRequest.merge(new DuplicateRequest(), r);
   }
@@ -126,6 +130,8 @@ export class Compatibility {
   static write(m: CompatibilityInit, w: Writer): void {
     { const v = m.requiredVersion; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Compatibility {
     return Compatibility.merge(new Compatibility(), r);
@@ -172,6 +178,8 @@ export class ClusterIDMismatch {
     { const v = m.request; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ClusterIDMismatch {
     return ClusterIDMismatch.merge(new ClusterIDMismatch(), r);
   }
@@ -211,6 +219,8 @@ export class Congested {
   static write(m: CongestedInit, w: Writer): void {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Congested {
     return Congested.merge(new Congested(), r);
@@ -287,6 +297,20 @@ export class Error {
     { const v = m.congested; if (v !== undefined) { w.tag(66); const at = w.begin(); Congested.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.NotLeader;
+      case 2: return errorpb.RegionNotFound;
+      case 3: return errorpb.EpochNotMatch;
+      case 4: return DuplicateRequest;
+      case 5: return Compatibility;
+      case 6: return ClusterIDMismatch;
+      case 7: return errorpb.ServerIsBusy;
+      case 8: return Congested;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Error {
     return Error.merge(new Error(), r);
   }
@@ -331,6 +355,8 @@ export class TxnInfo {
     { const v = m.startTs; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.primary; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TxnInfo {
     return TxnInfo.merge(new TxnInfo(), r);
@@ -386,6 +412,8 @@ export class TxnStatus {
     { const v = m.commitTs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
     { const v = m.isRolledBack; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TxnStatus {
     return TxnStatus.merge(new TxnStatus(), r);
@@ -452,6 +480,16 @@ export class Event {
         case 'resolvedTs': { w.tag(48); w.big(event_.value); break; }
         case 'longTxn': { w.tag(66); const at = w.begin(); Event_LongTxn.write(event_.value, w); w.end(at); break; }
       }
+    }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return Event_Entries;
+      case 4: return Event_Admin;
+      case 5: return Error;
+      case 8: return Event_LongTxn;
+      default: return undefined;
     }
   }
 
@@ -551,6 +589,8 @@ export class Event_Row {
     { const v = m.txnSource; if (v !== undefined && v !== 0) { w.tag(72); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Event_Row {
     return Event_Row.merge(new Event_Row(), r);
   }
@@ -599,6 +639,13 @@ export class Event_Entries {
     { const v = m.entries; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); Event_Row.write(v[i] as Event_RowInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Event_Row;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Event_Entries {
     return Event_Entries.merge(new Event_Entries(), r);
   }
@@ -644,6 +691,14 @@ export class Event_Admin {
     { const v = m.adminResponse; if (v !== undefined) { w.tag(18); const at = w.begin(); raft_cmdpb.AdminResponse.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return raft_cmdpb.AdminRequest;
+      case 2: return raft_cmdpb.AdminResponse;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Event_Admin {
     return Event_Admin.merge(new Event_Admin(), r);
   }
@@ -682,6 +737,13 @@ export class Event_LongTxn {
 
   static write(m: Event_LongTxnInit, w: Writer): void {
     { const v = m.txnInfo; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); TxnInfo.write(v[i] as TxnInfoInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TxnInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Event_LongTxn {
@@ -727,6 +789,14 @@ export class ChangeDataEvent {
   static write(m: ChangeDataEventInit, w: Writer): void {
     { const v = m.events; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); Event.write(v[i] as EventInit, w); w.end(at); } } }
     { const v = m.resolvedTs; if (v !== undefined) { w.tag(18); const at = w.begin(); ResolvedTs.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Event;
+      case 2: return ResolvedTs;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ChangeDataEvent {
@@ -785,6 +855,13 @@ export class ResolvedTs {
     { const v = m.regions; if (v !== undefined && v.length > 0) { w.tag(10); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
     { const v = m.ts; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.requestId; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ResolvedTs {
@@ -891,6 +968,17 @@ export class ChangeDataRequest {
     { const v = m.scanPriority; if (v !== undefined && v !== 0) { w.tag(112); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Header;
+      case 3: return metapb.RegionEpoch;
+      case 9: return ChangeDataRequest_Register;
+      case 10: return ChangeDataRequest_NotifyTxnStatus;
+      case 13: return ChangeDataRequest_Deregister;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ChangeDataRequest {
     return ChangeDataRequest.merge(new ChangeDataRequest(), r);
   }
@@ -929,6 +1017,8 @@ export class ChangeDataRequest_Register {
   static write(_m: ChangeDataRequest_RegisterInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ChangeDataRequest_Register {
     return ChangeDataRequest_Register.merge(new ChangeDataRequest_Register(), r);
   }
@@ -958,6 +1048,8 @@ export class ChangeDataRequest_Deregister {
 
   static write(_m: ChangeDataRequest_DeregisterInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ChangeDataRequest_Deregister {
     return ChangeDataRequest_Deregister.merge(new ChangeDataRequest_Deregister(), r);
@@ -997,6 +1089,13 @@ export class ChangeDataRequest_NotifyTxnStatus {
 
   static write(m: ChangeDataRequest_NotifyTxnStatusInit, w: Writer): void {
     { const v = m.txnStatus; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); TxnStatus.write(v[i] as TxnStatusInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TxnStatus;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ChangeDataRequest_NotifyTxnStatus {

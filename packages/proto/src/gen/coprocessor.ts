@@ -1,6 +1,6 @@
 // Generated from proto/coprocessor.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import * as errorpb from './errorpb.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
 import * as metapb from './metapb.ts';
@@ -36,6 +36,8 @@ export class KeyRange {
     { const v = m.start; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
     { const v = m.end; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): KeyRange {
     return KeyRange.merge(new KeyRange(), r);
@@ -80,6 +82,13 @@ export class VersionedKeyRange {
   static write(m: VersionedKeyRangeInit, w: Writer): void {
     { const v = m.range; if (v !== undefined) { w.tag(10); const at = w.begin(); KeyRange.write(v, w); w.end(at); } }
     { const v = m.readTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return KeyRange;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): VersionedKeyRange {
@@ -166,22 +175,22 @@ export class Request {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = kvrpcpb.Context.merge(m.context ?? new kvrpcpb.Context(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.tp = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.tp = r.int64Saturating(); continue; }
         case 3: { if (tag !== 26) break; m.data = r.bytes(); continue; }
         case 7: { if (tag !== 56) break; m.startTs = r.uint64Big(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.ranges === EMPTY_LIST) m.ranges = []; (m.ranges as KeyRange[]).push(KeyRange.merge(new KeyRange(), r)); r.leave(outer); continue; }
         case 5: { if (tag !== 40) break; m.isCacheEnabled = r.bool(); continue; }
-        case 6: { if (tag !== 48) break; m.cacheIfMatchVersion = r.uint64(); continue; }
-        case 8: { if (tag !== 64) break; m.schemaVer = r.int64(); continue; }
+        case 6: { if (tag !== 48) break; m.cacheIfMatchVersion = r.uint64Saturating(); continue; }
+        case 8: { if (tag !== 64) break; m.schemaVer = r.int64Saturating(); continue; }
         case 9: { if (tag !== 72) break; m.isTraceEnabled = r.bool(); continue; }
-        case 10: { if (tag !== 80) break; m.pagingSize = r.uint64(); continue; }
+        case 10: { if (tag !== 80) break; m.pagingSize = r.uint64Saturating(); continue; }
         case 11: { if (tag !== 90) break; const outer = r.enter(); if (m.tasks === EMPTY_LIST) m.tasks = []; (m.tasks as StoreBatchTask[]).push(StoreBatchTask.merge(new StoreBatchTask(), r)); r.leave(outer); continue; }
         case 12: { if (tag !== 96) break; m.connectionId = r.uint64Big(); continue; }
         case 13: { if (tag !== 106) break; m.connectionAlias = r.string(); continue; }
         case 14: { if (tag !== 114) break; const outer = r.enter(); if (m.tableShardInfos === EMPTY_LIST) m.tableShardInfos = []; (m.tableShardInfos as TableShardInfos[]).push(TableShardInfos.merge(new TableShardInfos(), r)); r.leave(outer); continue; }
         case 15: { if (tag !== 122) break; const outer = r.enter(); if (m.versionedRanges === EMPTY_LIST) m.versionedRanges = []; (m.versionedRanges as VersionedKeyRange[]).push(VersionedKeyRange.merge(new VersionedKeyRange(), r)); r.leave(outer); continue; }
         case 16: { if (tag !== 128) break; m.maxKeysRead = r.uint64Saturating(); continue; }
-        case 17: { if (tag !== 136) break; m.pagingSizeBytes = r.uint64(); continue; }
+        case 17: { if (tag !== 136) break; m.pagingSizeBytes = r.uint64Saturating(); continue; }
         case 18: { if (tag !== 144) break; m.allowBatchTaskDataMerge = r.bool(); continue; }
         case 19: { if (tag !== 152) break; m.executeBatchTasksSerially = r.bool(); continue; }
       }
@@ -210,6 +219,17 @@ export class Request {
     { const v = m.pagingSizeBytes; if (v !== undefined && v !== 0) { w.tag(136); w.unsigned(v); } }
     { const v = m.allowBatchTaskDataMerge; if (v !== undefined && v) { w.tag(144); w.bool(v); } }
     { const v = m.executeBatchTasksSerially; if (v !== undefined && v) { w.tag(152); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      case 4: return KeyRange;
+      case 11: return StoreBatchTask;
+      case 14: return TableShardInfos;
+      case 15: return VersionedKeyRange;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Request {
@@ -282,9 +302,9 @@ export class Response {
         case 6: { if (tag !== 50) break; const outer = r.enter(); m.execDetails = kvrpcpb.ExecDetails.merge(m.execDetails ?? new kvrpcpb.ExecDetails(), r); r.leave(outer); continue; }
         case 11: { if (tag !== 90) break; const outer = r.enter(); m.execDetailsV2 = kvrpcpb.ExecDetailsV2.merge(m.execDetailsV2 ?? new kvrpcpb.ExecDetailsV2(), r); r.leave(outer); continue; }
         case 7: { if (tag !== 56) break; m.isCacheHit = r.bool(); continue; }
-        case 8: { if (tag !== 64) break; m.cacheLastVersion = r.uint64(); continue; }
+        case 8: { if (tag !== 64) break; m.cacheLastVersion = r.uint64Saturating(); continue; }
         case 9: { if (tag !== 72) break; m.canBeCached = r.bool(); continue; }
-        case 12: { if (tag !== 96) break; m.latestBucketsVersion = r.uint64(); continue; }
+        case 12: { if (tag !== 96) break; m.latestBucketsVersion = r.uint64Saturating(); continue; }
         case 13: { if (tag !== 106) break; const outer = r.enter(); if (m.batchResponses === EMPTY_LIST) m.batchResponses = []; (m.batchResponses as StoreBatchTaskResponse[]).push(StoreBatchTaskResponse.merge(new StoreBatchTaskResponse(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -305,6 +325,18 @@ export class Response {
     { const v = m.canBeCached; if (v !== undefined && v) { w.tag(72); w.bool(v); } }
     { const v = m.latestBucketsVersion; if (v !== undefined && v !== 0) { w.tag(96); w.unsigned(v); } }
     { const v = m.batchResponses; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(106); const at = w.begin(); StoreBatchTaskResponse.write(v[i] as StoreBatchTaskResponseInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return errorpb.Error;
+      case 3: return kvrpcpb.LockInfo;
+      case 5: return KeyRange;
+      case 6: return kvrpcpb.ExecDetails;
+      case 11: return kvrpcpb.ExecDetailsV2;
+      case 13: return StoreBatchTaskResponse;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Response {
@@ -357,6 +389,14 @@ export class RegionInfo {
     { const v = m.ranges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); KeyRange.write(v[i] as KeyRangeInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.RegionEpoch;
+      case 3: return KeyRange;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RegionInfo {
     return RegionInfo.merge(new RegionInfo(), r);
   }
@@ -392,8 +432,8 @@ export class ShardInfo {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.shardId = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.shardEpoch = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.shardId = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.shardEpoch = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.ranges === EMPTY_LIST) m.ranges = []; (m.ranges as KeyRange[]).push(KeyRange.merge(new KeyRange(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -405,6 +445,13 @@ export class ShardInfo {
     { const v = m.shardId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.shardEpoch; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.ranges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); KeyRange.write(v[i] as KeyRangeInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return KeyRange;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ShardInfo {
@@ -450,6 +497,13 @@ export class TableShardInfos {
   static write(m: TableShardInfosInit, w: Writer): void {
     { const v = m.executorId; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.shardInfos; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); ShardInfo.write(v[i] as ShardInfoInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return ShardInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TableShardInfos {
@@ -504,11 +558,11 @@ export class TiCIEstimateCountRequest {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = kvrpcpb.Context.merge(m.context ?? new kvrpcpb.Context(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.startTs = r.uint64Big(); continue; }
-        case 3: { if (tag !== 24) break; m.tableId = r.int64(); continue; }
-        case 4: { if (tag !== 32) break; m.indexId = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.tableId = r.int64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.indexId = r.int64Saturating(); continue; }
         case 5: { if (tag !== 42) break; m.ftsQueryInfo = r.bytes(); continue; }
         case 6: { if (tag !== 50) break; m.timeZoneName = r.string(); continue; }
-        case 7: { if (tag !== 56) break; m.timeZoneOffset = r.int64(); continue; }
+        case 7: { if (tag !== 56) break; m.timeZoneOffset = r.int64Saturating(); continue; }
         case 8: { if (tag !== 66) break; const outer = r.enter(); if (m.shardInfos === EMPTY_LIST) m.shardInfos = []; (m.shardInfos as ShardInfo[]).push(ShardInfo.merge(new ShardInfo(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -525,6 +579,14 @@ export class TiCIEstimateCountRequest {
     { const v = m.timeZoneName; if (v !== undefined && v !== '') { w.tag(50); w.string(v); } }
     { const v = m.timeZoneOffset; if (v !== undefined && v !== 0) { w.tag(56); w.signed(v); } }
     { const v = m.shardInfos; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(66); const at = w.begin(); ShardInfo.write(v[i] as ShardInfoInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      case 8: return ShardInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TiCIEstimateCountRequest {
@@ -559,7 +621,7 @@ export class TiCIEstimateCountResponse {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.estCount = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.estCount = r.uint64Saturating(); continue; }
         case 2: { if (tag !== 18) break; m.otherError = r.string(); continue; }
       }
       r.skip(tag);
@@ -571,6 +633,8 @@ export class TiCIEstimateCountResponse {
     { const v = m.estCount; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.otherError; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TiCIEstimateCountResponse {
     return TiCIEstimateCountResponse.merge(new TiCIEstimateCountResponse(), r);
@@ -604,7 +668,7 @@ export class TableRegions {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.physicalTableId = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.physicalTableId = r.int64Saturating(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.regions === EMPTY_LIST) m.regions = []; (m.regions as RegionInfo[]).push(RegionInfo.merge(new RegionInfo(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -615,6 +679,13 @@ export class TableRegions {
   static write(m: TableRegionsInit, w: Writer): void {
     { const v = m.physicalTableId; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.regions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); RegionInfo.write(v[i] as RegionInfoInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return RegionInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TableRegions {
@@ -677,11 +748,11 @@ export class BatchRequest {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = kvrpcpb.Context.merge(m.context ?? new kvrpcpb.Context(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.tp = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.tp = r.int64Saturating(); continue; }
         case 3: { if (tag !== 26) break; m.data = r.bytes(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.regions === EMPTY_LIST) m.regions = []; (m.regions as RegionInfo[]).push(RegionInfo.merge(new RegionInfo(), r)); r.leave(outer); continue; }
         case 5: { if (tag !== 40) break; m.startTs = r.uint64Big(); continue; }
-        case 6: { if (tag !== 48) break; m.schemaVer = r.int64(); continue; }
+        case 6: { if (tag !== 48) break; m.schemaVer = r.int64Saturating(); continue; }
         case 7: { if (tag !== 58) break; const outer = r.enter(); if (m.tableRegions === EMPTY_LIST) m.tableRegions = []; (m.tableRegions as TableRegions[]).push(TableRegions.merge(new TableRegions(), r)); r.leave(outer); continue; }
         case 8: { if (tag !== 66) break; m.logId = r.string(); continue; }
         case 9: { if (tag !== 72) break; m.connectionId = r.uint64Big(); continue; }
@@ -705,6 +776,16 @@ export class BatchRequest {
     { const v = m.connectionId; if (v !== undefined && v !== 0n) { w.tag(72); w.big(v); } }
     { const v = m.connectionAlias; if (v !== undefined && v !== '') { w.tag(82); w.string(v); } }
     { const v = m.tableShardInfos; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(90); const at = w.begin(); TableShardInfos.write(v[i] as TableShardInfosInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      case 4: return RegionInfo;
+      case 7: return TableRegions;
+      case 11: return TableShardInfos;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BatchRequest {
@@ -767,6 +848,15 @@ export class BatchResponse {
     { const v = m.retryShards; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(42); const at = w.begin(); ShardInfo.write(v[i] as ShardInfoInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return kvrpcpb.ExecDetails;
+      case 4: return metapb.Region;
+      case 5: return ShardInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BatchResponse {
     return BatchResponse.merge(new BatchResponse(), r);
   }
@@ -820,7 +910,7 @@ export class StoreBatchTask {
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.ranges === EMPTY_LIST) m.ranges = []; (m.ranges as KeyRange[]).push(KeyRange.merge(new KeyRange(), r)); r.leave(outer); continue; }
         case 5: { if (tag !== 40) break; m.taskId = r.uint64(); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); if (m.versionedRanges === EMPTY_LIST) m.versionedRanges = []; (m.versionedRanges as VersionedKeyRange[]).push(VersionedKeyRange.merge(new VersionedKeyRange(), r)); r.leave(outer); continue; }
-        case 7: { if (tag !== 56) break; m.bucketsVersion = r.uint64(); continue; }
+        case 7: { if (tag !== 56) break; m.bucketsVersion = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -835,6 +925,16 @@ export class StoreBatchTask {
     { const v = m.taskId; if (v !== undefined && v !== 0) { w.tag(40); w.unsigned(v); } }
     { const v = m.versionedRanges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(50); const at = w.begin(); VersionedKeyRange.write(v[i] as VersionedKeyRangeInit, w); w.end(at); } } }
     { const v = m.bucketsVersion; if (v !== undefined && v !== 0) { w.tag(56); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.RegionEpoch;
+      case 3: return metapb.Peer;
+      case 4: return KeyRange;
+      case 6: return VersionedKeyRange;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): StoreBatchTask {
@@ -907,6 +1007,15 @@ export class StoreBatchTaskResponse {
     { const v = m.dataMergedIntoResponse; if (v !== undefined && v) { w.tag(56); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return errorpb.Error;
+      case 3: return kvrpcpb.LockInfo;
+      case 6: return kvrpcpb.ExecDetailsV2;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): StoreBatchTaskResponse {
     return StoreBatchTaskResponse.merge(new StoreBatchTaskResponse(), r);
   }
@@ -951,8 +1060,8 @@ export class DelegateRequest {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = kvrpcpb.Context.merge(m.context ?? new kvrpcpb.Context(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.startTs = r.uint64Big(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.ranges === EMPTY_LIST) m.ranges = []; (m.ranges as KeyRange[]).push(KeyRange.merge(new KeyRange(), r)); r.leave(outer); continue; }
-        case 4: { if (tag !== 32) break; m.memTableSequence = r.uint64(); continue; }
-        case 5: { if (tag !== 40) break; m.snapshotSequence = r.uint64(); continue; }
+        case 4: { if (tag !== 32) break; m.memTableSequence = r.uint64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.snapshotSequence = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -965,6 +1074,14 @@ export class DelegateRequest {
     { const v = m.ranges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); KeyRange.write(v[i] as KeyRangeInit, w); w.end(at); } } }
     { const v = m.memTableSequence; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
     { const v = m.snapshotSequence; if (v !== undefined && v !== 0) { w.tag(40); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      case 3: return KeyRange;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DelegateRequest {
@@ -1016,7 +1133,7 @@ export class DelegateResponse {
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.regionError = errorpb.Error.merge(m.regionError ?? new errorpb.Error(), r); r.leave(outer); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); m.locked = kvrpcpb.LockInfo.merge(m.locked ?? new kvrpcpb.LockInfo(), r); r.leave(outer); continue; }
         case 5: { if (tag !== 42) break; m.otherError = r.string(); continue; }
-        case 6: { if (tag !== 48) break; m.memTableSequence = r.uint64(); continue; }
+        case 6: { if (tag !== 48) break; m.memTableSequence = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -1030,6 +1147,14 @@ export class DelegateResponse {
     { const v = m.locked; if (v !== undefined) { w.tag(34); const at = w.begin(); kvrpcpb.LockInfo.write(v, w); w.end(at); } }
     { const v = m.otherError; if (v !== undefined && v !== '') { w.tag(42); w.string(v); } }
     { const v = m.memTableSequence; if (v !== undefined && v !== 0) { w.tag(48); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return errorpb.Error;
+      case 4: return kvrpcpb.LockInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DelegateResponse {

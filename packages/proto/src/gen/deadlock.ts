@@ -1,6 +1,6 @@
 // Generated from proto/deadlock.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 
 export const DeadlockRequestType = {
@@ -27,6 +27,8 @@ export class WaitForEntriesRequest {
 
   static write(_m: WaitForEntriesRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): WaitForEntriesRequest {
     return WaitForEntriesRequest.merge(new WaitForEntriesRequest(), r);
@@ -66,6 +68,13 @@ export class WaitForEntriesResponse {
 
   static write(m: WaitForEntriesResponseInit, w: Writer): void {
     { const v = m.entries; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); WaitForEntry.write(v[i] as WaitForEntryInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return WaitForEntry;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WaitForEntriesResponse {
@@ -117,7 +126,7 @@ export class WaitForEntry {
         case 3: { if (tag !== 24) break; m.keyHash = r.uint64Big(); continue; }
         case 4: { if (tag !== 34) break; m.key = r.bytes(); continue; }
         case 5: { if (tag !== 42) break; m.resourceGroupTag = r.bytes(); continue; }
-        case 6: { if (tag !== 48) break; m.waitTime = r.uint64(); continue; }
+        case 6: { if (tag !== 48) break; m.waitTime = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -132,6 +141,8 @@ export class WaitForEntry {
     { const v = m.resourceGroupTag; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
     { const v = m.waitTime; if (v !== undefined && v !== 0) { w.tag(48); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): WaitForEntry {
     return WaitForEntry.merge(new WaitForEntry(), r);
@@ -188,6 +199,8 @@ export class ReplaceLockByKeyItem {
     { const v = m.newLockTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ReplaceLockByKeyItem {
     return ReplaceLockByKeyItem.merge(new ReplaceLockByKeyItem(), r);
   }
@@ -226,6 +239,13 @@ export class ReplaceLocksByKeysRequest {
 
   static write(m: ReplaceLocksByKeysRequestInit, w: Writer): void {
     { const v = m.items; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); ReplaceLockByKeyItem.write(v[i] as ReplaceLockByKeyItemInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ReplaceLockByKeyItem;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ReplaceLocksByKeysRequest {
@@ -276,6 +296,14 @@ export class DeadlockRequest {
     { const v = m.tp; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.entry; if (v !== undefined) { w.tag(18); const at = w.begin(); WaitForEntry.write(v, w); w.end(at); } }
     { const v = m.replaceLocksByKeys; if (v !== undefined) { w.tag(26); const at = w.begin(); ReplaceLocksByKeysRequest.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return WaitForEntry;
+      case 3: return ReplaceLocksByKeysRequest;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DeadlockRequest {
@@ -331,6 +359,14 @@ export class DeadlockResponse {
     { const v = m.deadlockKeyHash; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.waitChain; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); WaitForEntry.write(v[i] as WaitForEntryInit, w); w.end(at); } } }
     { const v = m.deadlockKey; if (v !== undefined && v.length > 0) { w.tag(34); w.bytes(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return WaitForEntry;
+      case 3: return WaitForEntry;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DeadlockResponse {

@@ -1,6 +1,6 @@
 // Generated from proto/debugpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as eraftpb from './eraftpb.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
@@ -75,6 +75,8 @@ export class GetRequest {
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): GetRequest {
     return GetRequest.merge(new GetRequest(), r);
   }
@@ -114,6 +116,8 @@ export class GetResponse {
   static write(m: GetResponseInit, w: Writer): void {
     { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetResponse {
     return GetResponse.merge(new GetResponse(), r);
@@ -160,6 +164,8 @@ export class RaftLogRequest {
     { const v = m.logIndex; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RaftLogRequest {
     return RaftLogRequest.merge(new RaftLogRequest(), r);
   }
@@ -198,6 +204,13 @@ export class RaftLogResponse {
 
   static write(m: RaftLogResponseInit, w: Writer): void {
     { const v = m.entry; if (v !== undefined) { w.tag(10); const at = w.begin(); eraftpb.Entry.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return eraftpb.Entry;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RaftLogResponse {
@@ -239,6 +252,8 @@ export class RegionInfoRequest {
   static write(m: RegionInfoRequestInit, w: Writer): void {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RegionInfoRequest {
     return RegionInfoRequest.merge(new RegionInfoRequest(), r);
@@ -290,6 +305,15 @@ export class RegionInfoResponse {
     { const v = m.regionLocalState; if (v !== undefined) { w.tag(26); const at = w.begin(); raft_serverpb.RegionLocalState.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return raft_serverpb.RaftLocalState;
+      case 2: return raft_serverpb.RaftApplyState;
+      case 3: return raft_serverpb.RegionLocalState;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RegionInfoResponse {
     return RegionInfoResponse.merge(new RegionInfoResponse(), r);
   }
@@ -335,6 +359,13 @@ export class RegionSizeRequest {
     { const v = m.cfs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.string(v[i] as string); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RegionSizeRequest {
     return RegionSizeRequest.merge(new RegionSizeRequest(), r);
   }
@@ -375,6 +406,13 @@ export class RegionSizeResponse {
     { const v = m.entries; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); RegionSizeResponse_Entry.write(v[i] as RegionSizeResponse_EntryInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RegionSizeResponse_Entry;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RegionSizeResponse {
     return RegionSizeResponse.merge(new RegionSizeResponse(), r);
   }
@@ -408,7 +446,7 @@ export class RegionSizeResponse_Entry {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.cf = r.string(); continue; }
-        case 2: { if (tag !== 16) break; m.size = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.size = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -419,6 +457,8 @@ export class RegionSizeResponse_Entry {
     { const v = m.cf; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.size; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RegionSizeResponse_Entry {
     return RegionSizeResponse_Entry.merge(new RegionSizeResponse_Entry(), r);
@@ -470,6 +510,8 @@ export class ScanMvccRequest {
     { const v = m.limit; if (v !== undefined && v !== 0) { w.tag(24); w.unsignedSaturating(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ScanMvccRequest {
     return ScanMvccRequest.merge(new ScanMvccRequest(), r);
   }
@@ -513,6 +555,13 @@ export class ScanMvccResponse {
   static write(m: ScanMvccResponseInit, w: Writer): void {
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
     { const v = m.info; if (v !== undefined) { w.tag(18); const at = w.begin(); kvrpcpb.MvccInfo.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return kvrpcpb.MvccInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ScanMvccResponse {
@@ -580,6 +629,8 @@ export class CompactRequest {
     { const v = m.bottommostLevelCompaction; if (v !== undefined && v !== 0) { w.tag(48); w.signed(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): CompactRequest {
     return CompactRequest.merge(new CompactRequest(), r);
   }
@@ -609,6 +660,8 @@ export class CompactResponse {
 
   static write(_m: CompactResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CompactResponse {
     return CompactResponse.merge(new CompactResponse(), r);
@@ -655,6 +708,8 @@ export class InjectFailPointRequest {
     { const v = m.actions; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): InjectFailPointRequest {
     return InjectFailPointRequest.merge(new InjectFailPointRequest(), r);
   }
@@ -684,6 +739,8 @@ export class InjectFailPointResponse {
 
   static write(_m: InjectFailPointResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): InjectFailPointResponse {
     return InjectFailPointResponse.merge(new InjectFailPointResponse(), r);
@@ -725,6 +782,8 @@ export class RecoverFailPointRequest {
     { const v = m.name; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RecoverFailPointRequest {
     return RecoverFailPointRequest.merge(new RecoverFailPointRequest(), r);
   }
@@ -755,6 +814,8 @@ export class RecoverFailPointResponse {
   static write(_m: RecoverFailPointResponseInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RecoverFailPointResponse {
     return RecoverFailPointResponse.merge(new RecoverFailPointResponse(), r);
   }
@@ -784,6 +845,8 @@ export class ListFailPointsRequest {
 
   static write(_m: ListFailPointsRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ListFailPointsRequest {
     return ListFailPointsRequest.merge(new ListFailPointsRequest(), r);
@@ -823,6 +886,13 @@ export class ListFailPointsResponse {
 
   static write(m: ListFailPointsResponseInit, w: Writer): void {
     { const v = m.entries; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); ListFailPointsResponse_Entry.write(v[i] as ListFailPointsResponse_EntryInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ListFailPointsResponse_Entry;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ListFailPointsResponse {
@@ -870,6 +940,8 @@ export class ListFailPointsResponse_Entry {
     { const v = m.actions; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ListFailPointsResponse_Entry {
     return ListFailPointsResponse_Entry.merge(new ListFailPointsResponse_Entry(), r);
   }
@@ -909,6 +981,8 @@ export class GetMetricsRequest {
   static write(m: GetMetricsRequestInit, w: Writer): void {
     { const v = m.all; if (v !== undefined && v) { w.tag(8); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetMetricsRequest {
     return GetMetricsRequest.merge(new GetMetricsRequest(), r);
@@ -970,6 +1044,8 @@ export class GetMetricsResponse {
     { const v = m.storeId; if (v !== undefined && v !== 0) { w.tag(40); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): GetMetricsResponse {
     return GetMetricsResponse.merge(new GetMetricsResponse(), r);
   }
@@ -1010,6 +1086,8 @@ export class RegionConsistencyCheckRequest {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RegionConsistencyCheckRequest {
     return RegionConsistencyCheckRequest.merge(new RegionConsistencyCheckRequest(), r);
   }
@@ -1039,6 +1117,8 @@ export class RegionConsistencyCheckResponse {
 
   static write(_m: RegionConsistencyCheckResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RegionConsistencyCheckResponse {
     return RegionConsistencyCheckResponse.merge(new RegionConsistencyCheckResponse(), r);
@@ -1090,6 +1170,8 @@ export class ModifyTikvConfigRequest {
     { const v = m.configValue; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ModifyTikvConfigRequest {
     return ModifyTikvConfigRequest.merge(new ModifyTikvConfigRequest(), r);
   }
@@ -1119,6 +1201,8 @@ export class ModifyTikvConfigResponse {
 
   static write(_m: ModifyTikvConfigResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ModifyTikvConfigResponse {
     return ModifyTikvConfigResponse.merge(new ModifyTikvConfigResponse(), r);
@@ -1165,6 +1249,8 @@ export class Property {
     { const v = m.value; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Property {
     return Property.merge(new Property(), r);
   }
@@ -1204,6 +1290,8 @@ export class GetRegionPropertiesRequest {
   static write(m: GetRegionPropertiesRequestInit, w: Writer): void {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetRegionPropertiesRequest {
     return GetRegionPropertiesRequest.merge(new GetRegionPropertiesRequest(), r);
@@ -1245,6 +1333,13 @@ export class GetRegionPropertiesResponse {
     { const v = m.props; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); Property.write(v[i] as PropertyInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Property;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetRegionPropertiesResponse {
     return GetRegionPropertiesResponse.merge(new GetRegionPropertiesResponse(), r);
   }
@@ -1274,6 +1369,8 @@ export class GetStoreInfoRequest {
 
   static write(_m: GetStoreInfoRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetStoreInfoRequest {
     return GetStoreInfoRequest.merge(new GetStoreInfoRequest(), r);
@@ -1320,6 +1417,8 @@ export class GetStoreInfoResponse {
     { const v = m.apiVersion; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): GetStoreInfoResponse {
     return GetStoreInfoResponse.merge(new GetStoreInfoResponse(), r);
   }
@@ -1349,6 +1448,8 @@ export class GetClusterInfoRequest {
 
   static write(_m: GetClusterInfoRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetClusterInfoRequest {
     return GetClusterInfoRequest.merge(new GetClusterInfoRequest(), r);
@@ -1390,6 +1491,8 @@ export class GetClusterInfoResponse {
     { const v = m.clusterId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): GetClusterInfoResponse {
     return GetClusterInfoResponse.merge(new GetClusterInfoResponse(), r);
   }
@@ -1419,6 +1522,8 @@ export class GetAllRegionsInStoreRequest {
 
   static write(_m: GetAllRegionsInStoreRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetAllRegionsInStoreRequest {
     return GetAllRegionsInStoreRequest.merge(new GetAllRegionsInStoreRequest(), r);
@@ -1468,6 +1573,13 @@ export class GetAllRegionsInStoreResponse {
     { const v = m.regions; if (v !== undefined && v.length > 0) { w.tag(10); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetAllRegionsInStoreResponse {
     return GetAllRegionsInStoreResponse.merge(new GetAllRegionsInStoreResponse(), r);
   }
@@ -1508,6 +1620,8 @@ export class ResetToVersionRequest {
     { const v = m.ts; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ResetToVersionRequest {
     return ResetToVersionRequest.merge(new ResetToVersionRequest(), r);
   }
@@ -1537,6 +1651,8 @@ export class ResetToVersionResponse {
 
   static write(_m: ResetToVersionResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ResetToVersionResponse {
     return ResetToVersionResponse.merge(new ResetToVersionResponse(), r);
@@ -1583,6 +1699,8 @@ export class GetRangePropertiesRequest {
     { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): GetRangePropertiesRequest {
     return GetRangePropertiesRequest.merge(new GetRangePropertiesRequest(), r);
   }
@@ -1621,6 +1739,13 @@ export class GetRangePropertiesResponse {
 
   static write(m: GetRangePropertiesResponseInit, w: Writer): void {
     { const v = m.properties; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); GetRangePropertiesResponse_RangeProperty.write(v[i] as GetRangePropertiesResponse_RangePropertyInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return GetRangePropertiesResponse_RangeProperty;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetRangePropertiesResponse {
@@ -1667,6 +1792,8 @@ export class GetRangePropertiesResponse_RangeProperty {
     { const v = m.key; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.value; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetRangePropertiesResponse_RangeProperty {
     return GetRangePropertiesResponse_RangeProperty.merge(new GetRangePropertiesResponse_RangeProperty(), r);
@@ -1738,6 +1865,13 @@ export class FlashbackToVersionRequest {
     { const v = m.commitTs; if (v !== undefined && v !== 0n) { w.tag(56); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): FlashbackToVersionRequest {
     return FlashbackToVersionRequest.merge(new FlashbackToVersionRequest(), r);
   }
@@ -1777,6 +1911,8 @@ export class FlashbackToVersionResponse {
   static write(m: FlashbackToVersionResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): FlashbackToVersionResponse {
     return FlashbackToVersionResponse.merge(new FlashbackToVersionResponse(), r);
@@ -1827,6 +1963,8 @@ export class GetRegionReadProgressRequest {
     { const v = m.logLocks; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
     { const v = m.minStartTs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetRegionReadProgressRequest {
     return GetRegionReadProgressRequest.merge(new GetRegionReadProgressRequest(), r);
@@ -1931,8 +2069,8 @@ export class GetRegionReadProgressResponse {
         case 12: { if (tag !== 96) break; m.resolverTrackedIndex = r.uint64(); continue; }
         case 13: { if (tag !== 104) break; m.resolverExist = r.bool(); continue; }
         case 14: { if (tag !== 112) break; m.resolverStopped = r.bool(); continue; }
-        case 16: { if (tag !== 128) break; m.numLocks = r.uint64(); continue; }
-        case 17: { if (tag !== 136) break; m.numTransactions = r.uint64(); continue; }
+        case 16: { if (tag !== 128) break; m.numLocks = r.uint64Saturating(); continue; }
+        case 17: { if (tag !== 136) break; m.numTransactions = r.uint64Saturating(); continue; }
         case 15: { if (tag !== 122) break; m.error = r.string(); continue; }
       }
       r.skip(tag);
@@ -1962,6 +2100,8 @@ export class GetRegionReadProgressResponse {
     { const v = m.numTransactions; if (v !== undefined && v !== 0) { w.tag(136); w.unsigned(v); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(122); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetRegionReadProgressResponse {
     return GetRegionReadProgressResponse.merge(new GetRegionReadProgressResponse(), r);

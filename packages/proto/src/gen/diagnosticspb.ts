@@ -1,5 +1,5 @@
 // Generated from proto/diagnosticspb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 
 export const LogLevel = {
@@ -51,8 +51,8 @@ export class SearchLogRequest {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.startTime = r.int64(); continue; }
-        case 2: { if (tag !== 16) break; m.endTime = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.startTime = r.int64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.endTime = r.int64Saturating(); continue; }
         case 3: {
           if (tag !== 24 && tag !== 26) break;
           if (m.levels === EMPTY_LIST) m.levels = [];
@@ -76,6 +76,14 @@ export class SearchLogRequest {
     { const v = m.levels; if (v !== undefined && v.length > 0) { w.tag(26); const at = w.begin(); for (let i = 0; i < v.length; i++) w.signed(v[i] as number); w.end(at); } }
     { const v = m.patterns; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); w.string(v[i] as string); } } }
     { const v = m.target; if (v !== undefined && v !== 0) { w.tag(40); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return 'varints';
+      case 4: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SearchLogRequest {
@@ -125,6 +133,13 @@ export class SearchLogResponse {
     { const v = m.messages; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); LogMessage.write(v[i] as LogMessageInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return LogMessage;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SearchLogResponse {
     return SearchLogResponse.merge(new SearchLogResponse(), r);
   }
@@ -160,7 +175,7 @@ export class LogMessage {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.time = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.time = r.int64Saturating(); continue; }
         case 2: { if (tag !== 16) break; m.level = r.int32(); continue; }
         case 3: { if (tag !== 26) break; m.message = r.string(); continue; }
       }
@@ -174,6 +189,8 @@ export class LogMessage {
     { const v = m.level; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
     { const v = m.message; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): LogMessage {
     return LogMessage.merge(new LogMessage(), r);
@@ -214,6 +231,8 @@ export class ServerInfoRequest {
   static write(m: ServerInfoRequestInit, w: Writer): void {
     { const v = m.tp; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ServerInfoRequest {
     return ServerInfoRequest.merge(new ServerInfoRequest(), r);
@@ -259,6 +278,8 @@ export class ServerInfoPair {
     { const v = m.key; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.value; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ServerInfoPair {
     return ServerInfoPair.merge(new ServerInfoPair(), r);
@@ -310,6 +331,13 @@ export class ServerInfoItem {
     { const v = m.pairs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); ServerInfoPair.write(v[i] as ServerInfoPairInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return ServerInfoPair;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ServerInfoItem {
     return ServerInfoItem.merge(new ServerInfoItem(), r);
   }
@@ -348,6 +376,13 @@ export class ServerInfoResponse {
 
   static write(m: ServerInfoResponseInit, w: Writer): void {
     { const v = m.items; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); ServerInfoItem.write(v[i] as ServerInfoItemInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ServerInfoItem;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ServerInfoResponse {

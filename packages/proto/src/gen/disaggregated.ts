@@ -1,6 +1,6 @@
 // Generated from proto/disaggregated.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import * as apipb from './apipb.ts';
 import * as coprocessor from './coprocessor.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
@@ -41,6 +41,15 @@ export class S3LockResult {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Success;
+      case 2: return NotOwner;
+      case 3: return Conflict;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): S3LockResult {
     return S3LockResult.merge(new S3LockResult(), r);
   }
@@ -71,6 +80,8 @@ export class Success {
   static write(_m: SuccessInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Success {
     return Success.merge(new Success(), r);
   }
@@ -100,6 +111,8 @@ export class NotOwner {
 
   static write(_m: NotOwnerInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): NotOwner {
     return NotOwner.merge(new NotOwner(), r);
@@ -141,6 +154,8 @@ export class Conflict {
     { const v = m.reason; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Conflict {
     return Conflict.merge(new Conflict(), r);
   }
@@ -177,8 +192,8 @@ export class TryAddLockRequest {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.dataFileKey = r.bytes(); continue; }
-        case 3: { if (tag !== 24) break; m.lockStoreId = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.lockSeq = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.lockStoreId = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.lockSeq = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -190,6 +205,8 @@ export class TryAddLockRequest {
     { const v = m.lockStoreId; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.lockSeq; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TryAddLockRequest {
     return TryAddLockRequest.merge(new TryAddLockRequest(), r);
@@ -229,6 +246,13 @@ export class TryAddLockResponse {
 
   static write(m: TryAddLockResponseInit, w: Writer): void {
     { const v = m.result; if (v !== undefined) { w.tag(10); const at = w.begin(); S3LockResult.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return S3LockResult;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TryAddLockResponse {
@@ -271,6 +295,8 @@ export class TryMarkDeleteRequest {
     { const v = m.dataFileKey; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): TryMarkDeleteRequest {
     return TryMarkDeleteRequest.merge(new TryMarkDeleteRequest(), r);
   }
@@ -311,6 +337,13 @@ export class TryMarkDeleteResponse {
     { const v = m.result; if (v !== undefined) { w.tag(10); const at = w.begin(); S3LockResult.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return S3LockResult;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TryMarkDeleteResponse {
     return TryMarkDeleteResponse.merge(new TryMarkDeleteResponse(), r);
   }
@@ -340,6 +373,8 @@ export class GetDisaggConfigRequest {
 
   static write(_m: GetDisaggConfigRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetDisaggConfigRequest {
     return GetDisaggConfigRequest.merge(new GetDisaggConfigRequest(), r);
@@ -391,6 +426,8 @@ export class DisaggS3Config {
     { const v = m.endpoint; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): DisaggS3Config {
     return DisaggS3Config.merge(new DisaggS3Config(), r);
   }
@@ -429,6 +466,13 @@ export class GetDisaggConfigResponse {
 
   static write(m: GetDisaggConfigResponseInit, w: Writer): void {
     { const v = m.s3Config; if (v !== undefined) { w.tag(10); const at = w.begin(); DisaggS3Config.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return DisaggS3Config;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetDisaggConfigResponse {
@@ -491,11 +535,11 @@ export class DisaggTaskMeta {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.startTs = r.uint64Big(); continue; }
-        case 9: { if (tag !== 72) break; m.gatherId = r.int64(); continue; }
+        case 9: { if (tag !== 72) break; m.gatherId = r.int64Saturating(); continue; }
         case 2: { if (tag !== 16) break; m.queryTs = r.uint64Big(); continue; }
-        case 3: { if (tag !== 24) break; m.serverId = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.localQueryId = r.uint64(); continue; }
-        case 5: { if (tag !== 40) break; m.taskId = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.serverId = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.localQueryId = r.uint64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.taskId = r.int64Saturating(); continue; }
         case 6: { if (tag !== 50) break; m.executorId = r.string(); continue; }
         case 7: { if (tag !== 56) break; m.keyspace = { kind: 'keyspaceId', value: r.uint32() }; continue; }
         case 12: { if (tag !== 98) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
@@ -526,6 +570,13 @@ export class DisaggTaskMeta {
     { const v = m.apiVersion; if (v !== undefined && v !== 0) { w.tag(64); w.signed(v); } }
     { const v = m.connectionId; if (v !== undefined && v !== 0n) { w.tag(80); w.big(v); } }
     { const v = m.connectionAlias; if (v !== undefined && v !== '') { w.tag(90); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 12: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DisaggTaskMeta {
@@ -572,6 +623,8 @@ export class DisaggReadError {
     { const v = m.code; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.msg; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): DisaggReadError {
     return DisaggReadError.merge(new DisaggReadError(), r);
@@ -622,6 +675,15 @@ export class EstablishDisaggTaskError {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ErrorRegion;
+      case 2: return ErrorLocked;
+      case 99: return ErrorOther;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): EstablishDisaggTaskError {
     return EstablishDisaggTaskError.merge(new EstablishDisaggTaskError(), r);
   }
@@ -658,9 +720,9 @@ export class ErrorRegion {
         case 2: {
           if (tag !== 16 && tag !== 18) break;
           if (m.regionIds === EMPTY_LIST) m.regionIds = [];
-          if (tag === 16) { (m.regionIds as number[]).push(r.uint64()); continue; }
+          if (tag === 16) { (m.regionIds as number[]).push(r.uint64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.regionIds as number[]).push(r.uint64());
+          while (r.position < r.limit) (m.regionIds as number[]).push(r.uint64Saturating());
           r.leave(outer);
           continue;
         }
@@ -673,6 +735,13 @@ export class ErrorRegion {
   static write(m: ErrorRegionInit, w: Writer): void {
     { const v = m.msg; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.regionIds; if (v !== undefined && v.length > 0) { w.tag(18); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ErrorRegion {
@@ -720,6 +789,13 @@ export class ErrorLocked {
     { const v = m.locked; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); kvrpcpb.LockInfo.write(v[i] as kvrpcpb.LockInfoInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return kvrpcpb.LockInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ErrorLocked {
     return ErrorLocked.merge(new ErrorLocked(), r);
   }
@@ -764,6 +840,8 @@ export class ErrorOther {
     { const v = m.code; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.msg; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ErrorOther {
     return ErrorOther.merge(new ErrorOther(), r);
@@ -816,7 +894,7 @@ export class EstablishDisaggTaskRequest {
         case 2: { if (tag !== 18) break; m.address = r.string(); continue; }
         case 3: { if (tag !== 24) break; m.timeoutS = r.int64Saturating(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.regions === EMPTY_LIST) m.regions = []; (m.regions as coprocessor.RegionInfo[]).push(coprocessor.RegionInfo.merge(new coprocessor.RegionInfo(), r)); r.leave(outer); continue; }
-        case 5: { if (tag !== 40) break; m.schemaVer = r.int64(); continue; }
+        case 5: { if (tag !== 40) break; m.schemaVer = r.int64Saturating(); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); if (m.tableRegions === EMPTY_LIST) m.tableRegions = []; (m.tableRegions as coprocessor.TableRegions[]).push(coprocessor.TableRegions.merge(new coprocessor.TableRegions(), r)); r.leave(outer); continue; }
         case 7: { if (tag !== 58) break; m.encodedPlan = r.bytes(); continue; }
       }
@@ -833,6 +911,15 @@ export class EstablishDisaggTaskRequest {
     { const v = m.schemaVer; if (v !== undefined && v !== 0) { w.tag(40); w.signed(v); } }
     { const v = m.tableRegions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(50); const at = w.begin(); coprocessor.TableRegions.write(v[i] as coprocessor.TableRegionsInit, w); w.end(at); } } }
     { const v = m.encodedPlan; if (v !== undefined && v.length > 0) { w.tag(58); w.bytes(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return DisaggTaskMeta;
+      case 4: return coprocessor.RegionInfo;
+      case 6: return coprocessor.TableRegions;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): EstablishDisaggTaskRequest {
@@ -874,7 +961,7 @@ export class EstablishDisaggTaskResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.error = EstablishDisaggTaskError.merge(m.error ?? new EstablishDisaggTaskError(), r); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.storeId = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.storeId = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); m.snapshotId = DisaggTaskMeta.merge(m.snapshotId ?? new DisaggTaskMeta(), r); r.leave(outer); continue; }
         case 5: { if (tag !== 42) break; if (m.tables === EMPTY_LIST) m.tables = []; (m.tables as Uint8Array[]).push(r.bytes()); continue; }
       }
@@ -888,6 +975,15 @@ export class EstablishDisaggTaskResponse {
     { const v = m.storeId; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.snapshotId; if (v !== undefined) { w.tag(34); const at = w.begin(); DisaggTaskMeta.write(v, w); w.end(at); } }
     { const v = m.tables; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(42); w.bytes(v[i] as Uint8Array); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return EstablishDisaggTaskError;
+      case 4: return DisaggTaskMeta;
+      case 5: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): EstablishDisaggTaskResponse {
@@ -930,6 +1026,13 @@ export class CancelDisaggTaskRequest {
     { const v = m.meta; if (v !== undefined) { w.tag(10); const at = w.begin(); DisaggTaskMeta.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return DisaggTaskMeta;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CancelDisaggTaskRequest {
     return CancelDisaggTaskRequest.merge(new CancelDisaggTaskRequest(), r);
   }
@@ -959,6 +1062,8 @@ export class CancelDisaggTaskResponse {
 
   static write(_m: CancelDisaggTaskResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CancelDisaggTaskResponse {
     return CancelDisaggTaskResponse.merge(new CancelDisaggTaskResponse(), r);
@@ -999,14 +1104,14 @@ export class FetchDisaggPagesRequest {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.snapshotId = DisaggTaskMeta.merge(m.snapshotId ?? new DisaggTaskMeta(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.tableId = r.int64(); continue; }
-        case 3: { if (tag !== 24) break; m.segmentId = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.tableId = r.int64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.segmentId = r.uint64Saturating(); continue; }
         case 4: {
           if (tag !== 32 && tag !== 34) break;
           if (m.pageIds === EMPTY_LIST) m.pageIds = [];
-          if (tag === 32) { (m.pageIds as number[]).push(r.uint64()); continue; }
+          if (tag === 32) { (m.pageIds as number[]).push(r.uint64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.pageIds as number[]).push(r.uint64());
+          while (r.position < r.limit) (m.pageIds as number[]).push(r.uint64Saturating());
           r.leave(outer);
           continue;
         }
@@ -1021,6 +1126,14 @@ export class FetchDisaggPagesRequest {
     { const v = m.tableId; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
     { const v = m.segmentId; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.pageIds; if (v !== undefined && v.length > 0) { w.tag(34); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return DisaggTaskMeta;
+      case 4: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): FetchDisaggPagesRequest {
@@ -1076,6 +1189,16 @@ export class PagesPacket {
     { const v = m.pages; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.chunks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.summaries; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); w.bytes(v[i] as Uint8Array); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return DisaggReadError;
+      case 2: return 'list';
+      case 3: return 'list';
+      case 4: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PagesPacket {

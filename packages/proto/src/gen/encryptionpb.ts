@@ -1,6 +1,6 @@
 // Generated from proto/encryptionpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, EMPTY_MAP, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, EMPTY_MAP, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 
 export const EncryptionMethod = {
   UNKNOWN: 0,
@@ -44,6 +44,8 @@ export class EncryptionMeta {
     { const v = m.keyId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.iv; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): EncryptionMeta {
     return EncryptionMeta.merge(new EncryptionMeta(), r);
@@ -94,6 +96,8 @@ export class FileInfo {
     { const v = m.iv; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
     { const v = m.method; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): FileInfo {
     return FileInfo.merge(new FileInfo(), r);
@@ -153,6 +157,13 @@ export class FileDictionary {
     { const v = m.files; if (v !== undefined) { for (const [key, value] of v) { w.tag(10); const entry = w.begin(); w.tag(10); w.string(key); w.tag(18); const at = w.begin(); FileInfo.write(value, w); w.end(at); w.end(entry); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return { typeName: 'map entry', shapeOf: (n) => (n === 2 ? FileInfo : undefined) };
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): FileDictionary {
     return FileDictionary.merge(new FileDictionary(), r);
   }
@@ -193,7 +204,7 @@ export class DataKey {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.key = r.bytes(); continue; }
         case 2: { if (tag !== 16) break; m.method = r.int32(); continue; }
-        case 3: { if (tag !== 24) break; m.creationTime = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.creationTime = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 32) break; m.wasExposed = r.bool(); continue; }
       }
       r.skip(tag);
@@ -207,6 +218,8 @@ export class DataKey {
     { const v = m.creationTime; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.wasExposed; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): DataKey {
     return DataKey.merge(new DataKey(), r);
@@ -271,6 +284,13 @@ export class KeyDictionary {
     { const v = m.currentKeyId; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return { typeName: 'map entry', shapeOf: (n) => (n === 2 ? DataKey : undefined) };
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): KeyDictionary {
     return KeyDictionary.merge(new KeyDictionary(), r);
   }
@@ -320,6 +340,15 @@ export class MasterKey {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return MasterKeyPlaintext;
+      case 2: return MasterKeyFile;
+      case 3: return MasterKeyKms;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MasterKey {
     return MasterKey.merge(new MasterKey(), r);
   }
@@ -349,6 +378,8 @@ export class MasterKeyPlaintext {
 
   static write(_m: MasterKeyPlaintextInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): MasterKeyPlaintext {
     return MasterKeyPlaintext.merge(new MasterKeyPlaintext(), r);
@@ -389,6 +420,8 @@ export class MasterKeyFile {
   static write(m: MasterKeyFileInit, w: Writer): void {
     { const v = m.path; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): MasterKeyFile {
     return MasterKeyFile.merge(new MasterKeyFile(), r);
@@ -458,6 +491,15 @@ export class MasterKeyKms {
     { const v = m.azureKms; if (v !== undefined) { w.tag(42); const at = w.begin(); AzureKms.write(v, w); w.end(at); } }
     { const v = m.gcpKms; if (v !== undefined) { w.tag(50); const at = w.begin(); GcpKms.write(v, w); w.end(at); } }
     { const v = m.awsKms; if (v !== undefined) { w.tag(58); const at = w.begin(); AwsKms.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 5: return AzureKms;
+      case 6: return GcpKms;
+      case 7: return AwsKms;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MasterKeyKms {
@@ -540,6 +582,8 @@ export class AzureKms {
     { const v = m.clientCertificatePassword; if (v !== undefined && v !== '') { w.tag(74); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): AzureKms {
     return AzureKms.merge(new AzureKms(), r);
   }
@@ -579,6 +623,8 @@ export class GcpKms {
   static write(m: GcpKmsInit, w: Writer): void {
     { const v = m.credential; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GcpKms {
     return GcpKms.merge(new GcpKms(), r);
@@ -624,6 +670,8 @@ export class AwsKms {
     { const v = m.accessKey; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.secretAccessKey; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AwsKms {
     return AwsKms.merge(new AwsKms(), r);
@@ -700,6 +748,14 @@ export class EncryptedContent {
     { const v = m.ciphertextKey; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return { typeName: 'map entry' };
+      case 3: return MasterKey;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): EncryptedContent {
     return EncryptedContent.merge(new EncryptedContent(), r);
   }
@@ -762,6 +818,14 @@ export class FileEncryptionInfo {
     { const v = m.checksum; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return PlainTextDataKey;
+      case 2: return MasterKeyBased;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): FileEncryptionInfo {
     return FileEncryptionInfo.merge(new FileEncryptionInfo(), r);
   }
@@ -791,6 +855,8 @@ export class PlainTextDataKey {
 
   static write(_m: PlainTextDataKeyInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): PlainTextDataKey {
     return PlainTextDataKey.merge(new PlainTextDataKey(), r);
@@ -830,6 +896,13 @@ export class MasterKeyBased {
 
   static write(m: MasterKeyBasedInit, w: Writer): void {
     { const v = m.dataKeyEncryptedContent; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); EncryptedContent.write(v[i] as EncryptedContentInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return EncryptedContent;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MasterKeyBased {

@@ -1,6 +1,6 @@
 // Generated from proto/eraftpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 
 export const EntryType = {
   EntryNormal: 0,
@@ -102,6 +102,8 @@ export class Entry {
     { const v = m.syncLog; if (v !== undefined && v) { w.tag(40); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Entry {
     return Entry.merge(new Entry(), r);
   }
@@ -152,6 +154,13 @@ export class SnapshotMetadata {
     { const v = m.term; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ConfState;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SnapshotMetadata {
     return SnapshotMetadata.merge(new SnapshotMetadata(), r);
   }
@@ -195,6 +204,13 @@ export class Snapshot {
   static write(m: SnapshotInit, w: Writer): void {
     { const v = m.data; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
     { const v = m.metadata; if (v !== undefined) { w.tag(18); const at = w.begin(); SnapshotMetadata.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return SnapshotMetadata;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Snapshot {
@@ -285,8 +301,8 @@ export class Message {
         case 10: { if (tag !== 80) break; m.reject = r.bool(); continue; }
         case 11: { if (tag !== 88) break; m.rejectHint = r.uint64(); continue; }
         case 12: { if (tag !== 98) break; m.context = r.bytes(); continue; }
-        case 14: { if (tag !== 112) break; m.deprecatedPriority = r.uint64(); continue; }
-        case 16: { if (tag !== 128) break; m.priority = r.int64(); continue; }
+        case 14: { if (tag !== 112) break; m.deprecatedPriority = r.uint64Saturating(); continue; }
+        case 16: { if (tag !== 128) break; m.priority = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -310,6 +326,14 @@ export class Message {
     { const v = m.context; if (v !== undefined && v.length > 0) { w.tag(98); w.bytes(v); } }
     { const v = m.deprecatedPriority; if (v !== undefined && v !== 0) { w.tag(112); w.unsigned(v); } }
     { const v = m.priority; if (v !== undefined && v !== 0) { w.tag(128); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 7: return Entry;
+      case 9: return Snapshot;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Message {
@@ -361,6 +385,8 @@ export class HardState {
     { const v = m.vote; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.commit; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): HardState {
     return HardState.merge(new HardState(), r);
@@ -454,6 +480,16 @@ export class ConfState {
     { const v = m.autoLeave; if (v !== undefined && v) { w.tag(40); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      case 2: return 'varints';
+      case 3: return 'varints';
+      case 4: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ConfState {
     return ConfState.merge(new ConfState(), r);
   }
@@ -509,6 +545,8 @@ export class ConfChange {
     { const v = m.id; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ConfChange {
     return ConfChange.merge(new ConfChange(), r);
   }
@@ -553,6 +591,8 @@ export class ConfChangeSingle {
     { const v = m.changeType; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.nodeId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ConfChangeSingle {
     return ConfChangeSingle.merge(new ConfChangeSingle(), r);
@@ -602,6 +642,13 @@ export class ConfChangeV2 {
     { const v = m.transition; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.changes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); ConfChangeSingle.write(v[i] as ConfChangeSingleInit, w); w.end(at); } } }
     { const v = m.context; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return ConfChangeSingle;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ConfChangeV2 {

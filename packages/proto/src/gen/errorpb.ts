@@ -1,6 +1,6 @@
 // Generated from proto/errorpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import * as metapb from './metapb.ts';
 
 export interface NotLeaderInit {
@@ -33,6 +33,13 @@ export class NotLeader {
   static write(m: NotLeaderInit, w: Writer): void {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.leader; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Peer.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.Peer;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): NotLeader {
@@ -75,6 +82,8 @@ export class IsWitness {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): IsWitness {
     return IsWitness.merge(new IsWitness(), r);
   }
@@ -107,7 +116,7 @@ export class BucketVersionNotMatch {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.version = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.version = r.uint64Saturating(); continue; }
         case 2: { if (tag !== 18) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
       }
       r.skip(tag);
@@ -118,6 +127,13 @@ export class BucketVersionNotMatch {
   static write(m: BucketVersionNotMatchInit, w: Writer): void {
     { const v = m.version; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.keys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.bytes(v[i] as Uint8Array); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BucketVersionNotMatch {
@@ -173,6 +189,13 @@ export class DiskFull {
     { const v = m.reason; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DiskFull {
     return DiskFull.merge(new DiskFull(), r);
   }
@@ -218,6 +241,8 @@ export class StoreNotMatch {
     { const v = m.actualStoreId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): StoreNotMatch {
     return StoreNotMatch.merge(new StoreNotMatch(), r);
   }
@@ -258,6 +283,8 @@ export class RegionNotFound {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RegionNotFound {
     return RegionNotFound.merge(new RegionNotFound(), r);
   }
@@ -297,6 +324,8 @@ export class RegionNotInitialized {
   static write(m: RegionNotInitializedInit, w: Writer): void {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RegionNotInitialized {
     return RegionNotInitialized.merge(new RegionNotInitialized(), r);
@@ -353,6 +382,8 @@ export class KeyNotInRegion {
     { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(34); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): KeyNotInRegion {
     return KeyNotInRegion.merge(new KeyNotInRegion(), r);
   }
@@ -391,6 +422,13 @@ export class EpochNotMatch {
 
   static write(m: EpochNotMatchInit, w: Writer): void {
     { const v = m.currentRegions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); metapb.Region.write(v[i] as metapb.RegionInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): EpochNotMatch {
@@ -448,6 +486,8 @@ export class ServerIsBusy {
     { const v = m.appliedIndex; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ServerIsBusy {
     return ServerIsBusy.merge(new ServerIsBusy(), r);
   }
@@ -477,6 +517,8 @@ export class StaleCommand {
 
   static write(_m: StaleCommandInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): StaleCommand {
     return StaleCommand.merge(new StaleCommand(), r);
@@ -511,7 +553,7 @@ export class RaftEntryTooLarge {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.regionId = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.entrySize = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.entrySize = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -522,6 +564,8 @@ export class RaftEntryTooLarge {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.entrySize; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RaftEntryTooLarge {
     return RaftEntryTooLarge.merge(new RaftEntryTooLarge(), r);
@@ -552,6 +596,8 @@ export class MaxTimestampNotSynced {
 
   static write(_m: MaxTimestampNotSyncedInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): MaxTimestampNotSynced {
     return MaxTimestampNotSynced.merge(new MaxTimestampNotSynced(), r);
@@ -598,6 +644,8 @@ export class ReadIndexNotReady {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ReadIndexNotReady {
     return ReadIndexNotReady.merge(new ReadIndexNotReady(), r);
   }
@@ -637,6 +685,8 @@ export class ProposalInMergingMode {
   static write(m: ProposalInMergingModeInit, w: Writer): void {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ProposalInMergingMode {
     return ProposalInMergingMode.merge(new ProposalInMergingMode(), r);
@@ -688,6 +738,8 @@ export class DataIsNotReady {
     { const v = m.safeTs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): DataIsNotReady {
     return DataIsNotReady.merge(new DataIsNotReady(), r);
   }
@@ -727,6 +779,8 @@ export class RecoveryInProgress {
   static write(m: RecoveryInProgressInit, w: Writer): void {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RecoveryInProgress {
     return RecoveryInProgress.merge(new RecoveryInProgress(), r);
@@ -773,6 +827,8 @@ export class FlashbackInProgress {
     { const v = m.flashbackStartTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): FlashbackInProgress {
     return FlashbackInProgress.merge(new FlashbackInProgress(), r);
   }
@@ -812,6 +868,8 @@ export class FlashbackNotPrepared {
   static write(m: FlashbackNotPreparedInit, w: Writer): void {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): FlashbackNotPrepared {
     return FlashbackNotPrepared.merge(new FlashbackNotPrepared(), r);
@@ -858,6 +916,8 @@ export class MismatchPeerId {
     { const v = m.storePeerId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): MismatchPeerId {
     return MismatchPeerId.merge(new MismatchPeerId(), r);
   }
@@ -897,6 +957,8 @@ export class UndeterminedResult {
   static write(m: UndeterminedResultInit, w: Writer): void {
     { const v = m.message; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): UndeterminedResult {
     return UndeterminedResult.merge(new UndeterminedResult(), r);
@@ -1041,6 +1103,33 @@ export class Error {
     { const v = m.mismatchPeerId; if (v !== undefined) { w.tag(162); const at = w.begin(); MismatchPeerId.write(v, w); w.end(at); } }
     { const v = m.bucketVersionNotMatch; if (v !== undefined) { w.tag(170); const at = w.begin(); BucketVersionNotMatch.write(v, w); w.end(at); } }
     { const v = m.undeterminedResult; if (v !== undefined) { w.tag(178); const at = w.begin(); UndeterminedResult.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return NotLeader;
+      case 3: return RegionNotFound;
+      case 4: return KeyNotInRegion;
+      case 5: return EpochNotMatch;
+      case 6: return ServerIsBusy;
+      case 7: return StaleCommand;
+      case 8: return StoreNotMatch;
+      case 9: return RaftEntryTooLarge;
+      case 10: return MaxTimestampNotSynced;
+      case 11: return ReadIndexNotReady;
+      case 12: return ProposalInMergingMode;
+      case 13: return DataIsNotReady;
+      case 14: return RegionNotInitialized;
+      case 15: return DiskFull;
+      case 16: return RecoveryInProgress;
+      case 17: return FlashbackInProgress;
+      case 18: return FlashbackNotPrepared;
+      case 19: return IsWitness;
+      case 20: return MismatchPeerId;
+      case 21: return BucketVersionNotMatch;
+      case 22: return UndeterminedResult;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Error {

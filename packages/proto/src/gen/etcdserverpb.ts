@@ -1,6 +1,6 @@
 // Generated from proto/etcdserverpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as authpb from './authpb.ts';
 import * as mvccpb from './mvccpb.ts';
@@ -40,7 +40,7 @@ export class ResponseHeader {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.clusterId = r.uint64Big(); continue; }
         case 2: { if (tag !== 16) break; m.memberId = r.uint64Big(); continue; }
-        case 3: { if (tag !== 24) break; m.revision = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.revision = r.int64Saturating(); continue; }
         case 4: { if (tag !== 32) break; m.raftTerm = r.uint64(); continue; }
       }
       r.skip(tag);
@@ -54,6 +54,8 @@ export class ResponseHeader {
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
     { const v = m.raftTerm; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ResponseHeader {
     return ResponseHeader.merge(new ResponseHeader(), r);
@@ -123,15 +125,15 @@ export class RangeRequest {
         case 1: { if (tag !== 10) break; m.key = r.bytes(); continue; }
         case 2: { if (tag !== 18) break; m.rangeEnd = r.bytes(); continue; }
         case 3: { if (tag !== 24) break; m.limit = r.int64Saturating(); continue; }
-        case 4: { if (tag !== 32) break; m.revision = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.revision = r.int64Saturating(); continue; }
         case 5: { if (tag !== 40) break; m.sortOrder = r.int32(); continue; }
         case 6: { if (tag !== 48) break; m.sortTarget = r.int32(); continue; }
         case 7: { if (tag !== 56) break; m.serializable = r.bool(); continue; }
         case 8: { if (tag !== 64) break; m.keysOnly = r.bool(); continue; }
         case 9: { if (tag !== 72) break; m.countOnly = r.bool(); continue; }
-        case 10: { if (tag !== 80) break; m.minModRevision = r.int64(); continue; }
+        case 10: { if (tag !== 80) break; m.minModRevision = r.int64Saturating(); continue; }
         case 11: { if (tag !== 88) break; m.maxModRevision = r.int64Saturating(); continue; }
-        case 12: { if (tag !== 96) break; m.minCreateRevision = r.int64(); continue; }
+        case 12: { if (tag !== 96) break; m.minCreateRevision = r.int64Saturating(); continue; }
         case 13: { if (tag !== 104) break; m.maxCreateRevision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
@@ -154,6 +156,8 @@ export class RangeRequest {
     { const v = m.minCreateRevision; if (v !== undefined && v !== 0) { w.tag(96); w.signed(v); } }
     { const v = m.maxCreateRevision; if (v !== undefined && v !== 0) { w.tag(104); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RangeRequest {
     return RangeRequest.merge(new RangeRequest(), r);
@@ -214,7 +218,7 @@ export class RangeResponse {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.kvs === EMPTY_LIST) m.kvs = []; (m.kvs as mvccpb.KeyValue[]).push(mvccpb.KeyValue.merge(new mvccpb.KeyValue(), r)); r.leave(outer); continue; }
         case 3: { if (tag !== 24) break; m.more = r.bool(); continue; }
-        case 4: { if (tag !== 32) break; m.count = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.count = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -226,6 +230,14 @@ export class RangeResponse {
     { const v = m.kvs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); mvccpb.KeyValue.write(v[i] as mvccpb.KeyValueInit, w); w.end(at); } } }
     { const v = m.more; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
     { const v = m.count; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return mvccpb.KeyValue;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RangeResponse {
@@ -293,6 +305,8 @@ export class PutRequest {
     { const v = m.ignoreLease; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): PutRequest {
     return PutRequest.merge(new PutRequest(), r);
   }
@@ -336,6 +350,14 @@ export class PutResponse {
   static write(m: PutResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.prevKv; if (v !== undefined) { w.tag(18); const at = w.begin(); mvccpb.KeyValue.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return mvccpb.KeyValue;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PutResponse {
@@ -388,6 +410,8 @@ export class DeleteRangeRequest {
     { const v = m.prevKv; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): DeleteRangeRequest {
     return DeleteRangeRequest.merge(new DeleteRangeRequest(), r);
   }
@@ -424,7 +448,7 @@ export class DeleteRangeResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.deleted = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.deleted = r.int64Saturating(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.prevKvs === EMPTY_LIST) m.prevKvs = []; (m.prevKvs as mvccpb.KeyValue[]).push(mvccpb.KeyValue.merge(new mvccpb.KeyValue(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -436,6 +460,14 @@ export class DeleteRangeResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.deleted; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
     { const v = m.prevKvs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); mvccpb.KeyValue.write(v[i] as mvccpb.KeyValueInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 3: return mvccpb.KeyValue;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DeleteRangeResponse {
@@ -486,6 +518,16 @@ export class RequestOp {
         case 'requestDeleteRange': { w.tag(26); const at = w.begin(); DeleteRangeRequest.write(request_.value, w); w.end(at); break; }
         case 'requestTxn': { w.tag(34); const at = w.begin(); TxnRequest.write(request_.value, w); w.end(at); break; }
       }
+    }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RangeRequest;
+      case 2: return PutRequest;
+      case 3: return DeleteRangeRequest;
+      case 4: return TxnRequest;
+      default: return undefined;
     }
   }
 
@@ -540,6 +582,16 @@ export class ResponseOp {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RangeResponse;
+      case 2: return PutResponse;
+      case 3: return DeleteRangeResponse;
+      case 4: return TxnResponse;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ResponseOp {
     return ResponseOp.merge(new ResponseOp(), r);
   }
@@ -584,9 +636,9 @@ export class Compare {
         case 1: { if (tag !== 8) break; m.result = r.int32(); continue; }
         case 2: { if (tag !== 16) break; m.target = r.int32(); continue; }
         case 3: { if (tag !== 26) break; m.key = r.bytes(); continue; }
-        case 4: { if (tag !== 32) break; m.targetUnion = { kind: 'version', value: r.int64() }; continue; }
-        case 5: { if (tag !== 40) break; m.targetUnion = { kind: 'createRevision', value: r.int64() }; continue; }
-        case 6: { if (tag !== 48) break; m.targetUnion = { kind: 'modRevision', value: r.int64() }; continue; }
+        case 4: { if (tag !== 32) break; m.targetUnion = { kind: 'version', value: r.int64Saturating() }; continue; }
+        case 5: { if (tag !== 40) break; m.targetUnion = { kind: 'createRevision', value: r.int64Saturating() }; continue; }
+        case 6: { if (tag !== 48) break; m.targetUnion = { kind: 'modRevision', value: r.int64Saturating() }; continue; }
         case 7: { if (tag !== 58) break; m.targetUnion = { kind: 'value', value: r.bytes() }; continue; }
         case 8: { if (tag !== 64) break; m.targetUnion = { kind: 'lease', value: r.int64Big() }; continue; }
         case 64: { if (tag !== 514) break; m.rangeEnd = r.bytes(); continue; }
@@ -612,6 +664,8 @@ export class Compare {
     }
     { const v = m.rangeEnd; if (v !== undefined && v.length > 0) { w.tag(514); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Compare {
     return Compare.merge(new Compare(), r);
@@ -682,6 +736,15 @@ export class TxnRequest {
     { const v = m.failure; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); RequestOp.write(v[i] as RequestOpInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Compare;
+      case 2: return RequestOp;
+      case 3: return RequestOp;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TxnRequest {
     return TxnRequest.merge(new TxnRequest(), r);
   }
@@ -732,6 +795,14 @@ export class TxnResponse {
     { const v = m.responses; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); ResponseOp.write(v[i] as ResponseOpInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 3: return ResponseOp;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TxnResponse {
     return TxnResponse.merge(new TxnResponse(), r);
   }
@@ -764,7 +835,7 @@ export class CompactionRequest {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.revision = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.revision = r.int64Saturating(); continue; }
         case 2: { if (tag !== 16) break; m.physical = r.bool(); continue; }
       }
       r.skip(tag);
@@ -776,6 +847,8 @@ export class CompactionRequest {
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.physical; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CompactionRequest {
     return CompactionRequest.merge(new CompactionRequest(), r);
@@ -817,6 +890,13 @@ export class CompactionResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CompactionResponse {
     return CompactionResponse.merge(new CompactionResponse(), r);
   }
@@ -847,6 +927,8 @@ export class HashRequest {
   static write(_m: HashRequestInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): HashRequest {
     return HashRequest.merge(new HashRequest(), r);
   }
@@ -876,7 +958,7 @@ export class HashKVRequest {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.revision = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.revision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -886,6 +968,8 @@ export class HashKVRequest {
   static write(m: HashKVRequestInit, w: Writer): void {
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): HashKVRequest {
     return HashKVRequest.merge(new HashKVRequest(), r);
@@ -924,7 +1008,7 @@ export class HashKVResponse {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.hash = r.uint32(); continue; }
-        case 3: { if (tag !== 24) break; m.compactRevision = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.compactRevision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -935,6 +1019,13 @@ export class HashKVResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.hash; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.compactRevision; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): HashKVResponse {
@@ -982,6 +1073,13 @@ export class HashResponse {
     { const v = m.hash; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): HashResponse {
     return HashResponse.merge(new HashResponse(), r);
   }
@@ -1011,6 +1109,8 @@ export class SnapshotRequest {
 
   static write(_m: SnapshotRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): SnapshotRequest {
     return SnapshotRequest.merge(new SnapshotRequest(), r);
@@ -1048,7 +1148,7 @@ export class SnapshotResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.remainingBytes = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.remainingBytes = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 26) break; m.blob = r.bytes(); continue; }
       }
       r.skip(tag);
@@ -1060,6 +1160,13 @@ export class SnapshotResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.remainingBytes; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.blob; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SnapshotResponse {
@@ -1108,6 +1215,15 @@ export class WatchRequest {
         case 'cancelRequest': { w.tag(18); const at = w.begin(); WatchCancelRequest.write(requestUnion_.value, w); w.end(at); break; }
         case 'progressRequest': { w.tag(26); const at = w.begin(); WatchProgressRequest.write(requestUnion_.value, w); w.end(at); break; }
       }
+    }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return WatchCreateRequest;
+      case 2: return WatchCancelRequest;
+      case 3: return WatchProgressRequest;
+      default: return undefined;
     }
   }
 
@@ -1163,7 +1279,7 @@ export class WatchCreateRequest {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.key = r.bytes(); continue; }
         case 2: { if (tag !== 18) break; m.rangeEnd = r.bytes(); continue; }
-        case 3: { if (tag !== 24) break; m.startRevision = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.startRevision = r.int64Saturating(); continue; }
         case 4: { if (tag !== 32) break; m.progressNotify = r.bool(); continue; }
         case 5: {
           if (tag !== 40 && tag !== 42) break;
@@ -1192,6 +1308,13 @@ export class WatchCreateRequest {
     { const v = m.prevKv; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
     { const v = m.watchId; if (v !== undefined && v !== 0) { w.tag(56); w.signed(v); } }
     { const v = m.fragment; if (v !== undefined && v) { w.tag(64); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 5: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WatchCreateRequest {
@@ -1241,6 +1364,8 @@ export class WatchCancelRequest {
     { const v = m.watchId; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): WatchCancelRequest {
     return WatchCancelRequest.merge(new WatchCancelRequest(), r);
   }
@@ -1270,6 +1395,8 @@ export class WatchProgressRequest {
 
   static write(_m: WatchProgressRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): WatchProgressRequest {
     return WatchProgressRequest.merge(new WatchProgressRequest(), r);
@@ -1325,7 +1452,7 @@ export class WatchResponse {
         case 2: { if (tag !== 16) break; m.watchId = r.int64(); continue; }
         case 3: { if (tag !== 24) break; m.created = r.bool(); continue; }
         case 4: { if (tag !== 32) break; m.canceled = r.bool(); continue; }
-        case 5: { if (tag !== 40) break; m.compactRevision = r.int64(); continue; }
+        case 5: { if (tag !== 40) break; m.compactRevision = r.int64Saturating(); continue; }
         case 6: { if (tag !== 50) break; m.cancelReason = r.string(); continue; }
         case 7: { if (tag !== 56) break; m.fragment = r.bool(); continue; }
         case 11: { if (tag !== 90) break; const outer = r.enter(); if (m.events === EMPTY_LIST) m.events = []; (m.events as mvccpb.Event[]).push(mvccpb.Event.merge(new mvccpb.Event(), r)); r.leave(outer); continue; }
@@ -1344,6 +1471,14 @@ export class WatchResponse {
     { const v = m.cancelReason; if (v !== undefined && v !== '') { w.tag(50); w.string(v); } }
     { const v = m.fragment; if (v !== undefined && v) { w.tag(56); w.bool(v); } }
     { const v = m.events; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(90); const at = w.begin(); mvccpb.Event.write(v[i] as mvccpb.EventInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 11: return mvccpb.Event;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WatchResponse {
@@ -1390,6 +1525,8 @@ export class LeaseGrantRequest {
     { const v = m.ttl; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.id; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): LeaseGrantRequest {
     return LeaseGrantRequest.merge(new LeaseGrantRequest(), r);
@@ -1446,6 +1583,13 @@ export class LeaseGrantResponse {
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(34); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): LeaseGrantResponse {
     return LeaseGrantResponse.merge(new LeaseGrantResponse(), r);
   }
@@ -1486,6 +1630,8 @@ export class LeaseRevokeRequest {
     { const v = m.id; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): LeaseRevokeRequest {
     return LeaseRevokeRequest.merge(new LeaseRevokeRequest(), r);
   }
@@ -1524,6 +1670,13 @@ export class LeaseRevokeResponse {
 
   static write(m: LeaseRevokeResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LeaseRevokeResponse {
@@ -1571,6 +1724,8 @@ export class LeaseCheckpoint {
     { const v = m.remainingTTL; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): LeaseCheckpoint {
     return LeaseCheckpoint.merge(new LeaseCheckpoint(), r);
   }
@@ -1609,6 +1764,13 @@ export class LeaseCheckpointRequest {
 
   static write(m: LeaseCheckpointRequestInit, w: Writer): void {
     { const v = m.checkpoints; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); LeaseCheckpoint.write(v[i] as LeaseCheckpointInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return LeaseCheckpoint;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LeaseCheckpointRequest {
@@ -1651,6 +1813,13 @@ export class LeaseCheckpointResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): LeaseCheckpointResponse {
     return LeaseCheckpointResponse.merge(new LeaseCheckpointResponse(), r);
   }
@@ -1690,6 +1859,8 @@ export class LeaseKeepAliveRequest {
   static write(m: LeaseKeepAliveRequestInit, w: Writer): void {
     { const v = m.id; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): LeaseKeepAliveRequest {
     return LeaseKeepAliveRequest.merge(new LeaseKeepAliveRequest(), r);
@@ -1741,6 +1912,13 @@ export class LeaseKeepAliveResponse {
     { const v = m.ttl; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): LeaseKeepAliveResponse {
     return LeaseKeepAliveResponse.merge(new LeaseKeepAliveResponse(), r);
   }
@@ -1786,6 +1964,8 @@ export class LeaseTimeToLiveRequest {
     { const v = m.keys; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): LeaseTimeToLiveRequest {
     return LeaseTimeToLiveRequest.merge(new LeaseTimeToLiveRequest(), r);
   }
@@ -1830,7 +2010,7 @@ export class LeaseTimeToLiveResponse {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.id = r.int64Big(); continue; }
         case 3: { if (tag !== 24) break; m.ttl = r.int64Saturating(); continue; }
-        case 4: { if (tag !== 32) break; m.grantedTTL = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.grantedTTL = r.int64Saturating(); continue; }
         case 5: { if (tag !== 42) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
       }
       r.skip(tag);
@@ -1844,6 +2024,14 @@ export class LeaseTimeToLiveResponse {
     { const v = m.ttl; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
     { const v = m.grantedTTL; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
     { const v = m.keys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(42); w.bytes(v[i] as Uint8Array); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 5: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LeaseTimeToLiveResponse {
@@ -1875,6 +2063,8 @@ export class LeaseLeasesRequest {
 
   static write(_m: LeaseLeasesRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): LeaseLeasesRequest {
     return LeaseLeasesRequest.merge(new LeaseLeasesRequest(), r);
@@ -1915,6 +2105,8 @@ export class LeaseStatus {
   static write(m: LeaseStatusInit, w: Writer): void {
     { const v = m.id; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): LeaseStatus {
     return LeaseStatus.merge(new LeaseStatus(), r);
@@ -1959,6 +2151,14 @@ export class LeaseLeasesResponse {
   static write(m: LeaseLeasesResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.leases; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); LeaseStatus.write(v[i] as LeaseStatusInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return LeaseStatus;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LeaseLeasesResponse {
@@ -2021,6 +2221,14 @@ export class Member {
     { const v = m.isLearner; if (v !== undefined && v) { w.tag(40); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return 'list';
+      case 4: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Member {
     return Member.merge(new Member(), r);
   }
@@ -2064,6 +2272,13 @@ export class MemberAddRequest {
   static write(m: MemberAddRequestInit, w: Writer): void {
     { const v = m.peerURLs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); w.string(v[i] as string); } } }
     { const v = m.isLearner; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MemberAddRequest {
@@ -2116,6 +2331,15 @@ export class MemberAddResponse {
     { const v = m.members; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); Member.write(v[i] as MemberInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return Member;
+      case 3: return Member;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MemberAddResponse {
     return MemberAddResponse.merge(new MemberAddResponse(), r);
   }
@@ -2155,6 +2379,8 @@ export class MemberRemoveRequest {
   static write(m: MemberRemoveRequestInit, w: Writer): void {
     { const v = m.id; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): MemberRemoveRequest {
     return MemberRemoveRequest.merge(new MemberRemoveRequest(), r);
@@ -2199,6 +2425,14 @@ export class MemberRemoveResponse {
   static write(m: MemberRemoveResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.members; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Member.write(v[i] as MemberInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return Member;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MemberRemoveResponse {
@@ -2246,6 +2480,13 @@ export class MemberUpdateRequest {
     { const v = m.peerURLs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.string(v[i] as string); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MemberUpdateRequest {
     return MemberUpdateRequest.merge(new MemberUpdateRequest(), r);
   }
@@ -2291,6 +2532,14 @@ export class MemberUpdateResponse {
     { const v = m.members; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Member.write(v[i] as MemberInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return Member;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MemberUpdateResponse {
     return MemberUpdateResponse.merge(new MemberUpdateResponse(), r);
   }
@@ -2330,6 +2579,8 @@ export class MemberListRequest {
   static write(m: MemberListRequestInit, w: Writer): void {
     { const v = m.linearizable; if (v !== undefined && v) { w.tag(8); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): MemberListRequest {
     return MemberListRequest.merge(new MemberListRequest(), r);
@@ -2376,6 +2627,14 @@ export class MemberListResponse {
     { const v = m.members; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Member.write(v[i] as MemberInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return Member;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MemberListResponse {
     return MemberListResponse.merge(new MemberListResponse(), r);
   }
@@ -2415,6 +2674,8 @@ export class MemberPromoteRequest {
   static write(m: MemberPromoteRequestInit, w: Writer): void {
     { const v = m.id; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): MemberPromoteRequest {
     return MemberPromoteRequest.merge(new MemberPromoteRequest(), r);
@@ -2461,6 +2722,14 @@ export class MemberPromoteResponse {
     { const v = m.members; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Member.write(v[i] as MemberInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return Member;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MemberPromoteResponse {
     return MemberPromoteResponse.merge(new MemberPromoteResponse(), r);
   }
@@ -2490,6 +2759,8 @@ export class DefragmentRequest {
 
   static write(_m: DefragmentRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): DefragmentRequest {
     return DefragmentRequest.merge(new DefragmentRequest(), r);
@@ -2529,6 +2800,13 @@ export class DefragmentResponse {
 
   static write(m: DefragmentResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DefragmentResponse {
@@ -2571,6 +2849,8 @@ export class MoveLeaderRequest {
     { const v = m.targetID; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): MoveLeaderRequest {
     return MoveLeaderRequest.merge(new MoveLeaderRequest(), r);
   }
@@ -2609,6 +2889,13 @@ export class MoveLeaderResponse {
 
   static write(m: MoveLeaderResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MoveLeaderResponse {
@@ -2660,6 +2947,8 @@ export class AlarmRequest {
     { const v = m.memberID; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.alarm; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AlarmRequest {
     return AlarmRequest.merge(new AlarmRequest(), r);
@@ -2714,6 +3003,8 @@ export class AlarmMember {
     { const v = m.alarm; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): AlarmMember {
     return AlarmMember.merge(new AlarmMember(), r);
   }
@@ -2757,6 +3048,14 @@ export class AlarmResponse {
   static write(m: AlarmResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.alarms; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); AlarmMember.write(v[i] as AlarmMemberInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return AlarmMember;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AlarmResponse {
@@ -2803,6 +3102,8 @@ export class DowngradeRequest {
     { const v = m.action; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.version; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): DowngradeRequest {
     return DowngradeRequest.merge(new DowngradeRequest(), r);
@@ -2857,6 +3158,13 @@ export class DowngradeResponse {
     { const v = m.version; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DowngradeResponse {
     return DowngradeResponse.merge(new DowngradeResponse(), r);
   }
@@ -2886,6 +3194,8 @@ export class StatusRequest {
 
   static write(_m: StatusRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): StatusRequest {
     return StatusRequest.merge(new StatusRequest(), r);
@@ -2945,13 +3255,13 @@ export class StatusResponse {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.version = r.string(); continue; }
-        case 3: { if (tag !== 24) break; m.dbSize = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.dbSize = r.int64Saturating(); continue; }
         case 4: { if (tag !== 32) break; m.leader = r.uint64Big(); continue; }
-        case 5: { if (tag !== 40) break; m.raftIndex = r.uint64(); continue; }
-        case 6: { if (tag !== 48) break; m.raftTerm = r.uint64(); continue; }
-        case 7: { if (tag !== 56) break; m.raftAppliedIndex = r.uint64(); continue; }
+        case 5: { if (tag !== 40) break; m.raftIndex = r.uint64Saturating(); continue; }
+        case 6: { if (tag !== 48) break; m.raftTerm = r.uint64Saturating(); continue; }
+        case 7: { if (tag !== 56) break; m.raftAppliedIndex = r.uint64Saturating(); continue; }
         case 8: { if (tag !== 66) break; if (m.errors === EMPTY_LIST) m.errors = []; (m.errors as string[]).push(r.string()); continue; }
-        case 9: { if (tag !== 72) break; m.dbSizeInUse = r.int64(); continue; }
+        case 9: { if (tag !== 72) break; m.dbSizeInUse = r.int64Saturating(); continue; }
         case 10: { if (tag !== 80) break; m.isLearner = r.bool(); continue; }
       }
       r.skip(tag);
@@ -2970,6 +3280,14 @@ export class StatusResponse {
     { const v = m.errors; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(66); w.string(v[i] as string); } } }
     { const v = m.dbSizeInUse; if (v !== undefined && v !== 0) { w.tag(72); w.signed(v); } }
     { const v = m.isLearner; if (v !== undefined && v) { w.tag(80); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 8: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): StatusResponse {
@@ -3002,6 +3320,8 @@ export class AuthEnableRequest {
   static write(_m: AuthEnableRequestInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): AuthEnableRequest {
     return AuthEnableRequest.merge(new AuthEnableRequest(), r);
   }
@@ -3032,6 +3352,8 @@ export class AuthDisableRequest {
   static write(_m: AuthDisableRequestInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): AuthDisableRequest {
     return AuthDisableRequest.merge(new AuthDisableRequest(), r);
   }
@@ -3061,6 +3383,8 @@ export class AuthStatusRequest {
 
   static write(_m: AuthStatusRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AuthStatusRequest {
     return AuthStatusRequest.merge(new AuthStatusRequest(), r);
@@ -3106,6 +3430,8 @@ export class AuthenticateRequest {
     { const v = m.name; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.password; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AuthenticateRequest {
     return AuthenticateRequest.merge(new AuthenticateRequest(), r);
@@ -3162,6 +3488,13 @@ export class AuthUserAddRequest {
     { const v = m.hashedPassword; if (v !== undefined && v !== '') { w.tag(34); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return authpb.UserAddOptions;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AuthUserAddRequest {
     return AuthUserAddRequest.merge(new AuthUserAddRequest(), r);
   }
@@ -3202,6 +3535,8 @@ export class AuthUserGetRequest {
     { const v = m.name; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): AuthUserGetRequest {
     return AuthUserGetRequest.merge(new AuthUserGetRequest(), r);
   }
@@ -3241,6 +3576,8 @@ export class AuthUserDeleteRequest {
   static write(m: AuthUserDeleteRequestInit, w: Writer): void {
     { const v = m.name; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AuthUserDeleteRequest {
     return AuthUserDeleteRequest.merge(new AuthUserDeleteRequest(), r);
@@ -3292,6 +3629,8 @@ export class AuthUserChangePasswordRequest {
     { const v = m.hashedPassword; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): AuthUserChangePasswordRequest {
     return AuthUserChangePasswordRequest.merge(new AuthUserChangePasswordRequest(), r);
   }
@@ -3336,6 +3675,8 @@ export class AuthUserGrantRoleRequest {
     { const v = m.user; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.role; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AuthUserGrantRoleRequest {
     return AuthUserGrantRoleRequest.merge(new AuthUserGrantRoleRequest(), r);
@@ -3382,6 +3723,8 @@ export class AuthUserRevokeRoleRequest {
     { const v = m.role; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): AuthUserRevokeRoleRequest {
     return AuthUserRevokeRoleRequest.merge(new AuthUserRevokeRoleRequest(), r);
   }
@@ -3421,6 +3764,8 @@ export class AuthRoleAddRequest {
   static write(m: AuthRoleAddRequestInit, w: Writer): void {
     { const v = m.name; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AuthRoleAddRequest {
     return AuthRoleAddRequest.merge(new AuthRoleAddRequest(), r);
@@ -3462,6 +3807,8 @@ export class AuthRoleGetRequest {
     { const v = m.role; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): AuthRoleGetRequest {
     return AuthRoleGetRequest.merge(new AuthRoleGetRequest(), r);
   }
@@ -3492,6 +3839,8 @@ export class AuthUserListRequest {
   static write(_m: AuthUserListRequestInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): AuthUserListRequest {
     return AuthUserListRequest.merge(new AuthUserListRequest(), r);
   }
@@ -3521,6 +3870,8 @@ export class AuthRoleListRequest {
 
   static write(_m: AuthRoleListRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AuthRoleListRequest {
     return AuthRoleListRequest.merge(new AuthRoleListRequest(), r);
@@ -3561,6 +3912,8 @@ export class AuthRoleDeleteRequest {
   static write(m: AuthRoleDeleteRequestInit, w: Writer): void {
     { const v = m.role; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AuthRoleDeleteRequest {
     return AuthRoleDeleteRequest.merge(new AuthRoleDeleteRequest(), r);
@@ -3605,6 +3958,13 @@ export class AuthRoleGrantPermissionRequest {
   static write(m: AuthRoleGrantPermissionRequestInit, w: Writer): void {
     { const v = m.name; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.perm; if (v !== undefined) { w.tag(18); const at = w.begin(); authpb.Permission.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return authpb.Permission;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AuthRoleGrantPermissionRequest {
@@ -3657,6 +4017,8 @@ export class AuthRoleRevokePermissionRequest {
     { const v = m.rangeEnd; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): AuthRoleRevokePermissionRequest {
     return AuthRoleRevokePermissionRequest.merge(new AuthRoleRevokePermissionRequest(), r);
   }
@@ -3695,6 +4057,13 @@ export class AuthEnableResponse {
 
   static write(m: AuthEnableResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AuthEnableResponse {
@@ -3737,6 +4106,13 @@ export class AuthDisableResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AuthDisableResponse {
     return AuthDisableResponse.merge(new AuthDisableResponse(), r);
   }
@@ -3774,7 +4150,7 @@ export class AuthStatusResponse {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.enabled = r.bool(); continue; }
-        case 3: { if (tag !== 24) break; m.authRevision = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.authRevision = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -3785,6 +4161,13 @@ export class AuthStatusResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.enabled; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
     { const v = m.authRevision; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AuthStatusResponse {
@@ -3832,6 +4215,13 @@ export class AuthenticateResponse {
     { const v = m.token; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AuthenticateResponse {
     return AuthenticateResponse.merge(new AuthenticateResponse(), r);
   }
@@ -3870,6 +4260,13 @@ export class AuthUserAddResponse {
 
   static write(m: AuthUserAddResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AuthUserAddResponse {
@@ -3917,6 +4314,14 @@ export class AuthUserGetResponse {
     { const v = m.roles; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.string(v[i] as string); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AuthUserGetResponse {
     return AuthUserGetResponse.merge(new AuthUserGetResponse(), r);
   }
@@ -3955,6 +4360,13 @@ export class AuthUserDeleteResponse {
 
   static write(m: AuthUserDeleteResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AuthUserDeleteResponse {
@@ -3997,6 +4409,13 @@ export class AuthUserChangePasswordResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AuthUserChangePasswordResponse {
     return AuthUserChangePasswordResponse.merge(new AuthUserChangePasswordResponse(), r);
   }
@@ -4035,6 +4454,13 @@ export class AuthUserGrantRoleResponse {
 
   static write(m: AuthUserGrantRoleResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AuthUserGrantRoleResponse {
@@ -4077,6 +4503,13 @@ export class AuthUserRevokeRoleResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AuthUserRevokeRoleResponse {
     return AuthUserRevokeRoleResponse.merge(new AuthUserRevokeRoleResponse(), r);
   }
@@ -4115,6 +4548,13 @@ export class AuthRoleAddResponse {
 
   static write(m: AuthRoleAddResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AuthRoleAddResponse {
@@ -4162,6 +4602,14 @@ export class AuthRoleGetResponse {
     { const v = m.perm; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); authpb.Permission.write(v[i] as authpb.PermissionInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return authpb.Permission;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AuthRoleGetResponse {
     return AuthRoleGetResponse.merge(new AuthRoleGetResponse(), r);
   }
@@ -4205,6 +4653,14 @@ export class AuthRoleListResponse {
   static write(m: AuthRoleListResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.roles; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.string(v[i] as string); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AuthRoleListResponse {
@@ -4252,6 +4708,14 @@ export class AuthUserListResponse {
     { const v = m.users; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.string(v[i] as string); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AuthUserListResponse {
     return AuthUserListResponse.merge(new AuthUserListResponse(), r);
   }
@@ -4290,6 +4754,13 @@ export class AuthRoleDeleteResponse {
 
   static write(m: AuthRoleDeleteResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AuthRoleDeleteResponse {
@@ -4332,6 +4803,13 @@ export class AuthRoleGrantPermissionResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AuthRoleGrantPermissionResponse {
     return AuthRoleGrantPermissionResponse.merge(new AuthRoleGrantPermissionResponse(), r);
   }
@@ -4370,6 +4848,13 @@ export class AuthRoleRevokePermissionResponse {
 
   static write(m: AuthRoleRevokePermissionResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AuthRoleRevokePermissionResponse {

@@ -1,6 +1,6 @@
 // Generated from proto/gcpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 
 export const ErrorType = {
@@ -45,6 +45,8 @@ export class RequestHeader {
     { const v = m.senderId; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RequestHeader {
     return RequestHeader.merge(new RequestHeader(), r);
   }
@@ -88,6 +90,13 @@ export class ResponseHeader {
   static write(m: ResponseHeaderInit, w: Writer): void {
     { const v = m.clusterId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); Error.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ResponseHeader {
@@ -135,6 +144,8 @@ export class Error {
     { const v = m.message; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Error {
     return Error.merge(new Error(), r);
   }
@@ -180,6 +191,8 @@ export class KeySpace {
     { const v = m.gcSafePoint; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): KeySpace {
     return KeySpace.merge(new KeySpace(), r);
   }
@@ -223,6 +236,13 @@ export class ListKeySpacesRequest {
   static write(m: ListKeySpacesRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.withGcSafePoint; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ListKeySpacesRequest {
@@ -270,6 +290,14 @@ export class ListKeySpacesResponse {
     { const v = m.keySpaces; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KeySpace.write(v[i] as KeySpaceInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return KeySpace;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ListKeySpacesResponse {
     return ListKeySpacesResponse.merge(new ListKeySpacesResponse(), r);
   }
@@ -315,6 +343,13 @@ export class GetMinServiceSafePointRequest {
     { const v = m.spaceId; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetMinServiceSafePointRequest {
     return GetMinServiceSafePointRequest.merge(new GetMinServiceSafePointRequest(), r);
   }
@@ -352,7 +387,7 @@ export class GetMinServiceSafePointResponse {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.safePoint = r.uint64Big(); continue; }
-        case 3: { if (tag !== 24) break; m.revision = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.revision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -363,6 +398,13 @@ export class GetMinServiceSafePointResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.safePoint; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetMinServiceSafePointResponse {
@@ -406,7 +448,7 @@ export class UpdateGCSafePointRequest {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = RequestHeader.merge(m.header ?? new RequestHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.spaceId = r.bytes(); continue; }
         case 3: { if (tag !== 24) break; m.safePoint = r.uint64Big(); continue; }
-        case 4: { if (tag !== 32) break; m.revision = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.revision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -418,6 +460,13 @@ export class UpdateGCSafePointRequest {
     { const v = m.spaceId; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
     { const v = m.safePoint; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): UpdateGCSafePointRequest {
@@ -468,6 +517,13 @@ export class UpdateGCSafePointResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.succeeded; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
     { const v = m.newSafePoint; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): UpdateGCSafePointResponse {
@@ -530,6 +586,13 @@ export class UpdateServiceSafePointRequest {
     { const v = m.safePoint; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): UpdateServiceSafePointRequest {
     return UpdateServiceSafePointRequest.merge(new UpdateServiceSafePointRequest(), r);
   }
@@ -588,6 +651,13 @@ export class UpdateServiceSafePointResponse {
     { const v = m.gcSafePoint; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
     { const v = m.oldSafePoint; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
     { const v = m.newSafePoint; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): UpdateServiceSafePointResponse {

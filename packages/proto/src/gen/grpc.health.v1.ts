@@ -1,5 +1,5 @@
 // Generated from proto/grpc.health.v1.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { EMPTY_MAP, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_MAP, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 
 export interface HealthCheckRequestInit {
@@ -28,6 +28,8 @@ export class HealthCheckRequest {
   static write(m: HealthCheckRequestInit, w: Writer): void {
     { const v = m.service; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): HealthCheckRequest {
     return HealthCheckRequest.merge(new HealthCheckRequest(), r);
@@ -69,6 +71,8 @@ export class HealthCheckResponse {
     { const v = m.status; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): HealthCheckResponse {
     return HealthCheckResponse.merge(new HealthCheckResponse(), r);
   }
@@ -107,6 +111,8 @@ export class HealthListRequest {
 
   static write(_m: HealthListRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): HealthListRequest {
     return HealthListRequest.merge(new HealthListRequest(), r);
@@ -164,6 +170,13 @@ export class HealthListResponse {
 
   static write(m: HealthListResponseInit, w: Writer): void {
     { const v = m.statuses; if (v !== undefined) { for (const [key, value] of v) { w.tag(10); const entry = w.begin(); w.tag(10); w.string(key); w.tag(18); const at = w.begin(); HealthCheckResponse.write(value, w); w.end(at); w.end(entry); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return { typeName: 'map entry', shapeOf: (n) => (n === 2 ? HealthCheckResponse : undefined) };
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): HealthListResponse {

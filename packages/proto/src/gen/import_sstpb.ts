@@ -1,6 +1,6 @@
 // Generated from proto/import_sstpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, EMPTY_MAP, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, EMPTY_MAP, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as backup from './backup.ts';
 import * as encryptionpb from './encryptionpb.ts';
@@ -59,6 +59,8 @@ export class SuspendImportRPCRequest {
     { const v = m.caller; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): SuspendImportRPCRequest {
     return SuspendImportRPCRequest.merge(new SuspendImportRPCRequest(), r);
   }
@@ -98,6 +100,8 @@ export class SuspendImportRPCResponse {
   static write(m: SuspendImportRPCResponseInit, w: Writer): void {
     { const v = m.alreadySuspended; if (v !== undefined && v) { w.tag(8); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): SuspendImportRPCResponse {
     return SuspendImportRPCResponse.merge(new SuspendImportRPCResponse(), r);
@@ -144,6 +148,13 @@ export class SwitchModeRequest {
     { const v = m.ranges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Range.write(v[i] as RangeInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Range;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SwitchModeRequest {
     return SwitchModeRequest.merge(new SwitchModeRequest(), r);
   }
@@ -174,6 +185,8 @@ export class SwitchModeResponse {
   static write(_m: SwitchModeResponseInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): SwitchModeResponse {
     return SwitchModeResponse.merge(new SwitchModeResponse(), r);
   }
@@ -203,6 +216,8 @@ export class GetModeRequest {
 
   static write(_m: GetModeRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetModeRequest {
     return GetModeRequest.merge(new GetModeRequest(), r);
@@ -243,6 +258,8 @@ export class GetModeResponse {
   static write(m: GetModeResponseInit, w: Writer): void {
     { const v = m.mode; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetModeResponse {
     return GetModeResponse.merge(new GetModeResponse(), r);
@@ -288,6 +305,8 @@ export class Range {
     { const v = m.start; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
     { const v = m.end; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Range {
     return Range.merge(new Range(), r);
@@ -354,13 +373,13 @@ export class SSTMeta {
         case 1: { if (tag !== 10) break; m.uuid = r.bytes(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); m.range = Range.merge(m.range ?? new Range(), r); r.leave(outer); continue; }
         case 3: { if (tag !== 24) break; m.crc32 = r.uint32(); continue; }
-        case 4: { if (tag !== 32) break; m.length = r.uint64(); continue; }
+        case 4: { if (tag !== 32) break; m.length = r.uint64Saturating(); continue; }
         case 5: { if (tag !== 42) break; m.cfName = r.string(); continue; }
         case 6: { if (tag !== 48) break; m.regionId = r.uint64(); continue; }
         case 7: { if (tag !== 58) break; const outer = r.enter(); m.regionEpoch = metapb.RegionEpoch.merge(m.regionEpoch ?? new metapb.RegionEpoch(), r); r.leave(outer); continue; }
         case 8: { if (tag !== 64) break; m.endKeyExclusive = r.bool(); continue; }
-        case 9: { if (tag !== 72) break; m.totalKvs = r.uint64(); continue; }
-        case 10: { if (tag !== 80) break; m.totalBytes = r.uint64(); continue; }
+        case 9: { if (tag !== 72) break; m.totalKvs = r.uint64Saturating(); continue; }
+        case 10: { if (tag !== 80) break; m.totalBytes = r.uint64Saturating(); continue; }
         case 11: { if (tag !== 88) break; m.apiVersion = r.int32(); continue; }
         case 12: { if (tag !== 98) break; m.cipherIv = r.bytes(); continue; }
       }
@@ -382,6 +401,14 @@ export class SSTMeta {
     { const v = m.totalBytes; if (v !== undefined && v !== 0) { w.tag(80); w.unsigned(v); } }
     { const v = m.apiVersion; if (v !== undefined && v !== 0) { w.tag(88); w.signed(v); } }
     { const v = m.cipherIv; if (v !== undefined && v.length > 0) { w.tag(98); w.bytes(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Range;
+      case 7: return metapb.RegionEpoch;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SSTMeta {
@@ -444,6 +471,8 @@ export class RewriteRule {
     { const v = m.ignoreBeforeTimestamp; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RewriteRule {
     return RewriteRule.merge(new RewriteRule(), r);
   }
@@ -491,6 +520,13 @@ export class UploadRequest {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return SSTMeta;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): UploadRequest {
     return UploadRequest.merge(new UploadRequest(), r);
   }
@@ -520,6 +556,8 @@ export class UploadResponse {
 
   static write(_m: UploadResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): UploadResponse {
     return UploadResponse.merge(new UploadResponse(), r);
@@ -564,6 +602,14 @@ export class IngestRequest {
   static write(m: IngestRequestInit, w: Writer): void {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); kvrpcpb.Context.write(v, w); w.end(at); } }
     { const v = m.sst; if (v !== undefined) { w.tag(18); const at = w.begin(); SSTMeta.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      case 2: return SSTMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): IngestRequest {
@@ -611,6 +657,14 @@ export class MultiIngestRequest {
     { const v = m.ssts; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); SSTMeta.write(v[i] as SSTMetaInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      case 2: return SSTMeta;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MultiIngestRequest {
     return MultiIngestRequest.merge(new MultiIngestRequest(), r);
   }
@@ -649,6 +703,13 @@ export class IngestResponse {
 
   static write(m: IngestResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): IngestResponse {
@@ -701,6 +762,14 @@ export class CompactRequest {
     { const v = m.context; if (v !== undefined) { w.tag(26); const at = w.begin(); kvrpcpb.Context.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Range;
+      case 3: return kvrpcpb.Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CompactRequest {
     return CompactRequest.merge(new CompactRequest(), r);
   }
@@ -730,6 +799,8 @@ export class CompactResponse {
 
   static write(_m: CompactResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CompactResponse {
     return CompactResponse.merge(new CompactResponse(), r);
@@ -844,6 +915,19 @@ export class DownloadRequest {
     { const v = m.context; if (v !== undefined) { w.tag(154); const at = w.begin(); kvrpcpb.Context.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return { typeName: 'map entry', shapeOf: (n) => (n === 2 ? SSTMeta : undefined) };
+      case 2: return SSTMeta;
+      case 13: return RewriteRule;
+      case 20: return RewriteRule;
+      case 14: return backup.StorageBackend;
+      case 16: return backup.CipherInfo;
+      case 19: return kvrpcpb.Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DownloadRequest {
     return DownloadRequest.merge(new DownloadRequest(), r);
   }
@@ -887,6 +971,13 @@ export class Error {
   static write(m: ErrorInit, w: Writer): void {
     { const v = m.message; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.storeError; if (v !== undefined) { w.tag(18); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Error {
@@ -937,7 +1028,7 @@ export class DownloadResponse {
         case 2: { if (tag !== 16) break; m.isEmpty = r.bool(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.error = Error.merge(m.error ?? new Error(), r); r.leave(outer); continue; }
         case 4: { if (tag !== 32) break; m.crc32 = r.uint32(); continue; }
-        case 5: { if (tag !== 40) break; m.length = r.uint64(); continue; }
+        case 5: { if (tag !== 40) break; m.length = r.uint64Saturating(); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); if (m.ssts === EMPTY_LIST) m.ssts = []; (m.ssts as SSTMeta[]).push(SSTMeta.merge(new SSTMeta(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -952,6 +1043,15 @@ export class DownloadResponse {
     { const v = m.crc32; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
     { const v = m.length; if (v !== undefined && v !== 0) { w.tag(40); w.unsigned(v); } }
     { const v = m.ssts; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(50); const at = w.begin(); SSTMeta.write(v[i] as SSTMetaInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Range;
+      case 3: return Error;
+      case 6: return SSTMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DownloadResponse {
@@ -1004,6 +1104,8 @@ export class SetDownloadSpeedLimitRequest {
     { const v = m.ttlSeconds; if (v !== undefined && v !== 0) { w.tag(24); w.unsignedSaturating(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): SetDownloadSpeedLimitRequest {
     return SetDownloadSpeedLimitRequest.merge(new SetDownloadSpeedLimitRequest(), r);
   }
@@ -1033,6 +1135,8 @@ export class SetDownloadSpeedLimitResponse {
 
   static write(_m: SetDownloadSpeedLimitResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): SetDownloadSpeedLimitResponse {
     return SetDownloadSpeedLimitResponse.merge(new SetDownloadSpeedLimitResponse(), r);
@@ -1084,6 +1188,8 @@ export class Pair {
     { const v = m.op; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Pair {
     return Pair.merge(new Pair(), r);
   }
@@ -1134,6 +1240,13 @@ export class WriteBatch {
   static write(m: WriteBatchInit, w: Writer): void {
     { const v = m.commitTs; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.pairs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Pair.write(v[i] as PairInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Pair;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WriteBatch {
@@ -1188,6 +1301,15 @@ export class WriteRequest {
     { const v = m.context; if (v !== undefined) { w.tag(26); const at = w.begin(); kvrpcpb.Context.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return SSTMeta;
+      case 2: return WriteBatch;
+      case 3: return kvrpcpb.Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): WriteRequest {
     return WriteRequest.merge(new WriteRequest(), r);
   }
@@ -1231,6 +1353,14 @@ export class WriteResponse {
   static write(m: WriteResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); Error.write(v, w); w.end(at); } }
     { const v = m.metas; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); SSTMeta.write(v[i] as SSTMetaInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      case 2: return SSTMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WriteResponse {
@@ -1281,6 +1411,13 @@ export class RawWriteBatch {
     { const v = m.ttl; if (v !== undefined && v !== 0) { w.tag(8); w.unsignedSaturating(v); } }
     { const v = m.pairs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Pair.write(v[i] as PairInit, w); w.end(at); } } }
     { const v = m.ts; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Pair;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawWriteBatch {
@@ -1335,6 +1472,15 @@ export class RawWriteRequest {
     { const v = m.context; if (v !== undefined) { w.tag(26); const at = w.begin(); kvrpcpb.Context.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return SSTMeta;
+      case 2: return RawWriteBatch;
+      case 3: return kvrpcpb.Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawWriteRequest {
     return RawWriteRequest.merge(new RawWriteRequest(), r);
   }
@@ -1378,6 +1524,14 @@ export class RawWriteResponse {
   static write(m: RawWriteResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); Error.write(v, w); w.end(at); } }
     { const v = m.metas; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); SSTMeta.write(v[i] as SSTMetaInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      case 2: return SSTMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawWriteResponse {
@@ -1440,6 +1594,13 @@ export class DuplicateDetectRequest {
     { const v = m.minCommitTs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DuplicateDetectRequest {
     return DuplicateDetectRequest.merge(new DuplicateDetectRequest(), r);
   }
@@ -1490,6 +1651,8 @@ export class KvPair {
     { const v = m.commitTs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): KvPair {
     return KvPair.merge(new KvPair(), r);
   }
@@ -1538,6 +1701,15 @@ export class DuplicateDetectResponse {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.keyError; if (v !== undefined) { w.tag(18); const at = w.begin(); Error.write(v, w); w.end(at); } }
     { const v = m.pairs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); KvPair.write(v[i] as KvPairInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return Error;
+      case 3: return KvPair;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DuplicateDetectResponse {
@@ -1609,9 +1781,9 @@ export class KVMeta {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.name = r.string(); continue; }
-        case 11: { if (tag !== 88) break; m.rangeOffset = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.length = r.uint64(); continue; }
-        case 12: { if (tag !== 96) break; m.rangeLength = r.uint64(); continue; }
+        case 11: { if (tag !== 88) break; m.rangeOffset = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.length = r.uint64Saturating(); continue; }
+        case 12: { if (tag !== 96) break; m.rangeLength = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 26) break; m.cf = r.string(); continue; }
         case 4: { if (tag !== 32) break; m.isDelete = r.bool(); continue; }
         case 10: { if (tag !== 80) break; m.startTs = r.uint64Big(); continue; }
@@ -1643,6 +1815,13 @@ export class KVMeta {
     { const v = m.startSnapshotTs; if (v !== undefined && v !== 0n) { w.tag(72); w.big(v); } }
     { const v = m.compressionType; if (v !== undefined && v !== 0) { w.tag(104); w.signed(v); } }
     { const v = m.fileEncryptionInfo; if (v !== undefined) { w.tag(114); const at = w.begin(); encryptionpb.FileEncryptionInfo.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 14: return encryptionpb.FileEncryptionInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): KVMeta {
@@ -1725,6 +1904,20 @@ export class ApplyRequest {
     { const v = m.masterKeys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(114); const at = w.begin(); encryptionpb.MasterKey.write(v[i] as encryptionpb.MasterKeyInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return KVMeta;
+      case 12: return KVMeta;
+      case 2: return RewriteRule;
+      case 13: return RewriteRule;
+      case 3: return backup.StorageBackend;
+      case 4: return kvrpcpb.Context;
+      case 11: return backup.CipherInfo;
+      case 14: return encryptionpb.MasterKey;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ApplyRequest {
     return ApplyRequest.merge(new ApplyRequest(), r);
   }
@@ -1770,6 +1963,14 @@ export class ApplyResponse {
     { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); Error.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Range;
+      case 2: return Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ApplyResponse {
     return ApplyResponse.merge(new ApplyResponse(), r);
   }
@@ -1810,6 +2011,8 @@ export class ClearRequest {
     { const v = m.prefix; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ClearRequest {
     return ClearRequest.merge(new ClearRequest(), r);
   }
@@ -1848,6 +2051,13 @@ export class ClearResponse {
 
   static write(m: ClearResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); Error.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ClearResponse {
@@ -1895,6 +2105,13 @@ export class AddPartitionRangeRequest {
     { const v = m.ttlSeconds; if (v !== undefined && v !== 0) { w.tag(16); w.unsignedSaturating(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Range;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AddPartitionRangeRequest {
     return AddPartitionRangeRequest.merge(new AddPartitionRangeRequest(), r);
   }
@@ -1924,6 +2141,8 @@ export class AddPartitionRangeResponse {
 
   static write(_m: AddPartitionRangeResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AddPartitionRangeResponse {
     return AddPartitionRangeResponse.merge(new AddPartitionRangeResponse(), r);
@@ -1965,6 +2184,13 @@ export class RemovePartitionRangeRequest {
     { const v = m.range; if (v !== undefined) { w.tag(10); const at = w.begin(); Range.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Range;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RemovePartitionRangeRequest {
     return RemovePartitionRangeRequest.merge(new RemovePartitionRangeRequest(), r);
   }
@@ -1994,6 +2220,8 @@ export class RemovePartitionRangeResponse {
 
   static write(_m: RemovePartitionRangeResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RemovePartitionRangeResponse {
     return RemovePartitionRangeResponse.merge(new RemovePartitionRangeResponse(), r);

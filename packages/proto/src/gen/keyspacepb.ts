@@ -1,5 +1,5 @@
 // Generated from proto/keyspacepb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { EMPTY_LIST, EMPTY_MAP, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, EMPTY_MAP, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as apipb from './apipb.ts';
 import * as pdpb from './pdpb.ts';
@@ -48,8 +48,8 @@ export class KeyspaceMeta {
         case 8: { if (tag !== 66) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.name = r.string(); continue; }
         case 3: { if (tag !== 24) break; m.state = r.int32(); continue; }
-        case 4: { if (tag !== 32) break; m.createdAt = r.int64(); continue; }
-        case 5: { if (tag !== 40) break; m.stateChangedAt = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.createdAt = r.int64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.stateChangedAt = r.int64Saturating(); continue; }
         case 7: {
           if (tag !== 58) break;
           if (m.config === EMPTY_MAP) m.config = new Map();
@@ -85,6 +85,14 @@ export class KeyspaceMeta {
     { const v = m.createdAt; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
     { const v = m.stateChangedAt; if (v !== undefined && v !== 0) { w.tag(40); w.signed(v); } }
     { const v = m.config; if (v !== undefined) { for (const [key, value] of v) { w.tag(58); const entry = w.begin(); w.tag(10); w.string(key); w.tag(18); w.string(value); w.end(entry); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 8: return apipb.KeyspaceIdentity;
+      case 7: return { typeName: 'map entry' };
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): KeyspaceMeta {
@@ -134,8 +142,8 @@ export class NamespaceMeta {
         case 1: { if (tag !== 8) break; m.id = r.uint32(); continue; }
         case 2: { if (tag !== 18) break; m.name = r.string(); continue; }
         case 3: { if (tag !== 24) break; m.state = r.int32(); continue; }
-        case 4: { if (tag !== 32) break; m.createdAt = r.int64(); continue; }
-        case 5: { if (tag !== 40) break; m.stateChangedAt = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.createdAt = r.int64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.stateChangedAt = r.int64Saturating(); continue; }
         case 7: {
           if (tag !== 58) break;
           if (m.config === EMPTY_MAP) m.config = new Map();
@@ -165,6 +173,13 @@ export class NamespaceMeta {
     { const v = m.createdAt; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
     { const v = m.stateChangedAt; if (v !== undefined && v !== 0) { w.tag(40); w.signed(v); } }
     { const v = m.config; if (v !== undefined) { for (const [key, value] of v) { w.tag(58); const entry = w.begin(); w.tag(10); w.string(key); w.tag(18); w.string(value); w.end(entry); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 7: return { typeName: 'map entry' };
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): NamespaceMeta {
@@ -213,6 +228,8 @@ export class NamespaceRef {
       }
     }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): NamespaceRef {
     return NamespaceRef.merge(new NamespaceRef(), r);
@@ -279,6 +296,14 @@ export class CreateNamespaceRequest {
     { const v = m.config; if (v !== undefined) { for (const [key, value] of v) { w.tag(26); const entry = w.begin(); w.tag(10); w.string(key); w.tag(18); w.string(value); w.end(entry); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RequestHeader;
+      case 3: return { typeName: 'map entry' };
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CreateNamespaceRequest {
     return CreateNamespaceRequest.merge(new CreateNamespaceRequest(), r);
   }
@@ -322,6 +347,14 @@ export class CreateNamespaceResponse {
   static write(m: CreateNamespaceResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.namespace; if (v !== undefined) { w.tag(18); const at = w.begin(); NamespaceMeta.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.ResponseHeader;
+      case 2: return NamespaceMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): CreateNamespaceResponse {
@@ -369,6 +402,14 @@ export class LoadNamespaceRequest {
     { const v = m.namespace; if (v !== undefined) { w.tag(18); const at = w.begin(); NamespaceRef.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RequestHeader;
+      case 2: return NamespaceRef;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): LoadNamespaceRequest {
     return LoadNamespaceRequest.merge(new LoadNamespaceRequest(), r);
   }
@@ -412,6 +453,14 @@ export class LoadNamespaceResponse {
   static write(m: LoadNamespaceResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.namespace; if (v !== undefined) { w.tag(18); const at = w.begin(); NamespaceMeta.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.ResponseHeader;
+      case 2: return NamespaceMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LoadNamespaceResponse {
@@ -464,6 +513,13 @@ export class GetAllNamespacesRequest {
     { const v = m.limit; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetAllNamespacesRequest {
     return GetAllNamespacesRequest.merge(new GetAllNamespacesRequest(), r);
   }
@@ -507,6 +563,14 @@ export class GetAllNamespacesResponse {
   static write(m: GetAllNamespacesResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.namespaces; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); NamespaceMeta.write(v[i] as NamespaceMetaInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.ResponseHeader;
+      case 2: return NamespaceMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetAllNamespacesResponse {
@@ -559,6 +623,14 @@ export class UpdateNamespaceStateRequest {
     { const v = m.state; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RequestHeader;
+      case 2: return NamespaceRef;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): UpdateNamespaceStateRequest {
     return UpdateNamespaceStateRequest.merge(new UpdateNamespaceStateRequest(), r);
   }
@@ -602,6 +674,14 @@ export class UpdateNamespaceStateResponse {
   static write(m: UpdateNamespaceStateResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.namespace; if (v !== undefined) { w.tag(18); const at = w.begin(); NamespaceMeta.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.ResponseHeader;
+      case 2: return NamespaceMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): UpdateNamespaceStateResponse {
@@ -652,6 +732,14 @@ export class LoadKeyspaceRequest {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.RequestHeader.write(v, w); w.end(at); } }
     { const v = m.name; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
     { const v = m.namespace; if (v !== undefined) { w.tag(26); const at = w.begin(); NamespaceRef.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RequestHeader;
+      case 3: return NamespaceRef;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LoadKeyspaceRequest {
@@ -706,6 +794,14 @@ export class LoadKeyspaceByIDRequest {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RequestHeader;
+      case 3: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): LoadKeyspaceByIDRequest {
     return LoadKeyspaceByIDRequest.merge(new LoadKeyspaceByIDRequest(), r);
   }
@@ -749,6 +845,14 @@ export class LoadKeyspaceResponse {
   static write(m: LoadKeyspaceResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.keyspace; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyspaceMeta.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.ResponseHeader;
+      case 2: return KeyspaceMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LoadKeyspaceResponse {
@@ -796,6 +900,13 @@ export class LookupKeyspaceRequest {
     { const v = m.name; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): LookupKeyspaceRequest {
     return LookupKeyspaceRequest.merge(new LookupKeyspaceRequest(), r);
   }
@@ -841,6 +952,14 @@ export class LookupKeyspaceResponse {
     { const v = m.keyspaces; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KeyspaceMeta.write(v[i] as KeyspaceMetaInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.ResponseHeader;
+      case 2: return KeyspaceMeta;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): LookupKeyspaceResponse {
     return LookupKeyspaceResponse.merge(new LookupKeyspaceResponse(), r);
   }
@@ -879,6 +998,13 @@ export class WatchKeyspacesRequest {
 
   static write(m: WatchKeyspacesRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.RequestHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WatchKeyspacesRequest {
@@ -924,6 +1050,14 @@ export class WatchKeyspacesResponse {
   static write(m: WatchKeyspacesResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.keyspaces; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KeyspaceMeta.write(v[i] as KeyspaceMetaInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.ResponseHeader;
+      case 2: return KeyspaceMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WatchKeyspacesResponse {
@@ -983,6 +1117,14 @@ export class UpdateKeyspaceStateRequest {
     { const v = m.state; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RequestHeader;
+      case 4: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): UpdateKeyspaceStateRequest {
     return UpdateKeyspaceStateRequest.merge(new UpdateKeyspaceStateRequest(), r);
   }
@@ -1026,6 +1168,14 @@ export class UpdateKeyspaceStateResponse {
   static write(m: UpdateKeyspaceStateResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.keyspace; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyspaceMeta.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.ResponseHeader;
+      case 2: return KeyspaceMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): UpdateKeyspaceStateResponse {
@@ -1090,6 +1240,15 @@ export class GetAllKeyspacesRequest {
     { const v = m.namespace; if (v !== undefined) { w.tag(34); const at = w.begin(); NamespaceRef.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RequestHeader;
+      case 5: return apipb.KeyspaceIdentity;
+      case 4: return NamespaceRef;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetAllKeyspacesRequest {
     return GetAllKeyspacesRequest.merge(new GetAllKeyspacesRequest(), r);
   }
@@ -1133,6 +1292,14 @@ export class GetAllKeyspacesResponse {
   static write(m: GetAllKeyspacesResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.keyspaces; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KeyspaceMeta.write(v[i] as KeyspaceMetaInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.ResponseHeader;
+      case 2: return KeyspaceMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetAllKeyspacesResponse {

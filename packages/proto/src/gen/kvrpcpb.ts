@@ -1,6 +1,6 @@
 // Generated from proto/kvrpcpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, RecentMessages, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, RecentMessages, type Writer } from '../runtime/index.ts';
 import * as apipb from './apipb.ts';
 import * as deadlock from './deadlock.ts';
 import * as errorpb from './errorpb.ts';
@@ -167,6 +167,13 @@ export class GetRequest {
     { const v = m.needCommitTs; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetRequest {
     return GetRequest.merge(new GetRequest(), r);
   }
@@ -230,6 +237,15 @@ export class GetResponse {
     { const v = m.notFound; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(50); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
     { const v = m.commitTs; if (v !== undefined && v !== 0n) { w.tag(56); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 6: return ExecDetailsV2;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetResponse {
@@ -307,6 +323,13 @@ export class ScanRequest {
     { const v = m.sampleStep; if (v !== undefined && v !== 0) { w.tag(64); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ScanRequest {
     return ScanRequest.merge(new ScanRequest(), r);
   }
@@ -355,6 +378,15 @@ export class ScanResponse {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.pairs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KvPair.write(v[i] as KvPairInit, w); w.end(at); } } }
     { const v = m.error; if (v !== undefined) { w.tag(26); const at = w.begin(); KeyError.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KvPair;
+      case 3: return KeyError;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ScanResponse {
@@ -493,6 +525,18 @@ export class PrewriteRequest {
     { const v = m.txnFileChunks; if (v !== undefined && v.length > 0) { w.tag(802); const at = w.begin(); for (let i = 0; i < v.length; i++) w.big(v[i] as bigint); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 2: return Mutation;
+      case 7: return 'varints';
+      case 12: return 'list';
+      case 16: return PrewriteRequest_ForUpdateTSConstraint;
+      case 100: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PrewriteRequest {
     return PrewriteRequest.merge(new PrewriteRequest(), r);
   }
@@ -545,6 +589,8 @@ export class PrewriteRequest_ForUpdateTSConstraint {
     { const v = m.index; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.expectedForUpdateTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): PrewriteRequest_ForUpdateTSConstraint {
     return PrewriteRequest_ForUpdateTSConstraint.merge(new PrewriteRequest_ForUpdateTSConstraint(), r);
@@ -604,6 +650,15 @@ export class PrewriteResponse {
     { const v = m.minCommitTs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
     { const v = m.onePcCommitTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(42); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 5: return ExecDetailsV2;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PrewriteResponse {
@@ -712,6 +767,14 @@ export class PessimisticLockRequest {
     { const v = m.wakeUpMode; if (v !== undefined && v !== 0) { w.tag(112); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 2: return Mutation;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PessimisticLockRequest {
     return PessimisticLockRequest.merge(new PessimisticLockRequest(), r);
   }
@@ -771,6 +834,8 @@ export class PessimisticLockKeyResult {
     { const v = m.lockedWithConflictTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
     { const v = m.skipResolvingLock; if (v !== undefined && v) { w.tag(88); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): PessimisticLockKeyResult {
     return PessimisticLockKeyResult.merge(new PessimisticLockKeyResult(), r);
@@ -857,6 +922,18 @@ export class PessimisticLockResponse {
     { const v = m.results; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(66); const at = w.begin(); PessimisticLockKeyResult.write(v[i] as PessimisticLockKeyResultInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 5: return 'list';
+      case 6: return 'varints';
+      case 7: return ExecDetailsV2;
+      case 8: return PessimisticLockKeyResult;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PessimisticLockResponse {
     return PessimisticLockResponse.merge(new PessimisticLockResponse(), r);
   }
@@ -917,6 +994,15 @@ export class PessimisticRollbackRequest {
     { const v = m.onlyPrefixes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(80010); w.bytes(v[i] as Uint8Array); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 4: return 'list';
+      case 10001: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PessimisticRollbackRequest {
     return PessimisticRollbackRequest.merge(new PessimisticRollbackRequest(), r);
   }
@@ -965,6 +1051,15 @@ export class PessimisticRollbackResponse {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.errors; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KeyError.write(v[i] as KeyErrorInit, w); w.end(at); } } }
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(26); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 3: return ExecDetailsV2;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PessimisticRollbackResponse {
@@ -1032,6 +1127,13 @@ export class TxnHeartBeatRequest {
     { const v = m.isTxnFile; if (v !== undefined && v) { w.tag(800); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TxnHeartBeatRequest {
     return TxnHeartBeatRequest.merge(new TxnHeartBeatRequest(), r);
   }
@@ -1085,6 +1187,15 @@ export class TxnHeartBeatResponse {
     { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyError.write(v, w); w.end(at); } }
     { const v = m.lockTtl; if (v !== undefined && v !== 0) { w.tag(24); w.unsignedSaturating(v); } }
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(34); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 4: return ExecDetailsV2;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TxnHeartBeatResponse {
@@ -1172,6 +1283,13 @@ export class CheckTxnStatusRequest {
     { const v = m.isTxnFile; if (v !== undefined && v) { w.tag(800); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CheckTxnStatusRequest {
     return CheckTxnStatusRequest.merge(new CheckTxnStatusRequest(), r);
   }
@@ -1242,6 +1360,16 @@ export class CheckTxnStatusResponse {
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(58); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 6: return LockInfo;
+      case 7: return ExecDetailsV2;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CheckTxnStatusResponse {
     return CheckTxnStatusResponse.merge(new CheckTxnStatusResponse(), r);
   }
@@ -1290,6 +1418,14 @@ export class CheckSecondaryLocksRequest {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
     { const v = m.keys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.startVersion; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 2: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): CheckSecondaryLocksRequest {
@@ -1350,6 +1486,16 @@ export class CheckSecondaryLocksResponse {
     { const v = m.locks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); LockInfo.write(v[i] as LockInfoInit, w); w.end(at); } } }
     { const v = m.commitTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(42); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 3: return LockInfo;
+      case 5: return ExecDetailsV2;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): CheckSecondaryLocksResponse {
@@ -1427,6 +1573,14 @@ export class CommitRequest {
     { const v = m.isTxnFile; if (v !== undefined && v) { w.tag(800); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 3: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CommitRequest {
     return CommitRequest.merge(new CommitRequest(), r);
   }
@@ -1482,6 +1636,15 @@ export class CommitResponse {
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(34); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 4: return ExecDetailsV2;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CommitResponse {
     return CommitResponse.merge(new CommitResponse(), r);
   }
@@ -1527,6 +1690,13 @@ export class ImportRequest {
     { const v = m.commitVersion; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Mutation;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ImportRequest {
     return ImportRequest.merge(new ImportRequest(), r);
   }
@@ -1570,6 +1740,13 @@ export class ImportResponse {
   static write(m: ImportResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ImportResponse {
@@ -1627,6 +1804,13 @@ export class CleanupRequest {
     { const v = m.currentTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CleanupRequest {
     return CleanupRequest.merge(new CleanupRequest(), r);
   }
@@ -1675,6 +1859,14 @@ export class CleanupResponse {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyError.write(v, w); w.end(at); } }
     { const v = m.commitVersion; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): CleanupResponse {
@@ -1732,6 +1924,14 @@ export class BatchGetRequest {
     { const v = m.needCommitTs; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 2: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BatchGetRequest {
     return BatchGetRequest.merge(new BatchGetRequest(), r);
   }
@@ -1785,6 +1985,16 @@ export class BatchGetResponse {
     { const v = m.pairs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KvPair.write(v[i] as KvPairInit, w); w.end(at); } } }
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(34); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined) { w.tag(42); const at = w.begin(); KeyError.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KvPair;
+      case 4: return ExecDetailsV2;
+      case 5: return KeyError;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BatchGetResponse {
@@ -1842,6 +2052,14 @@ export class BatchRollbackRequest {
     { const v = m.isTxnFile; if (v !== undefined && v) { w.tag(800); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 3: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BatchRollbackRequest {
     return BatchRollbackRequest.merge(new BatchRollbackRequest(), r);
   }
@@ -1890,6 +2108,15 @@ export class BatchRollbackResponse {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyError.write(v, w); w.end(at); } }
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(26); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 3: return ExecDetailsV2;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BatchRollbackResponse {
@@ -1952,6 +2179,13 @@ export class ScanLockRequest {
     { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ScanLockRequest {
     return ScanLockRequest.merge(new ScanLockRequest(), r);
   }
@@ -2005,6 +2239,16 @@ export class ScanLockResponse {
     { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyError.write(v, w); w.end(at); } }
     { const v = m.locks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); LockInfo.write(v[i] as LockInfoInit, w); w.end(at); } } }
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(34); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 3: return LockInfo;
+      case 4: return ExecDetailsV2;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ScanLockResponse {
@@ -2082,6 +2326,16 @@ export class ResolveLockRequest {
     { const v = m.onlyPrefixes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(80010); w.bytes(v[i] as Uint8Array); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 4: return TxnInfo;
+      case 5: return 'list';
+      case 10001: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ResolveLockRequest {
     return ResolveLockRequest.merge(new ResolveLockRequest(), r);
   }
@@ -2132,6 +2386,15 @@ export class ResolveLockResponse {
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(26); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 3: return ExecDetailsV2;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ResolveLockResponse {
     return ResolveLockResponse.merge(new ResolveLockResponse(), r);
   }
@@ -2177,6 +2440,13 @@ export class GCRequest {
     { const v = m.safePoint; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GCRequest {
     return GCRequest.merge(new GCRequest(), r);
   }
@@ -2220,6 +2490,14 @@ export class GCResponse {
   static write(m: GCResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyError.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GCResponse {
@@ -2277,6 +2555,13 @@ export class DeleteRangeRequest {
     { const v = m.notifyOnly; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DeleteRangeRequest {
     return DeleteRangeRequest.merge(new DeleteRangeRequest(), r);
   }
@@ -2320,6 +2605,13 @@ export class DeleteRangeResponse {
   static write(m: DeleteRangeResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DeleteRangeResponse {
@@ -2382,6 +2674,13 @@ export class PrepareFlashbackToVersionRequest {
     { const v = m.version; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PrepareFlashbackToVersionRequest {
     return PrepareFlashbackToVersionRequest.merge(new PrepareFlashbackToVersionRequest(), r);
   }
@@ -2425,6 +2724,13 @@ export class PrepareFlashbackToVersionResponse {
   static write(m: PrepareFlashbackToVersionResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PrepareFlashbackToVersionResponse {
@@ -2492,6 +2798,13 @@ export class FlashbackToVersionRequest {
     { const v = m.commitTs; if (v !== undefined && v !== 0n) { w.tag(48); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): FlashbackToVersionRequest {
     return FlashbackToVersionRequest.merge(new FlashbackToVersionRequest(), r);
   }
@@ -2535,6 +2848,13 @@ export class FlashbackToVersionResponse {
   static write(m: FlashbackToVersionResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): FlashbackToVersionResponse {
@@ -2585,6 +2905,13 @@ export class RawGetRequest {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
     { const v = m.cf; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawGetRequest {
@@ -2642,6 +2969,13 @@ export class RawGetResponse {
     { const v = m.notFound; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawGetResponse {
     return RawGetResponse.merge(new RawGetResponse(), r);
   }
@@ -2692,6 +3026,14 @@ export class RawBatchGetRequest {
     { const v = m.cf; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 2: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawBatchGetRequest {
     return RawBatchGetRequest.merge(new RawBatchGetRequest(), r);
   }
@@ -2735,6 +3077,14 @@ export class RawBatchGetResponse {
   static write(m: RawBatchGetResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.pairs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KvPair.write(v[i] as KvPairInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KvPair;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawBatchGetResponse {
@@ -2802,6 +3152,13 @@ export class RawPutRequest {
     { const v = m.forCas; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawPutRequest {
     return RawPutRequest.merge(new RawPutRequest(), r);
   }
@@ -2845,6 +3202,13 @@ export class RawPutResponse {
   static write(m: RawPutResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawPutResponse {
@@ -2921,6 +3285,15 @@ export class RawBatchPutRequest {
     { const v = m.ttls; if (v !== undefined && v.length > 0) { w.tag(50); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsignedSaturating(v[i] as number); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 2: return KvPair;
+      case 6: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawBatchPutRequest {
     return RawBatchPutRequest.merge(new RawBatchPutRequest(), r);
   }
@@ -2964,6 +3337,13 @@ export class RawBatchPutResponse {
   static write(m: RawBatchPutResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawBatchPutResponse {
@@ -3021,6 +3401,13 @@ export class RawDeleteRequest {
     { const v = m.forCas; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawDeleteRequest {
     return RawDeleteRequest.merge(new RawDeleteRequest(), r);
   }
@@ -3064,6 +3451,13 @@ export class RawDeleteResponse {
   static write(m: RawDeleteResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawDeleteResponse {
@@ -3121,6 +3515,14 @@ export class RawBatchDeleteRequest {
     { const v = m.forCas; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 2: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawBatchDeleteRequest {
     return RawBatchDeleteRequest.merge(new RawBatchDeleteRequest(), r);
   }
@@ -3164,6 +3566,13 @@ export class RawBatchDeleteResponse {
   static write(m: RawBatchDeleteResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawBatchDeleteResponse {
@@ -3236,6 +3645,13 @@ export class RawScanRequest {
     { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(58); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawScanRequest {
     return RawScanRequest.merge(new RawScanRequest(), r);
   }
@@ -3279,6 +3695,14 @@ export class RawScanResponse {
   static write(m: RawScanResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.kvs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KvPair.write(v[i] as KvPairInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KvPair;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawScanResponse {
@@ -3336,6 +3760,13 @@ export class RawDeleteRangeRequest {
     { const v = m.cf; if (v !== undefined && v !== '') { w.tag(34); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawDeleteRangeRequest {
     return RawDeleteRangeRequest.merge(new RawDeleteRangeRequest(), r);
   }
@@ -3379,6 +3810,13 @@ export class RawDeleteRangeResponse {
   static write(m: RawDeleteRangeResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawDeleteRangeResponse {
@@ -3446,6 +3884,14 @@ export class RawBatchScanRequest {
     { const v = m.reverse; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 2: return KeyRange;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawBatchScanRequest {
     return RawBatchScanRequest.merge(new RawBatchScanRequest(), r);
   }
@@ -3489,6 +3935,14 @@ export class RawBatchScanResponse {
   static write(m: RawBatchScanResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.kvs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KvPair.write(v[i] as KvPairInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KvPair;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawBatchScanResponse {
@@ -3541,6 +3995,13 @@ export class UnsafeDestroyRangeRequest {
     { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): UnsafeDestroyRangeRequest {
     return UnsafeDestroyRangeRequest.merge(new UnsafeDestroyRangeRequest(), r);
   }
@@ -3584,6 +4045,13 @@ export class UnsafeDestroyRangeResponse {
   static write(m: UnsafeDestroyRangeResponseInit, w: Writer): void {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): UnsafeDestroyRangeResponse {
@@ -3631,6 +4099,13 @@ export class RegisterLockObserverRequest {
     { const v = m.maxTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RegisterLockObserverRequest {
     return RegisterLockObserverRequest.merge(new RegisterLockObserverRequest(), r);
   }
@@ -3670,6 +4145,8 @@ export class RegisterLockObserverResponse {
   static write(m: RegisterLockObserverResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RegisterLockObserverResponse {
     return RegisterLockObserverResponse.merge(new RegisterLockObserverResponse(), r);
@@ -3714,6 +4191,13 @@ export class CheckLockObserverRequest {
   static write(m: CheckLockObserverRequestInit, w: Writer): void {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
     { const v = m.maxTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): CheckLockObserverRequest {
@@ -3766,6 +4250,13 @@ export class CheckLockObserverResponse {
     { const v = m.locks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); LockInfo.write(v[i] as LockInfoInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return LockInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CheckLockObserverResponse {
     return CheckLockObserverResponse.merge(new CheckLockObserverResponse(), r);
   }
@@ -3811,6 +4302,13 @@ export class RemoveLockObserverRequest {
     { const v = m.maxTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RemoveLockObserverRequest {
     return RemoveLockObserverRequest.merge(new RemoveLockObserverRequest(), r);
   }
@@ -3850,6 +4348,8 @@ export class RemoveLockObserverResponse {
   static write(m: RemoveLockObserverResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RemoveLockObserverResponse {
     return RemoveLockObserverResponse.merge(new RemoveLockObserverResponse(), r);
@@ -3906,6 +4406,13 @@ export class PhysicalScanLockRequest {
     { const v = m.limit; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PhysicalScanLockRequest {
     return PhysicalScanLockRequest.merge(new PhysicalScanLockRequest(), r);
   }
@@ -3949,6 +4456,13 @@ export class PhysicalScanLockResponse {
   static write(m: PhysicalScanLockResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.locks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); LockInfo.write(v[i] as LockInfoInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return LockInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PhysicalScanLockResponse {
@@ -4005,6 +4519,14 @@ export class SplitRegionRequest {
     { const v = m.splitKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
     { const v = m.splitKeys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.isRawKv; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 3: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SplitRegionRequest {
@@ -4069,6 +4591,17 @@ export class SplitRegionResponse {
     { const v = m.errors; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(802); const at = w.begin(); KeyError.write(v[i] as KeyErrorInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return metapb.Region;
+      case 3: return metapb.Region;
+      case 4: return metapb.Region;
+      case 100: return KeyError;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SplitRegionResponse {
     return SplitRegionResponse.merge(new SplitRegionResponse(), r);
   }
@@ -4117,6 +4650,14 @@ export class ReadIndexRequest {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
     { const v = m.startTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.ranges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); KeyRange.write(v[i] as KeyRangeInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 3: return KeyRange;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ReadIndexRequest {
@@ -4169,6 +4710,14 @@ export class ReadIndexResponse {
     { const v = m.locked; if (v !== undefined) { w.tag(26); const at = w.begin(); LockInfo.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 3: return LockInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ReadIndexResponse {
     return ReadIndexResponse.merge(new ReadIndexResponse(), r);
   }
@@ -4212,6 +4761,13 @@ export class MvccGetByKeyRequest {
   static write(m: MvccGetByKeyRequestInit, w: Writer): void {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MvccGetByKeyRequest {
@@ -4264,6 +4820,14 @@ export class MvccGetByKeyResponse {
     { const v = m.info; if (v !== undefined) { w.tag(26); const at = w.begin(); MvccInfo.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 3: return MvccInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MvccGetByKeyResponse {
     return MvccGetByKeyResponse.merge(new MvccGetByKeyResponse(), r);
   }
@@ -4307,6 +4871,13 @@ export class MvccGetByStartTsRequest {
   static write(m: MvccGetByStartTsRequestInit, w: Writer): void {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
     { const v = m.startTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MvccGetByStartTsRequest {
@@ -4362,6 +4933,14 @@ export class MvccGetByStartTsResponse {
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
     { const v = m.info; if (v !== undefined) { w.tag(34); const at = w.begin(); MvccInfo.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 4: return MvccInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MvccGetByStartTsResponse {
@@ -4538,11 +5117,11 @@ export class Context {
         case 31: { if (tag !== 250) break; m.keyspaceName = r.string(); continue; }
         case 32: { if (tag !== 256) break; m.keyspace = { kind: 'keyspaceId', value: r.uint32() }; continue; }
         case 38: { if (tag !== 306) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
-        case 33: { if (tag !== 264) break; m.bucketsVersion = r.uint64(); continue; }
+        case 33: { if (tag !== 264) break; m.bucketsVersion = r.uint64Saturating(); continue; }
         case 34: { if (tag !== 274) break; const outer = r.enter(); m.sourceStmt = SourceStmt.merge(m.sourceStmt ?? new SourceStmt(), r); r.leave(outer); continue; }
         case 35: { if (tag !== 280) break; m.clusterId = r.uint64Big(); continue; }
         case 36: { if (tag !== 290) break; m.traceId = r.bytes(); continue; }
-        case 37: { if (tag !== 296) break; m.traceControlFlags = r.uint64(); continue; }
+        case 37: { if (tag !== 296) break; m.traceControlFlags = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -4592,6 +5171,20 @@ export class Context {
     { const v = m.traceControlFlags; if (v !== undefined && v !== 0) { w.tag(296); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.RegionEpoch;
+      case 3: return metapb.Peer;
+      case 13: return 'varints';
+      case 22: return 'varints';
+      case 23: return tracepb.TraceContext;
+      case 28: return ResourceControlContext;
+      case 38: return apipb.KeyspaceIdentity;
+      case 34: return SourceStmt;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Context {
     return Context.merge(new Context(), r);
   }
@@ -4629,7 +5222,7 @@ export class ResourceControlContext {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.resourceGroupName = r.string(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); m.penalty = resource_manager.Consumption.merge(m.penalty ?? new resource_manager.Consumption(), r); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.overridePriority = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.overridePriority = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -4640,6 +5233,13 @@ export class ResourceControlContext {
     { const v = m.resourceGroupName; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.penalty; if (v !== undefined) { w.tag(18); const at = w.begin(); resource_manager.Consumption.write(v, w); w.end(at); } }
     { const v = m.overridePriority; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return resource_manager.Consumption;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ResourceControlContext {
@@ -4682,7 +5282,7 @@ export class SourceStmt {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.startTs = r.uint64Big(); continue; }
         case 2: { if (tag !== 16) break; m.connectionId = r.uint64Big(); continue; }
-        case 3: { if (tag !== 24) break; m.stmtId = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.stmtId = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 34) break; m.sessionAlias = r.string(); continue; }
       }
       r.skip(tag);
@@ -4696,6 +5296,8 @@ export class SourceStmt {
     { const v = m.stmtId; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.sessionAlias; if (v !== undefined && v !== '') { w.tag(34); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): SourceStmt {
     return SourceStmt.merge(new SourceStmt(), r);
@@ -4795,6 +5397,14 @@ export class LockInfo {
     { const v = m.durationToLastUpdateMs; if (v !== undefined && v !== 0) { w.tag(88); w.unsignedSaturating(v); } }
     { const v = m.sharedLockInfos; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(98); const at = w.begin(); LockInfo.write(v[i] as LockInfoInit, w); w.end(at); } } }
     { const v = m.isTxnFile; if (v !== undefined && v) { w.tag(800); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 10: return 'list';
+      case 12: return LockInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LockInfo {
@@ -4907,6 +5517,25 @@ export class KeyError {
     { const v = m.debugInfo; if (v !== undefined) { w.tag(802); const at = w.begin(); DebugInfo.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return LockInfo;
+      case 4: return WriteConflict;
+      case 5: return AlreadyExist;
+      case 6: return Deadlock;
+      case 7: return CommitTsExpired;
+      case 8: return TxnNotFound;
+      case 9: return CommitTsTooLarge;
+      case 10: return AssertionFailed;
+      case 11: return PrimaryMismatch;
+      case 12: return TxnLockNotFound;
+      case 13: return LockUpgradeConflict;
+      case 14: return SharedLockLost;
+      case 100: return DebugInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): KeyError {
     return KeyError.merge(new KeyError(), r);
   }
@@ -4971,6 +5600,8 @@ export class WriteConflict {
     { const v = m.conflictCommitTs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
     { const v = m.reason; if (v !== undefined && v !== 0) { w.tag(48); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): WriteConflict {
     return WriteConflict.merge(new WriteConflict(), r);
@@ -5039,6 +5670,8 @@ export class LockUpgradeConflict {
     { const v = m.reason; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): LockUpgradeConflict {
     return LockUpgradeConflict.merge(new LockUpgradeConflict(), r);
   }
@@ -5092,6 +5725,8 @@ export class SharedLockLost {
     { const v = m.startTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): SharedLockLost {
     return SharedLockLost.merge(new SharedLockLost(), r);
   }
@@ -5131,6 +5766,8 @@ export class AlreadyExist {
   static write(m: AlreadyExistInit, w: Writer): void {
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AlreadyExist {
     return AlreadyExist.merge(new AlreadyExist(), r);
@@ -5192,6 +5829,13 @@ export class Deadlock {
     { const v = m.deadlockKey; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return deadlock.WaitForEntry;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Deadlock {
     return Deadlock.merge(new Deadlock(), r);
   }
@@ -5247,6 +5891,8 @@ export class CommitTsExpired {
     { const v = m.minCommitTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): CommitTsExpired {
     return CommitTsExpired.merge(new CommitTsExpired(), r);
   }
@@ -5292,6 +5938,8 @@ export class TxnNotFound {
     { const v = m.primaryKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): TxnNotFound {
     return TxnNotFound.merge(new TxnNotFound(), r);
   }
@@ -5331,6 +5979,8 @@ export class CommitTsTooLarge {
   static write(m: CommitTsTooLargeInit, w: Writer): void {
     { const v = m.commitTs; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CommitTsTooLarge {
     return CommitTsTooLarge.merge(new CommitTsTooLarge(), r);
@@ -5392,6 +6042,8 @@ export class AssertionFailed {
     { const v = m.existingCommitTs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): AssertionFailed {
     return AssertionFailed.merge(new AssertionFailed(), r);
   }
@@ -5430,6 +6082,13 @@ export class PrimaryMismatch {
 
   static write(m: PrimaryMismatchInit, w: Writer): void {
     { const v = m.lockInfo; if (v !== undefined) { w.tag(10); const at = w.begin(); LockInfo.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return LockInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PrimaryMismatch {
@@ -5471,6 +6130,8 @@ export class TxnLockNotFound {
   static write(m: TxnLockNotFoundInit, w: Writer): void {
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TxnLockNotFound {
     return TxnLockNotFound.merge(new TxnLockNotFound(), r);
@@ -5517,6 +6178,13 @@ export class MvccDebugInfo {
     { const v = m.mvcc; if (v !== undefined) { w.tag(18); const at = w.begin(); MvccInfo.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return MvccInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MvccDebugInfo {
     return MvccDebugInfo.merge(new MvccDebugInfo(), r);
   }
@@ -5555,6 +6223,13 @@ export class DebugInfo {
 
   static write(m: DebugInfoInit, w: Writer): void {
     { const v = m.mvccInfo; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); MvccDebugInfo.write(v[i] as MvccDebugInfoInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return MvccDebugInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DebugInfo {
@@ -5611,6 +6286,8 @@ export class TimeDetail {
     { const v = m.kvReadWallTimeMs; if (v !== undefined && v !== 0) { w.tag(24); w.unsignedSaturating(v); } }
     { const v = m.totalRpcWallTimeNs; if (v !== undefined && v !== 0) { w.tag(32); w.unsignedSaturating(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TimeDetail {
     return TimeDetail.merge(new TimeDetail(), r);
@@ -5682,6 +6359,8 @@ export class TimeDetailV2 {
     { const v = m.kvGrpcWaitTimeNs; if (v !== undefined && v !== 0) { w.tag(56); w.unsignedSaturating(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): TimeDetailV2 {
     return TimeDetailV2.merge(new TimeDetailV2(), r);
   }
@@ -5717,9 +6396,9 @@ export class ScanInfo {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.total = r.int64(); continue; }
-        case 2: { if (tag !== 16) break; m.processed = r.int64(); continue; }
-        case 3: { if (tag !== 24) break; m.readBytes = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.total = r.int64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.processed = r.int64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.readBytes = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -5731,6 +6410,8 @@ export class ScanInfo {
     { const v = m.processed; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
     { const v = m.readBytes; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ScanInfo {
     return ScanInfo.merge(new ScanInfo(), r);
@@ -5780,6 +6461,15 @@ export class ScanDetail {
     { const v = m.write; if (v !== undefined) { w.tag(10); const at = w.begin(); ScanInfo.write(v, w); w.end(at); } }
     { const v = m.lock; if (v !== undefined) { w.tag(18); const at = w.begin(); ScanInfo.write(v, w); w.end(at); } }
     { const v = m.data; if (v !== undefined) { w.tag(26); const at = w.begin(); ScanInfo.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ScanInfo;
+      case 2: return ScanInfo;
+      case 3: return ScanInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ScanDetail {
@@ -5862,23 +6552,23 @@ export class ScanDetailV2 {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.processedVersions = r.uint64(); continue; }
-        case 8: { if (tag !== 64) break; m.processedVersionsSize = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.totalVersions = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.rocksdbDeleteSkippedCount = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.rocksdbKeySkippedCount = r.uint64(); continue; }
-        case 5: { if (tag !== 40) break; m.rocksdbBlockCacheHitCount = r.uint64(); continue; }
-        case 6: { if (tag !== 48) break; m.rocksdbBlockReadCount = r.uint64(); continue; }
-        case 7: { if (tag !== 56) break; m.rocksdbBlockReadByte = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.processedVersions = r.uint64Saturating(); continue; }
+        case 8: { if (tag !== 64) break; m.processedVersionsSize = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.totalVersions = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.rocksdbDeleteSkippedCount = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.rocksdbKeySkippedCount = r.uint64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.rocksdbBlockCacheHitCount = r.uint64Saturating(); continue; }
+        case 6: { if (tag !== 48) break; m.rocksdbBlockReadCount = r.uint64Saturating(); continue; }
+        case 7: { if (tag !== 56) break; m.rocksdbBlockReadByte = r.uint64Saturating(); continue; }
         case 9: { if (tag !== 72) break; m.rocksdbBlockReadNanos = r.uint64Saturating(); continue; }
         case 10: { if (tag !== 80) break; m.getSnapshotNanos = r.uint64Saturating(); continue; }
         case 11: { if (tag !== 88) break; m.readIndexProposeWaitNanos = r.uint64Saturating(); continue; }
         case 12: { if (tag !== 96) break; m.readIndexConfirmWaitNanos = r.uint64Saturating(); continue; }
         case 13: { if (tag !== 104) break; m.readPoolScheduleWaitNanos = r.uint64Saturating(); continue; }
-        case 14: { if (tag !== 112) break; m.totalVersionsSize = r.uint64(); continue; }
-        case 15: { if (tag !== 120) break; m.iaCacheHitCount = r.uint64(); continue; }
-        case 16: { if (tag !== 128) break; m.iaRemoteReadSegmentCount = r.uint64(); continue; }
-        case 17: { if (tag !== 136) break; m.iaRemoteReadSegmentBytes = r.uint64(); continue; }
+        case 14: { if (tag !== 112) break; m.totalVersionsSize = r.uint64Saturating(); continue; }
+        case 15: { if (tag !== 120) break; m.iaCacheHitCount = r.uint64Saturating(); continue; }
+        case 16: { if (tag !== 128) break; m.iaRemoteReadSegmentCount = r.uint64Saturating(); continue; }
+        case 17: { if (tag !== 136) break; m.iaRemoteReadSegmentBytes = r.uint64Saturating(); continue; }
         case 18: { if (tag !== 144) break; m.iaRemoteReadSegmentNanos = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
@@ -5906,6 +6596,8 @@ export class ScanDetailV2 {
     { const v = m.iaRemoteReadSegmentBytes; if (v !== undefined && v !== 0) { w.tag(136); w.unsigned(v); } }
     { const v = m.iaRemoteReadSegmentNanos; if (v !== undefined && v !== 0) { w.tag(144); w.unsignedSaturating(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ScanDetailV2 {
     return ScanDetailV2.merge(new ScanDetailV2(), r);
@@ -5950,6 +6642,14 @@ export class ExecDetails {
   static write(m: ExecDetailsInit, w: Writer): void {
     { const v = m.timeDetail; if (v !== undefined) { w.tag(10); const at = w.begin(); TimeDetail.write(v, w); w.end(at); } }
     { const v = m.scanDetail; if (v !== undefined) { w.tag(18); const at = w.begin(); ScanDetail.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TimeDetail;
+      case 2: return ScanDetail;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ExecDetails {
@@ -6015,6 +6715,18 @@ export class ExecDetailsV2 {
     { const v = m.timeDetailV2; if (v !== undefined) { w.tag(34); const at = w.begin(); TimeDetailV2.write(v, w); w.end(at); } }
     { const v = m.ruV2; if (v !== undefined) { w.tag(42); const at = w.begin(); RUV2.write(v, w); w.end(at); } }
     { const v = m.readPoolTaskDetails; if (v !== undefined) { w.tag(50); const at = w.begin(); PoolTaskDetails.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TimeDetail;
+      case 2: return ScanDetailV2;
+      case 3: return WriteDetail;
+      case 4: return TimeDetailV2;
+      case 5: return RUV2;
+      case 6: return PoolTaskDetails;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ExecDetailsV2 {
@@ -6100,8 +6812,8 @@ export class PoolTaskDetails {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.pollCount = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.dispatchCount = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.pollCount = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.dispatchCount = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 24) break; m.totalWallNanos = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 32) break; m.totalQueueWaitNanos = r.uint64Saturating(); continue; }
         case 5: { if (tag !== 40) break; m.maxQueueWaitNanos = r.uint64Saturating(); continue; }
@@ -6110,9 +6822,9 @@ export class PoolTaskDetails {
         case 8: { if (tag !== 64) break; m.maxWakeWaitNanos = r.uint64Saturating(); continue; }
         case 9: { if (tag !== 72) break; m.minWakeWaitNanos = r.uint64Saturating(); continue; }
         case 10: { if (tag !== 80) break; m.fairQueueEnabled = r.bool(); continue; }
-        case 11: { if (tag !== 88) break; m.totalFairQueueWaitedTaskSlices = r.uint64(); continue; }
-        case 12: { if (tag !== 96) break; m.maxFairQueueWaitedTaskSlices = r.uint64(); continue; }
-        case 13: { if (tag !== 104) break; m.minFairQueueWaitedTaskSlices = r.uint64(); continue; }
+        case 11: { if (tag !== 88) break; m.totalFairQueueWaitedTaskSlices = r.uint64Saturating(); continue; }
+        case 12: { if (tag !== 96) break; m.maxFairQueueWaitedTaskSlices = r.uint64Saturating(); continue; }
+        case 13: { if (tag !== 104) break; m.minFairQueueWaitedTaskSlices = r.uint64Saturating(); continue; }
         case 14: { if (tag !== 112) break; m.pollCpuNanos = r.uint64Saturating(); continue; }
         case 15: { if (tag !== 120) break; m.maxPollCpuNanos = r.uint64Saturating(); continue; }
         case 16: { if (tag !== 128) break; m.minPollCpuNanos = r.uint64Saturating(); continue; }
@@ -6146,6 +6858,8 @@ export class PoolTaskDetails {
     { const v = m.minPollWallNanos; if (v !== undefined && v !== 0) { w.tag(144); w.unsignedSaturating(v); } }
     { const v = m.maxPollWallNanos; if (v !== undefined && v !== 0) { w.tag(152); w.unsignedSaturating(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): PoolTaskDetails {
     return PoolTaskDetails.merge(new PoolTaskDetails(), r);
@@ -6200,15 +6914,15 @@ export class RUV2 {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.kvEngineCacheMiss = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.kvEngineCacheMiss = r.uint64Saturating(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); m.executorInputs = ExecutorInputs.merge(m.executorInputs ?? new ExecutorInputs(), r); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.coprocessorExecutorIterations = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.coprocessorResponseBytes = r.uint64(); continue; }
-        case 5: { if (tag !== 40) break; m.raftstoreStoreWriteTriggerWbBytes = r.uint64(); continue; }
-        case 6: { if (tag !== 48) break; m.storageProcessedKeysBatchGet = r.uint64(); continue; }
-        case 7: { if (tag !== 56) break; m.storageProcessedKeysGet = r.uint64(); continue; }
-        case 8: { if (tag !== 64) break; m.readRpcCount = r.uint64(); continue; }
-        case 9: { if (tag !== 72) break; m.writeRpcCount = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.coprocessorExecutorIterations = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.coprocessorResponseBytes = r.uint64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.raftstoreStoreWriteTriggerWbBytes = r.uint64Saturating(); continue; }
+        case 6: { if (tag !== 48) break; m.storageProcessedKeysBatchGet = r.uint64Saturating(); continue; }
+        case 7: { if (tag !== 56) break; m.storageProcessedKeysGet = r.uint64Saturating(); continue; }
+        case 8: { if (tag !== 64) break; m.readRpcCount = r.uint64Saturating(); continue; }
+        case 9: { if (tag !== 72) break; m.writeRpcCount = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -6225,6 +6939,13 @@ export class RUV2 {
     { const v = m.storageProcessedKeysGet; if (v !== undefined && v !== 0) { w.tag(56); w.unsigned(v); } }
     { const v = m.readRpcCount; if (v !== undefined && v !== 0) { w.tag(64); w.unsigned(v); } }
     { const v = m.writeRpcCount; if (v !== undefined && v !== 0) { w.tag(72); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return ExecutorInputs;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RUV2 {
@@ -6274,13 +6995,13 @@ export class ExecutorInputs {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.tikvCoprocessorExecutorWorkTotalBatchIndexScan = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.tikvCoprocessorExecutorWorkTotalBatchTableScan = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.tikvCoprocessorExecutorWorkTotalBatchSelection = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.tikvCoprocessorExecutorWorkTotalBatchTopN = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.tikvCoprocessorExecutorWorkTotalBatchIndexScan = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.tikvCoprocessorExecutorWorkTotalBatchTableScan = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.tikvCoprocessorExecutorWorkTotalBatchSelection = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.tikvCoprocessorExecutorWorkTotalBatchTopN = r.uint64Saturating(); continue; }
         case 5: { if (tag !== 40) break; m.tikvCoprocessorExecutorWorkTotalBatchLimit = r.uint64Saturating(); continue; }
-        case 6: { if (tag !== 48) break; m.tikvCoprocessorExecutorWorkTotalBatchSimpleAggr = r.uint64(); continue; }
-        case 7: { if (tag !== 56) break; m.tikvCoprocessorExecutorWorkTotalBatchFastHashAggr = r.uint64(); continue; }
+        case 6: { if (tag !== 48) break; m.tikvCoprocessorExecutorWorkTotalBatchSimpleAggr = r.uint64Saturating(); continue; }
+        case 7: { if (tag !== 56) break; m.tikvCoprocessorExecutorWorkTotalBatchFastHashAggr = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -6296,6 +7017,8 @@ export class ExecutorInputs {
     { const v = m.tikvCoprocessorExecutorWorkTotalBatchSimpleAggr; if (v !== undefined && v !== 0) { w.tag(48); w.unsigned(v); } }
     { const v = m.tikvCoprocessorExecutorWorkTotalBatchFastHashAggr; if (v !== undefined && v !== 0) { w.tag(56); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ExecutorInputs {
     return ExecutorInputs.merge(new ExecutorInputs(), r);
@@ -6417,6 +7140,8 @@ export class WriteDetail {
     { const v = m.pessimisticLockWaitNanos; if (v !== undefined && v !== 0) { w.tag(136); w.unsignedSaturating(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): WriteDetail {
     return WriteDetail.merge(new WriteDetail(), r);
   }
@@ -6470,6 +7195,13 @@ export class KvPair {
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
     { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
     { const v = m.commitTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return KeyError;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): KvPair {
@@ -6526,6 +7258,8 @@ export class Mutation {
     { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
     { const v = m.assertion; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Mutation {
     return Mutation.merge(new Mutation(), r);
@@ -6588,7 +7322,7 @@ export class MvccWrite {
         case 6: { if (tag !== 48) break; m.hasGcFence = r.bool(); continue; }
         case 7: { if (tag !== 56) break; m.gcFence = r.uint64Big(); continue; }
         case 8: { if (tag !== 64) break; m.lastChangeTs = r.uint64Big(); continue; }
-        case 9: { if (tag !== 72) break; m.versionsToLastChange = r.uint64(); continue; }
+        case 9: { if (tag !== 72) break; m.versionsToLastChange = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -6606,6 +7340,8 @@ export class MvccWrite {
     { const v = m.lastChangeTs; if (v !== undefined && v !== 0n) { w.tag(64); w.big(v); } }
     { const v = m.versionsToLastChange; if (v !== undefined && v !== 0) { w.tag(72); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): MvccWrite {
     return MvccWrite.merge(new MvccWrite(), r);
@@ -6651,6 +7387,8 @@ export class MvccValue {
     { const v = m.startTs; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): MvccValue {
     return MvccValue.merge(new MvccValue(), r);
@@ -6733,7 +7471,7 @@ export class MvccLock {
           continue;
         }
         case 11: { if (tag !== 88) break; m.lastChangeTs = r.uint64Big(); continue; }
-        case 12: { if (tag !== 96) break; m.versionsToLastChange = r.uint64(); continue; }
+        case 12: { if (tag !== 96) break; m.versionsToLastChange = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -6753,6 +7491,14 @@ export class MvccLock {
     { const v = m.rollbackTs; if (v !== undefined && v.length > 0) { w.tag(82); const at = w.begin(); for (let i = 0; i < v.length; i++) w.big(v[i] as bigint); w.end(at); } }
     { const v = m.lastChangeTs; if (v !== undefined && v !== 0n) { w.tag(88); w.big(v); } }
     { const v = m.versionsToLastChange; if (v !== undefined && v !== 0) { w.tag(96); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 9: return 'list';
+      case 10: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MvccLock {
@@ -6805,6 +7551,15 @@ export class MvccInfo {
     { const v = m.values; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); MvccValue.write(v[i] as MvccValueInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return MvccLock;
+      case 2: return MvccWrite;
+      case 3: return MvccValue;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MvccInfo {
     return MvccInfo.merge(new MvccInfo(), r);
   }
@@ -6855,6 +7610,8 @@ export class TxnInfo {
     { const v = m.isTxnFile; if (v !== undefined && v) { w.tag(800); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): TxnInfo {
     return TxnInfo.merge(new TxnInfo(), r);
   }
@@ -6899,6 +7656,8 @@ export class KeyRange {
     { const v = m.startKey; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
     { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): KeyRange {
     return KeyRange.merge(new KeyRange(), r);
@@ -6960,6 +7719,14 @@ export class LeaderInfo {
     { const v = m.readState; if (v !== undefined) { w.tag(42); const at = w.begin(); ReadState.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return metapb.RegionEpoch;
+      case 5: return ReadState;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): LeaderInfo {
     return LeaderInfo.merge(new LeaderInfo(), r);
   }
@@ -7005,6 +7772,8 @@ export class ReadState {
     { const v = m.safeTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ReadState {
     return ReadState.merge(new ReadState(), r);
   }
@@ -7048,6 +7817,13 @@ export class CheckLeaderRequest {
   static write(m: CheckLeaderRequestInit, w: Writer): void {
     { const v = m.regions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); LeaderInfo.write(v[i] as LeaderInfoInit, w); w.end(at); } } }
     { const v = m.ts; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return LeaderInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): CheckLeaderRequest {
@@ -7103,6 +7879,13 @@ export class CheckLeaderResponse {
     { const v = m.ts; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CheckLeaderResponse {
     return CheckLeaderResponse.merge(new CheckLeaderResponse(), r);
   }
@@ -7141,6 +7924,13 @@ export class StoreSafeTSRequest {
 
   static write(m: StoreSafeTSRequestInit, w: Writer): void {
     { const v = m.keyRange; if (v !== undefined) { w.tag(10); const at = w.begin(); KeyRange.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return KeyRange;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): StoreSafeTSRequest {
@@ -7182,6 +7972,8 @@ export class StoreSafeTSResponse {
   static write(m: StoreSafeTSResponseInit, w: Writer): void {
     { const v = m.safeTs; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): StoreSafeTSResponse {
     return StoreSafeTSResponse.merge(new StoreSafeTSResponse(), r);
@@ -7231,6 +8023,13 @@ export class RawGetKeyTTLRequest {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
     { const v = m.cf; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawGetKeyTTLRequest {
@@ -7286,6 +8085,13 @@ export class RawGetKeyTTLResponse {
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
     { const v = m.ttl; if (v !== undefined && v !== 0) { w.tag(24); w.unsignedSaturating(v); } }
     { const v = m.notFound; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawGetKeyTTLResponse {
@@ -7363,6 +8169,13 @@ export class RawCASRequest {
     { const v = m.delete; if (v !== undefined && v) { w.tag(64); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawCASRequest {
     return RawCASRequest.merge(new RawCASRequest(), r);
   }
@@ -7423,6 +8236,13 @@ export class RawCASResponse {
     { const v = m.previousValue; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawCASResponse {
     return RawCASResponse.merge(new RawCASResponse(), r);
   }
@@ -7461,6 +8281,13 @@ export class GetLockWaitInfoRequest {
 
   static write(m: GetLockWaitInfoRequestInit, w: Writer): void {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetLockWaitInfoRequest {
@@ -7513,6 +8340,14 @@ export class GetLockWaitInfoResponse {
     { const v = m.entries; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); deadlock.WaitForEntry.write(v[i] as deadlock.WaitForEntryInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 3: return deadlock.WaitForEntry;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetLockWaitInfoResponse {
     return GetLockWaitInfoResponse.merge(new GetLockWaitInfoResponse(), r);
   }
@@ -7551,6 +8386,13 @@ export class GetLockWaitHistoryRequest {
 
   static write(m: GetLockWaitHistoryRequestInit, w: Writer): void {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetLockWaitHistoryRequest {
@@ -7601,6 +8443,14 @@ export class GetLockWaitHistoryResponse {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
     { const v = m.entries; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); deadlock.WaitForEntry.write(v[i] as deadlock.WaitForEntryInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 3: return deadlock.WaitForEntry;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetLockWaitHistoryResponse {
@@ -7663,6 +8513,14 @@ export class RawCoprocessorRequest {
     { const v = m.data; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 4: return KeyRange;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawCoprocessorRequest {
     return RawCoprocessorRequest.merge(new RawCoprocessorRequest(), r);
   }
@@ -7711,6 +8569,13 @@ export class RawCoprocessorResponse {
     { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
     { const v = m.error; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
     { const v = m.data; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawCoprocessorResponse {
@@ -7763,6 +8628,14 @@ export class RawChecksumRequest {
     { const v = m.ranges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); KeyRange.write(v[i] as KeyRangeInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 3: return KeyRange;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawChecksumRequest {
     return RawChecksumRequest.merge(new RawChecksumRequest(), r);
   }
@@ -7807,8 +8680,8 @@ export class RawChecksumResponse {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.regionError = errorpb.Error.merge(m.regionError ?? new errorpb.Error(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.error = r.string(); continue; }
         case 3: { if (tag !== 24) break; m.checksum = r.uint64Big(); continue; }
-        case 4: { if (tag !== 32) break; m.totalKvs = r.uint64(); continue; }
-        case 5: { if (tag !== 40) break; m.totalBytes = r.uint64(); continue; }
+        case 4: { if (tag !== 32) break; m.totalKvs = r.uint64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.totalBytes = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -7821,6 +8694,13 @@ export class RawChecksumResponse {
     { const v = m.checksum; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
     { const v = m.totalKvs; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
     { const v = m.totalBytes; if (v !== undefined && v !== 0) { w.tag(40); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawChecksumResponse {
@@ -7874,6 +8754,16 @@ export class CompactError {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return CompactErrorInvalidStartKey;
+      case 2: return CompactErrorPhysicalTableNotExist;
+      case 3: return CompactErrorCompactInProgress;
+      case 4: return CompactErrorTooManyPendingTasks;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CompactError {
     return CompactError.merge(new CompactError(), r);
   }
@@ -7903,6 +8793,8 @@ export class CompactErrorInvalidStartKey {
 
   static write(_m: CompactErrorInvalidStartKeyInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CompactErrorInvalidStartKey {
     return CompactErrorInvalidStartKey.merge(new CompactErrorInvalidStartKey(), r);
@@ -7934,6 +8826,8 @@ export class CompactErrorPhysicalTableNotExist {
   static write(_m: CompactErrorPhysicalTableNotExistInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): CompactErrorPhysicalTableNotExist {
     return CompactErrorPhysicalTableNotExist.merge(new CompactErrorPhysicalTableNotExist(), r);
   }
@@ -7964,6 +8858,8 @@ export class CompactErrorCompactInProgress {
   static write(_m: CompactErrorCompactInProgressInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): CompactErrorCompactInProgress {
     return CompactErrorCompactInProgress.merge(new CompactErrorCompactInProgress(), r);
   }
@@ -7993,6 +8889,8 @@ export class CompactErrorTooManyPendingTasks {
 
   static write(_m: CompactErrorTooManyPendingTasksInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CompactErrorTooManyPendingTasks {
     return CompactErrorTooManyPendingTasks.merge(new CompactErrorTooManyPendingTasks(), r);
@@ -8036,8 +8934,8 @@ export class CompactRequest {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.startKey = r.bytes(); continue; }
-        case 2: { if (tag !== 16) break; m.physicalTableId = r.int64(); continue; }
-        case 3: { if (tag !== 24) break; m.logicalTableId = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.physicalTableId = r.int64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.logicalTableId = r.int64Saturating(); continue; }
         case 7: { if (tag !== 56) break; m.apiVersion = r.int32(); continue; }
         case 8: { if (tag !== 64) break; m.keyspace = { kind: 'keyspaceId', value: r.uint32() }; continue; }
         case 9: { if (tag !== 74) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
@@ -8058,6 +8956,13 @@ export class CompactRequest {
         case 'keyspaceId': { w.tag(64); w.unsigned(keyspace_.value); break; }
         case 'keyspaceIdentity': { w.tag(74); const at = w.begin(); apipb.KeyspaceIdentity.write(keyspace_.value, w); w.end(at); break; }
       }
+    }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 9: return apipb.KeyspaceIdentity;
+      default: return undefined;
     }
   }
 
@@ -8116,6 +9021,13 @@ export class CompactResponse {
     { const v = m.compactedEndKey; if (v !== undefined && v.length > 0) { w.tag(34); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return CompactError;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CompactResponse {
     return CompactResponse.merge(new CompactResponse(), r);
   }
@@ -8156,6 +9068,8 @@ export class TiFlashSystemTableRequest {
     { const v = m.sql; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): TiFlashSystemTableRequest {
     return TiFlashSystemTableRequest.merge(new TiFlashSystemTableRequest(), r);
   }
@@ -8195,6 +9109,8 @@ export class TiFlashSystemTableResponse {
   static write(m: TiFlashSystemTableResponseInit, w: Writer): void {
     { const v = m.data; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TiFlashSystemTableResponse {
     return TiFlashSystemTableResponse.merge(new TiFlashSystemTableResponse(), r);
@@ -8271,6 +9187,14 @@ export class FlushRequest {
     { const v = m.assertionLevel; if (v !== undefined && v !== 0) { w.tag(64); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 2: return Mutation;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): FlushRequest {
     return FlushRequest.merge(new FlushRequest(), r);
   }
@@ -8321,6 +9245,15 @@ export class FlushResponse {
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(26); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 3: return ExecDetailsV2;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): FlushResponse {
     return FlushResponse.merge(new FlushResponse(), r);
   }
@@ -8369,6 +9302,14 @@ export class BufferBatchGetRequest {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
     { const v = m.keys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.version; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 2: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BufferBatchGetRequest {
@@ -8426,6 +9367,16 @@ export class BufferBatchGetResponse {
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(34); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return KeyError;
+      case 3: return KvPair;
+      case 4: return ExecDetailsV2;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BufferBatchGetResponse {
     return BufferBatchGetResponse.merge(new BufferBatchGetResponse(), r);
   }
@@ -8464,6 +9415,13 @@ export class GetHealthFeedbackRequest {
 
   static write(m: GetHealthFeedbackRequestInit, w: Writer): void {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetHealthFeedbackRequest {
@@ -8511,6 +9469,14 @@ export class GetHealthFeedbackResponse {
     { const v = m.healthFeedback; if (v !== undefined) { w.tag(18); const at = w.begin(); HealthFeedback.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return HealthFeedback;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetHealthFeedbackResponse {
     return GetHealthFeedbackResponse.merge(new GetHealthFeedbackResponse(), r);
   }
@@ -8547,7 +9513,7 @@ export class HealthFeedback {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.storeId = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.feedbackSeqNo = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.feedbackSeqNo = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 24) break; m.slowScore = r.int32(); continue; }
       }
       r.skip(tag);
@@ -8560,6 +9526,8 @@ export class HealthFeedback {
     { const v = m.feedbackSeqNo; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.slowScore; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): HealthFeedback {
     return HealthFeedback.merge(new HealthFeedback(), r);
@@ -8604,6 +9572,14 @@ export class BroadcastTxnStatusRequest {
   static write(m: BroadcastTxnStatusRequestInit, w: Writer): void {
     { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); Context.write(v, w); w.end(at); } }
     { const v = m.txnStatus; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); TxnStatus.write(v[i] as TxnStatusInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Context;
+      case 2: return TxnStatus;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BroadcastTxnStatusRequest {
@@ -8666,6 +9642,8 @@ export class TxnStatus {
     { const v = m.isCompleted; if (v !== undefined && v) { w.tag(40); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): TxnStatus {
     return TxnStatus.merge(new TxnStatus(), r);
   }
@@ -8695,6 +9673,8 @@ export class BroadcastTxnStatusResponse {
 
   static write(_m: BroadcastTxnStatusResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): BroadcastTxnStatusResponse {
     return BroadcastTxnStatusResponse.merge(new BroadcastTxnStatusResponse(), r);

@@ -1,6 +1,6 @@
 // Generated from proto/logbackup.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as errorpb from './errorpb.ts';
 
@@ -35,6 +35,8 @@ export class RegionIdentity {
     { const v = m.id; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.epochVersion; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RegionIdentity {
     return RegionIdentity.merge(new RegionIdentity(), r);
@@ -86,6 +88,14 @@ export class RegionCheckpoint {
     { const v = m.checkpoint; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return RegionIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RegionCheckpoint {
     return RegionCheckpoint.merge(new RegionCheckpoint(), r);
   }
@@ -124,6 +134,13 @@ export class GetLastFlushTSOfRegionRequest {
 
   static write(m: GetLastFlushTSOfRegionRequestInit, w: Writer): void {
     { const v = m.regions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); RegionIdentity.write(v[i] as RegionIdentityInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RegionIdentity;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetLastFlushTSOfRegionRequest {
@@ -166,6 +183,13 @@ export class GetLastFlushTSOfRegionResponse {
     { const v = m.checkpoints; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); RegionCheckpoint.write(v[i] as RegionCheckpointInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RegionCheckpoint;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetLastFlushTSOfRegionResponse {
     return GetLastFlushTSOfRegionResponse.merge(new GetLastFlushTSOfRegionResponse(), r);
   }
@@ -206,6 +230,8 @@ export class SubscribeFlushEventRequest {
     { const v = m.clientId; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): SubscribeFlushEventRequest {
     return SubscribeFlushEventRequest.merge(new SubscribeFlushEventRequest(), r);
   }
@@ -244,6 +270,13 @@ export class SubscribeFlushEventResponse {
 
   static write(m: SubscribeFlushEventResponseInit, w: Writer): void {
     { const v = m.events; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); FlushEvent.write(v[i] as FlushEventInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return FlushEvent;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SubscribeFlushEventResponse {
@@ -296,6 +329,8 @@ export class FlushEvent {
     { const v = m.checkpoint; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): FlushEvent {
     return FlushEvent.merge(new FlushEvent(), r);
   }
@@ -325,6 +360,8 @@ export class FlushNowRequest {
 
   static write(_m: FlushNowRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): FlushNowRequest {
     return FlushNowRequest.merge(new FlushNowRequest(), r);
@@ -364,6 +401,13 @@ export class FlushNowResponse {
 
   static write(m: FlushNowResponseInit, w: Writer): void {
     { const v = m.results; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); FlushResult.write(v[i] as FlushResultInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return FlushResult;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): FlushNowResponse {
@@ -415,6 +459,8 @@ export class FlushResult {
     { const v = m.success; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
     { const v = m.errorMessage; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): FlushResult {
     return FlushResult.merge(new FlushResult(), r);

@@ -1,6 +1,6 @@
 // Generated from proto/meta_storagepb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 
 export const ErrorType = {
@@ -42,6 +42,8 @@ export class Error {
     { const v = m.type; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.message; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Error {
     return Error.merge(new Error(), r);
@@ -88,6 +90,8 @@ export class RequestHeader {
     { const v = m.source; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RequestHeader {
     return RequestHeader.merge(new RequestHeader(), r);
   }
@@ -125,7 +129,7 @@ export class ResponseHeader {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.clusterId = r.uint64Big(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); m.error = Error.merge(m.error ?? new Error(), r); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.revision = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.revision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -136,6 +140,13 @@ export class ResponseHeader {
     { const v = m.clusterId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); Error.write(v, w); w.end(at); } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ResponseHeader {
@@ -182,7 +193,7 @@ export class WatchRequest {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = RequestHeader.merge(m.header ?? new RequestHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.key = r.bytes(); continue; }
         case 3: { if (tag !== 26) break; m.rangeEnd = r.bytes(); continue; }
-        case 4: { if (tag !== 32) break; m.startRevision = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.startRevision = r.int64Saturating(); continue; }
         case 5: { if (tag !== 40) break; m.prevKv = r.bool(); continue; }
       }
       r.skip(tag);
@@ -196,6 +207,13 @@ export class WatchRequest {
     { const v = m.rangeEnd; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
     { const v = m.startRevision; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
     { const v = m.prevKv; if (v !== undefined && v) { w.tag(40); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WatchRequest {
@@ -234,7 +252,7 @@ export class WatchResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.compactRevision = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.compactRevision = r.int64Saturating(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.events === EMPTY_LIST) m.events = []; (m.events as Event[]).push(Event.merge(new Event(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -246,6 +264,14 @@ export class WatchResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.compactRevision; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
     { const v = m.events; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); Event.write(v[i] as EventInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 3: return Event;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WatchResponse {
@@ -293,7 +319,7 @@ export class GetRequest {
         case 2: { if (tag !== 18) break; m.key = r.bytes(); continue; }
         case 3: { if (tag !== 26) break; m.rangeEnd = r.bytes(); continue; }
         case 4: { if (tag !== 32) break; m.limit = r.int64Saturating(); continue; }
-        case 5: { if (tag !== 40) break; m.revision = r.int64(); continue; }
+        case 5: { if (tag !== 40) break; m.revision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -306,6 +332,13 @@ export class GetRequest {
     { const v = m.rangeEnd; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
     { const v = m.limit; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(40); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetRequest {
@@ -349,7 +382,7 @@ export class GetResponse {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.kvs === EMPTY_LIST) m.kvs = []; (m.kvs as KeyValue[]).push(KeyValue.merge(new KeyValue(), r)); r.leave(outer); continue; }
         case 3: { if (tag !== 24) break; m.more = r.bool(); continue; }
-        case 4: { if (tag !== 32) break; m.count = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.count = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -361,6 +394,14 @@ export class GetResponse {
     { const v = m.kvs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); KeyValue.write(v[i] as KeyValueInit, w); w.end(at); } } }
     { const v = m.more; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
     { const v = m.count; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return KeyValue;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetResponse {
@@ -423,6 +464,13 @@ export class PutRequest {
     { const v = m.prevKv; if (v !== undefined && v) { w.tag(40); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PutRequest {
     return PutRequest.merge(new PutRequest(), r);
   }
@@ -466,6 +514,14 @@ export class PutResponse {
   static write(m: PutResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.prevKv; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyValue.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return KeyValue;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PutResponse {
@@ -523,6 +579,13 @@ export class DeleteRequest {
     { const v = m.prevKv; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DeleteRequest {
     return DeleteRequest.merge(new DeleteRequest(), r);
   }
@@ -559,7 +622,7 @@ export class DeleteResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.deleted = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.deleted = r.int64Saturating(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.prevKvs === EMPTY_LIST) m.prevKvs = []; (m.prevKvs as KeyValue[]).push(KeyValue.merge(new KeyValue(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -571,6 +634,14 @@ export class DeleteResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.deleted; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
     { const v = m.prevKvs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); KeyValue.write(v[i] as KeyValueInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 3: return KeyValue;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DeleteResponse {
@@ -618,9 +689,9 @@ export class KeyValue {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.key = r.bytes(); continue; }
-        case 2: { if (tag !== 16) break; m.createRevision = r.int64(); continue; }
-        case 3: { if (tag !== 24) break; m.modRevision = r.int64(); continue; }
-        case 4: { if (tag !== 32) break; m.version = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.createRevision = r.int64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.modRevision = r.int64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.version = r.int64Saturating(); continue; }
         case 5: { if (tag !== 42) break; m.value = r.bytes(); continue; }
         case 6: { if (tag !== 48) break; m.lease = r.int64Big(); continue; }
       }
@@ -637,6 +708,8 @@ export class KeyValue {
     { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
     { const v = m.lease; if (v !== undefined && v !== 0n) { w.tag(48); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): KeyValue {
     return KeyValue.merge(new KeyValue(), r);
@@ -686,6 +759,14 @@ export class Event {
     { const v = m.type; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.kv; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyValue.write(v, w); w.end(at); } }
     { const v = m.prevKv; if (v !== undefined) { w.tag(26); const at = w.begin(); KeyValue.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return KeyValue;
+      case 3: return KeyValue;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Event {

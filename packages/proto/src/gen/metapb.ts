@@ -1,6 +1,6 @@
 // Generated from proto/metapb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import * as encryptionpb from './encryptionpb.ts';
 
 export const StoreState = {
@@ -61,6 +61,8 @@ export class Cluster {
     { const v = m.maxPeerCount; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Cluster {
     return Cluster.merge(new Cluster(), r);
   }
@@ -105,6 +107,8 @@ export class StoreLabel {
     { const v = m.key; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.value; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): StoreLabel {
     return StoreLabel.merge(new StoreLabel(), r);
@@ -179,7 +183,7 @@ export class Store {
         case 6: { if (tag !== 50) break; m.peerAddress = r.string(); continue; }
         case 7: { if (tag !== 58) break; m.statusAddress = r.string(); continue; }
         case 8: { if (tag !== 66) break; m.gitHash = r.string(); continue; }
-        case 9: { if (tag !== 72) break; m.startTimestamp = r.int64(); continue; }
+        case 9: { if (tag !== 72) break; m.startTimestamp = r.int64Saturating(); continue; }
         case 10: { if (tag !== 82) break; m.deployPath = r.string(); continue; }
         case 11: { if (tag !== 88) break; m.lastHeartbeat = r.int64Big(); continue; }
         case 12: { if (tag !== 96) break; m.physicallyDestroyed = r.bool(); continue; }
@@ -204,6 +208,13 @@ export class Store {
     { const v = m.lastHeartbeat; if (v !== undefined && v !== 0n) { w.tag(88); w.big(v); } }
     { const v = m.physicallyDestroyed; if (v !== undefined && v) { w.tag(96); w.bool(v); } }
     { const v = m.nodeState; if (v !== undefined && v !== 0) { w.tag(104); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return StoreLabel;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Store {
@@ -250,6 +261,8 @@ export class RegionEpoch {
     { const v = m.confVer; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.version; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RegionEpoch {
     return RegionEpoch.merge(new RegionEpoch(), r);
@@ -298,54 +311,54 @@ export class BucketStats {
         case 1: {
           if (tag !== 8 && tag !== 10) break;
           if (m.readBytes === EMPTY_LIST) m.readBytes = [];
-          if (tag === 8) { (m.readBytes as number[]).push(r.uint64()); continue; }
+          if (tag === 8) { (m.readBytes as number[]).push(r.uint64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.readBytes as number[]).push(r.uint64());
+          while (r.position < r.limit) (m.readBytes as number[]).push(r.uint64Saturating());
           r.leave(outer);
           continue;
         }
         case 2: {
           if (tag !== 16 && tag !== 18) break;
           if (m.writeBytes === EMPTY_LIST) m.writeBytes = [];
-          if (tag === 16) { (m.writeBytes as number[]).push(r.uint64()); continue; }
+          if (tag === 16) { (m.writeBytes as number[]).push(r.uint64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.writeBytes as number[]).push(r.uint64());
+          while (r.position < r.limit) (m.writeBytes as number[]).push(r.uint64Saturating());
           r.leave(outer);
           continue;
         }
         case 3: {
           if (tag !== 24 && tag !== 26) break;
           if (m.readQps === EMPTY_LIST) m.readQps = [];
-          if (tag === 24) { (m.readQps as number[]).push(r.uint64()); continue; }
+          if (tag === 24) { (m.readQps as number[]).push(r.uint64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.readQps as number[]).push(r.uint64());
+          while (r.position < r.limit) (m.readQps as number[]).push(r.uint64Saturating());
           r.leave(outer);
           continue;
         }
         case 4: {
           if (tag !== 32 && tag !== 34) break;
           if (m.writeQps === EMPTY_LIST) m.writeQps = [];
-          if (tag === 32) { (m.writeQps as number[]).push(r.uint64()); continue; }
+          if (tag === 32) { (m.writeQps as number[]).push(r.uint64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.writeQps as number[]).push(r.uint64());
+          while (r.position < r.limit) (m.writeQps as number[]).push(r.uint64Saturating());
           r.leave(outer);
           continue;
         }
         case 5: {
           if (tag !== 40 && tag !== 42) break;
           if (m.readKeys === EMPTY_LIST) m.readKeys = [];
-          if (tag === 40) { (m.readKeys as number[]).push(r.uint64()); continue; }
+          if (tag === 40) { (m.readKeys as number[]).push(r.uint64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.readKeys as number[]).push(r.uint64());
+          while (r.position < r.limit) (m.readKeys as number[]).push(r.uint64Saturating());
           r.leave(outer);
           continue;
         }
         case 6: {
           if (tag !== 48 && tag !== 50) break;
           if (m.writeKeys === EMPTY_LIST) m.writeKeys = [];
-          if (tag === 48) { (m.writeKeys as number[]).push(r.uint64()); continue; }
+          if (tag === 48) { (m.writeKeys as number[]).push(r.uint64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.writeKeys as number[]).push(r.uint64());
+          while (r.position < r.limit) (m.writeKeys as number[]).push(r.uint64Saturating());
           r.leave(outer);
           continue;
         }
@@ -362,6 +375,18 @@ export class BucketStats {
     { const v = m.writeQps; if (v !== undefined && v.length > 0) { w.tag(34); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
     { const v = m.readKeys; if (v !== undefined && v.length > 0) { w.tag(42); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
     { const v = m.writeKeys; if (v !== undefined && v.length > 0) { w.tag(50); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      case 2: return 'varints';
+      case 3: return 'varints';
+      case 4: return 'varints';
+      case 5: return 'varints';
+      case 6: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BucketStats {
@@ -406,7 +431,7 @@ export class Buckets {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.regionId = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.version = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.version = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 26) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); m.stats = BucketStats.merge(m.stats ?? new BucketStats(), r); r.leave(outer); continue; }
         case 5: { if (tag !== 40) break; m.periodInMs = r.uint64Saturating(); continue; }
@@ -422,6 +447,14 @@ export class Buckets {
     { const v = m.keys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.stats; if (v !== undefined) { w.tag(34); const at = w.begin(); BucketStats.write(v, w); w.end(at); } }
     { const v = m.periodInMs; if (v !== undefined && v !== 0) { w.tag(40); w.unsignedSaturating(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return 'list';
+      case 4: return BucketStats;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Buckets {
@@ -456,7 +489,7 @@ export class BucketMeta {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.version = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.version = r.uint64Saturating(); continue; }
         case 2: { if (tag !== 18) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
       }
       r.skip(tag);
@@ -467,6 +500,13 @@ export class BucketMeta {
   static write(m: BucketMetaInit, w: Writer): void {
     { const v = m.version; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.keys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.bytes(v[i] as Uint8Array); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BucketMeta {
@@ -544,6 +584,15 @@ export class Region {
     { const v = m.flashbackStartTs; if (v !== undefined && v !== 0n) { w.tag(64); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return RegionEpoch;
+      case 5: return Peer;
+      case 6: return encryptionpb.EncryptionMeta;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Region {
     return Region.merge(new Region(), r);
   }
@@ -598,6 +647,8 @@ export class Peer {
     { const v = m.role; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
     { const v = m.isWitness; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Peer {
     return Peer.merge(new Peer(), r);

@@ -1,6 +1,6 @@
 // Generated from proto/mpp.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import * as apipb from './apipb.ts';
 import * as coprocessor from './coprocessor.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
@@ -74,14 +74,14 @@ export class TaskMeta {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.startTs = r.uint64Big(); continue; }
-        case 2: { if (tag !== 16) break; m.taskId = r.int64(); continue; }
-        case 3: { if (tag !== 24) break; m.partitionId = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.taskId = r.int64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.partitionId = r.int64Saturating(); continue; }
         case 4: { if (tag !== 34) break; m.address = r.string(); continue; }
-        case 5: { if (tag !== 40) break; m.gatherId = r.uint64(); continue; }
+        case 5: { if (tag !== 40) break; m.gatherId = r.uint64Saturating(); continue; }
         case 6: { if (tag !== 48) break; m.queryTs = r.uint64Big(); continue; }
-        case 7: { if (tag !== 56) break; m.localQueryId = r.uint64(); continue; }
-        case 8: { if (tag !== 64) break; m.serverId = r.uint64(); continue; }
-        case 9: { if (tag !== 72) break; m.mppVersion = r.int64(); continue; }
+        case 7: { if (tag !== 56) break; m.localQueryId = r.uint64Saturating(); continue; }
+        case 8: { if (tag !== 64) break; m.serverId = r.uint64Saturating(); continue; }
+        case 9: { if (tag !== 72) break; m.mppVersion = r.int64Saturating(); continue; }
         case 10: { if (tag !== 80) break; m.keyspace = { kind: 'keyspaceId', value: r.uint32() }; continue; }
         case 22: { if (tag !== 178) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
         case 11: { if (tag !== 90) break; m.coordinatorAddress = r.string(); continue; }
@@ -125,6 +125,13 @@ export class TaskMeta {
     { const v = m.planDigest; if (v !== undefined && v !== '') { w.tag(170); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 22: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TaskMeta {
     return TaskMeta.merge(new TaskMeta(), r);
   }
@@ -154,6 +161,8 @@ export class IsAliveRequest {
 
   static write(_m: IsAliveRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): IsAliveRequest {
     return IsAliveRequest.merge(new IsAliveRequest(), r);
@@ -188,7 +197,7 @@ export class IsAliveResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.available = r.bool(); continue; }
-        case 2: { if (tag !== 16) break; m.mppVersion = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.mppVersion = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -199,6 +208,8 @@ export class IsAliveResponse {
     { const v = m.available; if (v !== undefined && v) { w.tag(8); w.bool(v); } }
     { const v = m.mppVersion; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): IsAliveResponse {
     return IsAliveResponse.merge(new IsAliveResponse(), r);
@@ -251,7 +262,7 @@ export class DispatchTaskRequest {
         case 2: { if (tag !== 18) break; m.encodedPlan = r.bytes(); continue; }
         case 3: { if (tag !== 24) break; m.timeout = r.int64Saturating(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.regions === EMPTY_LIST) m.regions = []; (m.regions as coprocessor.RegionInfo[]).push(coprocessor.RegionInfo.merge(new coprocessor.RegionInfo(), r)); r.leave(outer); continue; }
-        case 5: { if (tag !== 40) break; m.schemaVer = r.int64(); continue; }
+        case 5: { if (tag !== 40) break; m.schemaVer = r.int64Saturating(); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); if (m.tableRegions === EMPTY_LIST) m.tableRegions = []; (m.tableRegions as coprocessor.TableRegions[]).push(coprocessor.TableRegions.merge(new coprocessor.TableRegions(), r)); r.leave(outer); continue; }
         case 7: { if (tag !== 58) break; const outer = r.enter(); if (m.tableShardInfos === EMPTY_LIST) m.tableShardInfos = []; (m.tableShardInfos as coprocessor.TableShardInfos[]).push(coprocessor.TableShardInfos.merge(new coprocessor.TableShardInfos(), r)); r.leave(outer); continue; }
       }
@@ -268,6 +279,16 @@ export class DispatchTaskRequest {
     { const v = m.schemaVer; if (v !== undefined && v !== 0) { w.tag(40); w.signed(v); } }
     { const v = m.tableRegions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(50); const at = w.begin(); coprocessor.TableRegions.write(v[i] as coprocessor.TableRegionsInit, w); w.end(at); } } }
     { const v = m.tableShardInfos; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(58); const at = w.begin(); coprocessor.TableShardInfos.write(v[i] as coprocessor.TableShardInfosInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TaskMeta;
+      case 4: return coprocessor.RegionInfo;
+      case 6: return coprocessor.TableRegions;
+      case 7: return coprocessor.TableShardInfos;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DispatchTaskRequest {
@@ -315,6 +336,14 @@ export class DispatchTaskResponse {
     { const v = m.retryRegions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); metapb.Region.write(v[i] as metapb.RegionInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      case 2: return metapb.Region;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DispatchTaskResponse {
     return DispatchTaskResponse.merge(new DispatchTaskResponse(), r);
   }
@@ -360,6 +389,14 @@ export class CancelTaskRequest {
     { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); Error.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TaskMeta;
+      case 2: return Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CancelTaskRequest {
     return CancelTaskRequest.merge(new CancelTaskRequest(), r);
   }
@@ -398,6 +435,13 @@ export class CancelTaskResponse {
 
   static write(m: CancelTaskResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); Error.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): CancelTaskResponse {
@@ -450,6 +494,14 @@ export class ReportTaskStatusRequest {
     { const v = m.error; if (v !== undefined) { w.tag(26); const at = w.begin(); Error.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TaskMeta;
+      case 3: return Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ReportTaskStatusRequest {
     return ReportTaskStatusRequest.merge(new ReportTaskStatusRequest(), r);
   }
@@ -488,6 +540,13 @@ export class ReportTaskStatusResponse {
 
   static write(m: ReportTaskStatusResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); Error.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ReportTaskStatusResponse {
@@ -533,6 +592,14 @@ export class EstablishMPPConnectionRequest {
   static write(m: EstablishMPPConnectionRequestInit, w: Writer): void {
     { const v = m.senderMeta; if (v !== undefined) { w.tag(10); const at = w.begin(); TaskMeta.write(v, w); w.end(at); } }
     { const v = m.receiverMeta; if (v !== undefined) { w.tag(18); const at = w.begin(); TaskMeta.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TaskMeta;
+      case 2: return TaskMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): EstablishMPPConnectionRequest {
@@ -582,13 +649,13 @@ export class MPPDataPacket {
         case 4: {
           if (tag !== 32 && tag !== 34) break;
           if (m.streamIds === EMPTY_LIST) m.streamIds = [];
-          if (tag === 32) { (m.streamIds as number[]).push(r.uint64()); continue; }
+          if (tag === 32) { (m.streamIds as number[]).push(r.uint64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.streamIds as number[]).push(r.uint64());
+          while (r.position < r.limit) (m.streamIds as number[]).push(r.uint64Saturating());
           r.leave(outer);
           continue;
         }
-        case 5: { if (tag !== 40) break; m.version = r.int64(); continue; }
+        case 5: { if (tag !== 40) break; m.version = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -601,6 +668,15 @@ export class MPPDataPacket {
     { const v = m.chunks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.streamIds; if (v !== undefined && v.length > 0) { w.tag(34); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
     { const v = m.version; if (v !== undefined && v !== 0) { w.tag(40); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Error;
+      case 3: return 'list';
+      case 4: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MPPDataPacket {
@@ -640,7 +716,7 @@ export class Error {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.code = r.int32(); continue; }
         case 2: { if (tag !== 18) break; m.msg = r.string(); continue; }
-        case 3: { if (tag !== 24) break; m.mppVersion = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.mppVersion = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -652,6 +728,8 @@ export class Error {
     { const v = m.msg; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
     { const v = m.mppVersion; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Error {
     return Error.merge(new Error(), r);

@@ -1,6 +1,6 @@
 // Generated from proto/mvccpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 
 export interface KeyValueInit {
   readonly key?: Uint8Array | undefined;
@@ -34,9 +34,9 @@ export class KeyValue {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.key = r.bytes(); continue; }
-        case 2: { if (tag !== 16) break; m.createRevision = r.int64(); continue; }
-        case 3: { if (tag !== 24) break; m.modRevision = r.int64(); continue; }
-        case 4: { if (tag !== 32) break; m.version = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.createRevision = r.int64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.modRevision = r.int64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.version = r.int64Saturating(); continue; }
         case 5: { if (tag !== 42) break; m.value = r.bytes(); continue; }
         case 6: { if (tag !== 48) break; m.lease = r.int64Big(); continue; }
       }
@@ -53,6 +53,8 @@ export class KeyValue {
     { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
     { const v = m.lease; if (v !== undefined && v !== 0n) { w.tag(48); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): KeyValue {
     return KeyValue.merge(new KeyValue(), r);
@@ -102,6 +104,14 @@ export class Event {
     { const v = m.type; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.kv; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyValue.write(v, w); w.end(at); } }
     { const v = m.prevKv; if (v !== undefined) { w.tag(26); const at = w.begin(); KeyValue.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return KeyValue;
+      case 3: return KeyValue;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Event {

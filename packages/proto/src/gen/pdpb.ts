@@ -1,6 +1,6 @@
 // Generated from proto/pdpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, EMPTY_MAP, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, EMPTY_MAP, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as apipb from './apipb.ts';
 import * as eraftpb from './eraftpb.ts';
@@ -111,7 +111,7 @@ export class WatchGlobalConfigRequest {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.configPath = r.string(); continue; }
-        case 2: { if (tag !== 16) break; m.revision = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.revision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -122,6 +122,8 @@ export class WatchGlobalConfigRequest {
     { const v = m.configPath; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): WatchGlobalConfigRequest {
     return WatchGlobalConfigRequest.merge(new WatchGlobalConfigRequest(), r);
@@ -159,7 +161,7 @@ export class WatchGlobalConfigResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.changes === EMPTY_LIST) m.changes = []; (m.changes as GlobalConfigItem[]).push(GlobalConfigItem.merge(new GlobalConfigItem(), r)); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.revision = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.revision = r.int64Saturating(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -171,6 +173,14 @@ export class WatchGlobalConfigResponse {
     { const v = m.changes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); GlobalConfigItem.write(v[i] as GlobalConfigItemInit, w); w.end(at); } } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
     { const v = m.header; if (v !== undefined) { w.tag(26); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return GlobalConfigItem;
+      case 3: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WatchGlobalConfigResponse {
@@ -218,6 +228,13 @@ export class StoreGlobalConfigRequest {
     { const v = m.configPath; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return GlobalConfigItem;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): StoreGlobalConfigRequest {
     return StoreGlobalConfigRequest.merge(new StoreGlobalConfigRequest(), r);
   }
@@ -256,6 +273,13 @@ export class StoreGlobalConfigResponse {
 
   static write(m: StoreGlobalConfigResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); Error.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): StoreGlobalConfigResponse {
@@ -303,6 +327,13 @@ export class LoadGlobalConfigRequest {
     { const v = m.configPath; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): LoadGlobalConfigRequest {
     return LoadGlobalConfigRequest.merge(new LoadGlobalConfigRequest(), r);
   }
@@ -336,7 +367,7 @@ export class LoadGlobalConfigResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.items === EMPTY_LIST) m.items = []; (m.items as GlobalConfigItem[]).push(GlobalConfigItem.merge(new GlobalConfigItem(), r)); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.revision = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.revision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -346,6 +377,13 @@ export class LoadGlobalConfigResponse {
   static write(m: LoadGlobalConfigResponseInit, w: Writer): void {
     { const v = m.items; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); GlobalConfigItem.write(v[i] as GlobalConfigItemInit, w); w.end(at); } } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return GlobalConfigItem;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LoadGlobalConfigResponse {
@@ -408,6 +446,13 @@ export class GlobalConfigItem {
     { const v = m.payload; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GlobalConfigItem {
     return GlobalConfigItem.merge(new GlobalConfigItem(), r);
   }
@@ -463,6 +508,8 @@ export class RequestHeader {
     { const v = m.callerComponent; if (v !== undefined && v !== '') { w.tag(34); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RequestHeader {
     return RequestHeader.merge(new RequestHeader(), r);
   }
@@ -506,6 +553,13 @@ export class ResponseHeader {
   static write(m: ResponseHeaderInit, w: Writer): void {
     { const v = m.clusterId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); Error.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ResponseHeader {
@@ -552,6 +606,8 @@ export class Error {
     { const v = m.type; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.message; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Error {
     return Error.merge(new Error(), r);
@@ -601,6 +657,13 @@ export class TsoRequest {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.count; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.dcLocation; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TsoRequest {
@@ -653,6 +716,8 @@ export class Timestamp {
     { const v = m.suffixBits; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Timestamp {
     return Timestamp.merge(new Timestamp(), r);
   }
@@ -701,6 +766,14 @@ export class TsoResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.count; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.timestamp; if (v !== undefined) { w.tag(26); const at = w.begin(); Timestamp.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 3: return Timestamp;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TsoResponse {
@@ -753,6 +826,15 @@ export class BootstrapRequest {
     { const v = m.region; if (v !== undefined) { w.tag(26); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return metapb.Store;
+      case 3: return metapb.Region;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BootstrapRequest {
     return BootstrapRequest.merge(new BootstrapRequest(), r);
   }
@@ -798,6 +880,14 @@ export class BootstrapResponse {
     { const v = m.replicationStatus; if (v !== undefined) { w.tag(18); const at = w.begin(); replication_modepb.ReplicationStatus.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return replication_modepb.ReplicationStatus;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BootstrapResponse {
     return BootstrapResponse.merge(new BootstrapResponse(), r);
   }
@@ -836,6 +926,13 @@ export class IsBootstrappedRequest {
 
   static write(m: IsBootstrappedRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): IsBootstrappedRequest {
@@ -883,6 +980,13 @@ export class IsBootstrappedResponse {
     { const v = m.bootstrapped; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): IsBootstrappedResponse {
     return IsBootstrappedResponse.merge(new IsBootstrappedResponse(), r);
   }
@@ -926,6 +1030,13 @@ export class AllocIDRequest {
   static write(m: AllocIDRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.count; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AllocIDRequest {
@@ -978,6 +1089,13 @@ export class AllocIDResponse {
     { const v = m.count; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AllocIDResponse {
     return AllocIDResponse.merge(new AllocIDResponse(), r);
   }
@@ -1016,6 +1134,13 @@ export class IsSnapshotRecoveringRequest {
 
   static write(m: IsSnapshotRecoveringRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): IsSnapshotRecoveringRequest {
@@ -1063,6 +1188,13 @@ export class IsSnapshotRecoveringResponse {
     { const v = m.marked; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): IsSnapshotRecoveringResponse {
     return IsSnapshotRecoveringResponse.merge(new IsSnapshotRecoveringResponse(), r);
   }
@@ -1106,6 +1238,13 @@ export class GetStoreRequest {
   static write(m: GetStoreRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.storeId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetStoreRequest {
@@ -1158,6 +1297,15 @@ export class GetStoreResponse {
     { const v = m.stats; if (v !== undefined) { w.tag(26); const at = w.begin(); StoreStats.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return metapb.Store;
+      case 3: return StoreStats;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetStoreResponse {
     return GetStoreResponse.merge(new GetStoreResponse(), r);
   }
@@ -1201,6 +1349,14 @@ export class PutStoreRequest {
   static write(m: PutStoreRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.store; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Store.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return metapb.Store;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PutStoreRequest {
@@ -1248,6 +1404,14 @@ export class PutStoreResponse {
     { const v = m.replicationStatus; if (v !== undefined) { w.tag(18); const at = w.begin(); replication_modepb.ReplicationStatus.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return replication_modepb.ReplicationStatus;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PutStoreResponse {
     return PutStoreResponse.merge(new PutStoreResponse(), r);
   }
@@ -1293,6 +1457,13 @@ export class GetAllStoresRequest {
     { const v = m.excludeTombstoneStores; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetAllStoresRequest {
     return GetAllStoresRequest.merge(new GetAllStoresRequest(), r);
   }
@@ -1336,6 +1507,14 @@ export class GetAllStoresResponse {
   static write(m: GetAllStoresResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.stores; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); metapb.Store.write(v[i] as metapb.StoreInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return metapb.Store;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetAllStoresResponse {
@@ -1386,6 +1565,13 @@ export class GetRegionRequest {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.regionKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
     { const v = m.needBuckets; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetRegionRequest {
@@ -1453,6 +1639,18 @@ export class GetRegionResponse {
     { const v = m.buckets; if (v !== undefined) { w.tag(58); const at = w.begin(); metapb.Buckets.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return metapb.Region;
+      case 3: return metapb.Peer;
+      case 5: return PeerStats;
+      case 6: return metapb.Peer;
+      case 7: return metapb.Buckets;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetRegionResponse {
     return GetRegionResponse.merge(new GetRegionResponse(), r);
   }
@@ -1501,6 +1699,13 @@ export class GetRegionByIDRequest {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.needBuckets; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetRegionByIDRequest {
@@ -1571,6 +1776,16 @@ export class QueryRegionRequest {
     { const v = m.prevKeys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(42); w.bytes(v[i] as Uint8Array); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 3: return 'varints';
+      case 4: return 'list';
+      case 5: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): QueryRegionRequest {
     return QueryRegionRequest.merge(new QueryRegionRequest(), r);
   }
@@ -1636,7 +1851,7 @@ export class QueryRegionResponse {
           const v: RegionResponse = new RegionResponse();
           while (r.position < r.limit) {
             const entry = r.tag();
-            if (entry === 8) k = r.uint64();
+            if (entry === 8) k = r.uint64Saturating();
             else if (entry === 18) {
               const inner = r.enter();
               RegionResponse.merge(v as RegionResponse, r);
@@ -1658,6 +1873,16 @@ export class QueryRegionResponse {
     { const v = m.keyIdMap; if (v !== undefined && v.length > 0) { w.tag(18); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
     { const v = m.prevKeyIdMap; if (v !== undefined && v.length > 0) { w.tag(26); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
     { const v = m.regionsById; if (v !== undefined) { for (const [key, value] of v) { w.tag(34); const entry = w.begin(); w.tag(8); w.unsigned(key); w.tag(18); const at = w.begin(); RegionResponse.write(value, w); w.end(at); w.end(entry); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return 'varints';
+      case 3: return 'varints';
+      case 4: return { typeName: 'map entry', shapeOf: (n) => (n === 2 ? RegionResponse : undefined) };
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): QueryRegionResponse {
@@ -1720,6 +1945,17 @@ export class RegionResponse {
     { const v = m.buckets; if (v !== undefined) { w.tag(42); const at = w.begin(); metapb.Buckets.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      case 2: return metapb.Peer;
+      case 3: return PeerStats;
+      case 4: return metapb.Peer;
+      case 5: return metapb.Buckets;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RegionResponse {
     return RegionResponse.merge(new RegionResponse(), r);
   }
@@ -1773,6 +2009,13 @@ export class ScanRegionsRequest {
     { const v = m.startKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
     { const v = m.limit; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
     { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(34); w.bytes(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ScanRegionsRequest {
@@ -1835,6 +2078,17 @@ export class Region {
     { const v = m.buckets; if (v !== undefined) { w.tag(42); const at = w.begin(); metapb.Buckets.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      case 2: return metapb.Peer;
+      case 3: return PeerStats;
+      case 4: return metapb.Peer;
+      case 5: return metapb.Buckets;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Region {
     return Region.merge(new Region(), r);
   }
@@ -1890,6 +2144,16 @@ export class ScanRegionsResponse {
     { const v = m.regions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); Region.write(v[i] as RegionInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return metapb.Region;
+      case 3: return metapb.Peer;
+      case 4: return Region;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ScanRegionsResponse {
     return ScanRegionsResponse.merge(new ScanRegionsResponse(), r);
   }
@@ -1934,6 +2198,8 @@ export class KeyRange {
     { const v = m.startKey; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
     { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): KeyRange {
     return KeyRange.merge(new KeyRange(), r);
@@ -1995,6 +2261,14 @@ export class BatchScanRegionsRequest {
     { const v = m.containAllKeyRange; if (v !== undefined && v) { w.tag(40); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 3: return KeyRange;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BatchScanRegionsRequest {
     return BatchScanRegionsRequest.merge(new BatchScanRegionsRequest(), r);
   }
@@ -2040,6 +2314,14 @@ export class BatchScanRegionsResponse {
     { const v = m.regions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Region.write(v[i] as RegionInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return Region;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BatchScanRegionsResponse {
     return BatchScanRegionsResponse.merge(new BatchScanRegionsResponse(), r);
   }
@@ -2078,6 +2360,13 @@ export class GetClusterConfigRequest {
 
   static write(m: GetClusterConfigRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetClusterConfigRequest {
@@ -2125,6 +2414,14 @@ export class GetClusterConfigResponse {
     { const v = m.cluster; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Cluster.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return metapb.Cluster;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetClusterConfigResponse {
     return GetClusterConfigResponse.merge(new GetClusterConfigResponse(), r);
   }
@@ -2170,6 +2467,14 @@ export class PutClusterConfigRequest {
     { const v = m.cluster; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Cluster.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return metapb.Cluster;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PutClusterConfigRequest {
     return PutClusterConfigRequest.merge(new PutClusterConfigRequest(), r);
   }
@@ -2208,6 +2513,13 @@ export class PutClusterConfigResponse {
 
   static write(m: PutClusterConfigResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PutClusterConfigResponse {
@@ -2290,6 +2602,14 @@ export class Member {
     { const v = m.dcLocation; if (v !== undefined && v !== '') { w.tag(74); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return 'list';
+      case 4: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Member {
     return Member.merge(new Member(), r);
   }
@@ -2328,6 +2648,13 @@ export class GetMembersRequest {
 
   static write(m: GetMembersRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetMembersRequest {
@@ -2408,6 +2735,17 @@ export class GetMembersResponse {
     { const v = m.tsoAllocatorLeaders; if (v !== undefined) { for (const [key, value] of v) { w.tag(42); const entry = w.begin(); w.tag(10); w.string(key); w.tag(18); const at = w.begin(); Member.write(value, w); w.end(at); w.end(entry); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return Member;
+      case 3: return Member;
+      case 4: return Member;
+      case 5: return { typeName: 'map entry', shapeOf: (n) => (n === 2 ? Member : undefined) };
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetMembersResponse {
     return GetMembersResponse.merge(new GetMembersResponse(), r);
   }
@@ -2446,6 +2784,13 @@ export class GetClusterInfoRequest {
 
   static write(m: GetClusterInfoRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetClusterInfoRequest {
@@ -2506,6 +2851,15 @@ export class GetClusterInfoResponse {
     { const v = m.tsoUrls; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.string(v[i] as string); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return 'varints';
+      case 3: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetClusterInfoResponse {
     return GetClusterInfoResponse.merge(new GetClusterInfoResponse(), r);
   }
@@ -2549,6 +2903,13 @@ export class PeerStats {
   static write(m: PeerStatsInit, w: Writer): void {
     { const v = m.peer; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Peer.write(v, w); w.end(at); } }
     { const v = m.downSeconds; if (v !== undefined && v !== 0) { w.tag(16); w.unsignedSaturating(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Peer;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PeerStats {
@@ -2643,20 +3004,20 @@ export class RegionHeartbeatRequest {
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.leader = metapb.Peer.merge(m.leader ?? new metapb.Peer(), r); r.leave(outer); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.downPeers === EMPTY_LIST) m.downPeers = []; (m.downPeers as PeerStats[]).push(PeerStats.merge(new PeerStats(), r)); r.leave(outer); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); if (m.pendingPeers === EMPTY_LIST) m.pendingPeers = []; (m.pendingPeers as metapb.Peer[]).push(metapb.Peer.merge(new metapb.Peer(), r)); r.leave(outer); continue; }
-        case 6: { if (tag !== 48) break; m.bytesWritten = r.uint64(); continue; }
-        case 7: { if (tag !== 56) break; m.bytesRead = r.uint64(); continue; }
-        case 8: { if (tag !== 64) break; m.keysWritten = r.uint64(); continue; }
-        case 9: { if (tag !== 72) break; m.keysRead = r.uint64(); continue; }
-        case 10: { if (tag !== 80) break; m.approximateSize = r.uint64(); continue; }
+        case 6: { if (tag !== 48) break; m.bytesWritten = r.uint64Saturating(); continue; }
+        case 7: { if (tag !== 56) break; m.bytesRead = r.uint64Saturating(); continue; }
+        case 8: { if (tag !== 64) break; m.keysWritten = r.uint64Saturating(); continue; }
+        case 9: { if (tag !== 72) break; m.keysRead = r.uint64Saturating(); continue; }
+        case 10: { if (tag !== 80) break; m.approximateSize = r.uint64Saturating(); continue; }
         case 12: { if (tag !== 98) break; const outer = r.enter(); m.interval = TimeInterval.merge(m.interval ?? new TimeInterval(), r); r.leave(outer); continue; }
-        case 13: { if (tag !== 104) break; m.approximateKeys = r.uint64(); continue; }
+        case 13: { if (tag !== 104) break; m.approximateKeys = r.uint64Saturating(); continue; }
         case 14: { if (tag !== 112) break; m.term = r.uint64(); continue; }
         case 15: { if (tag !== 122) break; const outer = r.enter(); m.replicationStatus = replication_modepb.RegionReplicationStatus.merge(m.replicationStatus ?? new replication_modepb.RegionReplicationStatus(), r); r.leave(outer); continue; }
         case 16: { if (tag !== 130) break; const outer = r.enter(); m.queryStats = QueryStats.merge(m.queryStats ?? new QueryStats(), r); r.leave(outer); continue; }
-        case 17: { if (tag !== 136) break; m.cpuUsage = r.uint64(); continue; }
+        case 17: { if (tag !== 136) break; m.cpuUsage = r.uint64Saturating(); continue; }
         case 21: { if (tag !== 170) break; const outer = r.enter(); m.cpuStats = CPUStats.merge(m.cpuStats ?? new CPUStats(), r); r.leave(outer); continue; }
-        case 18: { if (tag !== 144) break; m.approximateKvSize = r.uint64(); continue; }
-        case 19: { if (tag !== 152) break; m.approximateColumnarKvSize = r.uint64(); continue; }
+        case 18: { if (tag !== 144) break; m.approximateKvSize = r.uint64Saturating(); continue; }
+        case 19: { if (tag !== 152) break; m.approximateColumnarKvSize = r.uint64Saturating(); continue; }
         case 20: { if (tag !== 162) break; const outer = r.enter(); m.bucketMeta = metapb.BucketMeta.merge(m.bucketMeta ?? new metapb.BucketMeta(), r); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -2685,6 +3046,22 @@ export class RegionHeartbeatRequest {
     { const v = m.approximateKvSize; if (v !== undefined && v !== 0) { w.tag(144); w.unsigned(v); } }
     { const v = m.approximateColumnarKvSize; if (v !== undefined && v !== 0) { w.tag(152); w.unsigned(v); } }
     { const v = m.bucketMeta; if (v !== undefined) { w.tag(162); const at = w.begin(); metapb.BucketMeta.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return metapb.Region;
+      case 3: return metapb.Peer;
+      case 4: return PeerStats;
+      case 5: return metapb.Peer;
+      case 12: return TimeInterval;
+      case 15: return replication_modepb.RegionReplicationStatus;
+      case 16: return QueryStats;
+      case 21: return CPUStats;
+      case 20: return metapb.BucketMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RegionHeartbeatRequest {
@@ -2732,6 +3109,13 @@ export class ChangePeer {
     { const v = m.changeType; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Peer;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ChangePeer {
     return ChangePeer.merge(new ChangePeer(), r);
   }
@@ -2770,6 +3154,13 @@ export class ChangePeerV2 {
 
   static write(m: ChangePeerV2Init, w: Writer): void {
     { const v = m.changes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); ChangePeer.write(v[i] as ChangePeerInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ChangePeer;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ChangePeerV2 {
@@ -2817,6 +3208,14 @@ export class TransferLeader {
     { const v = m.peers; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); metapb.Peer.write(v[i] as metapb.PeerInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Peer;
+      case 2: return metapb.Peer;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TransferLeader {
     return TransferLeader.merge(new TransferLeader(), r);
   }
@@ -2855,6 +3254,13 @@ export class Merge {
 
   static write(m: MergeInit, w: Writer): void {
     { const v = m.target; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Merge {
@@ -2902,6 +3308,13 @@ export class SplitRegion {
     { const v = m.keys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.bytes(v[i] as Uint8Array); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SplitRegion {
     return SplitRegion.merge(new SplitRegion(), r);
   }
@@ -2947,6 +3360,8 @@ export class SwitchWitness {
     { const v = m.isWitness; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): SwitchWitness {
     return SwitchWitness.merge(new SwitchWitness(), r);
   }
@@ -2985,6 +3400,13 @@ export class BatchSwitchWitness {
 
   static write(m: BatchSwitchWitnessInit, w: Writer): void {
     { const v = m.switchWitnesses; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); SwitchWitness.write(v[i] as SwitchWitnessInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return SwitchWitness;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BatchSwitchWitness {
@@ -3026,6 +3448,8 @@ export class ChangeSplit {
   static write(m: ChangeSplitInit, w: Writer): void {
     { const v = m.autoSplitEnabled; if (v !== undefined && v) { w.tag(8); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ChangeSplit {
     return ChangeSplit.merge(new ChangeSplit(), r);
@@ -3117,6 +3541,22 @@ export class RegionHeartbeatResponse {
     { const v = m.changeSplit; if (v !== undefined) { w.tag(90); const at = w.begin(); ChangeSplit.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return ChangePeer;
+      case 3: return TransferLeader;
+      case 5: return metapb.RegionEpoch;
+      case 6: return metapb.Peer;
+      case 7: return Merge;
+      case 8: return SplitRegion;
+      case 9: return ChangePeerV2;
+      case 10: return BatchSwitchWitness;
+      case 11: return ChangeSplit;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RegionHeartbeatResponse {
     return RegionHeartbeatResponse.merge(new RegionHeartbeatResponse(), r);
   }
@@ -3160,6 +3600,14 @@ export class AskSplitRequest {
   static write(m: AskSplitRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.region; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return metapb.Region;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AskSplitRequest {
@@ -3220,6 +3668,14 @@ export class AskSplitResponse {
     { const v = m.newPeerIds; if (v !== undefined && v.length > 0) { w.tag(26); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 3: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AskSplitResponse {
     return AskSplitResponse.merge(new AskSplitResponse(), r);
   }
@@ -3270,6 +3726,15 @@ export class ReportSplitRequest {
     { const v = m.right; if (v !== undefined) { w.tag(26); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return metapb.Region;
+      case 3: return metapb.Region;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ReportSplitRequest {
     return ReportSplitRequest.merge(new ReportSplitRequest(), r);
   }
@@ -3308,6 +3773,13 @@ export class ReportSplitResponse {
 
   static write(m: ReportSplitResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ReportSplitResponse {
@@ -3365,6 +3837,14 @@ export class AskBatchSplitRequest {
     { const v = m.reason; if (v !== undefined && v !== 0) { w.tag(32); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return metapb.Region;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AskBatchSplitRequest {
     return AskBatchSplitRequest.merge(new AskBatchSplitRequest(), r);
   }
@@ -3418,6 +3898,13 @@ export class SplitID {
     { const v = m.newPeerIds; if (v !== undefined && v.length > 0) { w.tag(18); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SplitID {
     return SplitID.merge(new SplitID(), r);
   }
@@ -3461,6 +3948,14 @@ export class AskBatchSplitResponse {
   static write(m: AskBatchSplitResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.ids; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); SplitID.write(v[i] as SplitIDInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return SplitID;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AskBatchSplitResponse {
@@ -3508,6 +4003,14 @@ export class ReportBatchSplitRequest {
     { const v = m.regions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); metapb.Region.write(v[i] as metapb.RegionInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return metapb.Region;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ReportBatchSplitRequest {
     return ReportBatchSplitRequest.merge(new ReportBatchSplitRequest(), r);
   }
@@ -3548,6 +4051,13 @@ export class ReportBatchSplitResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ReportBatchSplitResponse {
     return ReportBatchSplitResponse.merge(new ReportBatchSplitResponse(), r);
   }
@@ -3580,8 +4090,8 @@ export class TimeInterval {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.startTimestamp = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.endTimestamp = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.startTimestamp = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.endTimestamp = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -3592,6 +4102,8 @@ export class TimeInterval {
     { const v = m.startTimestamp; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.endTimestamp; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TimeInterval {
     return TimeInterval.merge(new TimeInterval(), r);
@@ -3626,7 +4138,7 @@ export class RecordPair {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.key = r.string(); continue; }
-        case 2: { if (tag !== 16) break; m.value = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.value = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -3637,6 +4149,8 @@ export class RecordPair {
     { const v = m.key; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.value; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RecordPair {
     return RecordPair.merge(new RecordPair(), r);
@@ -3686,11 +4200,11 @@ export class PeerStat {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.regionId = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.readKeys = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.readBytes = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.readKeys = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.readBytes = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); m.queryStats = QueryStats.merge(m.queryStats ?? new QueryStats(), r); r.leave(outer); continue; }
-        case 5: { if (tag !== 40) break; m.writtenKeys = r.uint64(); continue; }
-        case 6: { if (tag !== 48) break; m.writtenBytes = r.uint64(); continue; }
+        case 5: { if (tag !== 40) break; m.writtenKeys = r.uint64Saturating(); continue; }
+        case 6: { if (tag !== 48) break; m.writtenBytes = r.uint64Saturating(); continue; }
         case 7: { if (tag !== 58) break; const outer = r.enter(); m.cpuStats = CPUStats.merge(m.cpuStats ?? new CPUStats(), r); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -3706,6 +4220,14 @@ export class PeerStat {
     { const v = m.writtenKeys; if (v !== undefined && v !== 0) { w.tag(40); w.unsigned(v); } }
     { const v = m.writtenBytes; if (v !== undefined && v !== 0) { w.tag(48); w.unsigned(v); } }
     { const v = m.cpuStats; if (v !== undefined) { w.tag(58); const at = w.begin(); CPUStats.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return QueryStats;
+      case 7: return CPUStats;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PeerStat {
@@ -3831,19 +4353,19 @@ export class StoreStats {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.storeId = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.capacity = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.available = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.capacity = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.available = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 32) break; m.regionCount = r.uint32(); continue; }
         case 5: { if (tag !== 40) break; m.sendingSnapCount = r.uint32(); continue; }
         case 6: { if (tag !== 48) break; m.receivingSnapCount = r.uint32(); continue; }
         case 7: { if (tag !== 56) break; m.startTime = r.uint32(); continue; }
         case 8: { if (tag !== 64) break; m.applyingSnapCount = r.uint32(); continue; }
         case 9: { if (tag !== 72) break; m.isBusy = r.bool(); continue; }
-        case 10: { if (tag !== 80) break; m.usedSize = r.uint64(); continue; }
-        case 11: { if (tag !== 88) break; m.bytesWritten = r.uint64(); continue; }
-        case 12: { if (tag !== 96) break; m.keysWritten = r.uint64(); continue; }
-        case 13: { if (tag !== 104) break; m.bytesRead = r.uint64(); continue; }
-        case 14: { if (tag !== 112) break; m.keysRead = r.uint64(); continue; }
+        case 10: { if (tag !== 80) break; m.usedSize = r.uint64Saturating(); continue; }
+        case 11: { if (tag !== 88) break; m.bytesWritten = r.uint64Saturating(); continue; }
+        case 12: { if (tag !== 96) break; m.keysWritten = r.uint64Saturating(); continue; }
+        case 13: { if (tag !== 104) break; m.bytesRead = r.uint64Saturating(); continue; }
+        case 14: { if (tag !== 112) break; m.keysRead = r.uint64Saturating(); continue; }
         case 15: { if (tag !== 122) break; const outer = r.enter(); m.interval = TimeInterval.merge(m.interval ?? new TimeInterval(), r); r.leave(outer); continue; }
         case 16: { if (tag !== 130) break; const outer = r.enter(); if (m.cpuUsages === EMPTY_LIST) m.cpuUsages = []; (m.cpuUsages as RecordPair[]).push(RecordPair.merge(new RecordPair(), r)); r.leave(outer); continue; }
         case 17: { if (tag !== 138) break; const outer = r.enter(); if (m.readIoRates === EMPTY_LIST) m.readIoRates = []; (m.readIoRates as RecordPair[]).push(RecordPair.merge(new RecordPair(), r)); r.leave(outer); continue; }
@@ -3851,7 +4373,7 @@ export class StoreStats {
         case 19: { if (tag !== 154) break; const outer = r.enter(); if (m.opLatencies === EMPTY_LIST) m.opLatencies = []; (m.opLatencies as RecordPair[]).push(RecordPair.merge(new RecordPair(), r)); r.leave(outer); continue; }
         case 20: { if (tag !== 162) break; const outer = r.enter(); if (m.peerStats === EMPTY_LIST) m.peerStats = []; (m.peerStats as PeerStat[]).push(PeerStat.merge(new PeerStat(), r)); r.leave(outer); continue; }
         case 21: { if (tag !== 170) break; const outer = r.enter(); m.queryStats = QueryStats.merge(m.queryStats ?? new QueryStats(), r); r.leave(outer); continue; }
-        case 22: { if (tag !== 176) break; m.slowScore = r.uint64(); continue; }
+        case 22: { if (tag !== 176) break; m.slowScore = r.uint64Saturating(); continue; }
         case 23: {
           if (tag !== 184 && tag !== 186) break;
           if (m.damagedRegionsId === EMPTY_LIST) m.damagedRegionsId = [];
@@ -3865,8 +4387,8 @@ export class StoreStats {
         case 25: { if (tag !== 202) break; const outer = r.enter(); if (m.snapshotStats === EMPTY_LIST) m.snapshotStats = []; (m.snapshotStats as SnapshotStat[]).push(SnapshotStat.merge(new SnapshotStat(), r)); r.leave(outer); continue; }
         case 26: { if (tag !== 210) break; const outer = r.enter(); m.slowTrend = SlowTrend.merge(m.slowTrend ?? new SlowTrend(), r); r.leave(outer); continue; }
         case 27: { if (tag !== 216) break; m.isGrpcPaused = r.bool(); continue; }
-        case 28: { if (tag !== 224) break; m.totalMemory = r.uint64(); continue; }
-        case 29: { if (tag !== 232) break; m.usedMemory = r.uint64(); continue; }
+        case 28: { if (tag !== 224) break; m.totalMemory = r.uint64Saturating(); continue; }
+        case 29: { if (tag !== 232) break; m.usedMemory = r.uint64Saturating(); continue; }
         case 30: {
           if (tag !== 242) break;
           if (m.networkSlowScores === EMPTY_MAP) m.networkSlowScores = new Map();
@@ -3875,8 +4397,8 @@ export class StoreStats {
           let v: number = 0;
           while (r.position < r.limit) {
             const entry = r.tag();
-            if (entry === 8) k = r.uint64();
-            else if (entry === 16) v = r.uint64();
+            if (entry === 8) k = r.uint64Saturating();
+            else if (entry === 16) v = r.uint64Saturating();
             else r.skip(entry);
           }
           r.leave(outer);
@@ -3924,6 +4446,24 @@ export class StoreStats {
     { const v = m.networkSlowScores; if (v !== undefined) { for (const [key, value] of v) { w.tag(242); const entry = w.begin(); w.tag(8); w.unsigned(key); w.tag(16); w.unsigned(value); w.end(entry); } } }
     { const v = m.dfs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(250); const at = w.begin(); DfsStatItem.write(v[i] as DfsStatItemInit, w); w.end(at); } } }
     { const v = m.isStopping; if (v !== undefined && v) { w.tag(256); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 15: return TimeInterval;
+      case 16: return RecordPair;
+      case 17: return RecordPair;
+      case 18: return RecordPair;
+      case 19: return RecordPair;
+      case 20: return PeerStat;
+      case 21: return QueryStats;
+      case 23: return 'varints';
+      case 25: return SnapshotStat;
+      case 26: return SlowTrend;
+      case 30: return { typeName: 'map entry' };
+      case 31: return DfsStatItem;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): StoreStats {
@@ -3981,6 +4521,13 @@ export class DfsStatScope {
     { const v = m.keyspaceIdentities; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); apipb.KeyspaceIdentity.write(v[i] as apipb.KeyspaceIdentityInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DfsStatScope {
     return DfsStatScope.merge(new DfsStatScope(), r);
   }
@@ -4017,8 +4564,8 @@ export class DfsStatItem {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.scope = DfsStatScope.merge(m.scope ?? new DfsStatScope(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.writtenBytes = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.writeRequests = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.writtenBytes = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.writeRequests = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -4029,6 +4576,13 @@ export class DfsStatItem {
     { const v = m.scope; if (v !== undefined) { w.tag(10); const at = w.begin(); DfsStatScope.write(v, w); w.end(at); } }
     { const v = m.writtenBytes; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.writeRequests; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return DfsStatScope;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DfsStatItem {
@@ -4086,6 +4640,8 @@ export class SlowTrend {
     { const v = m.resultRate; if (v !== undefined && v !== 0) { w.tag(33); w.double(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): SlowTrend {
     return SlowTrend.merge(new SlowTrend(), r);
   }
@@ -4128,10 +4684,10 @@ export class SnapshotStat {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.regionId = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.generateDurationSec = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.sendDurationSec = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.totalDurationSec = r.uint64(); continue; }
-        case 5: { if (tag !== 40) break; m.transportSize = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.generateDurationSec = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.sendDurationSec = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.totalDurationSec = r.uint64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.transportSize = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -4145,6 +4701,8 @@ export class SnapshotStat {
     { const v = m.totalDurationSec; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
     { const v = m.transportSize; if (v !== undefined && v !== 0) { w.tag(40); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): SnapshotStat {
     return SnapshotStat.merge(new SnapshotStat(), r);
@@ -4206,6 +4764,14 @@ export class PeerReport {
     { const v = m.appliedIndex; if (v !== undefined && v !== 0) { w.tag(40); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return raft_serverpb.RaftLocalState;
+      case 2: return raft_serverpb.RegionLocalState;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PeerReport {
     return PeerReport.merge(new PeerReport(), r);
   }
@@ -4239,7 +4805,7 @@ export class StoreReport {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.peerReports === EMPTY_LIST) m.peerReports = []; (m.peerReports as PeerReport[]).push(PeerReport.merge(new PeerReport(), r)); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.step = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.step = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -4249,6 +4815,13 @@ export class StoreReport {
   static write(m: StoreReportInit, w: Writer): void {
     { const v = m.peerReports; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); PeerReport.write(v[i] as PeerReportInit, w); w.end(at); } } }
     { const v = m.step; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return PeerReport;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): StoreReport {
@@ -4306,6 +4879,16 @@ export class StoreHeartbeatRequest {
     { const v = m.drAutosyncStatus; if (v !== undefined) { w.tag(34); const at = w.begin(); replication_modepb.StoreDRAutoSyncStatus.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return StoreStats;
+      case 3: return StoreReport;
+      case 4: return replication_modepb.StoreDRAutoSyncStatus;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): StoreHeartbeatRequest {
     return StoreHeartbeatRequest.merge(new StoreHeartbeatRequest(), r);
   }
@@ -4349,6 +4932,13 @@ export class DemoteFailedVoters {
   static write(m: DemoteFailedVotersInit, w: Writer): void {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.failedVoters; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); metapb.Peer.write(v[i] as metapb.PeerInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.Peer;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DemoteFailedVoters {
@@ -4412,6 +5002,14 @@ export class ForceLeader {
     { const v = m.enterForceLeaders; if (v !== undefined && v.length > 0) { w.tag(18); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      case 2: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ForceLeader {
     return ForceLeader.merge(new ForceLeader(), r);
   }
@@ -4470,7 +5068,7 @@ export class RecoveryPlan {
         }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.demotes === EMPTY_LIST) m.demotes = []; (m.demotes as DemoteFailedVoters[]).push(DemoteFailedVoters.merge(new DemoteFailedVoters(), r)); r.leave(outer); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); m.forceLeader = ForceLeader.merge(m.forceLeader ?? new ForceLeader(), r); r.leave(outer); continue; }
-        case 6: { if (tag !== 48) break; m.step = r.uint64(); continue; }
+        case 6: { if (tag !== 48) break; m.step = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -4484,6 +5082,17 @@ export class RecoveryPlan {
     { const v = m.demotes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); DemoteFailedVoters.write(v[i] as DemoteFailedVotersInit, w); w.end(at); } } }
     { const v = m.forceLeader; if (v !== undefined) { w.tag(42); const at = w.begin(); ForceLeader.write(v, w); w.end(at); } }
     { const v = m.step; if (v !== undefined && v !== 0) { w.tag(48); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      case 2: return metapb.Region;
+      case 3: return 'varints';
+      case 4: return DemoteFailedVoters;
+      case 5: return ForceLeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RecoveryPlan {
@@ -4534,6 +5143,13 @@ export class AwakenRegions {
     { const v = m.abnormalStores; if (v !== undefined && v.length > 0) { w.tag(10); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AwakenRegions {
     return AwakenRegions.merge(new AwakenRegions(), r);
   }
@@ -4573,6 +5189,8 @@ export class ControlGrpc {
   static write(m: ControlGrpcInit, w: Writer): void {
     { const v = m.ctrlEvent; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ControlGrpc {
     return ControlGrpc.merge(new ControlGrpc(), r);
@@ -4648,6 +5266,17 @@ export class StoreHeartbeatResponse {
     { const v = m.awakenRegions; if (v !== undefined) { w.tag(50); const at = w.begin(); AwakenRegions.write(v, w); w.end(at); } }
     { const v = m.controlGrpc; if (v !== undefined) { w.tag(58); const at = w.begin(); ControlGrpc.write(v, w); w.end(at); } }
     { const v = m.state; if (v !== undefined && v !== 0) { w.tag(64); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return replication_modepb.ReplicationStatus;
+      case 5: return RecoveryPlan;
+      case 6: return AwakenRegions;
+      case 7: return ControlGrpc;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): StoreHeartbeatResponse {
@@ -4734,6 +5363,16 @@ export class ScatterRegionRequest {
     { const v = m.skipStoreLimit; if (v !== undefined && v) { w.tag(64); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 3: return metapb.Region;
+      case 4: return metapb.Peer;
+      case 6: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ScatterRegionRequest {
     return ScatterRegionRequest.merge(new ScatterRegionRequest(), r);
   }
@@ -4770,7 +5409,7 @@ export class ScatterRegionResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.finishedPercentage = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.finishedPercentage = r.uint64Saturating(); continue; }
         case 3: {
           if (tag !== 24 && tag !== 26) break;
           if (m.failedRegionsId === EMPTY_LIST) m.failedRegionsId = [];
@@ -4790,6 +5429,14 @@ export class ScatterRegionResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.finishedPercentage; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.failedRegionsId; if (v !== undefined && v.length > 0) { w.tag(26); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 3: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ScatterRegionResponse {
@@ -4830,6 +5477,13 @@ export class GetGCSafePointRequest {
 
   static write(m: GetGCSafePointRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetGCSafePointRequest {
@@ -4877,6 +5531,13 @@ export class GetGCSafePointResponse {
     { const v = m.safePoint; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetGCSafePointResponse {
     return GetGCSafePointResponse.merge(new GetGCSafePointResponse(), r);
   }
@@ -4922,6 +5583,13 @@ export class UpdateGCSafePointRequest {
     { const v = m.safePoint; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): UpdateGCSafePointRequest {
     return UpdateGCSafePointRequest.merge(new UpdateGCSafePointRequest(), r);
   }
@@ -4965,6 +5633,13 @@ export class UpdateGCSafePointResponse {
   static write(m: UpdateGCSafePointResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.newSafePoint; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): UpdateGCSafePointResponse {
@@ -5022,6 +5697,13 @@ export class UpdateServiceGCSafePointRequest {
     { const v = m.safePoint; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): UpdateServiceGCSafePointRequest {
     return UpdateServiceGCSafePointRequest.merge(new UpdateServiceGCSafePointRequest(), r);
   }
@@ -5077,6 +5759,13 @@ export class UpdateServiceGCSafePointResponse {
     { const v = m.minSafePoint; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): UpdateServiceGCSafePointResponse {
     return UpdateServiceGCSafePointResponse.merge(new UpdateServiceGCSafePointResponse(), r);
   }
@@ -5129,6 +5818,14 @@ export class GetGCSafePointV2Request {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 3: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetGCSafePointV2Request {
     return GetGCSafePointV2Request.merge(new GetGCSafePointV2Request(), r);
   }
@@ -5174,6 +5871,13 @@ export class GetGCSafePointV2Response {
     { const v = m.safePoint; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetGCSafePointV2Response {
     return GetGCSafePointV2Response.merge(new GetGCSafePointV2Response(), r);
   }
@@ -5207,7 +5911,7 @@ export class WatchGCSafePointV2Request {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = RequestHeader.merge(m.header ?? new RequestHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.revision = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.revision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -5217,6 +5921,13 @@ export class WatchGCSafePointV2Request {
   static write(m: WatchGCSafePointV2RequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WatchGCSafePointV2Request {
@@ -5276,6 +5987,13 @@ export class SafePointEvent {
     { const v = m.type; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SafePointEvent {
     return SafePointEvent.merge(new SafePointEvent(), r);
   }
@@ -5313,7 +6031,7 @@ export class WatchGCSafePointV2Response {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.events === EMPTY_LIST) m.events = []; (m.events as SafePointEvent[]).push(SafePointEvent.merge(new SafePointEvent(), r)); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.revision = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.revision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -5324,6 +6042,14 @@ export class WatchGCSafePointV2Response {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.events; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); SafePointEvent.write(v[i] as SafePointEventInit, w); w.end(at); } } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return SafePointEvent;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WatchGCSafePointV2Response {
@@ -5383,6 +6109,14 @@ export class UpdateGCSafePointV2Request {
     { const v = m.safePoint; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 4: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): UpdateGCSafePointV2Request {
     return UpdateGCSafePointV2Request.merge(new UpdateGCSafePointV2Request(), r);
   }
@@ -5426,6 +6160,13 @@ export class UpdateGCSafePointV2Response {
   static write(m: UpdateGCSafePointV2ResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.newSafePoint; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): UpdateGCSafePointV2Response {
@@ -5495,6 +6236,14 @@ export class UpdateServiceSafePointV2Request {
     { const v = m.ttl; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 6: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): UpdateServiceSafePointV2Request {
     return UpdateServiceSafePointV2Request.merge(new UpdateServiceSafePointV2Request(), r);
   }
@@ -5550,6 +6299,13 @@ export class UpdateServiceSafePointV2Response {
     { const v = m.minSafePoint; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): UpdateServiceSafePointV2Response {
     return UpdateServiceSafePointV2Response.merge(new UpdateServiceSafePointV2Response(), r);
   }
@@ -5588,6 +6344,13 @@ export class GetAllGCSafePointV2Request {
 
   static write(m: GetAllGCSafePointV2RequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetAllGCSafePointV2Request {
@@ -5642,6 +6405,13 @@ export class GCSafePointV2 {
     { const v = m.gcSafePoint; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GCSafePointV2 {
     return GCSafePointV2.merge(new GCSafePointV2(), r);
   }
@@ -5679,7 +6449,7 @@ export class GetAllGCSafePointV2Response {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.gcSafePoints === EMPTY_LIST) m.gcSafePoints = []; (m.gcSafePoints as GCSafePointV2[]).push(GCSafePointV2.merge(new GCSafePointV2(), r)); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.revision = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.revision = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -5690,6 +6460,14 @@ export class GetAllGCSafePointV2Response {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.gcSafePoints; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); GCSafePointV2.write(v[i] as GCSafePointV2Init, w); w.end(at); } } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return GCSafePointV2;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetAllGCSafePointV2Response {
@@ -5736,6 +6514,13 @@ export class KeyspaceScope {
         case 'keyspaceId': { w.tag(8); w.unsigned(keyspace_.value); break; }
         case 'keyspaceIdentity': { w.tag(18); const at = w.begin(); apipb.KeyspaceIdentity.write(keyspace_.value, w); w.end(at); break; }
       }
+    }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return apipb.KeyspaceIdentity;
+      default: return undefined;
     }
   }
 
@@ -5789,6 +6574,14 @@ export class AdvanceGCSafePointRequest {
     { const v = m.target; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return KeyspaceScope;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AdvanceGCSafePointRequest {
     return AdvanceGCSafePointRequest.merge(new AdvanceGCSafePointRequest(), r);
   }
@@ -5839,6 +6632,13 @@ export class AdvanceGCSafePointResponse {
     { const v = m.newGcSafePoint; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AdvanceGCSafePointResponse {
     return AdvanceGCSafePointResponse.merge(new AdvanceGCSafePointResponse(), r);
   }
@@ -5887,6 +6687,14 @@ export class AdvanceTxnSafePointRequest {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.keyspaceScope; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyspaceScope.write(v, w); w.end(at); } }
     { const v = m.target; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return KeyspaceScope;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AdvanceTxnSafePointRequest {
@@ -5942,6 +6750,13 @@ export class AdvanceTxnSafePointResponse {
     { const v = m.oldTxnSafePoint; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.newTxnSafePoint; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
     { const v = m.blockerDescription; if (v !== undefined && v !== '') { w.tag(34); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AdvanceTxnSafePointResponse {
@@ -6004,6 +6819,14 @@ export class SetGCBarrierRequest {
     { const v = m.ttlSeconds; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return KeyspaceScope;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SetGCBarrierRequest {
     return SetGCBarrierRequest.merge(new SetGCBarrierRequest(), r);
   }
@@ -6054,6 +6877,8 @@ export class GCBarrierInfo {
     { const v = m.ttlSeconds; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): GCBarrierInfo {
     return GCBarrierInfo.merge(new GCBarrierInfo(), r);
   }
@@ -6097,6 +6922,14 @@ export class SetGCBarrierResponse {
   static write(m: SetGCBarrierResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.newBarrierInfo; if (v !== undefined) { w.tag(18); const at = w.begin(); GCBarrierInfo.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return GCBarrierInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SetGCBarrierResponse {
@@ -6149,6 +6982,14 @@ export class DeleteGCBarrierRequest {
     { const v = m.barrierId; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return KeyspaceScope;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DeleteGCBarrierRequest {
     return DeleteGCBarrierRequest.merge(new DeleteGCBarrierRequest(), r);
   }
@@ -6192,6 +7033,14 @@ export class DeleteGCBarrierResponse {
   static write(m: DeleteGCBarrierResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.deletedBarrierInfo; if (v !== undefined) { w.tag(18); const at = w.begin(); GCBarrierInfo.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return GCBarrierInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DeleteGCBarrierResponse {
@@ -6249,6 +7098,13 @@ export class SetGlobalGCBarrierRequest {
     { const v = m.ttlSeconds; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SetGlobalGCBarrierRequest {
     return SetGlobalGCBarrierRequest.merge(new SetGlobalGCBarrierRequest(), r);
   }
@@ -6292,6 +7148,14 @@ export class SetGlobalGCBarrierResponse {
   static write(m: SetGlobalGCBarrierResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.newBarrierInfo; if (v !== undefined) { w.tag(18); const at = w.begin(); GlobalGCBarrierInfo.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return GlobalGCBarrierInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SetGlobalGCBarrierResponse {
@@ -6339,6 +7203,13 @@ export class DeleteGlobalGCBarrierRequest {
     { const v = m.barrierId; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DeleteGlobalGCBarrierRequest {
     return DeleteGlobalGCBarrierRequest.merge(new DeleteGlobalGCBarrierRequest(), r);
   }
@@ -6382,6 +7253,14 @@ export class DeleteGlobalGCBarrierResponse {
   static write(m: DeleteGlobalGCBarrierResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.deletedBarrierInfo; if (v !== undefined) { w.tag(18); const at = w.begin(); GlobalGCBarrierInfo.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return GlobalGCBarrierInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): DeleteGlobalGCBarrierResponse {
@@ -6433,6 +7312,8 @@ export class GlobalGCBarrierInfo {
     { const v = m.barrierTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.ttlSeconds; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GlobalGCBarrierInfo {
     return GlobalGCBarrierInfo.merge(new GlobalGCBarrierInfo(), r);
@@ -6487,6 +7368,14 @@ export class GetGCStateRequest {
     { const v = m.keyspaceScope; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyspaceScope.write(v, w); w.end(at); } }
     { const v = m.excludeGcBarriers; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
     { const v = m.includeGlobalGcBarriers; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return KeyspaceScope;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetGCStateRequest {
@@ -6549,6 +7438,14 @@ export class GCState {
     { const v = m.gcBarriers; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(42); const at = w.begin(); GCBarrierInfo.write(v[i] as GCBarrierInfoInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return KeyspaceScope;
+      case 5: return GCBarrierInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GCState {
     return GCState.merge(new GCState(), r);
   }
@@ -6587,6 +7484,13 @@ export class GlobalGCBarriersInfo {
 
   static write(m: GlobalGCBarriersInfoInit, w: Writer): void {
     { const v = m.barriers; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); GlobalGCBarrierInfo.write(v[i] as GlobalGCBarrierInfoInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return GlobalGCBarrierInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GlobalGCBarriersInfo {
@@ -6639,6 +7543,15 @@ export class GetGCStateResponse {
     { const v = m.globalGcBarriers; if (v !== undefined) { w.tag(26); const at = w.begin(); GlobalGCBarriersInfo.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return GCState;
+      case 3: return GlobalGCBarriersInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetGCStateResponse {
     return GetGCStateResponse.merge(new GetGCStateResponse(), r);
   }
@@ -6687,6 +7600,13 @@ export class GetAllKeyspacesGCStatesRequest {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.excludeGcBarriers; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
     { const v = m.excludeGlobalGcBarriers; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetAllKeyspacesGCStatesRequest {
@@ -6739,6 +7659,15 @@ export class GetAllKeyspacesGCStatesResponse {
     { const v = m.globalGcBarriers; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); GlobalGCBarrierInfo.write(v[i] as GlobalGCBarrierInfoInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return GCState;
+      case 3: return GlobalGCBarrierInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetAllKeyspacesGCStatesResponse {
     return GetAllKeyspacesGCStatesResponse.merge(new GetAllKeyspacesGCStatesResponse(), r);
   }
@@ -6777,10 +7706,10 @@ export class RegionStat {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.bytesWritten = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.bytesRead = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.keysWritten = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.keysRead = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.bytesWritten = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.bytesRead = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.keysWritten = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.keysRead = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -6793,6 +7722,8 @@ export class RegionStat {
     { const v = m.keysWritten; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.keysRead; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RegionStat {
     return RegionStat.merge(new RegionStat(), r);
@@ -6844,6 +7775,14 @@ export class SyncRegionRequest {
     { const v = m.startIndex; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return Member;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SyncRegionRequest {
     return SyncRegionRequest.merge(new SyncRegionRequest(), r);
   }
@@ -6884,6 +7823,13 @@ export class PeersStats {
     { const v = m.peers; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); PeerStats.write(v[i] as PeerStatsInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return PeerStats;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PeersStats {
     return PeersStats.merge(new PeersStats(), r);
   }
@@ -6922,6 +7868,13 @@ export class Peers {
 
   static write(m: PeersInit, w: Writer): void {
     { const v = m.peers; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); metapb.Peer.write(v[i] as metapb.PeerInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Peer;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Peers {
@@ -6999,6 +7952,19 @@ export class SyncRegionResponse {
     { const v = m.pendingPeers; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(138); const at = w.begin(); Peers.write(v[i] as PeersInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return metapb.Region;
+      case 4: return RegionStat;
+      case 5: return metapb.Peer;
+      case 6: return metapb.Buckets;
+      case 16: return PeersStats;
+      case 17: return Peers;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SyncRegionResponse {
     return SyncRegionResponse.merge(new SyncRegionResponse(), r);
   }
@@ -7042,6 +8008,13 @@ export class GetOperatorRequest {
   static write(m: GetOperatorRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetOperatorRequest {
@@ -7104,6 +8077,13 @@ export class GetOperatorResponse {
     { const v = m.kind; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetOperatorResponse {
     return GetOperatorResponse.merge(new GetOperatorResponse(), r);
   }
@@ -7152,6 +8132,14 @@ export class SyncMaxTSRequest {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.maxTs; if (v !== undefined) { w.tag(18); const at = w.begin(); Timestamp.write(v, w); w.end(at); } }
     { const v = m.skipCheck; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return Timestamp;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SyncMaxTSRequest {
@@ -7204,6 +8192,15 @@ export class SyncMaxTSResponse {
     { const v = m.syncedDcs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.string(v[i] as string); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return Timestamp;
+      case 3: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SyncMaxTSResponse {
     return SyncMaxTSResponse.merge(new SyncMaxTSResponse(), r);
   }
@@ -7254,6 +8251,14 @@ export class SplitRegionsRequest {
     { const v = m.retryLimit; if (v !== undefined && v !== 0) { w.tag(24); w.unsignedSaturating(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SplitRegionsRequest {
     return SplitRegionsRequest.merge(new SplitRegionsRequest(), r);
   }
@@ -7290,7 +8295,7 @@ export class SplitRegionsResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.finishedPercentage = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.finishedPercentage = r.uint64Saturating(); continue; }
         case 3: {
           if (tag !== 24 && tag !== 26) break;
           if (m.regionsId === EMPTY_LIST) m.regionsId = [];
@@ -7310,6 +8315,14 @@ export class SplitRegionsResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.finishedPercentage; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.regionsId; if (v !== undefined && v.length > 0) { w.tag(26); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 3: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SplitRegionsResponse {
@@ -7367,6 +8380,14 @@ export class SplitAndScatterRegionsRequest {
     { const v = m.retryLimit; if (v !== undefined && v !== 0) { w.tag(32); w.unsignedSaturating(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SplitAndScatterRegionsRequest {
     return SplitAndScatterRegionsRequest.merge(new SplitAndScatterRegionsRequest(), r);
   }
@@ -7406,8 +8427,8 @@ export class SplitAndScatterRegionsResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.splitFinishedPercentage = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.scatterFinishedPercentage = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.splitFinishedPercentage = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.scatterFinishedPercentage = r.uint64Saturating(); continue; }
         case 4: {
           if (tag !== 32 && tag !== 34) break;
           if (m.regionsId === EMPTY_LIST) m.regionsId = [];
@@ -7428,6 +8449,14 @@ export class SplitAndScatterRegionsResponse {
     { const v = m.splitFinishedPercentage; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.scatterFinishedPercentage; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.regionsId; if (v !== undefined && v.length > 0) { w.tag(34); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 4: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SplitAndScatterRegionsResponse {
@@ -7473,6 +8502,13 @@ export class GetDCLocationInfoRequest {
   static write(m: GetDCLocationInfoRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.dcLocation; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetDCLocationInfoRequest {
@@ -7523,6 +8559,14 @@ export class GetDCLocationInfoResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.suffix; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
     { const v = m.maxTs; if (v !== undefined) { w.tag(26); const at = w.begin(); Timestamp.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 3: return Timestamp;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetDCLocationInfoResponse {
@@ -7584,17 +8628,17 @@ export class QueryStats {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.gc = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.get = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.scan = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.coprocessor = r.uint64(); continue; }
-        case 5: { if (tag !== 40) break; m.delete = r.uint64(); continue; }
-        case 6: { if (tag !== 48) break; m.deleteRange = r.uint64(); continue; }
-        case 7: { if (tag !== 56) break; m.put = r.uint64(); continue; }
-        case 8: { if (tag !== 64) break; m.prewrite = r.uint64(); continue; }
-        case 9: { if (tag !== 72) break; m.acquirePessimisticLock = r.uint64(); continue; }
-        case 10: { if (tag !== 80) break; m.commit = r.uint64(); continue; }
-        case 11: { if (tag !== 88) break; m.rollback = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.gc = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.get = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.scan = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.coprocessor = r.uint64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.delete = r.uint64Saturating(); continue; }
+        case 6: { if (tag !== 48) break; m.deleteRange = r.uint64Saturating(); continue; }
+        case 7: { if (tag !== 56) break; m.put = r.uint64Saturating(); continue; }
+        case 8: { if (tag !== 64) break; m.prewrite = r.uint64Saturating(); continue; }
+        case 9: { if (tag !== 72) break; m.acquirePessimisticLock = r.uint64Saturating(); continue; }
+        case 10: { if (tag !== 80) break; m.commit = r.uint64Saturating(); continue; }
+        case 11: { if (tag !== 88) break; m.rollback = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -7614,6 +8658,8 @@ export class QueryStats {
     { const v = m.commit; if (v !== undefined && v !== 0) { w.tag(80); w.unsigned(v); } }
     { const v = m.rollback; if (v !== undefined && v !== 0) { w.tag(88); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): QueryStats {
     return QueryStats.merge(new QueryStats(), r);
@@ -7647,8 +8693,8 @@ export class CPUStats {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.unifiedRead = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.scheduler = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.unifiedRead = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.scheduler = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -7659,6 +8705,8 @@ export class CPUStats {
     { const v = m.unifiedRead; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.scheduler; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CPUStats {
     return CPUStats.merge(new CPUStats(), r);
@@ -7710,6 +8758,15 @@ export class ReportBucketsRequest {
     { const v = m.buckets; if (v !== undefined) { w.tag(26); const at = w.begin(); metapb.Buckets.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 2: return metapb.RegionEpoch;
+      case 3: return metapb.Buckets;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ReportBucketsRequest {
     return ReportBucketsRequest.merge(new ReportBucketsRequest(), r);
   }
@@ -7748,6 +8805,13 @@ export class ReportBucketsResponse {
 
   static write(m: ReportBucketsResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ReportBucketsResponse {
@@ -7800,6 +8864,13 @@ export class ReportMinResolvedTsRequest {
     { const v = m.minResolvedTs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ReportMinResolvedTsRequest {
     return ReportMinResolvedTsRequest.merge(new ReportMinResolvedTsRequest(), r);
   }
@@ -7838,6 +8909,13 @@ export class ReportMinResolvedTsResponse {
 
   static write(m: ReportMinResolvedTsResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ReportMinResolvedTsResponse {
@@ -7885,6 +8963,13 @@ export class SetExternalTimestampRequest {
     { const v = m.timestamp; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SetExternalTimestampRequest {
     return SetExternalTimestampRequest.merge(new SetExternalTimestampRequest(), r);
   }
@@ -7925,6 +9010,13 @@ export class SetExternalTimestampResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SetExternalTimestampResponse {
     return SetExternalTimestampResponse.merge(new SetExternalTimestampResponse(), r);
   }
@@ -7963,6 +9055,13 @@ export class GetExternalTimestampRequest {
 
   static write(m: GetExternalTimestampRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetExternalTimestampRequest {
@@ -8010,6 +9109,13 @@ export class GetExternalTimestampResponse {
     { const v = m.timestamp; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetExternalTimestampResponse {
     return GetExternalTimestampResponse.merge(new GetExternalTimestampResponse(), r);
   }
@@ -8048,6 +9154,13 @@ export class GetMinTSRequest {
 
   static write(m: GetMinTSRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetMinTSRequest {
@@ -8093,6 +9206,14 @@ export class GetMinTSResponse {
   static write(m: GetMinTSResponseInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.timestamp; if (v !== undefined) { w.tag(18); const at = w.begin(); Timestamp.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return Timestamp;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetMinTSResponse {

@@ -1,6 +1,6 @@
 // Generated from proto/pdpeer.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as eraftpb from './eraftpb.ts';
 import * as pdpb from './pdpb.ts';
@@ -35,6 +35,13 @@ export class MemberRecord {
   static write(m: MemberRecordInit, w: Writer): void {
     { const v = m.member; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.Member.write(v, w); w.end(at); } }
     { const v = m.staysLearner; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.Member;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MemberRecord {
@@ -75,6 +82,13 @@ export class PutMember {
 
   static write(m: PutMemberInit, w: Writer): void {
     { const v = m.record; if (v !== undefined) { w.tag(10); const at = w.begin(); MemberRecord.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return MemberRecord;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PutMember {
@@ -127,6 +141,13 @@ export class RaftMessages {
     { const v = m.senderUrl; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return eraftpb.Message;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RaftMessages {
     return RaftMessages.merge(new RaftMessages(), r);
   }
@@ -172,6 +193,8 @@ export class SnapshotChunk {
     { const v = m.data; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): SnapshotChunk {
     return SnapshotChunk.merge(new SnapshotChunk(), r);
   }
@@ -202,6 +225,8 @@ export class SnapshotDone {
   static write(_m: SnapshotDoneInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): SnapshotDone {
     return SnapshotDone.merge(new SnapshotDone(), r);
   }
@@ -231,6 +256,8 @@ export class MembersRequest {
 
   static write(_m: MembersRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): MembersRequest {
     return MembersRequest.merge(new MembersRequest(), r);
@@ -293,6 +320,14 @@ export class MembersResponse {
     { const v = m.leaderMemberId; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.members; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); MemberRecord.write(v[i] as MemberRecordInit, w); w.end(at); } } }
     { const v = m.removedMemberId; if (v !== undefined && v.length > 0) { w.tag(34); const at = w.begin(); for (let i = 0; i < v.length; i++) w.big(v[i] as bigint); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return MemberRecord;
+      case 4: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MembersResponse {

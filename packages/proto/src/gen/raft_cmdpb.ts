@@ -1,6 +1,6 @@
 // Generated from proto/raft_cmdpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import * as eraftpb from './eraftpb.ts';
 import * as errorpb from './errorpb.ts';
 import * as import_sstpb from './import_sstpb.ts';
@@ -83,6 +83,8 @@ export class GetRequest {
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): GetRequest {
     return GetRequest.merge(new GetRequest(), r);
   }
@@ -122,6 +124,8 @@ export class GetResponse {
   static write(m: GetResponseInit, w: Writer): void {
     { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GetResponse {
     return GetResponse.merge(new GetResponse(), r);
@@ -173,6 +177,8 @@ export class PutRequest {
     { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): PutRequest {
     return PutRequest.merge(new PutRequest(), r);
   }
@@ -202,6 +208,8 @@ export class PutResponse {
 
   static write(_m: PutResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): PutResponse {
     return PutResponse.merge(new PutResponse(), r);
@@ -248,6 +256,8 @@ export class DeleteRequest {
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): DeleteRequest {
     return DeleteRequest.merge(new DeleteRequest(), r);
   }
@@ -277,6 +287,8 @@ export class DeleteResponse {
 
   static write(_m: DeleteResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): DeleteResponse {
     return DeleteResponse.merge(new DeleteResponse(), r);
@@ -333,6 +345,8 @@ export class DeleteRangeRequest {
     { const v = m.notifyOnly; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): DeleteRangeRequest {
     return DeleteRangeRequest.merge(new DeleteRangeRequest(), r);
   }
@@ -363,6 +377,8 @@ export class DeleteRangeResponse {
   static write(_m: DeleteRangeResponseInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): DeleteRangeResponse {
     return DeleteRangeResponse.merge(new DeleteRangeResponse(), r);
   }
@@ -392,6 +408,8 @@ export class SnapRequest {
 
   static write(_m: SnapRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): SnapRequest {
     return SnapRequest.merge(new SnapRequest(), r);
@@ -431,6 +449,13 @@ export class SnapResponse {
 
   static write(m: SnapResponseInit, w: Writer): void {
     { const v = m.region; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SnapResponse {
@@ -483,6 +508,8 @@ export class PrewriteRequest {
     { const v = m.lock; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): PrewriteRequest {
     return PrewriteRequest.merge(new PrewriteRequest(), r);
   }
@@ -512,6 +539,8 @@ export class PrewriteResponse {
 
   static write(_m: PrewriteResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): PrewriteResponse {
     return PrewriteResponse.merge(new PrewriteResponse(), r);
@@ -553,6 +582,13 @@ export class IngestSSTRequest {
     { const v = m.sst; if (v !== undefined) { w.tag(10); const at = w.begin(); import_sstpb.SSTMeta.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return import_sstpb.SSTMeta;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): IngestSSTRequest {
     return IngestSSTRequest.merge(new IngestSSTRequest(), r);
   }
@@ -582,6 +618,8 @@ export class IngestSSTResponse {
 
   static write(_m: IngestSSTResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): IngestSSTResponse {
     return IngestSSTResponse.merge(new IngestSSTResponse(), r);
@@ -628,6 +666,13 @@ export class ReadIndexRequest {
     { const v = m.keyRanges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); kvrpcpb.KeyRange.write(v[i] as kvrpcpb.KeyRangeInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return kvrpcpb.KeyRange;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ReadIndexRequest {
     return ReadIndexRequest.merge(new ReadIndexRequest(), r);
   }
@@ -671,6 +716,13 @@ export class ReadIndexResponse {
   static write(m: ReadIndexResponseInit, w: Writer): void {
     { const v = m.readIndex; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.locked; if (v !== undefined) { w.tag(18); const at = w.begin(); kvrpcpb.LockInfo.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return kvrpcpb.LockInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ReadIndexResponse {
@@ -753,6 +805,20 @@ export class Request {
     { const v = m.readIndex; if (v !== undefined) { w.tag(82); const at = w.begin(); ReadIndexRequest.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return GetRequest;
+      case 4: return PutRequest;
+      case 5: return DeleteRequest;
+      case 6: return SnapRequest;
+      case 7: return PrewriteRequest;
+      case 8: return DeleteRangeRequest;
+      case 9: return IngestSSTRequest;
+      case 10: return ReadIndexRequest;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Request {
     return Request.merge(new Request(), r);
   }
@@ -833,6 +899,20 @@ export class Response {
     { const v = m.readIndex; if (v !== undefined) { w.tag(82); const at = w.begin(); ReadIndexResponse.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return GetResponse;
+      case 4: return PutResponse;
+      case 5: return DeleteResponse;
+      case 6: return SnapResponse;
+      case 7: return PrewriteResponse;
+      case 8: return DeleteRangeResponse;
+      case 9: return IngestSSTResponse;
+      case 10: return ReadIndexResponse;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Response {
     return Response.merge(new Response(), r);
   }
@@ -878,6 +958,13 @@ export class ChangePeerRequest {
     { const v = m.peer; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Peer.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.Peer;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ChangePeerRequest {
     return ChangePeerRequest.merge(new ChangePeerRequest(), r);
   }
@@ -916,6 +1003,13 @@ export class ChangePeerResponse {
 
   static write(m: ChangePeerResponseInit, w: Writer): void {
     { const v = m.region; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ChangePeerResponse {
@@ -958,6 +1052,13 @@ export class ChangePeerV2Request {
     { const v = m.changes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); ChangePeerRequest.write(v[i] as ChangePeerRequestInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ChangePeerRequest;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ChangePeerV2Request {
     return ChangePeerV2Request.merge(new ChangePeerV2Request(), r);
   }
@@ -996,6 +1097,13 @@ export class ChangePeerV2Response {
 
   static write(m: ChangePeerV2ResponseInit, w: Writer): void {
     { const v = m.region; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ChangePeerV2Response {
@@ -1067,6 +1175,13 @@ export class SplitRequest {
     { const v = m.shareSourceRegionSize; if (v !== undefined && v) { w.tag(40); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SplitRequest {
     return SplitRequest.merge(new SplitRequest(), r);
   }
@@ -1110,6 +1225,14 @@ export class SplitResponse {
   static write(m: SplitResponseInit, w: Writer): void {
     { const v = m.left; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
     { const v = m.right; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      case 2: return metapb.Region;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SplitResponse {
@@ -1162,6 +1285,13 @@ export class BatchSplitRequest {
     { const v = m.shareSourceRegionSize; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return SplitRequest;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BatchSplitRequest {
     return BatchSplitRequest.merge(new BatchSplitRequest(), r);
   }
@@ -1202,6 +1332,13 @@ export class BatchSplitResponse {
     { const v = m.regions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); metapb.Region.write(v[i] as metapb.RegionInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BatchSplitResponse {
     return BatchSplitResponse.merge(new BatchSplitResponse(), r);
   }
@@ -1239,7 +1376,7 @@ export class CompactLogRequest {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.compactIndex = r.uint64(); continue; }
         case 2: { if (tag !== 16) break; m.compactTerm = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.voterReplicatedIndex = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.voterReplicatedIndex = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -1251,6 +1388,8 @@ export class CompactLogRequest {
     { const v = m.compactTerm; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.voterReplicatedIndex; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CompactLogRequest {
     return CompactLogRequest.merge(new CompactLogRequest(), r);
@@ -1281,6 +1420,8 @@ export class CompactLogResponse {
 
   static write(_m: CompactLogResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CompactLogResponse {
     return CompactLogResponse.merge(new CompactLogResponse(), r);
@@ -1327,6 +1468,14 @@ export class TransferLeaderRequest {
     { const v = m.peers; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); metapb.Peer.write(v[i] as metapb.PeerInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Peer;
+      case 2: return metapb.Peer;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TransferLeaderRequest {
     return TransferLeaderRequest.merge(new TransferLeaderRequest(), r);
   }
@@ -1356,6 +1505,8 @@ export class TransferLeaderResponse {
 
   static write(_m: TransferLeaderResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TransferLeaderResponse {
     return TransferLeaderResponse.merge(new TransferLeaderResponse(), r);
@@ -1396,6 +1547,8 @@ export class ComputeHashRequest {
   static write(m: ComputeHashRequestInit, w: Writer): void {
     { const v = m.context; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ComputeHashRequest {
     return ComputeHashRequest.merge(new ComputeHashRequest(), r);
@@ -1447,6 +1600,8 @@ export class VerifyHashRequest {
     { const v = m.context; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): VerifyHashRequest {
     return VerifyHashRequest.merge(new VerifyHashRequest(), r);
   }
@@ -1476,6 +1631,8 @@ export class VerifyHashResponse {
 
   static write(_m: VerifyHashResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): VerifyHashResponse {
     return VerifyHashResponse.merge(new VerifyHashResponse(), r);
@@ -1522,6 +1679,13 @@ export class PrepareMergeRequest {
     { const v = m.target; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.Region;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PrepareMergeRequest {
     return PrepareMergeRequest.merge(new PrepareMergeRequest(), r);
   }
@@ -1551,6 +1715,8 @@ export class PrepareMergeResponse {
 
   static write(_m: PrepareMergeResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): PrepareMergeResponse {
     return PrepareMergeResponse.merge(new PrepareMergeResponse(), r);
@@ -1592,6 +1758,8 @@ export class PrepareFlashbackRequest {
     { const v = m.startTs; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): PrepareFlashbackRequest {
     return PrepareFlashbackRequest.merge(new PrepareFlashbackRequest(), r);
   }
@@ -1621,6 +1789,8 @@ export class PrepareFlashbackResponse {
 
   static write(_m: PrepareFlashbackResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): PrepareFlashbackResponse {
     return PrepareFlashbackResponse.merge(new PrepareFlashbackResponse(), r);
@@ -1652,6 +1822,8 @@ export class FinishFlashbackRequest {
   static write(_m: FinishFlashbackRequestInit, _w: Writer): void {
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): FinishFlashbackRequest {
     return FinishFlashbackRequest.merge(new FinishFlashbackRequest(), r);
   }
@@ -1681,6 +1853,8 @@ export class FinishFlashbackResponse {
 
   static write(_m: FinishFlashbackResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): FinishFlashbackResponse {
     return FinishFlashbackResponse.merge(new FinishFlashbackResponse(), r);
@@ -1742,6 +1916,15 @@ export class CommitMergeRequest {
     { const v = m.sourceMeta; if (v !== undefined && v.length > 0) { w.tag(802); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      case 3: return eraftpb.Entry;
+      case 4: return raft_serverpb.RegionLocalState;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CommitMergeRequest {
     return CommitMergeRequest.merge(new CommitMergeRequest(), r);
   }
@@ -1771,6 +1954,8 @@ export class CommitMergeResponse {
 
   static write(_m: CommitMergeResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CommitMergeResponse {
     return CommitMergeResponse.merge(new CommitMergeResponse(), r);
@@ -1812,6 +1997,8 @@ export class RollbackMergeRequest {
     { const v = m.commit; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RollbackMergeRequest {
     return RollbackMergeRequest.merge(new RollbackMergeRequest(), r);
   }
@@ -1841,6 +2028,8 @@ export class RollbackMergeResponse {
 
   static write(_m: RollbackMergeResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RollbackMergeResponse {
     return RollbackMergeResponse.merge(new RollbackMergeResponse(), r);
@@ -1887,6 +2076,8 @@ export class SwitchWitnessRequest {
     { const v = m.isWitness; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): SwitchWitnessRequest {
     return SwitchWitnessRequest.merge(new SwitchWitnessRequest(), r);
   }
@@ -1927,6 +2118,13 @@ export class BatchSwitchWitnessRequest {
     { const v = m.switchWitnesses; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); SwitchWitnessRequest.write(v[i] as SwitchWitnessRequestInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return SwitchWitnessRequest;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BatchSwitchWitnessRequest {
     return BatchSwitchWitnessRequest.merge(new BatchSwitchWitnessRequest(), r);
   }
@@ -1956,6 +2154,8 @@ export class BatchSwitchWitnessResponse {
 
   static write(_m: BatchSwitchWitnessResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): BatchSwitchWitnessResponse {
     return BatchSwitchWitnessResponse.merge(new BatchSwitchWitnessResponse(), r);
@@ -2003,6 +2203,13 @@ export class UpdateGcPeerRequest {
 
   static write(m: UpdateGcPeerRequestInit, w: Writer): void {
     { const v = m.peerId; if (v !== undefined && v.length > 0) { w.tag(10); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): UpdateGcPeerRequest {
@@ -2121,6 +2328,27 @@ export class AdminRequest {
     { const v = m.updateGcPeers; if (v !== undefined) { w.tag(130); const at = w.begin(); UpdateGcPeerRequest.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return ChangePeerRequest;
+      case 3: return SplitRequest;
+      case 4: return CompactLogRequest;
+      case 5: return TransferLeaderRequest;
+      case 6: return VerifyHashRequest;
+      case 7: return PrepareMergeRequest;
+      case 8: return CommitMergeRequest;
+      case 9: return RollbackMergeRequest;
+      case 10: return BatchSplitRequest;
+      case 11: return ChangePeerV2Request;
+      case 12: return ComputeHashRequest;
+      case 13: return PrepareFlashbackRequest;
+      case 14: return FinishFlashbackRequest;
+      case 15: return BatchSwitchWitnessRequest;
+      case 16: return UpdateGcPeerRequest;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AdminRequest {
     return AdminRequest.merge(new AdminRequest(), r);
   }
@@ -2227,6 +2455,25 @@ export class AdminResponse {
     { const v = m.switchWitnesses; if (v !== undefined) { w.tag(114); const at = w.begin(); BatchSwitchWitnessResponse.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return ChangePeerResponse;
+      case 3: return SplitResponse;
+      case 4: return CompactLogResponse;
+      case 5: return TransferLeaderResponse;
+      case 6: return VerifyHashResponse;
+      case 7: return PrepareMergeResponse;
+      case 8: return CommitMergeResponse;
+      case 9: return RollbackMergeResponse;
+      case 10: return BatchSplitResponse;
+      case 11: return ChangePeerV2Response;
+      case 12: return PrepareFlashbackResponse;
+      case 13: return FinishFlashbackResponse;
+      case 14: return BatchSwitchWitnessResponse;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AdminResponse {
     return AdminResponse.merge(new AdminResponse(), r);
   }
@@ -2256,6 +2503,8 @@ export class RegionLeaderRequest {
 
   static write(_m: RegionLeaderRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RegionLeaderRequest {
     return RegionLeaderRequest.merge(new RegionLeaderRequest(), r);
@@ -2297,6 +2546,13 @@ export class RegionLeaderResponse {
     { const v = m.leader; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Peer.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Peer;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RegionLeaderResponse {
     return RegionLeaderResponse.merge(new RegionLeaderResponse(), r);
   }
@@ -2326,6 +2582,8 @@ export class RegionDetailRequest {
 
   static write(_m: RegionDetailRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RegionDetailRequest {
     return RegionDetailRequest.merge(new RegionDetailRequest(), r);
@@ -2370,6 +2628,14 @@ export class RegionDetailResponse {
   static write(m: RegionDetailResponseInit, w: Writer): void {
     { const v = m.region; if (v !== undefined) { w.tag(10); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
     { const v = m.leader; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Peer.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      case 2: return metapb.Peer;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RegionDetailResponse {
@@ -2422,6 +2688,14 @@ export class StatusRequest {
     { const v = m.regionDetail; if (v !== undefined) { w.tag(26); const at = w.begin(); RegionDetailRequest.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return RegionLeaderRequest;
+      case 3: return RegionDetailRequest;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): StatusRequest {
     return StatusRequest.merge(new StatusRequest(), r);
   }
@@ -2470,6 +2744,14 @@ export class StatusResponse {
     { const v = m.cmdType; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.regionLeader; if (v !== undefined) { w.tag(18); const at = w.begin(); RegionLeaderResponse.write(v, w); w.end(at); } }
     { const v = m.regionDetail; if (v !== undefined) { w.tag(26); const at = w.begin(); RegionDetailResponse.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return RegionLeaderResponse;
+      case 3: return RegionDetailResponse;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): StatusResponse {
@@ -2572,6 +2854,14 @@ export class RaftRequestHeader {
     { const v = m.resourceGroupName; if (v !== undefined && v !== '') { w.tag(106); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.Peer;
+      case 5: return metapb.RegionEpoch;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RaftRequestHeader {
     return RaftRequestHeader.merge(new RaftRequestHeader(), r);
   }
@@ -2622,6 +2912,13 @@ export class RaftResponseHeader {
     { const v = m.currentTerm; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RaftResponseHeader {
     return RaftResponseHeader.merge(new RaftResponseHeader(), r);
   }
@@ -2661,6 +2958,8 @@ export class CustomRequest {
   static write(m: CustomRequestInit, w: Writer): void {
     { const v = m.data; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CustomRequest {
     return CustomRequest.merge(new CustomRequest(), r);
@@ -2722,6 +3021,17 @@ export class RaftCmdRequest {
     { const v = m.customRequest; if (v !== undefined) { w.tag(42); const at = w.begin(); CustomRequest.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RaftRequestHeader;
+      case 2: return Request;
+      case 3: return AdminRequest;
+      case 4: return StatusRequest;
+      case 5: return CustomRequest;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RaftCmdRequest {
     return RaftCmdRequest.merge(new RaftCmdRequest(), r);
   }
@@ -2775,6 +3085,16 @@ export class RaftCmdResponse {
     { const v = m.responses; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Response.write(v[i] as ResponseInit, w); w.end(at); } } }
     { const v = m.adminResponse; if (v !== undefined) { w.tag(26); const at = w.begin(); AdminResponse.write(v, w); w.end(at); } }
     { const v = m.statusResponse; if (v !== undefined) { w.tag(34); const at = w.begin(); StatusResponse.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RaftResponseHeader;
+      case 2: return Response;
+      case 3: return AdminResponse;
+      case 4: return StatusResponse;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RaftCmdResponse {

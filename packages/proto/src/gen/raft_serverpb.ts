@@ -1,6 +1,6 @@
 // Generated from proto/raft_serverpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import * as disk_usage from './disk_usage.ts';
 import * as encryptionpb from './encryptionpb.ts';
 import * as eraftpb from './eraftpb.ts';
@@ -123,6 +123,18 @@ export class RaftMessage {
     { const v = m.diskUsage; if (v !== undefined && v !== 0) { w.tag(96); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.Peer;
+      case 3: return metapb.Peer;
+      case 4: return eraftpb.Message;
+      case 5: return metapb.RegionEpoch;
+      case 9: return metapb.Region;
+      case 10: return ExtraMessage;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RaftMessage {
     return RaftMessage.merge(new RaftMessage(), r);
   }
@@ -168,6 +180,8 @@ export class RaftTruncatedState {
     { const v = m.term; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RaftTruncatedState {
     return RaftTruncatedState.merge(new RaftTruncatedState(), r);
   }
@@ -204,7 +218,7 @@ export class SnapshotCFFile {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.cf = r.string(); continue; }
-        case 2: { if (tag !== 16) break; m.size = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.size = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 24) break; m.checksum = r.uint32(); continue; }
       }
       r.skip(tag);
@@ -217,6 +231,8 @@ export class SnapshotCFFile {
     { const v = m.size; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.checksum; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): SnapshotCFFile {
     return SnapshotCFFile.merge(new SnapshotCFFile(), r);
@@ -268,10 +284,10 @@ export class SnapshotMeta {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.cfFiles === EMPTY_LIST) m.cfFiles = []; (m.cfFiles as SnapshotCFFile[]).push(SnapshotCFFile.merge(new SnapshotCFFile(), r)); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.forBalance = r.bool(); continue; }
         case 3: { if (tag !== 24) break; m.forWitness = r.bool(); continue; }
-        case 4: { if (tag !== 32) break; m.start = r.uint64(); continue; }
-        case 5: { if (tag !== 40) break; m.generateDurationSec = r.uint64(); continue; }
+        case 4: { if (tag !== 32) break; m.start = r.uint64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.generateDurationSec = r.uint64Saturating(); continue; }
         case 6: { if (tag !== 50) break; m.tabletSnapPath = r.string(); continue; }
-        case 7: { if (tag !== 56) break; m.commitIndexHint = r.uint64(); continue; }
+        case 7: { if (tag !== 56) break; m.commitIndexHint = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -286,6 +302,13 @@ export class SnapshotMeta {
     { const v = m.generateDurationSec; if (v !== undefined && v !== 0) { w.tag(40); w.unsigned(v); } }
     { const v = m.tabletSnapPath; if (v !== undefined && v !== '') { w.tag(50); w.string(v); } }
     { const v = m.commitIndexHint; if (v !== undefined && v !== 0) { w.tag(56); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return SnapshotCFFile;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SnapshotMeta {
@@ -333,6 +356,13 @@ export class SnapshotChunk {
     { const v = m.data; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RaftMessage;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): SnapshotChunk {
     return SnapshotChunk.merge(new SnapshotChunk(), r);
   }
@@ -362,6 +392,8 @@ export class Done {
 
   static write(_m: DoneInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Done {
     return Done.merge(new Done(), r);
@@ -401,7 +433,7 @@ export class TabletSnapshotFileMeta {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.fileSize = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.fileSize = r.uint64Saturating(); continue; }
         case 2: { if (tag !== 18) break; m.fileName = r.string(); continue; }
         case 3: { if (tag !== 26) break; m.headChunk = r.bytes(); continue; }
         case 4: { if (tag !== 34) break; m.trailingChunk = r.bytes(); continue; }
@@ -417,6 +449,8 @@ export class TabletSnapshotFileMeta {
     { const v = m.headChunk; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
     { const v = m.trailingChunk; if (v !== undefined && v.length > 0) { w.tag(34); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TabletSnapshotFileMeta {
     return TabletSnapshotFileMeta.merge(new TabletSnapshotFileMeta(), r);
@@ -463,6 +497,13 @@ export class TabletSnapshotPreview {
     { const v = m.end; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TabletSnapshotFileMeta;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TabletSnapshotPreview {
     return TabletSnapshotPreview.merge(new TabletSnapshotPreview(), r);
   }
@@ -504,7 +545,7 @@ export class TabletSnapshotFileChunk {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.fileSize = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.fileSize = r.uint64Saturating(); continue; }
         case 2: { if (tag !== 18) break; m.fileName = r.string(); continue; }
         case 3: { if (tag !== 26) break; m.data = r.bytes(); continue; }
         case 4: { if (tag !== 34) break; m.iv = r.bytes(); continue; }
@@ -521,6 +562,13 @@ export class TabletSnapshotFileChunk {
     { const v = m.data; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
     { const v = m.iv; if (v !== undefined && v.length > 0) { w.tag(34); w.bytes(v); } }
     { const v = m.key; if (v !== undefined) { w.tag(42); const at = w.begin(); encryptionpb.DataKey.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 5: return encryptionpb.DataKey;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TabletSnapshotFileChunk {
@@ -568,6 +616,13 @@ export class TabletSnapshotHead {
     { const v = m.useCache; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RaftMessage;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TabletSnapshotHead {
     return TabletSnapshotHead.merge(new TabletSnapshotHead(), r);
   }
@@ -607,6 +662,8 @@ export class TabletSnapshotEnd {
   static write(m: TabletSnapshotEndInit, w: Writer): void {
     { const v = m.checksum; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TabletSnapshotEnd {
     return TabletSnapshotEnd.merge(new TabletSnapshotEnd(), r);
@@ -659,6 +716,16 @@ export class TabletSnapshotRequest {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TabletSnapshotHead;
+      case 2: return TabletSnapshotPreview;
+      case 3: return TabletSnapshotFileChunk;
+      case 4: return TabletSnapshotEnd;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TabletSnapshotRequest {
     return TabletSnapshotRequest.merge(new TabletSnapshotRequest(), r);
   }
@@ -699,6 +766,13 @@ export class AcceptedSnapshotFiles {
     { const v = m.fileName; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); w.string(v[i] as string); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AcceptedSnapshotFiles {
     return AcceptedSnapshotFiles.merge(new AcceptedSnapshotFiles(), r);
   }
@@ -737,6 +811,13 @@ export class TabletSnapshotResponse {
 
   static write(m: TabletSnapshotResponseInit, w: Writer): void {
     { const v = m.files; if (v !== undefined) { w.tag(10); const at = w.begin(); AcceptedSnapshotFiles.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return AcceptedSnapshotFiles;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TabletSnapshotResponse {
@@ -783,6 +864,8 @@ export class KeyValue {
     { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
     { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): KeyValue {
     return KeyValue.merge(new KeyValue(), r);
@@ -832,9 +915,9 @@ export class RaftSnapshotData {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.region = metapb.Region.merge(m.region ?? new metapb.Region(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.fileSize = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.fileSize = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.data === EMPTY_LIST) m.data = []; (m.data as KeyValue[]).push(KeyValue.merge(new KeyValue(), r)); r.leave(outer); continue; }
-        case 4: { if (tag !== 32) break; m.version = r.uint64(); continue; }
+        case 4: { if (tag !== 32) break; m.version = r.uint64Saturating(); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); m.meta = SnapshotMeta.merge(m.meta ?? new SnapshotMeta(), r); r.leave(outer); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); if (m.removedRecords === EMPTY_LIST) m.removedRecords = []; (m.removedRecords as metapb.Peer[]).push(metapb.Peer.merge(new metapb.Peer(), r)); r.leave(outer); continue; }
         case 7: { if (tag !== 58) break; const outer = r.enter(); if (m.mergedRecords === EMPTY_LIST) m.mergedRecords = []; (m.mergedRecords as MergedRecord[]).push(MergedRecord.merge(new MergedRecord(), r)); r.leave(outer); continue; }
@@ -852,6 +935,17 @@ export class RaftSnapshotData {
     { const v = m.meta; if (v !== undefined) { w.tag(42); const at = w.begin(); SnapshotMeta.write(v, w); w.end(at); } }
     { const v = m.removedRecords; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(50); const at = w.begin(); metapb.Peer.write(v[i] as metapb.PeerInit, w); w.end(at); } } }
     { const v = m.mergedRecords; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(58); const at = w.begin(); MergedRecord.write(v[i] as MergedRecordInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return metapb.Region;
+      case 3: return KeyValue;
+      case 5: return SnapshotMeta;
+      case 6: return metapb.Peer;
+      case 7: return MergedRecord;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RaftSnapshotData {
@@ -904,6 +998,8 @@ export class StoreIdent {
     { const v = m.apiVersion; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): StoreIdent {
     return StoreIdent.merge(new StoreIdent(), r);
   }
@@ -933,7 +1029,7 @@ export class StoreRecoverState {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.seqno = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.seqno = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -943,6 +1039,8 @@ export class StoreRecoverState {
   static write(m: StoreRecoverStateInit, w: Writer): void {
     { const v = m.seqno; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): StoreRecoverState {
     return StoreRecoverState.merge(new StoreRecoverState(), r);
@@ -987,6 +1085,13 @@ export class RaftLocalState {
   static write(m: RaftLocalStateInit, w: Writer): void {
     { const v = m.hardState; if (v !== undefined) { w.tag(10); const at = w.begin(); eraftpb.HardState.write(v, w); w.end(at); } }
     { const v = m.lastIndex; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return eraftpb.HardState;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RaftLocalState {
@@ -1049,6 +1154,13 @@ export class RaftApplyState {
     { const v = m.truncatedState; if (v !== undefined) { w.tag(18); const at = w.begin(); RaftTruncatedState.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return RaftTruncatedState;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RaftApplyState {
     return RaftApplyState.merge(new RaftApplyState(), r);
   }
@@ -1097,6 +1209,13 @@ export class MergeState {
     { const v = m.minIndex; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.target; if (v !== undefined) { w.tag(18); const at = w.begin(); metapb.Region.write(v, w); w.end(at); } }
     { const v = m.commit; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.Region;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): MergeState {
@@ -1179,6 +1298,17 @@ export class MergedRecord {
     { const v = m.sourceIndex; if (v !== undefined && v !== 0) { w.tag(64); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.RegionEpoch;
+      case 3: return metapb.Peer;
+      case 9: return metapb.Peer;
+      case 5: return metapb.RegionEpoch;
+      case 6: return metapb.Peer;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): MergedRecord {
     return MergedRecord.merge(new MergedRecord(), r);
   }
@@ -1226,7 +1356,7 @@ export class RegionLocalState {
         case 1: { if (tag !== 8) break; m.state = r.int32(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); m.region = metapb.Region.merge(m.region ?? new metapb.Region(), r); r.leave(outer); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.mergeState = MergeState.merge(m.mergeState ?? new MergeState(), r); r.leave(outer); continue; }
-        case 4: { if (tag !== 32) break; m.tabletIndex = r.uint64(); continue; }
+        case 4: { if (tag !== 32) break; m.tabletIndex = r.uint64Saturating(); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); if (m.removedRecords === EMPTY_LIST) m.removedRecords = []; (m.removedRecords as metapb.Peer[]).push(metapb.Peer.merge(new metapb.Peer(), r)); r.leave(outer); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); if (m.mergedRecords === EMPTY_LIST) m.mergedRecords = []; (m.mergedRecords as MergedRecord[]).push(MergedRecord.merge(new MergedRecord(), r)); r.leave(outer); continue; }
       }
@@ -1242,6 +1372,16 @@ export class RegionLocalState {
     { const v = m.tabletIndex; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
     { const v = m.removedRecords; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(42); const at = w.begin(); metapb.Peer.write(v[i] as metapb.PeerInit, w); w.end(at); } } }
     { const v = m.mergedRecords; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(50); const at = w.begin(); MergedRecord.write(v[i] as MergedRecordInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.Region;
+      case 3: return MergeState;
+      case 5: return metapb.Peer;
+      case 6: return MergedRecord;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RegionLocalState {
@@ -1283,7 +1423,7 @@ export class RegionSequenceNumberRelation {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.regionId = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.sequenceNumber = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.sequenceNumber = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.applyState = RaftApplyState.merge(m.applyState ?? new RaftApplyState(), r); r.leave(outer); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); m.regionState = RegionLocalState.merge(m.regionState ?? new RegionLocalState(), r); r.leave(outer); continue; }
       }
@@ -1297,6 +1437,14 @@ export class RegionSequenceNumberRelation {
     { const v = m.sequenceNumber; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.applyState; if (v !== undefined) { w.tag(26); const at = w.begin(); RaftApplyState.write(v, w); w.end(at); } }
     { const v = m.regionState; if (v !== undefined) { w.tag(34); const at = w.begin(); RegionLocalState.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return RaftApplyState;
+      case 4: return RegionLocalState;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RegionSequenceNumberRelation {
@@ -1354,6 +1502,13 @@ export class AvailabilityContext {
     { const v = m.trimmed; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return metapb.RegionEpoch;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AvailabilityContext {
     return AvailabilityContext.merge(new AvailabilityContext(), r);
   }
@@ -1394,6 +1549,8 @@ export class FlushMemtable {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): FlushMemtable {
     return FlushMemtable.merge(new FlushMemtable(), r);
   }
@@ -1429,14 +1586,14 @@ export class RefreshBuckets {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.version = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.version = r.uint64Saturating(); continue; }
         case 2: { if (tag !== 18) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
         case 3: {
           if (tag !== 24 && tag !== 26) break;
           if (m.sizes === EMPTY_LIST) m.sizes = [];
-          if (tag === 24) { (m.sizes as number[]).push(r.uint64()); continue; }
+          if (tag === 24) { (m.sizes as number[]).push(r.uint64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.sizes as number[]).push(r.uint64());
+          while (r.position < r.limit) (m.sizes as number[]).push(r.uint64Saturating());
           r.leave(outer);
           continue;
         }
@@ -1450,6 +1607,14 @@ export class RefreshBuckets {
     { const v = m.version; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.keys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.sizes; if (v !== undefined && v.length > 0) { w.tag(26); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'list';
+      case 3: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RefreshBuckets {
@@ -1505,6 +1670,14 @@ export class CheckGcPeer {
     { const v = m.checkRegionId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.checkRegionEpoch; if (v !== undefined) { w.tag(26); const at = w.begin(); metapb.RegionEpoch.write(v, w); w.end(at); } }
     { const v = m.checkPeer; if (v !== undefined) { w.tag(34); const at = w.begin(); metapb.Peer.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return metapb.RegionEpoch;
+      case 4: return metapb.Peer;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): CheckGcPeer {
@@ -1590,6 +1763,17 @@ export class ExtraMessage {
     { const v = m.availabilityContext; if (v !== undefined) { w.tag(66); const at = w.begin(); AvailabilityContext.write(v, w); w.end(at); } }
     { const v = m.refreshBuckets; if (v !== undefined) { w.tag(74); const at = w.begin(); RefreshBuckets.write(v, w); w.end(at); } }
     { const v = m.snapGenPrecheckPassed; if (v !== undefined && v) { w.tag(80); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return metapb.Peer;
+      case 6: return CheckGcPeer;
+      case 7: return FlushMemtable;
+      case 8: return AvailabilityContext;
+      case 9: return RefreshBuckets;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ExtraMessage {

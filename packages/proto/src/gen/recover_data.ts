@@ -1,6 +1,6 @@
 // Generated from proto/recover_data.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 
 export interface ReadRegionMetaRequestInit {
@@ -29,6 +29,8 @@ export class ReadRegionMetaRequest {
   static write(m: ReadRegionMetaRequestInit, w: Writer): void {
     { const v = m.storeId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ReadRegionMetaRequest {
     return ReadRegionMetaRequest.merge(new ReadRegionMetaRequest(), r);
@@ -69,6 +71,8 @@ export class Error {
   static write(m: ErrorInit, w: Writer): void {
     { const v = m.msg; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Error {
     return Error.merge(new Error(), r);
@@ -128,7 +132,7 @@ export class RegionMeta {
         case 3: { if (tag !== 24) break; m.lastLogTerm = r.uint64(); continue; }
         case 4: { if (tag !== 32) break; m.lastIndex = r.uint64(); continue; }
         case 5: { if (tag !== 40) break; m.commitIndex = r.uint64(); continue; }
-        case 6: { if (tag !== 48) break; m.version = r.uint64(); continue; }
+        case 6: { if (tag !== 48) break; m.version = r.uint64Saturating(); continue; }
         case 7: { if (tag !== 56) break; m.tombstone = r.bool(); continue; }
         case 8: { if (tag !== 66) break; m.startKey = r.bytes(); continue; }
         case 9: { if (tag !== 74) break; m.endKey = r.bytes(); continue; }
@@ -149,6 +153,8 @@ export class RegionMeta {
     { const v = m.startKey; if (v !== undefined && v.length > 0) { w.tag(66); w.bytes(v); } }
     { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(74); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RegionMeta {
     return RegionMeta.merge(new RegionMeta(), r);
@@ -200,6 +206,8 @@ export class RecoverRegionRequest {
     { const v = m.tombstone; if (v !== undefined && v) { w.tag(24); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RecoverRegionRequest {
     return RecoverRegionRequest.merge(new RecoverRegionRequest(), r);
   }
@@ -245,6 +253,13 @@ export class RecoverRegionResponse {
     { const v = m.storeId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RecoverRegionResponse {
     return RecoverRegionResponse.merge(new RecoverRegionResponse(), r);
   }
@@ -285,6 +300,8 @@ export class WaitApplyRequest {
     { const v = m.storeId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): WaitApplyRequest {
     return WaitApplyRequest.merge(new WaitApplyRequest(), r);
   }
@@ -323,6 +340,13 @@ export class WaitApplyResponse {
 
   static write(m: WaitApplyResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); Error.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WaitApplyResponse {
@@ -365,6 +389,8 @@ export class ResolveKvDataRequest {
     { const v = m.resolvedTs; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ResolveKvDataRequest {
     return ResolveKvDataRequest.merge(new ResolveKvDataRequest(), r);
   }
@@ -405,7 +431,7 @@ export class ResolveKvDataResponse {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.error = Error.merge(m.error ?? new Error(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.storeId = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.resolvedKeyCount = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.resolvedKeyCount = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 32) break; m.currentCommitTs = r.uint64Big(); continue; }
       }
       r.skip(tag);
@@ -418,6 +444,13 @@ export class ResolveKvDataResponse {
     { const v = m.storeId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.resolvedKeyCount; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.currentCommitTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ResolveKvDataResponse {

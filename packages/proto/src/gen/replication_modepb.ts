@@ -1,5 +1,5 @@
 // Generated from proto/replication_modepb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 
 export const ReplicationMode = {
   MAJORITY: 0,
@@ -55,6 +55,13 @@ export class ReplicationStatus {
   static write(m: ReplicationStatusInit, w: Writer): void {
     { const v = m.mode; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.drAutoSync; if (v !== undefined) { w.tag(18); const at = w.begin(); DRAutoSync.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return DRAutoSync;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ReplicationStatus {
@@ -130,6 +137,13 @@ export class DRAutoSync {
     { const v = m.pauseRegionSplit; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 5: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DRAutoSync {
     return DRAutoSync.merge(new DRAutoSync(), r);
   }
@@ -175,6 +189,8 @@ export class RegionReplicationStatus {
     { const v = m.stateId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RegionReplicationStatus {
     return RegionReplicationStatus.merge(new RegionReplicationStatus(), r);
   }
@@ -219,6 +235,8 @@ export class StoreDRAutoSyncStatus {
     { const v = m.state; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.stateId; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): StoreDRAutoSyncStatus {
     return StoreDRAutoSyncStatus.merge(new StoreDRAutoSyncStatus(), r);

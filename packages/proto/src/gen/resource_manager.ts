@@ -1,5 +1,5 @@
 // Generated from proto/resource_manager.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as apipb from './apipb.ts';
 
@@ -78,6 +78,13 @@ export class KeyspaceIDValue {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): KeyspaceIDValue {
     return KeyspaceIDValue.merge(new KeyspaceIDValue(), r);
   }
@@ -123,6 +130,13 @@ export class ListResourceGroupsRequest {
     { const v = m.keyspaceId; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyspaceIDValue.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return KeyspaceIDValue;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ListResourceGroupsRequest {
     return ListResourceGroupsRequest.merge(new ListResourceGroupsRequest(), r);
   }
@@ -166,6 +180,14 @@ export class ListResourceGroupsResponse {
   static write(m: ListResourceGroupsResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); Error.write(v, w); w.end(at); } }
     { const v = m.groups; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); ResourceGroup.write(v[i] as ResourceGroupInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      case 2: return ResourceGroup;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ListResourceGroupsResponse {
@@ -218,6 +240,13 @@ export class GetResourceGroupRequest {
     { const v = m.keyspaceId; if (v !== undefined) { w.tag(26); const at = w.begin(); KeyspaceIDValue.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return KeyspaceIDValue;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GetResourceGroupRequest {
     return GetResourceGroupRequest.merge(new GetResourceGroupRequest(), r);
   }
@@ -261,6 +290,14 @@ export class GetResourceGroupResponse {
   static write(m: GetResourceGroupResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); Error.write(v, w); w.end(at); } }
     { const v = m.group; if (v !== undefined) { w.tag(18); const at = w.begin(); ResourceGroup.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      case 2: return ResourceGroup;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetResourceGroupResponse {
@@ -308,6 +345,13 @@ export class DeleteResourceGroupRequest {
     { const v = m.keyspaceId; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyspaceIDValue.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return KeyspaceIDValue;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DeleteResourceGroupRequest {
     return DeleteResourceGroupRequest.merge(new DeleteResourceGroupRequest(), r);
   }
@@ -353,6 +397,13 @@ export class DeleteResourceGroupResponse {
     { const v = m.body; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DeleteResourceGroupResponse {
     return DeleteResourceGroupResponse.merge(new DeleteResourceGroupResponse(), r);
   }
@@ -391,6 +442,13 @@ export class PutResourceGroupRequest {
 
   static write(m: PutResourceGroupRequestInit, w: Writer): void {
     { const v = m.group; if (v !== undefined) { w.tag(10); const at = w.begin(); ResourceGroup.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResourceGroup;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PutResourceGroupRequest {
@@ -436,6 +494,13 @@ export class PutResourceGroupResponse {
   static write(m: PutResourceGroupResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); Error.write(v, w); w.end(at); } }
     { const v = m.body; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): PutResourceGroupResponse {
@@ -486,6 +551,13 @@ export class TokenBucketsRequest {
     { const v = m.requests; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); TokenBucketRequest.write(v[i] as TokenBucketRequestInit, w); w.end(at); } } }
     { const v = m.targetRequestPeriodMs; if (v !== undefined && v !== 0) { w.tag(16); w.unsignedSaturating(v); } }
     { const v = m.clientUniqueId; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TokenBucketRequest;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TokenBucketsRequest {
@@ -560,6 +632,16 @@ export class TokenBucketRequest {
     { const v = m.keyspaceId; if (v !== undefined) { w.tag(58); const at = w.begin(); KeyspaceIDValue.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return TokenBucketRequest_RequestRU;
+      case 3: return TokenBucketRequest_RequestRawResource;
+      case 4: return Consumption;
+      case 7: return KeyspaceIDValue;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TokenBucketRequest {
     return TokenBucketRequest.merge(new TokenBucketRequest(), r);
   }
@@ -600,6 +682,13 @@ export class TokenBucketRequest_RequestRU {
     { const v = m.requestRU; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); RequestUnitItem.write(v[i] as RequestUnitItemInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestUnitItem;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TokenBucketRequest_RequestRU {
     return TokenBucketRequest_RequestRU.merge(new TokenBucketRequest_RequestRU(), r);
   }
@@ -638,6 +727,13 @@ export class TokenBucketRequest_RequestRawResource {
 
   static write(m: TokenBucketRequest_RequestRawResourceInit, w: Writer): void {
     { const v = m.requestRawResource; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); RawResourceItem.write(v[i] as RawResourceItemInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RawResourceItem;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TokenBucketRequest_RequestRawResource {
@@ -683,6 +779,14 @@ export class TokenBucketsResponse {
   static write(m: TokenBucketsResponseInit, w: Writer): void {
     { const v = m.error; if (v !== undefined) { w.tag(10); const at = w.begin(); Error.write(v, w); w.end(at); } }
     { const v = m.responses; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); TokenBucketResponse.write(v[i] as TokenBucketResponseInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      case 2: return TokenBucketResponse;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TokenBucketsResponse {
@@ -740,6 +844,15 @@ export class TokenBucketResponse {
     { const v = m.keyspaceId; if (v !== undefined) { w.tag(34); const at = w.begin(); KeyspaceIDValue.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return GrantedRUTokenBucket;
+      case 3: return GrantedRawResourceTokenBucket;
+      case 4: return KeyspaceIDValue;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TokenBucketResponse {
     return TokenBucketResponse.merge(new TokenBucketResponse(), r);
   }
@@ -790,6 +903,13 @@ export class GrantedRUTokenBucket {
     { const v = m.trickleTimeMs; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return TokenBucket;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GrantedRUTokenBucket {
     return GrantedRUTokenBucket.merge(new GrantedRUTokenBucket(), r);
   }
@@ -838,6 +958,13 @@ export class GrantedRawResourceTokenBucket {
     { const v = m.type; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.grantedTokens; if (v !== undefined) { w.tag(18); const at = w.begin(); TokenBucket.write(v, w); w.end(at); } }
     { const v = m.trickleTimeMs; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return TokenBucket;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GrantedRawResourceTokenBucket {
@@ -913,8 +1040,8 @@ export class Consumption {
         case 6: { if (tag !== 49) break; m.sqlLayerCpuTimeMs = r.double(); continue; }
         case 7: { if (tag !== 57) break; m.kvReadRpcCount = r.double(); continue; }
         case 8: { if (tag !== 65) break; m.kvWriteRpcCount = r.double(); continue; }
-        case 9: { if (tag !== 72) break; m.readCrossAzTrafficBytes = r.uint64(); continue; }
-        case 10: { if (tag !== 80) break; m.writeCrossAzTrafficBytes = r.uint64(); continue; }
+        case 9: { if (tag !== 72) break; m.readCrossAzTrafficBytes = r.uint64Saturating(); continue; }
+        case 10: { if (tag !== 80) break; m.writeCrossAzTrafficBytes = r.uint64Saturating(); continue; }
         case 11: { if (tag !== 89) break; m.tikvRUV2 = r.double(); continue; }
         case 12: { if (tag !== 97) break; m.tidbRUV2 = r.double(); continue; }
         case 13: { if (tag !== 105) break; m.tiflashRUV2 = r.double(); continue; }
@@ -939,6 +1066,8 @@ export class Consumption {
     { const v = m.tidbRUV2; if (v !== undefined && v !== 0) { w.tag(97); w.double(v); } }
     { const v = m.tiflashRUV2; if (v !== undefined && v !== 0) { w.tag(105); w.double(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Consumption {
     return Consumption.merge(new Consumption(), r);
@@ -985,6 +1114,8 @@ export class RequestUnitItem {
     { const v = m.value; if (v !== undefined && v !== 0) { w.tag(17); w.double(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RequestUnitItem {
     return RequestUnitItem.merge(new RequestUnitItem(), r);
   }
@@ -1029,6 +1160,8 @@ export class RawResourceItem {
     { const v = m.type; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.value; if (v !== undefined && v !== 0) { w.tag(17); w.double(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RawResourceItem {
     return RawResourceItem.merge(new RawResourceItem(), r);
@@ -1110,6 +1243,18 @@ export class ResourceGroup {
     { const v = m.keyspaceId; if (v !== undefined) { w.tag(74); const at = w.begin(); KeyspaceIDValue.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return GroupRequestUnitSettings;
+      case 4: return GroupRawResourceSettings;
+      case 6: return RunawaySettings;
+      case 7: return BackgroundSettings;
+      case 8: return Consumption;
+      case 9: return KeyspaceIDValue;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ResourceGroup {
     return ResourceGroup.merge(new ResourceGroup(), r);
   }
@@ -1148,6 +1293,13 @@ export class GroupRequestUnitSettings {
 
   static write(m: GroupRequestUnitSettingsInit, w: Writer): void {
     { const v = m.rU; if (v !== undefined) { w.tag(10); const at = w.begin(); TokenBucket.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TokenBucket;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GroupRequestUnitSettings {
@@ -1200,6 +1352,15 @@ export class GroupRawResourceSettings {
     { const v = m.ioWrite; if (v !== undefined) { w.tag(26); const at = w.begin(); TokenBucket.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TokenBucket;
+      case 2: return TokenBucket;
+      case 3: return TokenBucket;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GroupRawResourceSettings {
     return GroupRawResourceSettings.merge(new GroupRawResourceSettings(), r);
   }
@@ -1245,6 +1406,13 @@ export class TokenBucket {
     { const v = m.tokens; if (v !== undefined && v !== 0) { w.tag(17); w.double(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return TokenLimitSettings;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TokenBucket {
     return TokenBucket.merge(new TokenBucket(), r);
   }
@@ -1280,7 +1448,7 @@ export class TokenLimitSettings {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.fillRate = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.fillRate = r.uint64Saturating(); continue; }
         case 2: { if (tag !== 16) break; m.burstLimit = r.int64Saturating(); continue; }
         case 3: { if (tag !== 25) break; m.maxTokens = r.double(); continue; }
       }
@@ -1294,6 +1462,8 @@ export class TokenLimitSettings {
     { const v = m.burstLimit; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
     { const v = m.maxTokens; if (v !== undefined && v !== 0) { w.tag(25); w.double(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TokenLimitSettings {
     return TokenLimitSettings.merge(new TokenLimitSettings(), r);
@@ -1335,6 +1505,8 @@ export class Error {
     { const v = m.message; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Error {
     return Error.merge(new Error(), r);
   }
@@ -1371,8 +1543,8 @@ export class RunawayRule {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.execElapsedTimeMs = r.uint64Saturating(); continue; }
-        case 2: { if (tag !== 16) break; m.processedKeys = r.int64(); continue; }
-        case 3: { if (tag !== 24) break; m.requestUnit = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.processedKeys = r.int64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.requestUnit = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -1384,6 +1556,8 @@ export class RunawayRule {
     { const v = m.processedKeys; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
     { const v = m.requestUnit; if (v !== undefined && v !== 0) { w.tag(24); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RunawayRule {
     return RunawayRule.merge(new RunawayRule(), r);
@@ -1429,6 +1603,8 @@ export class RunawayWatch {
     { const v = m.lastingDurationMs; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.type; if (v !== undefined && v !== 0) { w.tag(16); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RunawayWatch {
     return RunawayWatch.merge(new RunawayWatch(), r);
@@ -1485,6 +1661,14 @@ export class RunawaySettings {
     { const v = m.switchGroupName; if (v !== undefined && v !== '') { w.tag(34); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RunawayRule;
+      case 3: return RunawayWatch;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RunawaySettings {
     return RunawaySettings.merge(new RunawaySettings(), r);
   }
@@ -1530,6 +1714,13 @@ export class BackgroundSettings {
     { const v = m.utilizationLimit; if (v !== undefined && v !== 0) { w.tag(16); w.unsignedSaturating(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BackgroundSettings {
     return BackgroundSettings.merge(new BackgroundSettings(), r);
   }
@@ -1545,19 +1736,19 @@ export class BackgroundSettings {
 
 export interface ParticipantInit {
   readonly name?: string | undefined;
-  readonly id?: number | undefined;
+  readonly id?: bigint | undefined;
   readonly listenUrls?: readonly string[] | undefined;
 }
 
 export class Participant {
   static readonly typeName = 'resource_manager.Participant';
   declare name: string;
-  declare id: number;
+  declare id: bigint;
   declare listenUrls: readonly string[];
 
   constructor() {
     this.name = '';
-    this.id = 0;
+    this.id = 0n;
     this.listenUrls = EMPTY_LIST;
   }
 
@@ -1566,7 +1757,7 @@ export class Participant {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.name = r.string(); continue; }
-        case 2: { if (tag !== 16) break; m.id = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.id = r.uint64Big(); continue; }
         case 3: { if (tag !== 26) break; if (m.listenUrls === EMPTY_LIST) m.listenUrls = []; (m.listenUrls as string[]).push(r.string()); continue; }
       }
       r.skip(tag);
@@ -1576,8 +1767,15 @@ export class Participant {
 
   static write(m: ParticipantInit, w: Writer): void {
     { const v = m.name; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
-    { const v = m.id; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+    { const v = m.id; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.listenUrls; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.string(v[i] as string); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Participant {

@@ -1,6 +1,6 @@
 // Generated from proto/resource_usage_agent.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 
 export interface ResourceMeteringRequestInit {
@@ -19,6 +19,8 @@ export class ResourceMeteringRequest {
 
   static write(_m: ResourceMeteringRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ResourceMeteringRequest {
     return ResourceMeteringRequest.merge(new ResourceMeteringRequest(), r);
@@ -49,6 +51,8 @@ export class EmptyResponse {
 
   static write(_m: EmptyResponseInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): EmptyResponse {
     return EmptyResponse.merge(new EmptyResponse(), r);
@@ -97,6 +101,14 @@ export class ResourceUsageRecord {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return GroupTagRecord;
+      case 2: return RegionRecord;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ResourceUsageRecord {
     return ResourceUsageRecord.merge(new ResourceUsageRecord(), r);
   }
@@ -140,6 +152,13 @@ export class GroupTagRecord {
   static write(m: GroupTagRecordInit, w: Writer): void {
     { const v = m.resourceGroupTag; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
     { const v = m.items; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); GroupTagRecordItem.write(v[i] as GroupTagRecordItemInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return GroupTagRecordItem;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GroupTagRecord {
@@ -195,15 +214,15 @@ export class GroupTagRecordItem {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.timestampSec = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.timestampSec = r.uint64Saturating(); continue; }
         case 2: { if (tag !== 16) break; m.cpuTimeMs = r.uint32(); continue; }
         case 3: { if (tag !== 24) break; m.readKeys = r.uint32(); continue; }
         case 4: { if (tag !== 32) break; m.writeKeys = r.uint32(); continue; }
-        case 5: { if (tag !== 40) break; m.networkInBytes = r.uint64(); continue; }
-        case 6: { if (tag !== 48) break; m.networkOutBytes = r.uint64(); continue; }
-        case 7: { if (tag !== 56) break; m.logicalReadBytes = r.uint64(); continue; }
-        case 8: { if (tag !== 64) break; m.logicalWriteBytes = r.uint64(); continue; }
-        case 9: { if (tag !== 72) break; m.rocksdbBlockReadCount = r.uint64(); continue; }
+        case 5: { if (tag !== 40) break; m.networkInBytes = r.uint64Saturating(); continue; }
+        case 6: { if (tag !== 48) break; m.networkOutBytes = r.uint64Saturating(); continue; }
+        case 7: { if (tag !== 56) break; m.logicalReadBytes = r.uint64Saturating(); continue; }
+        case 8: { if (tag !== 64) break; m.logicalWriteBytes = r.uint64Saturating(); continue; }
+        case 9: { if (tag !== 72) break; m.rocksdbBlockReadCount = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -221,6 +240,8 @@ export class GroupTagRecordItem {
     { const v = m.logicalWriteBytes; if (v !== undefined && v !== 0) { w.tag(64); w.unsigned(v); } }
     { const v = m.rocksdbBlockReadCount; if (v !== undefined && v !== 0) { w.tag(72); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): GroupTagRecordItem {
     return GroupTagRecordItem.merge(new GroupTagRecordItem(), r);
@@ -265,6 +286,13 @@ export class RegionRecord {
   static write(m: RegionRecordInit, w: Writer): void {
     { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
     { const v = m.items; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); GroupTagRecordItem.write(v[i] as GroupTagRecordItemInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return GroupTagRecordItem;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RegionRecord {

@@ -1,6 +1,6 @@
 // Generated from proto/tesserapb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as errorpb from './errorpb.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
@@ -42,6 +42,8 @@ export class RawComparison {
     { const v = m.absent; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
     { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RawComparison {
     return RawComparison.merge(new RawComparison(), r);
@@ -98,6 +100,8 @@ export class RawWrite {
     { const v = m.ttl; if (v !== undefined && v !== 0) { w.tag(32); w.unsignedSaturating(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RawWrite {
     return RawWrite.merge(new RawWrite(), r);
   }
@@ -151,6 +155,15 @@ export class RawAtomicRequest {
     { const v = m.comparisons; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); RawComparison.write(v[i] as RawComparisonInit, w); w.end(at); } } }
     { const v = m.writes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); RawWrite.write(v[i] as RawWriteInit, w); w.end(at); } } }
     { const v = m.cf; if (v !== undefined && v !== '') { w.tag(34); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      case 2: return RawComparison;
+      case 3: return RawWrite;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RawAtomicRequest {
@@ -218,6 +231,13 @@ export class RawAtomicResponse {
     { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(50); w.bytes(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RawAtomicResponse {
     return RawAtomicResponse.merge(new RawAtomicResponse(), r);
   }
@@ -251,7 +271,7 @@ export class UserListRequest {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = pdpb.RequestHeader.merge(m.header ?? new pdpb.RequestHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.revision = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.revision = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -261,6 +281,13 @@ export class UserListRequest {
   static write(m: UserListRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.RequestHeader.write(v, w); w.end(at); } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): UserListRequest {
@@ -299,7 +326,7 @@ export class UserListResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = pdpb.ResponseHeader.merge(m.header ?? new pdpb.ResponseHeader(), r); r.leave(outer); continue; }
-        case 2: { if (tag !== 16) break; m.revision = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.revision = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 26) break; m.users = r.bytes(); continue; }
       }
       r.skip(tag);
@@ -311,6 +338,13 @@ export class UserListResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); pdpb.ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.revision; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.users; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return pdpb.ResponseHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): UserListResponse {
@@ -358,6 +392,8 @@ export class LogChain {
     { const v = m.checksum; if (v !== undefined && v.length > 0) { w.tag(8010); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): LogChain {
     return LogChain.merge(new LogChain(), r);
   }
@@ -397,6 +433,8 @@ export class LogTables {
   static write(m: LogTablesInit, w: Writer): void {
     { const v = m.ingestedTs; if (v !== undefined && v !== 0n) { w.tag(8016); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): LogTables {
     return LogTables.merge(new LogTables(), r);

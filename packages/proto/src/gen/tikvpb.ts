@@ -1,5 +1,5 @@
 // Generated from proto/tikvpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as coprocessor from './coprocessor.ts';
 import * as disaggregated from './disaggregated.ts';
@@ -50,6 +50,14 @@ export class BatchCommandsRequest {
     { const v = m.requests; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); BatchCommandsRequest_Request.write(v[i] as BatchCommandsRequest_RequestInit, w); w.end(at); } } }
     { const v = m.requestIds; if (v !== undefined && v.length > 0) { w.tag(18); const at = w.begin(); for (let i = 0; i < v.length; i++) w.unsigned(v[i] as number); w.end(at); } }
     { const v = m.clientSendTimeNs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return BatchCommandsRequest_Request;
+      case 2: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BatchCommandsRequest {
@@ -165,6 +173,47 @@ export class BatchCommandsRequest_Request {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.GetRequest;
+      case 2: return kvrpcpb.ScanRequest;
+      case 3: return kvrpcpb.PrewriteRequest;
+      case 4: return kvrpcpb.CommitRequest;
+      case 5: return kvrpcpb.ImportRequest;
+      case 6: return kvrpcpb.CleanupRequest;
+      case 7: return kvrpcpb.BatchGetRequest;
+      case 8: return kvrpcpb.BatchRollbackRequest;
+      case 9: return kvrpcpb.ScanLockRequest;
+      case 10: return kvrpcpb.ResolveLockRequest;
+      case 11: return kvrpcpb.GCRequest;
+      case 12: return kvrpcpb.DeleteRangeRequest;
+      case 13: return kvrpcpb.RawGetRequest;
+      case 14: return kvrpcpb.RawBatchGetRequest;
+      case 15: return kvrpcpb.RawPutRequest;
+      case 16: return kvrpcpb.RawBatchPutRequest;
+      case 17: return kvrpcpb.RawDeleteRequest;
+      case 18: return kvrpcpb.RawBatchDeleteRequest;
+      case 19: return kvrpcpb.RawScanRequest;
+      case 20: return kvrpcpb.RawDeleteRangeRequest;
+      case 21: return kvrpcpb.RawBatchScanRequest;
+      case 22: return coprocessor.Request;
+      case 23: return kvrpcpb.PessimisticLockRequest;
+      case 24: return kvrpcpb.PessimisticRollbackRequest;
+      case 25: return kvrpcpb.CheckTxnStatusRequest;
+      case 26: return kvrpcpb.TxnHeartBeatRequest;
+      case 33: return kvrpcpb.CheckSecondaryLocksRequest;
+      case 34: return kvrpcpb.RawCoprocessorRequest;
+      case 35: return kvrpcpb.FlashbackToVersionRequest;
+      case 36: return kvrpcpb.PrepareFlashbackToVersionRequest;
+      case 37: return kvrpcpb.FlushRequest;
+      case 38: return kvrpcpb.BufferBatchGetRequest;
+      case 39: return kvrpcpb.GetHealthFeedbackRequest;
+      case 40: return kvrpcpb.BroadcastTxnStatusRequest;
+      case 255: return BatchCommandsEmptyRequest;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BatchCommandsRequest_Request {
     return BatchCommandsRequest_Request.merge(new BatchCommandsRequest_Request(), r);
   }
@@ -216,7 +265,7 @@ export class BatchCommandsResponse {
           r.leave(outer);
           continue;
         }
-        case 3: { if (tag !== 24) break; m.transportLayerLoad = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.transportLayerLoad = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); m.healthFeedback = kvrpcpb.HealthFeedback.merge(m.healthFeedback ?? new kvrpcpb.HealthFeedback(), r); r.leave(outer); continue; }
         case 5: { if (tag !== 40) break; m.tikvSendTimeNs = r.uint64Big(); continue; }
       }
@@ -231,6 +280,15 @@ export class BatchCommandsResponse {
     { const v = m.transportLayerLoad; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.healthFeedback; if (v !== undefined) { w.tag(34); const at = w.begin(); kvrpcpb.HealthFeedback.write(v, w); w.end(at); } }
     { const v = m.tikvSendTimeNs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return BatchCommandsResponse_Response;
+      case 2: return 'varints';
+      case 4: return kvrpcpb.HealthFeedback;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BatchCommandsResponse {
@@ -346,6 +404,47 @@ export class BatchCommandsResponse_Response {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.GetResponse;
+      case 2: return kvrpcpb.ScanResponse;
+      case 3: return kvrpcpb.PrewriteResponse;
+      case 4: return kvrpcpb.CommitResponse;
+      case 5: return kvrpcpb.ImportResponse;
+      case 6: return kvrpcpb.CleanupResponse;
+      case 7: return kvrpcpb.BatchGetResponse;
+      case 8: return kvrpcpb.BatchRollbackResponse;
+      case 9: return kvrpcpb.ScanLockResponse;
+      case 10: return kvrpcpb.ResolveLockResponse;
+      case 11: return kvrpcpb.GCResponse;
+      case 12: return kvrpcpb.DeleteRangeResponse;
+      case 13: return kvrpcpb.RawGetResponse;
+      case 14: return kvrpcpb.RawBatchGetResponse;
+      case 15: return kvrpcpb.RawPutResponse;
+      case 16: return kvrpcpb.RawBatchPutResponse;
+      case 17: return kvrpcpb.RawDeleteResponse;
+      case 18: return kvrpcpb.RawBatchDeleteResponse;
+      case 19: return kvrpcpb.RawScanResponse;
+      case 20: return kvrpcpb.RawDeleteRangeResponse;
+      case 21: return kvrpcpb.RawBatchScanResponse;
+      case 22: return coprocessor.Response;
+      case 23: return kvrpcpb.PessimisticLockResponse;
+      case 24: return kvrpcpb.PessimisticRollbackResponse;
+      case 25: return kvrpcpb.CheckTxnStatusResponse;
+      case 26: return kvrpcpb.TxnHeartBeatResponse;
+      case 33: return kvrpcpb.CheckSecondaryLocksResponse;
+      case 34: return kvrpcpb.RawCoprocessorResponse;
+      case 35: return kvrpcpb.FlashbackToVersionResponse;
+      case 36: return kvrpcpb.PrepareFlashbackToVersionResponse;
+      case 37: return kvrpcpb.FlushResponse;
+      case 38: return kvrpcpb.BufferBatchGetResponse;
+      case 39: return kvrpcpb.GetHealthFeedbackResponse;
+      case 40: return kvrpcpb.BroadcastTxnStatusResponse;
+      case 255: return BatchCommandsEmptyResponse;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): BatchCommandsResponse_Response {
     return BatchCommandsResponse_Response.merge(new BatchCommandsResponse_Response(), r);
   }
@@ -361,17 +460,17 @@ export class BatchCommandsResponse_Response {
 
 export interface BatchRaftMessageInit {
   readonly msgs?: readonly raft_serverpb.RaftMessageInit[] | undefined;
-  readonly lastObservedTime?: number | undefined;
+  readonly lastObservedTime?: bigint | undefined;
 }
 
 export class BatchRaftMessage {
   static readonly typeName = 'tikvpb.BatchRaftMessage';
   declare msgs: readonly raft_serverpb.RaftMessage[];
-  declare lastObservedTime: number;
+  declare lastObservedTime: bigint;
 
   constructor() {
     this.msgs = EMPTY_LIST;
-    this.lastObservedTime = 0;
+    this.lastObservedTime = 0n;
   }
 
   static merge(m: BatchRaftMessage, r: Reader): BatchRaftMessage {
@@ -379,7 +478,7 @@ export class BatchRaftMessage {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.msgs === EMPTY_LIST) m.msgs = []; (m.msgs as raft_serverpb.RaftMessage[]).push(raft_serverpb.RaftMessage.merge(new raft_serverpb.RaftMessage(), r)); r.leave(outer); continue; }
-        case 13: { if (tag !== 104) break; m.lastObservedTime = r.uint64(); continue; }
+        case 13: { if (tag !== 104) break; m.lastObservedTime = r.uint64Big(); continue; }
       }
       r.skip(tag);
     }
@@ -388,7 +487,14 @@ export class BatchRaftMessage {
 
   static write(m: BatchRaftMessageInit, w: Writer): void {
     { const v = m.msgs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); raft_serverpb.RaftMessage.write(v[i] as raft_serverpb.RaftMessageInit, w); w.end(at); } } }
-    { const v = m.lastObservedTime; if (v !== undefined && v !== 0) { w.tag(104); w.unsigned(v); } }
+    { const v = m.lastObservedTime; if (v !== undefined && v !== 0n) { w.tag(104); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return raft_serverpb.RaftMessage;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): BatchRaftMessage {
@@ -424,7 +530,7 @@ export class BatchCommandsEmptyRequest {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.testId = r.uint64Big(); continue; }
-        case 2: { if (tag !== 16) break; m.delayTime = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.delayTime = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -435,6 +541,8 @@ export class BatchCommandsEmptyRequest {
     { const v = m.testId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.delayTime; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): BatchCommandsEmptyRequest {
     return BatchCommandsEmptyRequest.merge(new BatchCommandsEmptyRequest(), r);
@@ -475,6 +583,8 @@ export class BatchCommandsEmptyResponse {
   static write(m: BatchCommandsEmptyResponseInit, w: Writer): void {
     { const v = m.testId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): BatchCommandsEmptyResponse {
     return BatchCommandsEmptyResponse.merge(new BatchCommandsEmptyResponse(), r);

@@ -1,5 +1,5 @@
 // Generated from proto/tipb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 
 export const ExprType = {
   Null: 0,
@@ -1018,6 +1018,13 @@ export class FieldType {
     { const v = m.array; if (v !== undefined) { w.tag(64); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 7: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): FieldType {
     return FieldType.merge(new FieldType(), r);
   }
@@ -1098,6 +1105,15 @@ export class Expr {
     { const v = m.aggFuncMode; if (v !== undefined) { w.tag(72); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return Expr;
+      case 5: return FieldType;
+      case 8: return ByItem;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Expr {
     return Expr.merge(new Expr(), r);
   }
@@ -1136,6 +1152,13 @@ export class RpnExpr {
 
   static write(m: RpnExprInit, w: Writer): void {
     { const v = m.exprs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); Expr.write(v[i] as ExprInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Expr;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RpnExpr {
@@ -1188,6 +1211,14 @@ export class ByItem {
     { const v = m.desc; if (v !== undefined) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Expr;
+      case 3: return RpnExpr;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ByItem {
     return ByItem.merge(new ByItem(), r);
   }
@@ -1231,6 +1262,13 @@ export class TableInfo {
   static write(m: TableInfoInit, w: Writer): void {
     { const v = m.tableId; if (v !== undefined) { w.tag(8); w.signed(v); } }
     { const v = m.columns; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); ColumnInfo.write(v[i] as ColumnInfoInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return ColumnInfo;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TableInfo {
@@ -1318,6 +1356,13 @@ export class ColumnInfo {
     { const v = m.array; if (v !== undefined) { w.tag(176); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 7: return 'list';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ColumnInfo {
     return ColumnInfo.merge(new ColumnInfo(), r);
   }
@@ -1373,6 +1418,13 @@ export class IndexInfo {
     { const v = m.unique; if (v !== undefined) { w.tag(32); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return ColumnInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): IndexInfo {
     return IndexInfo.merge(new IndexInfo(), r);
   }
@@ -1417,6 +1469,8 @@ export class KeyRange {
     { const v = m.low; if (v !== undefined) { w.tag(10); w.bytes(v); } }
     { const v = m.high; if (v !== undefined) { w.tag(18); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): KeyRange {
     return KeyRange.merge(new KeyRange(), r);
@@ -1538,8 +1592,8 @@ export class Executor {
         case 14: { if (tag !== 114) break; const outer = r.enter(); m.partitionTableScan = PartitionTableScan.merge(m.partitionTableScan ?? new PartitionTableScan(), r); r.leave(outer); continue; }
         case 15: { if (tag !== 122) break; const outer = r.enter(); m.sort = Sort.merge(m.sort ?? new Sort(), r); r.leave(outer); continue; }
         case 16: { if (tag !== 130) break; const outer = r.enter(); m.window = Window.merge(m.window ?? new Window(), r); r.leave(outer); continue; }
-        case 17: { if (tag !== 136) break; m.fineGrainedShuffleStreamCount = r.uint64(); continue; }
-        case 18: { if (tag !== 144) break; m.fineGrainedShuffleBatchSize = r.uint64(); continue; }
+        case 17: { if (tag !== 136) break; m.fineGrainedShuffleStreamCount = r.uint64Saturating(); continue; }
+        case 18: { if (tag !== 144) break; m.fineGrainedShuffleBatchSize = r.uint64Saturating(); continue; }
         case 19: { if (tag !== 154) break; const outer = r.enter(); m.expand = Expand.merge(m.expand ?? new Expand(), r); r.leave(outer); continue; }
         case 20: { if (tag !== 162) break; const outer = r.enter(); m.expand2 = Expand2.merge(m.expand2 ?? new Expand2(), r); r.leave(outer); continue; }
         case 21: { if (tag !== 170) break; const outer = r.enter(); m.broadcastQuery = BroadcastQuery.merge(m.broadcastQuery ?? new BroadcastQuery(), r); r.leave(outer); continue; }
@@ -1581,6 +1635,33 @@ export class Executor {
     { const v = m.indexLookup; if (v !== undefined) { w.tag(194); const at = w.begin(); IndexLookUp.write(v, w); w.end(at); } }
     { const v = m.parentIdx; if (v !== undefined) { w.tag(200); w.unsigned(v); } }
     { const v = m.explainForConnection; if (v !== undefined) { w.tag(210); const at = w.begin(); ExplainForConnection.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return TableScan;
+      case 3: return IndexScan;
+      case 4: return Selection;
+      case 5: return Aggregation;
+      case 6: return TopN;
+      case 7: return Limit;
+      case 8: return ExchangeReceiver;
+      case 9: return Join;
+      case 11: return Kill;
+      case 12: return ExchangeSender;
+      case 13: return Projection;
+      case 14: return PartitionTableScan;
+      case 15: return Sort;
+      case 16: return Window;
+      case 19: return Expand;
+      case 20: return Expand2;
+      case 21: return BroadcastQuery;
+      case 22: return CTESink;
+      case 23: return CTESource;
+      case 24: return IndexLookUp;
+      case 26: return ExplainForConnection;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Executor {
@@ -1671,6 +1752,19 @@ export class ExchangeSender {
     { const v = m.sameZoneFlag; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(72); w.bool(v[i] as boolean); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'list';
+      case 3: return Expr;
+      case 4: return Executor;
+      case 5: return FieldType;
+      case 6: return FieldType;
+      case 8: return EncodedBytesSlice;
+      case 9: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ExchangeSender {
     return ExchangeSender.merge(new ExchangeSender(), r);
   }
@@ -1731,6 +1825,14 @@ export class CTESink {
     { const v = m.fieldTypes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(42); const at = w.begin(); FieldType.write(v[i] as FieldTypeInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return Executor;
+      case 5: return FieldType;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CTESink {
     return CTESink.merge(new CTESink(), r);
   }
@@ -1784,6 +1886,13 @@ export class CTESource {
     { const v = m.cteSourceNum; if (v !== undefined) { w.tag(16); w.unsigned(v); } }
     { const v = m.cteSinkNum; if (v !== undefined) { w.tag(24); w.unsigned(v); } }
     { const v = m.fieldTypes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); FieldType.write(v[i] as FieldTypeInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return FieldType;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): CTESource {
@@ -1844,6 +1953,14 @@ export class IndexLookUp {
     { const v = m.children; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); Executor.write(v[i] as ExecutorInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      case 3: return Executor;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): IndexLookUp {
     return IndexLookUp.merge(new IndexLookUp(), r);
   }
@@ -1882,6 +1999,13 @@ export class EncodedBytesSlice {
 
   static write(m: EncodedBytesSliceInit, w: Writer): void {
     { const v = m.encodedTasks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); w.bytes(v[i] as Uint8Array); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): EncodedBytesSlice {
@@ -1950,6 +2074,16 @@ export class ExchangeReceiver {
     { const v = m.tp; if (v !== undefined) { w.tag(24); w.signed(v); } }
     { const v = m.originalCtePrdocuerTaskMeta; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.sameZoneFlag; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(40); w.bool(v[i] as boolean); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'list';
+      case 2: return FieldType;
+      case 4: return 'list';
+      case 5: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ExchangeReceiver {
@@ -2042,6 +2176,13 @@ export class ANNQueryInfo {
     { const v = m.enableDistanceProj; if (v !== undefined) { w.tag(176); w.bool(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 21: return ColumnInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ANNQueryInfo {
     return ANNQueryInfo.merge(new ANNQueryInfo(), r);
   }
@@ -2086,6 +2227,8 @@ export class InvertedQueryInfo {
     { const v = m.indexId; if (v !== undefined) { w.tag(8); w.signed(v); } }
     { const v = m.columnId; if (v !== undefined) { w.tag(16); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): InvertedQueryInfo {
     return InvertedQueryInfo.merge(new InvertedQueryInfo(), r);
@@ -2137,6 +2280,8 @@ export class FTSBooleanTerm {
     { const v = m.phraseDistance; if (v !== undefined) { w.tag(24); w.unsigned(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): FTSBooleanTerm {
     return FTSBooleanTerm.merge(new FTSBooleanTerm(), r);
   }
@@ -2175,6 +2320,13 @@ export class FTSBooleanQuery {
 
   static write(m: FTSBooleanQueryInit, w: Writer): void {
     { const v = m.nodes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); FTSBooleanNode.write(v[i] as FTSBooleanNodeInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return FTSBooleanNode;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): FTSBooleanQuery {
@@ -2231,6 +2383,14 @@ export class FTSBooleanNode {
         case 'term': { w.tag(26); const at = w.begin(); FTSBooleanTerm.write(node_.value, w); w.end(at); break; }
         case 'subExpression': { w.tag(34); const at = w.begin(); FTSBooleanQuery.write(node_.value, w); w.end(at); break; }
       }
+    }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return FTSBooleanTerm;
+      case 4: return FTSBooleanQuery;
+      default: return undefined;
     }
   }
 
@@ -2345,6 +2505,18 @@ export class FTSQueryInfo {
     { const v = m.booleanQuery; if (v !== undefined) { w.tag(178); const at = w.begin(); FTSBooleanQuery.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return ColumnInfo;
+      case 4: return 'list';
+      case 11: return 'varints';
+      case 12: return 'varints';
+      case 21: return Expr;
+      case 22: return FTSBooleanQuery;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): FTSQueryInfo {
     return FTSQueryInfo.merge(new FTSQueryInfo(), r);
   }
@@ -2420,6 +2592,13 @@ export class TiCIVectorQueryInfo {
     { const v = m.columnName; if (v !== undefined) { w.tag(66); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 7: return Expr;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TiCIVectorQueryInfo {
     return TiCIVectorQueryInfo.merge(new TiCIVectorQueryInfo(), r);
   }
@@ -2471,6 +2650,15 @@ export class ColumnarIndexInfo {
         case 'invertedQueryInfo': { w.tag(26); const at = w.begin(); InvertedQueryInfo.write(index_.value, w); w.end(at); break; }
         case 'ftsQueryInfo': { w.tag(34); const at = w.begin(); FTSQueryInfo.write(index_.value, w); w.end(at); break; }
       }
+    }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return ANNQueryInfo;
+      case 3: return InvertedQueryInfo;
+      case 4: return FTSQueryInfo;
+      default: return undefined;
     }
   }
 
@@ -2595,6 +2783,20 @@ export class TableScan {
     { const v = m.usedColumnarIndexes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(114); const at = w.begin(); ColumnarIndexInfo.write(v[i] as ColumnarIndexInfoInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return ColumnInfo;
+      case 4: return 'varints';
+      case 6: return KeyRange;
+      case 7: return 'varints';
+      case 10: return Expr;
+      case 11: return RuntimeFilter;
+      case 13: return ANNQueryInfo;
+      case 14: return ColumnarIndexInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TableScan {
     return TableScan.merge(new TableScan(), r);
   }
@@ -2714,6 +2916,20 @@ export class PartitionTableScan {
     { const v = m.usedColumnarIndexes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(98); const at = w.begin(); ColumnarIndexInfo.write(v[i] as ColumnarIndexInfoInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return ColumnInfo;
+      case 4: return 'varints';
+      case 5: return 'varints';
+      case 6: return 'varints';
+      case 8: return Expr;
+      case 9: return RuntimeFilter;
+      case 11: return ANNQueryInfo;
+      case 12: return ColumnarIndexInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): PartitionTableScan {
     return PartitionTableScan.merge(new PartitionTableScan(), r);
   }
@@ -2788,7 +3004,7 @@ export class Join {
         case 1: { if (tag !== 8) break; m.joinType = r.int32(); continue; }
         case 2: { if (tag !== 16) break; m.joinExecType = r.int32(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.children === EMPTY_LIST) m.children = []; (m.children as Executor[]).push(Executor.merge(new Executor(), r)); r.leave(outer); continue; }
-        case 4: { if (tag !== 32) break; m.innerIdx = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.innerIdx = r.int64Saturating(); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); if (m.leftJoinKeys === EMPTY_LIST) m.leftJoinKeys = []; (m.leftJoinKeys as Expr[]).push(Expr.merge(new Expr(), r)); r.leave(outer); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); if (m.rightJoinKeys === EMPTY_LIST) m.rightJoinKeys = []; (m.rightJoinKeys as Expr[]).push(Expr.merge(new Expr(), r)); r.leave(outer); continue; }
         case 7: { if (tag !== 58) break; const outer = r.enter(); if (m.probeTypes === EMPTY_LIST) m.probeTypes = []; (m.probeTypes as FieldType[]).push(FieldType.merge(new FieldType(), r)); r.leave(outer); continue; }
@@ -2830,6 +3046,23 @@ export class Join {
     { const v = m.isNullAwareSemiJoin; if (v !== undefined) { w.tag(104); w.bool(v); } }
     { const v = m.runtimeFilterList; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(114); const at = w.begin(); RuntimeFilter.write(v[i] as RuntimeFilterInit, w); w.end(at); } } }
     { const v = m.isNullEq; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(120); w.bool(v[i] as boolean); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return Executor;
+      case 5: return Expr;
+      case 6: return Expr;
+      case 7: return FieldType;
+      case 8: return FieldType;
+      case 9: return Expr;
+      case 10: return Expr;
+      case 11: return Expr;
+      case 12: return Expr;
+      case 14: return RuntimeFilter;
+      case 15: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Join {
@@ -2900,6 +3133,14 @@ export class RuntimeFilter {
     { const v = m.targetExecutorId; if (v !== undefined) { w.tag(42); w.string(v); } }
     { const v = m.rfType; if (v !== undefined) { w.tag(48); w.signed(v); } }
     { const v = m.rfMode; if (v !== undefined) { w.tag(56); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Expr;
+      case 3: return Expr;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RuntimeFilter {
@@ -2985,6 +3226,16 @@ export class IndexScan {
     { const v = m.ticiVectorQueryInfo; if (v !== undefined) { w.tag(66); const at = w.begin(); TiCIVectorQueryInfo.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return ColumnInfo;
+      case 6: return 'varints';
+      case 7: return FTSQueryInfo;
+      case 8: return TiCIVectorQueryInfo;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): IndexScan {
     return IndexScan.merge(new IndexScan(), r);
   }
@@ -3035,6 +3286,15 @@ export class Selection {
     { const v = m.child; if (v !== undefined) { w.tag(26); const at = w.begin(); Executor.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Expr;
+      case 2: return RpnExpr;
+      case 3: return Executor;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Selection {
     return Selection.merge(new Selection(), r);
   }
@@ -3083,6 +3343,15 @@ export class Projection {
     { const v = m.exprs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); Expr.write(v[i] as ExprInit, w); w.end(at); } } }
     { const v = m.rpnExprs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); RpnExpr.write(v[i] as RpnExprInit, w); w.end(at); } } }
     { const v = m.child; if (v !== undefined) { w.tag(26); const at = w.begin(); Executor.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Expr;
+      case 2: return RpnExpr;
+      case 3: return Executor;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Projection {
@@ -3155,6 +3424,17 @@ export class Aggregation {
     { const v = m.preAggMode; if (v !== undefined) { w.tag(56); w.signed(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Expr;
+      case 4: return RpnExpr;
+      case 2: return Expr;
+      case 5: return RpnExpr;
+      case 6: return Executor;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Aggregation {
     return Aggregation.merge(new Aggregation(), r);
   }
@@ -3208,6 +3488,15 @@ export class TopN {
     { const v = m.limit; if (v !== undefined) { w.tag(16); w.unsignedSaturating(v); } }
     { const v = m.child; if (v !== undefined) { w.tag(26); const at = w.begin(); Executor.write(v, w); w.end(at); } }
     { const v = m.partitionBy; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); ByItem.write(v[i] as ByItemInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ByItem;
+      case 3: return Executor;
+      case 4: return ByItem;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TopN {
@@ -3265,6 +3554,15 @@ export class Limit {
     { const v = m.truncateKeyExpr; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); Expr.write(v[i] as ExprInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Executor;
+      case 3: return ByItem;
+      case 4: return Expr;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Limit {
     return Limit.merge(new Limit(), r);
   }
@@ -3310,6 +3608,8 @@ export class Kill {
     { const v = m.query; if (v !== undefined) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Kill {
     return Kill.merge(new Kill(), r);
   }
@@ -3349,6 +3649,8 @@ export class ExplainForConnection {
   static write(m: ExplainForConnectionInit, w: Writer): void {
     { const v = m.connectionId; if (v !== undefined) { w.tag(8); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ExplainForConnection {
     return ExplainForConnection.merge(new ExplainForConnection(), r);
@@ -3404,10 +3706,10 @@ export class ExecutorExecutionSummary {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.timeProcessedNs = r.uint64Saturating(); continue; }
-        case 2: { if (tag !== 16) break; m.numProducedRows = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.numIterations = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.numProducedRows = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.numIterations = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 34) break; m.executorId = r.string(); continue; }
-        case 5: { if (tag !== 40) break; m.concurrency = r.uint64(); continue; }
+        case 5: { if (tag !== 40) break; m.concurrency = r.uint64Saturating(); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); const v = m.DetailInfo?.kind === 'tiflashScanContext' ? m.DetailInfo.value : new TiFlashScanContext(); m.DetailInfo = { kind: 'tiflashScanContext', value: TiFlashScanContext.merge(v, r) }; r.leave(outer); continue; }
         case 10: { if (tag !== 82) break; const outer = r.enter(); const v = m.DetailInfo?.kind === 'columnarScanContext' ? m.DetailInfo.value : new ColumnarScanContext(); m.DetailInfo = { kind: 'columnarScanContext', value: ColumnarScanContext.merge(v, r) }; r.leave(outer); continue; }
         case 7: { if (tag !== 58) break; m.ruConsumption = r.bytes(); continue; }
@@ -3435,6 +3737,16 @@ export class ExecutorExecutionSummary {
     { const v = m.ruConsumption; if (v !== undefined) { w.tag(58); w.bytes(v); } }
     { const v = m.tiflashWaitSummary; if (v !== undefined) { w.tag(66); const at = w.begin(); TiFlashWaitSummary.write(v, w); w.end(at); } }
     { const v = m.tiflashNetworkSummary; if (v !== undefined) { w.tag(74); const at = w.begin(); TiFlashNetWorkSummary.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 6: return TiFlashScanContext;
+      case 10: return ColumnarScanContext;
+      case 8: return TiFlashWaitSummary;
+      case 9: return TiFlashNetWorkSummary;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ExecutorExecutionSummary {
@@ -3477,6 +3789,13 @@ export class TiFlashExecutionInfo {
     { const v = m.executionSummaries; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); ExecutorExecutionSummary.write(v[i] as ExecutorExecutionSummaryInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ExecutorExecutionSummary;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TiFlashExecutionInfo {
     return TiFlashExecutionInfo.merge(new TiFlashExecutionInfo(), r);
   }
@@ -3510,7 +3829,7 @@ export class TiFlashRegionNumOfInstance {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.instanceId = r.string(); continue; }
-        case 2: { if (tag !== 16) break; m.regionNum = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.regionNum = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -3521,6 +3840,8 @@ export class TiFlashRegionNumOfInstance {
     { const v = m.instanceId; if (v !== undefined) { w.tag(10); w.string(v); } }
     { const v = m.regionNum; if (v !== undefined) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TiFlashRegionNumOfInstance {
     return TiFlashRegionNumOfInstance.merge(new TiFlashRegionNumOfInstance(), r);
@@ -3797,29 +4118,29 @@ export class TiFlashScanContext {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.dmfileScannedPacks = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.dmfileSkippedPacks = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.dmfileDataScannedRows = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.dmfileDataSkippedRows = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.dmfileScannedPacks = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.dmfileSkippedPacks = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.dmfileDataScannedRows = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.dmfileDataSkippedRows = r.uint64Saturating(); continue; }
         case 5: { if (tag !== 40) break; m.totalDmfileRsLoadMs = r.uint64Saturating(); continue; }
         case 6: { if (tag !== 48) break; m.totalDmfileReadMs = r.uint64Saturating(); continue; }
         case 7: { if (tag !== 56) break; m.totalBuildSnapshotMs = r.uint64Saturating(); continue; }
-        case 8: { if (tag !== 64) break; m.localRegions = r.uint64(); continue; }
-        case 9: { if (tag !== 72) break; m.remoteRegions = r.uint64(); continue; }
-        case 10: { if (tag !== 80) break; m.userReadBytes = r.uint64(); continue; }
+        case 8: { if (tag !== 64) break; m.localRegions = r.uint64Saturating(); continue; }
+        case 9: { if (tag !== 72) break; m.remoteRegions = r.uint64Saturating(); continue; }
+        case 10: { if (tag !== 80) break; m.userReadBytes = r.uint64Saturating(); continue; }
         case 11: { if (tag !== 88) break; m.totalLearnerReadMs = r.uint64Saturating(); continue; }
-        case 12: { if (tag !== 96) break; m.disaggReadCacheHitBytes = r.uint64(); continue; }
-        case 13: { if (tag !== 104) break; m.disaggReadCacheMissBytes = r.uint64(); continue; }
+        case 12: { if (tag !== 96) break; m.disaggReadCacheHitBytes = r.uint64Saturating(); continue; }
+        case 13: { if (tag !== 104) break; m.disaggReadCacheMissBytes = r.uint64Saturating(); continue; }
         case 14: { if (tag !== 112) break; m.totalDmfileRsCheckMs = r.uint64Saturating(); continue; }
-        case 15: { if (tag !== 120) break; m.staleReadRegions = r.uint64(); continue; }
-        case 16: { if (tag !== 128) break; m.segments = r.uint64(); continue; }
-        case 17: { if (tag !== 136) break; m.readTasks = r.uint64(); continue; }
-        case 18: { if (tag !== 144) break; m.deltaRows = r.uint64(); continue; }
-        case 19: { if (tag !== 152) break; m.deltaBytes = r.uint64(); continue; }
-        case 20: { if (tag !== 160) break; m.mvccInputRows = r.uint64(); continue; }
-        case 21: { if (tag !== 168) break; m.mvccInputBytes = r.uint64(); continue; }
-        case 22: { if (tag !== 176) break; m.mvccOutputRows = r.uint64(); continue; }
-        case 23: { if (tag !== 184) break; m.lmSkipRows = r.uint64(); continue; }
+        case 15: { if (tag !== 120) break; m.staleReadRegions = r.uint64Saturating(); continue; }
+        case 16: { if (tag !== 128) break; m.segments = r.uint64Saturating(); continue; }
+        case 17: { if (tag !== 136) break; m.readTasks = r.uint64Saturating(); continue; }
+        case 18: { if (tag !== 144) break; m.deltaRows = r.uint64Saturating(); continue; }
+        case 19: { if (tag !== 152) break; m.deltaBytes = r.uint64Saturating(); continue; }
+        case 20: { if (tag !== 160) break; m.mvccInputRows = r.uint64Saturating(); continue; }
+        case 21: { if (tag !== 168) break; m.mvccInputBytes = r.uint64Saturating(); continue; }
+        case 22: { if (tag !== 176) break; m.mvccOutputRows = r.uint64Saturating(); continue; }
+        case 23: { if (tag !== 184) break; m.lmSkipRows = r.uint64Saturating(); continue; }
         case 24: { if (tag !== 192) break; m.totalBuildInputstreamMs = r.uint64Saturating(); continue; }
         case 25: { if (tag !== 200) break; m.totalBuildBitmapMs = r.uint64Saturating(); continue; }
         case 26: { if (tag !== 208) break; m.minLocalStreamMs = r.uint64Saturating(); continue; }
@@ -3827,17 +4148,17 @@ export class TiFlashScanContext {
         case 28: { if (tag !== 224) break; m.minRemoteStreamMs = r.uint64Saturating(); continue; }
         case 29: { if (tag !== 232) break; m.maxRemoteStreamMs = r.uint64Saturating(); continue; }
         case 30: { if (tag !== 242) break; const outer = r.enter(); if (m.regionsOfInstance === EMPTY_LIST) m.regionsOfInstance = []; (m.regionsOfInstance as TiFlashRegionNumOfInstance[]).push(TiFlashRegionNumOfInstance.merge(new TiFlashRegionNumOfInstance(), r)); r.leave(outer); continue; }
-        case 31: { if (tag !== 248) break; m.dmfileMvccScannedRows = r.uint64(); continue; }
-        case 32: { if (tag !== 256) break; m.dmfileMvccSkippedRows = r.uint64(); continue; }
-        case 33: { if (tag !== 264) break; m.dmfileLmFilterScannedRows = r.uint64(); continue; }
-        case 34: { if (tag !== 272) break; m.dmfileLmFilterSkippedRows = r.uint64(); continue; }
-        case 100: { if (tag !== 800) break; m.vectorIdxLoadFromS3 = r.uint64(); continue; }
-        case 101: { if (tag !== 808) break; m.vectorIdxLoadFromDisk = r.uint64(); continue; }
-        case 102: { if (tag !== 816) break; m.vectorIdxLoadFromCache = r.uint64(); continue; }
+        case 31: { if (tag !== 248) break; m.dmfileMvccScannedRows = r.uint64Saturating(); continue; }
+        case 32: { if (tag !== 256) break; m.dmfileMvccSkippedRows = r.uint64Saturating(); continue; }
+        case 33: { if (tag !== 264) break; m.dmfileLmFilterScannedRows = r.uint64Saturating(); continue; }
+        case 34: { if (tag !== 272) break; m.dmfileLmFilterSkippedRows = r.uint64Saturating(); continue; }
+        case 100: { if (tag !== 800) break; m.vectorIdxLoadFromS3 = r.uint64Saturating(); continue; }
+        case 101: { if (tag !== 808) break; m.vectorIdxLoadFromDisk = r.uint64Saturating(); continue; }
+        case 102: { if (tag !== 816) break; m.vectorIdxLoadFromCache = r.uint64Saturating(); continue; }
         case 103: { if (tag !== 824) break; m.vectorIdxLoadTimeMs = r.uint64Saturating(); continue; }
         case 104: { if (tag !== 832) break; m.vectorIdxSearchTimeMs = r.uint64Saturating(); continue; }
-        case 105: { if (tag !== 840) break; m.vectorIdxSearchVisitedNodes = r.uint64(); continue; }
-        case 106: { if (tag !== 848) break; m.vectorIdxSearchDiscardedNodes = r.uint64(); continue; }
+        case 105: { if (tag !== 840) break; m.vectorIdxSearchVisitedNodes = r.uint64Saturating(); continue; }
+        case 106: { if (tag !== 848) break; m.vectorIdxSearchDiscardedNodes = r.uint64Saturating(); continue; }
         case 107: { if (tag !== 856) break; m.vectorIdxReadVecTimeMs = r.uint64Saturating(); continue; }
         case 108: { if (tag !== 864) break; m.vectorIdxReadOthersTimeMs = r.uint64Saturating(); continue; }
         case 120: { if (tag !== 960) break; m.invertedIdxLoadFromS3 = r.uint32(); continue; }
@@ -3846,18 +4167,18 @@ export class TiFlashScanContext {
         case 123: { if (tag !== 984) break; m.invertedIdxLoadTimeMs = r.uint64Saturating(); continue; }
         case 124: { if (tag !== 992) break; m.invertedIdxSearchTimeMs = r.uint64Saturating(); continue; }
         case 125: { if (tag !== 1000) break; m.invertedIdxSearchSkippedPacks = r.uint32(); continue; }
-        case 126: { if (tag !== 1008) break; m.invertedIdxIndexedRows = r.uint64(); continue; }
-        case 127: { if (tag !== 1016) break; m.invertedIdxSearchSelectedRows = r.uint64(); continue; }
+        case 126: { if (tag !== 1008) break; m.invertedIdxIndexedRows = r.uint64Saturating(); continue; }
+        case 127: { if (tag !== 1016) break; m.invertedIdxSearchSelectedRows = r.uint64Saturating(); continue; }
         case 150: { if (tag !== 1200) break; m.ftsNFromInmemoryNoindex = r.uint32(); continue; }
         case 151: { if (tag !== 1208) break; m.ftsNFromTinyIndex = r.uint32(); continue; }
         case 152: { if (tag !== 1216) break; m.ftsNFromTinyNoindex = r.uint32(); continue; }
         case 153: { if (tag !== 1224) break; m.ftsNFromDmfIndex = r.uint32(); continue; }
         case 154: { if (tag !== 1232) break; m.ftsNFromDmfNoindex = r.uint32(); continue; }
-        case 155: { if (tag !== 1240) break; m.ftsRowsFromInmemoryNoindex = r.uint64(); continue; }
+        case 155: { if (tag !== 1240) break; m.ftsRowsFromInmemoryNoindex = r.uint64Saturating(); continue; }
         case 156: { if (tag !== 1248) break; m.ftsRowsFromTinyIndex = r.uint64(); continue; }
-        case 157: { if (tag !== 1256) break; m.ftsRowsFromTinyNoindex = r.uint64(); continue; }
+        case 157: { if (tag !== 1256) break; m.ftsRowsFromTinyNoindex = r.uint64Saturating(); continue; }
         case 158: { if (tag !== 1264) break; m.ftsRowsFromDmfIndex = r.uint64(); continue; }
-        case 159: { if (tag !== 1272) break; m.ftsRowsFromDmfNoindex = r.uint64(); continue; }
+        case 159: { if (tag !== 1272) break; m.ftsRowsFromDmfNoindex = r.uint64Saturating(); continue; }
         case 160: { if (tag !== 1280) break; m.ftsIdxLoadTotalMs = r.uint64Saturating(); continue; }
         case 161: { if (tag !== 1288) break; m.ftsIdxLoadFromCache = r.uint32(); continue; }
         case 162: { if (tag !== 1296) break; m.ftsIdxLoadFromColumnFile = r.uint32(); continue; }
@@ -3865,10 +4186,10 @@ export class TiFlashScanContext {
         case 164: { if (tag !== 1312) break; m.ftsIdxLoadFromStableDisk = r.uint32(); continue; }
         case 165: { if (tag !== 1320) break; m.ftsIdxSearchN = r.uint32(); continue; }
         case 166: { if (tag !== 1328) break; m.ftsIdxSearchTotalMs = r.uint64Saturating(); continue; }
-        case 167: { if (tag !== 1336) break; m.ftsIdxDmSearchRows = r.uint64(); continue; }
+        case 167: { if (tag !== 1336) break; m.ftsIdxDmSearchRows = r.uint64Saturating(); continue; }
         case 168: { if (tag !== 1344) break; m.ftsIdxDmTotalReadFtsMs = r.uint64Saturating(); continue; }
         case 169: { if (tag !== 1352) break; m.ftsIdxDmTotalReadOthersMs = r.uint64Saturating(); continue; }
-        case 170: { if (tag !== 1360) break; m.ftsIdxTinySearchRows = r.uint64(); continue; }
+        case 170: { if (tag !== 1360) break; m.ftsIdxTinySearchRows = r.uint64Saturating(); continue; }
         case 171: { if (tag !== 1368) break; m.ftsIdxTinyTotalReadFtsMs = r.uint64Saturating(); continue; }
         case 172: { if (tag !== 1376) break; m.ftsIdxTinyTotalReadOthersMs = r.uint64Saturating(); continue; }
         case 173: { if (tag !== 1384) break; m.ftsBruteTotalReadMs = r.uint64Saturating(); continue; }
@@ -3876,9 +4197,9 @@ export class TiFlashScanContext {
         case 200: { if (tag !== 1600) break; m.ticiVecQueryCount = r.uint32(); continue; }
         case 201: { if (tag !== 1608) break; m.ticiVecSearchTotalMs = r.uint64Saturating(); continue; }
         case 202: { if (tag !== 1616) break; m.ticiVecFilterTotalMs = r.uint64Saturating(); continue; }
-        case 203: { if (tag !== 1624) break; m.ticiVecCandidateCount = r.uint64(); continue; }
-        case 204: { if (tag !== 1632) break; m.ticiVecResultCount = r.uint64(); continue; }
-        case 205: { if (tag !== 1640) break; m.ticiVecShardCount = r.uint64(); continue; }
+        case 203: { if (tag !== 1624) break; m.ticiVecCandidateCount = r.uint64Saturating(); continue; }
+        case 204: { if (tag !== 1632) break; m.ticiVecResultCount = r.uint64Saturating(); continue; }
+        case 205: { if (tag !== 1640) break; m.ticiVecShardCount = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -3970,6 +4291,13 @@ export class TiFlashScanContext {
     { const v = m.ticiVecShardCount; if (v !== undefined) { w.tag(1640); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 30: return TiFlashRegionNumOfInstance;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TiFlashScanContext {
     return TiFlashScanContext.merge(new TiFlashScanContext(), r);
   }
@@ -4019,6 +4347,8 @@ export class TiFlashWaitSummary {
     { const v = m.pipelineQueueWaitNs; if (v !== undefined) { w.tag(16); w.unsignedSaturating(v); } }
     { const v = m.pipelineBreakerWaitNs; if (v !== undefined) { w.tag(24); w.unsignedSaturating(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TiFlashWaitSummary {
     return TiFlashWaitSummary.merge(new TiFlashWaitSummary(), r);
@@ -4104,23 +4434,23 @@ export class ColumnarScanContext {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.regions = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.readTasks = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.physicalTables = r.uint64(); continue; }
-        case 5: { if (tag !== 40) break; m.columns = r.uint64(); continue; }
-        case 6: { if (tag !== 48) break; m.userReadBytes = r.uint64(); continue; }
-        case 7: { if (tag !== 56) break; m.mvccInputRows = r.uint64(); continue; }
-        case 8: { if (tag !== 64) break; m.mvccInputBytes = r.uint64(); continue; }
-        case 9: { if (tag !== 72) break; m.mvccOutputRows = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.readTasks = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.physicalTables = r.uint64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.columns = r.uint64Saturating(); continue; }
+        case 6: { if (tag !== 48) break; m.userReadBytes = r.uint64Saturating(); continue; }
+        case 7: { if (tag !== 56) break; m.mvccInputRows = r.uint64Saturating(); continue; }
+        case 8: { if (tag !== 64) break; m.mvccInputBytes = r.uint64Saturating(); continue; }
+        case 9: { if (tag !== 72) break; m.mvccOutputRows = r.uint64Saturating(); continue; }
         case 10: { if (tag !== 80) break; m.totalReadBlockMs = r.uint64Saturating(); continue; }
         case 11: { if (tag !== 88) break; m.totalSerializeBlockMs = r.uint64Saturating(); continue; }
         case 12: { if (tag !== 96) break; m.totalInitReaderMs = r.uint64Saturating(); continue; }
         case 13: { if (tag !== 104) break; m.totalPrefetchMs = r.uint64Saturating(); continue; }
-        case 14: { if (tag !== 112) break; m.roughCheckTotalPacks = r.uint64(); continue; }
-        case 15: { if (tag !== 120) break; m.roughCheckSelectedPacks = r.uint64(); continue; }
-        case 16: { if (tag !== 128) break; m.roughCheckSkippedPacks = r.uint64(); continue; }
-        case 17: { if (tag !== 136) break; m.roughCheckUnknownPacks = r.uint64(); continue; }
-        case 18: { if (tag !== 144) break; m.remoteSegments = r.uint64(); continue; }
-        case 19: { if (tag !== 152) break; m.totalSegments = r.uint64(); continue; }
+        case 14: { if (tag !== 112) break; m.roughCheckTotalPacks = r.uint64Saturating(); continue; }
+        case 15: { if (tag !== 120) break; m.roughCheckSelectedPacks = r.uint64Saturating(); continue; }
+        case 16: { if (tag !== 128) break; m.roughCheckSkippedPacks = r.uint64Saturating(); continue; }
+        case 17: { if (tag !== 136) break; m.roughCheckUnknownPacks = r.uint64Saturating(); continue; }
+        case 18: { if (tag !== 144) break; m.remoteSegments = r.uint64Saturating(); continue; }
+        case 19: { if (tag !== 152) break; m.totalSegments = r.uint64Saturating(); continue; }
         case 20: { if (tag !== 160) break; m.totalDeserializeBlockMs = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
@@ -4149,6 +4479,8 @@ export class ColumnarScanContext {
     { const v = m.totalSegments; if (v !== undefined) { w.tag(152); w.unsigned(v); } }
     { const v = m.totalDeserializeBlockMs; if (v !== undefined) { w.tag(160); w.unsignedSaturating(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ColumnarScanContext {
     return ColumnarScanContext.merge(new ColumnarScanContext(), r);
@@ -4188,10 +4520,10 @@ export class TiFlashNetWorkSummary {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.innerZoneSendBytes = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.innerZoneReceiveBytes = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.interZoneSendBytes = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.interZoneReceiveBytes = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.innerZoneSendBytes = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.innerZoneReceiveBytes = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.interZoneSendBytes = r.uint64Saturating(); continue; }
+        case 4: { if (tag !== 32) break; m.interZoneReceiveBytes = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -4204,6 +4536,8 @@ export class TiFlashNetWorkSummary {
     { const v = m.interZoneSendBytes; if (v !== undefined) { w.tag(24); w.unsigned(v); } }
     { const v = m.interZoneReceiveBytes; if (v !== undefined) { w.tag(32); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TiFlashNetWorkSummary {
     return TiFlashNetWorkSummary.merge(new TiFlashNetWorkSummary(), r);
@@ -4255,6 +4589,14 @@ export class Sort {
     { const v = m.child; if (v !== undefined) { w.tag(26); const at = w.begin(); Executor.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ByItem;
+      case 3: return Executor;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Sort {
     return Sort.merge(new Sort(), r);
   }
@@ -4301,7 +4643,7 @@ export class WindowFrameBound {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.type = r.int32(); continue; }
         case 2: { if (tag !== 16) break; m.unbounded = r.bool(); continue; }
-        case 3: { if (tag !== 24) break; m.offset = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.offset = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.calcFuncs === EMPTY_LIST) m.calcFuncs = []; (m.calcFuncs as Expr[]).push(Expr.merge(new Expr(), r)); r.leave(outer); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); m.frameRange = Expr.merge(m.frameRange ?? new Expr(), r); r.leave(outer); continue; }
         case 6: { if (tag !== 48) break; m.cmpDataType = r.int32(); continue; }
@@ -4318,6 +4660,14 @@ export class WindowFrameBound {
     { const v = m.calcFuncs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); Expr.write(v[i] as ExprInit, w); w.end(at); } } }
     { const v = m.frameRange; if (v !== undefined) { w.tag(42); const at = w.begin(); Expr.write(v, w); w.end(at); } }
     { const v = m.cmpDataType; if (v !== undefined) { w.tag(48); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return Expr;
+      case 5: return Expr;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WindowFrameBound {
@@ -4368,6 +4718,14 @@ export class WindowFrame {
     { const v = m.type; if (v !== undefined) { w.tag(8); w.signed(v); } }
     { const v = m.start; if (v !== undefined) { w.tag(18); const at = w.begin(); WindowFrameBound.write(v, w); w.end(at); } }
     { const v = m.end; if (v !== undefined) { w.tag(26); const at = w.begin(); WindowFrameBound.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return WindowFrameBound;
+      case 3: return WindowFrameBound;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): WindowFrame {
@@ -4430,6 +4788,17 @@ export class Window {
     { const v = m.child; if (v !== undefined) { w.tag(42); const at = w.begin(); Executor.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Expr;
+      case 2: return ByItem;
+      case 3: return ByItem;
+      case 4: return WindowFrame;
+      case 5: return Executor;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Window {
     return Window.merge(new Window(), r);
   }
@@ -4468,6 +4837,13 @@ export class GroupingExpr {
 
   static write(m: GroupingExprInit, w: Writer): void {
     { const v = m.groupingExpr; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); Expr.write(v[i] as ExprInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Expr;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GroupingExpr {
@@ -4510,6 +4886,13 @@ export class GroupingSet {
     { const v = m.groupingExprs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); GroupingExpr.write(v[i] as GroupingExprInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return GroupingExpr;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GroupingSet {
     return GroupingSet.merge(new GroupingSet(), r);
   }
@@ -4547,7 +4930,7 @@ export class Expand {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.groupingSets === EMPTY_LIST) m.groupingSets = []; (m.groupingSets as GroupingSet[]).push(GroupingSet.merge(new GroupingSet(), r)); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); m.child = Executor.merge(m.child ?? new Executor(), r); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.version = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.version = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -4558,6 +4941,14 @@ export class Expand {
     { const v = m.groupingSets; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); GroupingSet.write(v[i] as GroupingSetInit, w); w.end(at); } } }
     { const v = m.child; if (v !== undefined) { w.tag(18); const at = w.begin(); Executor.write(v, w); w.end(at); } }
     { const v = m.version; if (v !== undefined) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return GroupingSet;
+      case 2: return Executor;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Expand {
@@ -4598,6 +4989,13 @@ export class ExprSlice {
 
   static write(m: ExprSliceInit, w: Writer): void {
     { const v = m.exprs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); Expr.write(v[i] as ExprInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Expr;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): ExprSlice {
@@ -4650,6 +5048,15 @@ export class Expand2 {
     { const v = m.child; if (v !== undefined) { w.tag(26); const at = w.begin(); Executor.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ExprSlice;
+      case 2: return 'list';
+      case 3: return Executor;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Expand2 {
     return Expand2.merge(new Expand2(), r);
   }
@@ -4689,6 +5096,8 @@ export class BroadcastQuery {
   static write(m: BroadcastQueryInit, w: Writer): void {
     { const v = m.query; if (v !== undefined) { w.tag(10); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): BroadcastQuery {
     return BroadcastQuery.merge(new BroadcastQuery(), r);
@@ -4735,6 +5144,8 @@ export class Row {
     { const v = m.data; if (v !== undefined) { w.tag(18); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Row {
     return Row.merge(new Row(), r);
   }
@@ -4780,6 +5191,8 @@ export class Error {
     { const v = m.msg; if (v !== undefined) { w.tag(18); w.string(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): Error {
     return Error.merge(new Error(), r);
   }
@@ -4823,6 +5236,13 @@ export class IntermediateOutput {
   static write(m: IntermediateOutputInit, w: Writer): void {
     { const v = m.encodeType; if (v !== undefined) { w.tag(8); w.signed(v); } }
     { const v = m.chunks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Chunk.write(v[i] as ChunkInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Chunk;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): IntermediateOutput {
@@ -4888,21 +5308,21 @@ export class SelectResponse {
         case 5: {
           if (tag !== 40 && tag !== 42) break;
           if (m.outputCounts === EMPTY_LIST) m.outputCounts = [];
-          if (tag === 40) { (m.outputCounts as number[]).push(r.int64()); continue; }
+          if (tag === 40) { (m.outputCounts as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.outputCounts as number[]).push(r.int64());
+          while (r.position < r.limit) (m.outputCounts as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
-        case 6: { if (tag !== 48) break; m.warningCount = r.int64(); continue; }
+        case 6: { if (tag !== 48) break; m.warningCount = r.int64Saturating(); continue; }
         case 8: { if (tag !== 66) break; const outer = r.enter(); if (m.executionSummaries === EMPTY_LIST) m.executionSummaries = []; (m.executionSummaries as ExecutorExecutionSummary[]).push(ExecutorExecutionSummary.merge(new ExecutorExecutionSummary(), r)); r.leave(outer); continue; }
         case 9: { if (tag !== 72) break; m.encodeType = r.int32(); continue; }
         case 10: {
           if (tag !== 80 && tag !== 82) break;
           if (m.ndvs === EMPTY_LIST) m.ndvs = [];
-          if (tag === 80) { (m.ndvs as number[]).push(r.int64()); continue; }
+          if (tag === 80) { (m.ndvs as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.ndvs as number[]).push(r.int64());
+          while (r.position < r.limit) (m.ndvs as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
@@ -4924,6 +5344,20 @@ export class SelectResponse {
     { const v = m.encodeType; if (v !== undefined) { w.tag(72); w.signed(v); } }
     { const v = m.ndvs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(80); w.signed(v[i] as number); } } }
     { const v = m.intermediateOutputs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(90); const at = w.begin(); IntermediateOutput.write(v[i] as IntermediateOutputInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      case 2: return Row;
+      case 3: return Chunk;
+      case 4: return Error;
+      case 5: return 'varints';
+      case 8: return ExecutorExecutionSummary;
+      case 10: return 'varints';
+      case 11: return IntermediateOutput;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SelectResponse {
@@ -4969,6 +5403,13 @@ export class Chunk {
   static write(m: ChunkInit, w: Writer): void {
     { const v = m.rowsData; if (v !== undefined) { w.tag(26); w.bytes(v); } }
     { const v = m.rowsMeta; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); RowMeta.write(v[i] as RowMetaInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return RowMeta;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Chunk {
@@ -5024,6 +5465,13 @@ export class IntermediateOutputChannel {
     { const v = m.outputOffsets; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(16); w.unsigned(v[i] as number); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): IntermediateOutputChannel {
     return IntermediateOutputChannel.merge(new IntermediateOutputChannel(), r);
   }
@@ -5056,8 +5504,8 @@ export class RowMeta {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.handle = r.int64(); continue; }
-        case 2: { if (tag !== 16) break; m.length = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.handle = r.int64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.length = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -5068,6 +5516,8 @@ export class RowMeta {
     { const v = m.handle; if (v !== undefined) { w.tag(8); w.signed(v); } }
     { const v = m.length; if (v !== undefined) { w.tag(16); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): RowMeta {
     return RowMeta.merge(new RowMeta(), r);
@@ -5154,7 +5604,7 @@ export class DAGRequest {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.startTsFallback = r.uint64Big(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.executors === EMPTY_LIST) m.executors = []; (m.executors as Executor[]).push(Executor.merge(new Executor(), r)); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.timeZoneOffset = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.timeZoneOffset = r.int64Saturating(); continue; }
         case 4: { if (tag !== 32) break; m.flags = r.uint64(); continue; }
         case 5: {
           if (tag !== 40 && tag !== 42) break;
@@ -5207,6 +5657,18 @@ export class DAGRequest {
     { const v = m.intermediateOutputChannels; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(162); const at = w.begin(); IntermediateOutputChannel.write(v[i] as IntermediateOutputChannelInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Executor;
+      case 5: return 'varints';
+      case 14: return ChunkMemoryLayout;
+      case 16: return UserIdentity;
+      case 17: return Executor;
+      case 20: return IntermediateOutputChannel;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): DAGRequest {
     return DAGRequest.merge(new DAGRequest(), r);
   }
@@ -5246,6 +5708,8 @@ export class ChunkMemoryLayout {
   static write(m: ChunkMemoryLayoutInit, w: Writer): void {
     { const v = m.endian; if (v !== undefined) { w.tag(8); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ChunkMemoryLayout {
     return ChunkMemoryLayout.merge(new ChunkMemoryLayout(), r);
@@ -5291,6 +5755,8 @@ export class UserIdentity {
     { const v = m.userName; if (v !== undefined) { w.tag(10); w.string(v); } }
     { const v = m.userHost; if (v !== undefined) { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): UserIdentity {
     return UserIdentity.merge(new UserIdentity(), r);
@@ -5342,19 +5808,19 @@ export class StreamResponse {
         case 5: {
           if (tag !== 40 && tag !== 42) break;
           if (m.outputCounts === EMPTY_LIST) m.outputCounts = [];
-          if (tag === 40) { (m.outputCounts as number[]).push(r.int64()); continue; }
+          if (tag === 40) { (m.outputCounts as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.outputCounts as number[]).push(r.int64());
+          while (r.position < r.limit) (m.outputCounts as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
-        case 6: { if (tag !== 48) break; m.warningCount = r.int64(); continue; }
+        case 6: { if (tag !== 48) break; m.warningCount = r.int64Saturating(); continue; }
         case 7: {
           if (tag !== 56 && tag !== 58) break;
           if (m.ndvs === EMPTY_LIST) m.ndvs = [];
-          if (tag === 56) { (m.ndvs as number[]).push(r.int64()); continue; }
+          if (tag === 56) { (m.ndvs as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.ndvs as number[]).push(r.int64());
+          while (r.position < r.limit) (m.ndvs as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
@@ -5371,6 +5837,16 @@ export class StreamResponse {
     { const v = m.outputCounts; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(40); w.signed(v[i] as number); } } }
     { const v = m.warningCount; if (v !== undefined) { w.tag(48); w.signed(v); } }
     { const v = m.ndvs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(56); w.signed(v[i] as number); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Error;
+      case 4: return Error;
+      case 5: return 'varints';
+      case 7: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): StreamResponse {
@@ -5433,6 +5909,8 @@ export class ResourceGroupTag {
     { const v = m.keyspaceName; if (v !== undefined) { w.tag(42); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): ResourceGroupTag {
     return ResourceGroupTag.merge(new ResourceGroupTag(), r);
   }
@@ -5472,6 +5950,8 @@ export class InUnionMetadata {
   static write(m: InUnionMetadataInit, w: Writer): void {
     { const v = m.inUnion; if (v !== undefined) { w.tag(8); w.bool(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): InUnionMetadata {
     return InUnionMetadata.merge(new InUnionMetadata(), r);
@@ -5518,6 +5998,8 @@ export class CompareInMetadata {
     { const v = m.consts; if (v !== undefined) { w.tag(18); w.bytes(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): CompareInMetadata {
     return CompareInMetadata.merge(new CompareInMetadata(), r);
   }
@@ -5550,9 +6032,9 @@ export class GroupingMark {
         case 1: {
           if (tag !== 8 && tag !== 10) break;
           if (m.groupingNums === EMPTY_LIST) m.groupingNums = [];
-          if (tag === 8) { (m.groupingNums as number[]).push(r.uint64()); continue; }
+          if (tag === 8) { (m.groupingNums as number[]).push(r.uint64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.groupingNums as number[]).push(r.uint64());
+          while (r.position < r.limit) (m.groupingNums as number[]).push(r.uint64Saturating());
           r.leave(outer);
           continue;
         }
@@ -5564,6 +6046,13 @@ export class GroupingMark {
 
   static write(m: GroupingMarkInit, w: Writer): void {
     { const v = m.groupingNums; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8); w.unsigned(v[i] as number); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GroupingMark {
@@ -5611,6 +6100,13 @@ export class GroupingFunctionMetadata {
     { const v = m.groupingMarks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); GroupingMark.write(v[i] as GroupingMarkInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return GroupingMark;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): GroupingFunctionMetadata {
     return GroupingFunctionMetadata.merge(new GroupingFunctionMetadata(), r);
   }
@@ -5655,6 +6151,8 @@ export class ChecksumRewriteRule {
     { const v = m.oldPrefix; if (v !== undefined) { w.tag(10); w.bytes(v); } }
     { const v = m.newPrefix; if (v !== undefined) { w.tag(18); w.bytes(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ChecksumRewriteRule {
     return ChecksumRewriteRule.merge(new ChecksumRewriteRule(), r);
@@ -5711,6 +6209,13 @@ export class ChecksumRequest {
     { const v = m.rule; if (v !== undefined) { w.tag(34); const at = w.begin(); ChecksumRewriteRule.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return ChecksumRewriteRule;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ChecksumRequest {
     return ChecksumRequest.merge(new ChecksumRequest(), r);
   }
@@ -5747,8 +6252,8 @@ export class ChecksumResponse {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.checksum = r.uint64Big(); continue; }
-        case 2: { if (tag !== 16) break; m.totalKvs = r.uint64(); continue; }
-        case 3: { if (tag !== 24) break; m.totalBytes = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.totalKvs = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.totalBytes = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -5760,6 +6265,8 @@ export class ChecksumResponse {
     { const v = m.totalKvs; if (v !== undefined) { w.tag(16); w.unsigned(v); } }
     { const v = m.totalBytes; if (v !== undefined) { w.tag(24); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): ChecksumResponse {
     return ChecksumResponse.merge(new ChecksumResponse(), r);
@@ -5808,7 +6315,7 @@ export class AnalyzeReq {
         case 1: { if (tag !== 8) break; m.tp = r.int32(); continue; }
         case 2: { if (tag !== 16) break; m.startTsFallback = r.uint64Big(); continue; }
         case 3: { if (tag !== 24) break; m.flags = r.uint64(); continue; }
-        case 4: { if (tag !== 32) break; m.timeZoneOffset = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.timeZoneOffset = r.int64Saturating(); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); m.idxReq = AnalyzeIndexReq.merge(m.idxReq ?? new AnalyzeIndexReq(), r); r.leave(outer); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); m.colReq = AnalyzeColumnsReq.merge(m.colReq ?? new AnalyzeColumnsReq(), r); r.leave(outer); continue; }
       }
@@ -5824,6 +6331,14 @@ export class AnalyzeReq {
     { const v = m.timeZoneOffset; if (v !== undefined) { w.tag(32); w.signed(v); } }
     { const v = m.idxReq; if (v !== undefined) { w.tag(42); const at = w.begin(); AnalyzeIndexReq.write(v, w); w.end(at); } }
     { const v = m.colReq; if (v !== undefined) { w.tag(50); const at = w.begin(); AnalyzeColumnsReq.write(v, w); w.end(at); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 5: return AnalyzeIndexReq;
+      case 6: return AnalyzeColumnsReq;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AnalyzeReq {
@@ -5876,12 +6391,12 @@ export class AnalyzeIndexReq {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.bucketSize = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.bucketSize = r.int64Saturating(); continue; }
         case 2: { if (tag !== 16) break; m.numColumns = r.int32(); continue; }
         case 3: { if (tag !== 24) break; m.cmsketchDepth = r.int32(); continue; }
         case 4: { if (tag !== 32) break; m.cmsketchWidth = r.int32(); continue; }
-        case 5: { if (tag !== 40) break; m.sampleSize = r.int64(); continue; }
-        case 6: { if (tag !== 48) break; m.sketchSize = r.int64(); continue; }
+        case 5: { if (tag !== 40) break; m.sampleSize = r.int64Saturating(); continue; }
+        case 6: { if (tag !== 48) break; m.sketchSize = r.int64Saturating(); continue; }
         case 7: { if (tag !== 56) break; m.topNSize = r.int32(); continue; }
         case 8: { if (tag !== 64) break; m.version = r.int32(); continue; }
       }
@@ -5900,6 +6415,8 @@ export class AnalyzeIndexReq {
     { const v = m.topNSize; if (v !== undefined) { w.tag(56); w.signed(v); } }
     { const v = m.version; if (v !== undefined) { w.tag(64); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): AnalyzeIndexReq {
     return AnalyzeIndexReq.merge(new AnalyzeIndexReq(), r);
@@ -5963,9 +6480,9 @@ export class AnalyzeColumnsReq {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.bucketSize = r.int64(); continue; }
-        case 2: { if (tag !== 16) break; m.sampleSize = r.int64(); continue; }
-        case 3: { if (tag !== 24) break; m.sketchSize = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.bucketSize = r.int64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.sampleSize = r.int64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.sketchSize = r.int64Saturating(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.columnsInfo === EMPTY_LIST) m.columnsInfo = []; (m.columnsInfo as ColumnInfo[]).push(ColumnInfo.merge(new ColumnInfo(), r)); r.leave(outer); continue; }
         case 5: { if (tag !== 40) break; m.cmsketchDepth = r.int32(); continue; }
         case 6: { if (tag !== 48) break; m.cmsketchWidth = r.int32(); continue; }
@@ -6010,6 +6527,16 @@ export class AnalyzeColumnsReq {
     { const v = m.columnGroups; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(82); const at = w.begin(); AnalyzeColumnGroup.write(v[i] as AnalyzeColumnGroupInit, w); w.end(at); } } }
     { const v = m.sampleRate; if (v !== undefined) { w.tag(89); w.double(v); } }
     { const v = m.ndvRate; if (v !== undefined) { w.tag(97); w.double(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 4: return ColumnInfo;
+      case 7: return 'varints';
+      case 9: return 'varints';
+      case 10: return AnalyzeColumnGroup;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AnalyzeColumnsReq {
@@ -6057,6 +6584,14 @@ export class AnalyzeMixedResp {
     { const v = m.indexResp; if (v !== undefined) { w.tag(18); const at = w.begin(); AnalyzeIndexResp.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return AnalyzeColumnsResp;
+      case 2: return AnalyzeIndexResp;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AnalyzeMixedResp {
     return AnalyzeMixedResp.merge(new AnalyzeMixedResp(), r);
   }
@@ -6092,18 +6627,18 @@ export class AnalyzeColumnGroup {
         case 1: {
           if (tag !== 8 && tag !== 10) break;
           if (m.columnOffsets === EMPTY_LIST) m.columnOffsets = [];
-          if (tag === 8) { (m.columnOffsets as number[]).push(r.int64()); continue; }
+          if (tag === 8) { (m.columnOffsets as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.columnOffsets as number[]).push(r.int64());
+          while (r.position < r.limit) (m.columnOffsets as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
         case 2: {
           if (tag !== 16 && tag !== 18) break;
           if (m.prefixLengths === EMPTY_LIST) m.prefixLengths = [];
-          if (tag === 16) { (m.prefixLengths as number[]).push(r.int64()); continue; }
+          if (tag === 16) { (m.prefixLengths as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.prefixLengths as number[]).push(r.int64());
+          while (r.position < r.limit) (m.prefixLengths as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
@@ -6116,6 +6651,14 @@ export class AnalyzeColumnGroup {
   static write(m: AnalyzeColumnGroupInit, w: Writer): void {
     { const v = m.columnOffsets; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8); w.signed(v[i] as number); } } }
     { const v = m.prefixLengths; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(16); w.signed(v[i] as number); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      case 2: return 'varints';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): AnalyzeColumnGroup {
@@ -6168,6 +6711,15 @@ export class AnalyzeColumnsResp {
     { const v = m.rowCollector; if (v !== undefined) { w.tag(26); const at = w.begin(); RowSampleCollector.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return SampleCollector;
+      case 2: return Histogram;
+      case 3: return RowSampleCollector;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AnalyzeColumnsResp {
     return AnalyzeColumnsResp.merge(new AnalyzeColumnsResp(), r);
   }
@@ -6218,6 +6770,15 @@ export class AnalyzeIndexResp {
     { const v = m.collector; if (v !== undefined) { w.tag(26); const at = w.begin(); SampleCollector.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Histogram;
+      case 2: return CMSketch;
+      case 3: return SampleCollector;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): AnalyzeIndexResp {
     return AnalyzeIndexResp.merge(new AnalyzeIndexResp(), r);
   }
@@ -6259,11 +6820,11 @@ export class Bucket {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.count = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.count = r.int64Saturating(); continue; }
         case 2: { if (tag !== 18) break; m.lowerBound = r.bytes(); continue; }
         case 3: { if (tag !== 26) break; m.upperBound = r.bytes(); continue; }
-        case 4: { if (tag !== 32) break; m.repeats = r.int64(); continue; }
-        case 5: { if (tag !== 40) break; m.ndv = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.repeats = r.int64Saturating(); continue; }
+        case 5: { if (tag !== 40) break; m.ndv = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -6277,6 +6838,8 @@ export class Bucket {
     { const v = m.repeats; if (v !== undefined) { w.tag(32); w.signed(v); } }
     { const v = m.ndv; if (v !== undefined) { w.tag(40); w.signed(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Bucket {
     return Bucket.merge(new Bucket(), r);
@@ -6310,7 +6873,7 @@ export class Histogram {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.ndv = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.ndv = r.int64Saturating(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.buckets === EMPTY_LIST) m.buckets = []; (m.buckets as Bucket[]).push(Bucket.merge(new Bucket(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -6321,6 +6884,13 @@ export class Histogram {
   static write(m: HistogramInit, w: Writer): void {
     { const v = m.ndv; if (v !== undefined) { w.tag(8); w.signed(v); } }
     { const v = m.buckets; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Bucket.write(v[i] as BucketInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Bucket;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Histogram {
@@ -6376,6 +6946,13 @@ export class FMSketch {
     { const v = m.hashset; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(16); w.big(v[i] as bigint); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): FMSketch {
     return FMSketch.merge(new FMSketch(), r);
   }
@@ -6421,11 +6998,11 @@ export class SampleCollector {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; if (m.samples === EMPTY_LIST) m.samples = []; (m.samples as Uint8Array[]).push(r.bytes()); continue; }
-        case 2: { if (tag !== 16) break; m.nullCount = r.int64(); continue; }
-        case 3: { if (tag !== 24) break; m.count = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.nullCount = r.int64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.count = r.int64Saturating(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); m.fmSketch = FMSketch.merge(m.fmSketch ?? new FMSketch(), r); r.leave(outer); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); m.cmSketch = CMSketch.merge(m.cmSketch ?? new CMSketch(), r); r.leave(outer); continue; }
-        case 6: { if (tag !== 48) break; m.totalSize = r.int64(); continue; }
+        case 6: { if (tag !== 48) break; m.totalSize = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -6439,6 +7016,15 @@ export class SampleCollector {
     { const v = m.fmSketch; if (v !== undefined) { w.tag(34); const at = w.begin(); FMSketch.write(v, w); w.end(at); } }
     { const v = m.cmSketch; if (v !== undefined) { w.tag(42); const at = w.begin(); CMSketch.write(v, w); w.end(at); } }
     { const v = m.totalSize; if (v !== undefined) { w.tag(48); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'list';
+      case 4: return FMSketch;
+      case 5: return CMSketch;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): SampleCollector {
@@ -6492,25 +7078,25 @@ export class RowSampleCollector {
         case 2: {
           if (tag !== 16 && tag !== 18) break;
           if (m.nullCounts === EMPTY_LIST) m.nullCounts = [];
-          if (tag === 16) { (m.nullCounts as number[]).push(r.int64()); continue; }
+          if (tag === 16) { (m.nullCounts as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.nullCounts as number[]).push(r.int64());
+          while (r.position < r.limit) (m.nullCounts as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
-        case 3: { if (tag !== 24) break; m.count = r.int64(); continue; }
+        case 3: { if (tag !== 24) break; m.count = r.int64Saturating(); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.fmSketch === EMPTY_LIST) m.fmSketch = []; (m.fmSketch as FMSketch[]).push(FMSketch.merge(new FMSketch(), r)); r.leave(outer); continue; }
         case 5: {
           if (tag !== 40 && tag !== 42) break;
           if (m.totalSize === EMPTY_LIST) m.totalSize = [];
-          if (tag === 40) { (m.totalSize as number[]).push(r.int64()); continue; }
+          if (tag === 40) { (m.totalSize as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.totalSize as number[]).push(r.int64());
+          while (r.position < r.limit) (m.totalSize as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
         case 6: { if (tag !== 50) break; const outer = r.enter(); if (m.singletonSketch === EMPTY_LIST) m.singletonSketch = []; (m.singletonSketch as FMSketch[]).push(FMSketch.merge(new FMSketch(), r)); r.leave(outer); continue; }
-        case 7: { if (tag !== 56) break; m.sketchSampleCount = r.int64(); continue; }
+        case 7: { if (tag !== 56) break; m.sketchSampleCount = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -6525,6 +7111,17 @@ export class RowSampleCollector {
     { const v = m.totalSize; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(40); w.signed(v[i] as number); } } }
     { const v = m.singletonSketch; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(50); const at = w.begin(); FMSketch.write(v[i] as FMSketchInit, w); w.end(at); } } }
     { const v = m.sketchSampleCount; if (v !== undefined) { w.tag(56); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RowSample;
+      case 2: return 'varints';
+      case 4: return FMSketch;
+      case 5: return 'varints';
+      case 6: return FMSketch;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RowSampleCollector {
@@ -6560,7 +7157,7 @@ export class RowSample {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; if (m.row === EMPTY_LIST) m.row = []; (m.row as Uint8Array[]).push(r.bytes()); continue; }
-        case 2: { if (tag !== 16) break; m.weight = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.weight = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -6570,6 +7167,13 @@ export class RowSample {
   static write(m: RowSampleInit, w: Writer): void {
     { const v = m.row; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); w.bytes(v[i] as Uint8Array); } } }
     { const v = m.weight; if (v !== undefined) { w.tag(16); w.signed(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): RowSample {
@@ -6620,6 +7224,13 @@ export class CMSketchRow {
     { const v = m.counters; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8); w.unsigned(v[i] as number); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return 'varints';
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): CMSketchRow {
     return CMSketchRow.merge(new CMSketchRow(), r);
   }
@@ -6653,7 +7264,7 @@ export class CMSketchTopN {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.data = r.bytes(); continue; }
-        case 2: { if (tag !== 16) break; m.count = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.count = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -6664,6 +7275,8 @@ export class CMSketchTopN {
     { const v = m.data; if (v !== undefined) { w.tag(10); w.bytes(v); } }
     { const v = m.count; if (v !== undefined) { w.tag(16); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): CMSketchTopN {
     return CMSketchTopN.merge(new CMSketchTopN(), r);
@@ -6702,7 +7315,7 @@ export class CMSketch {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.rows === EMPTY_LIST) m.rows = []; (m.rows as CMSketchRow[]).push(CMSketchRow.merge(new CMSketchRow(), r)); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.topN === EMPTY_LIST) m.topN = []; (m.topN as CMSketchTopN[]).push(CMSketchTopN.merge(new CMSketchTopN(), r)); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.defaultValue = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.defaultValue = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -6713,6 +7326,14 @@ export class CMSketch {
     { const v = m.rows; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); CMSketchRow.write(v[i] as CMSketchRowInit, w); w.end(at); } } }
     { const v = m.topN; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); CMSketchTopN.write(v[i] as CMSketchTopNInit, w); w.end(at); } } }
     { const v = m.defaultValue; if (v !== undefined) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return CMSketchRow;
+      case 2: return CMSketchTopN;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): CMSketch {

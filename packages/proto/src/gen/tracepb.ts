@@ -1,5 +1,5 @@
 // Generated from proto/tracepb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 
 export interface TraceRecordRequestInit {
@@ -18,6 +18,8 @@ export class TraceRecordRequest {
 
   static write(_m: TraceRecordRequestInit, _w: Writer): void {
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): TraceRecordRequest {
     return TraceRecordRequest.merge(new TraceRecordRequest(), r);
@@ -66,6 +68,14 @@ export class TraceRecord {
     }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return Report;
+      case 2: return NotifyCollect;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TraceRecord {
     return TraceRecord.merge(new TraceRecord(), r);
   }
@@ -111,6 +121,8 @@ export class RemoteParentSpan {
     { const v = m.spanId; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RemoteParentSpan {
     return RemoteParentSpan.merge(new RemoteParentSpan(), r);
   }
@@ -154,6 +166,13 @@ export class TraceContext {
   static write(m: TraceContextInit, w: Writer): void {
     { const v = m.remoteParentSpans; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); RemoteParentSpan.write(v[i] as RemoteParentSpanInit, w); w.end(at); } } }
     { const v = m.durationThresholdMs; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RemoteParentSpan;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TraceContext {
@@ -201,6 +220,14 @@ export class Report {
     { const v = m.spans; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); Span.write(v[i] as SpanInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RemoteParentSpan;
+      case 2: return Span;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Report {
     return Report.merge(new Report(), r);
   }
@@ -240,6 +267,8 @@ export class NotifyCollect {
   static write(m: NotifyCollectInit, w: Writer): void {
     { const v = m.traceId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): NotifyCollect {
     return NotifyCollect.merge(new NotifyCollect(), r);
@@ -306,6 +335,13 @@ export class Span {
     { const v = m.properties; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(50); const at = w.begin(); Property.write(v[i] as PropertyInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 6: return Property;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): Span {
     return Span.merge(new Span(), r);
   }
@@ -350,6 +386,8 @@ export class Property {
     { const v = m.key; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
     { const v = m.value; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Property {
     return Property.merge(new Property(), r);

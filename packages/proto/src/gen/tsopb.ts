@@ -1,5 +1,5 @@
 // Generated from proto/tsopb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { EMPTY_LIST, encodeWith, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as apipb from './apipb.ts';
 import * as pdpb from './pdpb.ts';
@@ -69,6 +69,13 @@ export class RequestHeader {
     { const v = m.calleeId; if (v !== undefined && v !== '') { w.tag(42); w.string(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 6: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): RequestHeader {
     return RequestHeader.merge(new RequestHeader(), r);
   }
@@ -131,6 +138,14 @@ export class ResponseHeader {
     { const v = m.keyspaceGroupId; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 2: return Error;
+      case 5: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): ResponseHeader {
     return ResponseHeader.merge(new ResponseHeader(), r);
   }
@@ -175,6 +190,8 @@ export class Error {
     { const v = m.type; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
     { const v = m.message; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): Error {
     return Error.merge(new Error(), r);
@@ -224,6 +241,13 @@ export class TsoRequest {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.count; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.dcLocation; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): TsoRequest {
@@ -276,6 +300,14 @@ export class TsoResponse {
     { const v = m.timestamp; if (v !== undefined) { w.tag(26); const at = w.begin(); pdpb.Timestamp.write(v, w); w.end(at); } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 3: return pdpb.Timestamp;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): TsoResponse {
     return TsoResponse.merge(new TsoResponse(), r);
   }
@@ -291,19 +323,19 @@ export class TsoResponse {
 
 export interface ParticipantInit {
   readonly name?: string | undefined;
-  readonly id?: number | undefined;
+  readonly id?: bigint | undefined;
   readonly listenUrls?: readonly string[] | undefined;
 }
 
 export class Participant {
   static readonly typeName = 'tsopb.Participant';
   declare name: string;
-  declare id: number;
+  declare id: bigint;
   declare listenUrls: readonly string[];
 
   constructor() {
     this.name = '';
-    this.id = 0;
+    this.id = 0n;
     this.listenUrls = EMPTY_LIST;
   }
 
@@ -312,7 +344,7 @@ export class Participant {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; m.name = r.string(); continue; }
-        case 2: { if (tag !== 16) break; m.id = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.id = r.uint64Big(); continue; }
         case 3: { if (tag !== 26) break; if (m.listenUrls === EMPTY_LIST) m.listenUrls = []; (m.listenUrls as string[]).push(r.string()); continue; }
       }
       r.skip(tag);
@@ -322,8 +354,15 @@ export class Participant {
 
   static write(m: ParticipantInit, w: Writer): void {
     { const v = m.name; if (v !== undefined && v !== '') { w.tag(10); w.string(v); } }
-    { const v = m.id; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+    { const v = m.id; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.listenUrls; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.string(v[i] as string); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return 'list';
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): Participant {
@@ -371,6 +410,8 @@ export class KeyspaceGroupMember {
     { const v = m.isPrimary; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): KeyspaceGroupMember {
     return KeyspaceGroupMember.merge(new KeyspaceGroupMember(), r);
   }
@@ -410,6 +451,8 @@ export class SplitState {
   static write(m: SplitStateInit, w: Writer): void {
     { const v = m.splitSource; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): SplitState {
     return SplitState.merge(new SplitState(), r);
@@ -466,6 +509,14 @@ export class KeyspaceGroup {
     { const v = m.members; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); KeyspaceGroupMember.write(v[i] as KeyspaceGroupMemberInit, w); w.end(at); } } }
   }
 
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return SplitState;
+      case 4: return KeyspaceGroupMember;
+      default: return undefined;
+    }
+  }
+
   static read(r: Reader): KeyspaceGroup {
     return KeyspaceGroup.merge(new KeyspaceGroup(), r);
   }
@@ -504,7 +555,7 @@ export class FindGroupByKeyspaceIDRequest {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = RequestHeader.merge(m.header ?? new RequestHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.keyspace = { kind: 'keyspaceId', value: r.uint32() }; continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.modRevision = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.modRevision = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -521,6 +572,14 @@ export class FindGroupByKeyspaceIDRequest {
       }
     }
     { const v = m.modRevision; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      case 4: return apipb.KeyspaceIdentity;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): FindGroupByKeyspaceIDRequest {
@@ -560,7 +619,7 @@ export class FindGroupByKeyspaceIDResponse {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = ResponseHeader.merge(m.header ?? new ResponseHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); m.keyspaceGroup = KeyspaceGroup.merge(m.keyspaceGroup ?? new KeyspaceGroup(), r); r.leave(outer); continue; }
-        case 3: { if (tag !== 24) break; m.modRevision = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.modRevision = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -571,6 +630,14 @@ export class FindGroupByKeyspaceIDResponse {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); ResponseHeader.write(v, w); w.end(at); } }
     { const v = m.keyspaceGroup; if (v !== undefined) { w.tag(18); const at = w.begin(); KeyspaceGroup.write(v, w); w.end(at); } }
     { const v = m.modRevision; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return KeyspaceGroup;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): FindGroupByKeyspaceIDResponse {
@@ -616,6 +683,13 @@ export class GetMinTSRequest {
   static write(m: GetMinTSRequestInit, w: Writer): void {
     { const v = m.header; if (v !== undefined) { w.tag(10); const at = w.begin(); RequestHeader.write(v, w); w.end(at); } }
     { const v = m.dcLocation; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return RequestHeader;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetMinTSRequest {
@@ -671,6 +745,14 @@ export class GetMinTSResponse {
     { const v = m.timestamp; if (v !== undefined) { w.tag(18); const at = w.begin(); pdpb.Timestamp.write(v, w); w.end(at); } }
     { const v = m.keyspaceGroupsServing; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
     { const v = m.keyspaceGroupsTotal; if (v !== undefined && v !== 0) { w.tag(32); w.unsigned(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return ResponseHeader;
+      case 2: return pdpb.Timestamp;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): GetMinTSResponse {

@@ -1,4 +1,5 @@
 /** What generated code imports. */
+export * from './budget.ts';
 export * from './empty.ts';
 export * from './reader.ts';
 export * from './recent.ts';

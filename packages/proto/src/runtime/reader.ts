@@ -18,7 +18,7 @@ export class DecodeError extends Error {
 export const MAX_NESTING = 1000;
 
 const RUNS_PAST = 'field runs past the end of its message';
-const TOO_DEEP = 'messages nested too deeply';
+const TOO_DEEP = `messages nested too deeply: the limit is ${MAX_NESTING} levels`;
 const NOT_53_BITS = 'integer does not fit 53 bits';
 const TWO_32 = 4_294_967_296;
 

@@ -31,7 +31,10 @@ export class RecentMessages<T> {
   /** As the codec's `merge` into `earlier`, or into a new message. One that others may get too is frozen, and nobody may change its parts. */
   merge(earlier: T | undefined, reader: Reader): T {
     const codec = this.#codec;
-    if (earlier !== undefined) return codec.merge(codec.read(new Reader(codec.encode(earlier))), reader);
+    if (earlier !== undefined) {
+      // Only a shared message is copied, and only once: a copy for each occurrence of the field would be quadratic.
+      return codec.merge(Object.isFrozen(earlier) ? codec.read(new Reader(codec.encode(earlier))) : earlier, reader);
+    }
     const { buffer, position, limit } = reader;
     const length = limit - position;
     if (length < 3 || length > BYTES_MAX) return codec.read(reader);

@@ -1,4 +1,5 @@
 /** What generated code offers to other packages: message types and service methods as values. */
+import type { Shaped } from './budget.ts';
 import type { Reader } from './reader.ts';
 import type { Writer } from './writer.ts';
 
@@ -6,7 +7,7 @@ import type { Writer } from './writer.ts';
  * A message class. `T` is what decoding gives: every field present, defaults filled in. `I` is what encoding takes:
  * any subset of the fields; a field at its default is not written.
  */
-export interface MessageType<T, I = Partial<T>> {
+export interface MessageType<T, I = Partial<T>> extends Shaped {
   /** Full protobuf name, such as `kvrpcpb.RawGetRequest`. */
   readonly typeName: string;
   /** Reads one message up to `reader.limit`. Bytes fields are views of the input. Throws DecodeError. */

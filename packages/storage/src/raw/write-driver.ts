@@ -184,6 +184,11 @@ class LatchedWrite<Q extends RawRequest> implements LatchJob, WriteOwner {
     this.#end({ error });
   }
 
+  fault(thrown: unknown): void {
+    if (this.latched === undefined) throw thrown;
+    this.failed(faultText(this.#driver.options.log, thrown));
+  }
+
   #end(outcome: WriteOutcome): void {
     this.#reply.done(outcome);
     this.#driver.latches.release(this);
@@ -314,6 +319,11 @@ class LatchedDecision<Q extends RawRequest, R extends Outcome> implements LatchJ
 
   failed(error: string): void {
     this.#end({ error });
+  }
+
+  fault(thrown: unknown): void {
+    if (this.latched === undefined) throw thrown;
+    this.failed(faultText(this.#driver.options.log, thrown));
   }
 
   #end(response: R | Outcome): void {

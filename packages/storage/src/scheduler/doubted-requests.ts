@@ -1,7 +1,7 @@
 /** Requests whose timestamp the oracle may not have given: they wait until it has been asked (`txn/max-ts-limit.ts`). */
 import type { RegionErrorResponse } from '../driver.ts';
 import { schedulerIsBusy } from '../region-errors.ts';
-import type { Reply } from '../reply.ts';
+import { continueRequest, type Reply } from '../reply.ts';
 import type { ConcurrencyManager } from '../txn/concurrency-manager.ts';
 
 /** They share one question, which ends within seconds; each keeps its request's bytes alive. */
@@ -24,7 +24,7 @@ export class DoubtedRequests {
     this.#waiting++;
     void this.#concurrency.limit?.judge(ts).then((regionError) => {
       this.#waiting--;
-      if (regionError === undefined) run();
+      if (regionError === undefined) continueRequest(reply, run);
       else reply.done({ regionError });
     });
   }

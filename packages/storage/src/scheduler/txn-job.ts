@@ -126,7 +126,11 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       noteSnapshot(work, wait, beganMs, clock.monotonicMs());
       // What is spent on a write is added up where it happens.
       if (work?.times !== undefined) work.times.startedMs = -1;
-      this.#runOn(ready);
+      try {
+        this.#runOn(ready);
+      } catch (thrown) {
+        this.fault(thrown);
+      }
     });
   }
 
@@ -152,7 +156,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     } catch (thrown) {
       this.scheduler.dropReader();
       if (thrown instanceof BlockMiss) void this.#attemptAgain(region);
-      else this.#fault(thrown);
+      else this.fault(thrown);
     }
   }
 
@@ -175,7 +179,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
         this.opened?.(response);
         this.#propose(region, reader, startedMs);
       },
-      fault: (thrown) => this.#fault(thrown),
+      fault: (thrown) => this.fault(thrown),
     }).start();
   }
 
@@ -196,7 +200,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     try {
       await runRead(region.engine, region.data, operation, this.work);
     } catch (error) {
-      this.#fault(error);
+      this.fault(error);
     } finally {
       region.release();
     }
@@ -296,7 +300,8 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     this.#end(error);
   }
 
-  #fault(thrown: unknown): void {
+  /** Fails the command with an exception from its action, and releases what it holds. */
+  fault(thrown: unknown): void {
     if (this.#ended) throw thrown;
     this.#ended = true;
     this.#cleanUp(false);

@@ -17,7 +17,7 @@ import { MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
 import type { ReadGrant, ReadWait, RegionRefusal, RegionSnapshot } from '../raft-kv.ts';
 import { markReads } from '../read-mark.ts';
 import { dataIsNotReady, deadlineExceeded } from '../region-errors.ts';
-import { noteSnapshot, type Reply, type RequestWork, WorkTimes } from '../reply.ts';
+import { continueRequest, noteSnapshot, type Reply, type RequestWork, WorkTimes } from '../reply.ts';
 import type { TxnEnv } from '../txn/mvcc-txn.ts';
 import { get, prepareGet } from '../txn/reads.ts';
 import type { DoubtedRequests } from './doubted-requests.ts';
@@ -128,7 +128,7 @@ export class TxnReads {
     wait.onReady((ready) => {
       noteSnapshot(reply.work, wait, beganMs, clock.monotonicMs());
       if (ready.kind === 'refused') refuse(ready, reply, failedGet);
-      else this.#runGet(request, ready, reply);
+      else continueRequest(reply, () => this.#runGet(request, ready, reply));
     });
   }
 
@@ -265,7 +265,7 @@ export class TxnReads {
       grant.onReady((ready) => {
         noteSnapshot(reply.work, grant, beganMs, clock.monotonicMs());
         if (ready.kind === 'refused') refuse(ready, reply, command.failed);
-        else this.#open(command, request, ready, reply);
+        else continueRequest(reply, () => this.#open(command, request, ready, reply));
       });
     }
   }
@@ -278,13 +278,18 @@ export class TxnReads {
   ): void {
     // Full by now: it had to wait for its region.
     const regionError = this.#longTasks.pool.refusal(request.context, command.fullText);
-    const task =
-      regionError === undefined ? command.open(request, region, this.#options.world, reply.work) : { regionError };
+    const fail = (thrown: unknown): R => command.failed(this.fault(thrown));
+    let task: LongTask<R> | R | RegionErrorResponse;
+    try {
+      task =
+        regionError === undefined ? command.open(request, region, this.#options.world, reply.work) : { regionError };
+    } catch (thrown) {
+      task = fail(thrown);
+    }
     if (!('step' in task)) {
       reply.done(task);
       return;
     }
-    const fail = (thrown: unknown): R => command.failed(this.fault(thrown));
     const startTs = command.readTs(request) ?? 0n;
     this.#longTasks.start(task, { region, context: request.context, startTs, reply, fail });
   }

@@ -1,6 +1,6 @@
 /** Push-down for requests. Its code comes with the first of them: it would be a good part of what a store loads at its start. */
 import type * as coprocessor from '@tessera/proto/coprocessor';
-import type { Reply, TxnStorage } from '@tessera/storage';
+import { continueRequest, type Reply, type TxnStorage } from '@tessera/storage';
 import { runWithTasks } from './batch-tasks.ts';
 import type { CoprocessorWorld, StreamSink } from './coprocessor-read.ts';
 
@@ -44,7 +44,7 @@ export class PushDown {
     this.#loading.then(
       (loaded) => {
         this.#loaded = loaded;
-        use(loaded);
+        continueRequest(reply, () => use(loaded));
       },
       (error) => {
         this.#loading = undefined;

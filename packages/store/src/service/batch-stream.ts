@@ -10,13 +10,14 @@
  */
 import type { Guard } from '@tessera/access';
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
-import { Writer } from '@tessera/proto';
+import { type DecodeError, Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
-import { REQUEST_TYPES, type RequestMetrics } from '../metrics/request-metrics.ts';
+import { REQUEST_TYPES } from '../metrics/request-metrics.ts';
+import { decodeBatch } from './batch-decoding.ts';
 import type { BatchCommand, ContextRequest } from './command.ts';
 import { CommandReply } from './command-reply.ts';
-import { denial } from './denial.ts';
+import { type CommandKind, denial } from './denial.ts';
 import { notServed } from './not-served.ts';
 import { RAW_BATCH_COMMANDS } from './raw-commands.ts';
 import { serve } from './serve.ts';
@@ -51,31 +52,46 @@ const HEALTH_FEEDBACK = REQUEST_TYPES.indexOf('get_health_feedback');
 class BatchReply extends CommandReply {
   readonly receivedMs: number;
   readonly #stream: BatchStream;
+  readonly #kind: CommandKind;
   readonly #tag: number;
   readonly #id: number;
 
   constructor(
     stream: BatchStream,
+    kind: CommandKind,
     command: BatchCommand,
     id: number,
     receivedMs: number,
     request: ContextRequest,
-    metrics: RequestMetrics,
+    context: ServiceContext,
   ) {
-    super(command, request, metrics);
+    super(command, request, context);
+    this.#kind = kind;
     this.#stream = stream;
     this.#tag = command.tag;
     this.#id = id;
     this.receivedMs = receivedMs;
   }
 
-  override done(response: object): void {
+  /** An exception does not show whether a write was proposed, so the client must not assume that it failed. */
+  protected override respondFailed(message: string): void {
+    const undetermined = { regionError: { message, undeterminedResult: { message } } };
+    this.respond(this.command.reads ? denial(this.#kind, message) : undetermined);
+  }
+
+  protected override respond(response: object): void {
     const writer = this.#stream.writer;
+    const start = writer.position;
     writer.tag(RESPONSE_TAG);
     const outer = writer.beginLong();
     writer.tag(this.#tag);
     const inner = writer.beginLong();
-    this.write(response, writer);
+    try {
+      this.write(response, writer);
+    } catch (thrown) {
+      writer.position = start;
+      throw thrown;
+    }
     writer.endLong(inner);
     writer.endLong(outer);
     this.answered(this.#stream.answered(this.#id, this.command.type, this.receivedMs, this.isTold));
@@ -134,12 +150,13 @@ export class BatchStream implements StreamReceiver {
     const { metrics, clock } = this.#context;
     const nowMs = clock.monotonicMs();
     metrics.begin(nowMs);
-    const { requests, requestIds } = tikvpb.BatchCommandsRequest.decode(bytes);
+    const { requests, requestIds, errors } = decodeBatch(bytes);
     metrics.requestBatch(requests.length);
     const count = Math.min(requests.length, requestIds.length);
     this.#receiving = true;
     for (let i = 0; i < count && !this.#call.closed; i++) {
-      this.#serve((requests[i] as tikvpb.BatchCommandsRequest_Request).cmd, requestIds[i] as number, nowMs);
+      const { cmd } = requests[i] as tikvpb.BatchCommandsRequest_Request;
+      this.#serve(cmd, requestIds[i] as number, nowMs, errors?.get(i));
     }
     this.#receiving = false;
     this.#flush(nowMs);
@@ -166,7 +183,7 @@ export class BatchStream implements StreamReceiver {
     this.#call.finish(status, message);
   }
 
-  #serve(cmd: tikvpb.BatchCommandsRequest_Request['cmd'], id: number, nowMs: number): void {
+  #serve(cmd: tikvpb.BatchCommandsRequest_Request['cmd'], id: number, nowMs: number, malformed?: DecodeError): void {
     this.#inFlight++;
     if (cmd === undefined) {
       this.#answer(undefined, id, nowMs);
@@ -183,19 +200,30 @@ export class BatchStream implements StreamReceiver {
       const text = `cluster of request=${named} does not match TiKV cluster id=${this.#context.clusterId}`;
       this.#end(Status.INVALID_ARGUMENT, text);
       this.#context.metrics.failed(command.type);
+      return;
+    }
+    const reply = new BatchReply(this, cmd.kind, command, id, nowMs, request, this.#context);
+    if (malformed !== undefined) {
+      const fields = { path: command.method.path, peer: this.#call.peerAddress, error: malformed.message };
+      this.#context.requestLog.warn?.('malformed request', fields);
+      reply.done(denial(cmd.kind, `malformed request: ${malformed.message}`));
     } else if (this.#inFlight > IN_FLIGHT_MAX) {
-      const reply = new BatchReply(this, command, id, nowMs, request, this.#context.metrics);
       reply.done({ regionError: { message: 'scheduler is too busy', serverIsBusy: { reason: 'scheduler is busy' } } });
-    } else {
-      const reply = new BatchReply(this, command, id, nowMs, request, this.#context.metrics);
-      const denied = this.#guard?.(command.method.path, request);
-      if (denied !== undefined) {
-        reply.done(denial(cmd.kind, denied));
-        return;
-      }
-      if (command.query >= 0) this.#context.queried(command, request);
+    } else if (this.#isPermitted(cmd.kind, command, request, reply)) {
       serve(this.#context, command, request, reply);
     }
+  }
+
+  /** Responds to a command that is not permitted. The guard may decode a nested payload, and so may throw. */
+  #isPermitted(kind: CommandKind, command: BatchCommand, request: ContextRequest, reply: BatchReply): boolean {
+    try {
+      const denied = this.#guard?.(command.method.path, request);
+      if (denied === undefined) return true;
+      reply.done(denial(kind, denied));
+    } catch (thrown) {
+      reply.fail(thrown);
+    }
+    return false;
   }
 
   #serveOther(cmd: NonNullable<tikvpb.BatchCommandsRequest_Request['cmd']>, id: number, nowMs: number): void {

@@ -1,10 +1,16 @@
-/** The answer to a command, whichever way it came: encodes the response, with what the request has cost where TiKV's answers tell it. */
+/**
+ * The response to a command, whether it came as a unary call, in BatchCommands or on a coprocessor stream. It encodes the
+ * response with the execution details that TiKV reports, and turns an exception of the command into an error response.
+ */
+import { describeError } from '@tessera/base';
 import { Writer } from '@tessera/proto';
+import { Response as CoprocessorResponse } from '@tessera/proto/coprocessor';
 import { type Lane, type Reply, type RequestWork, unitsOf, WorkTimes } from '@tessera/storage';
 import { COPROCESSOR, type RequestMetrics } from '../metrics/request-metrics.ts';
 import type { SlowSource } from '../slow-log/slow-log.ts';
 import type { Command, ContextRequest } from './command.ts';
 import { writeExecDetails } from './exec-details.ts';
+import type { ServiceContext } from './service-context.ts';
 
 /** Room for what an answer tells of its cost. */
 const DETAILS_BYTES = 256;
@@ -33,8 +39,12 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   readonly request: ContextRequest | undefined;
   protected readonly command: Command;
   protected readonly metrics: RequestMetrics;
+  readonly #context: ServiceContext;
+  #isAnswered = false;
 
-  constructor(command: Command, request: ContextRequest, metrics: RequestMetrics) {
+  constructor(command: Command, request: ContextRequest, context: ServiceContext) {
+    const { metrics } = context;
+    this.#context = context;
     this.command = command;
     this.regionId = request.context?.regionId ?? 0;
     if (!command.isRawWrite) this.request = request;
@@ -48,13 +58,37 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   }
 
   abstract get receivedMs(): number;
-  abstract done(response: object): void;
+  /** Encodes and sends the response. Nothing is sent if encoding throws. */
+  protected abstract respond(response: object): void;
+  /** Sends an error for a command other than a coprocessor request. */
+  protected abstract respondFailed(message: string): void;
+
+  /** Never throws, because the caller may be the raftstore in the middle of applying entries. */
+  done(response: object): void {
+    if (this.#isAnswered) return;
+    try {
+      this.respond(response);
+    } catch (thrown) {
+      this.fail(thrown);
+    }
+  }
+
+  fail(thrown: unknown): void {
+    const error = describeError(thrown);
+    const stack = thrown instanceof Error ? thrown.stack : undefined;
+    this.#context.requestLog.error?.('request failed', { method: this.method, region: this.regionId, error, stack });
+    if (this.#isAnswered) return;
+    if (this.command.response === CoprocessorResponse) this.respond({ otherError: error });
+    else this.respondFailed(`${this.method} failed: ${error}`);
+    this.#isAnswered = true;
+  }
 
   doneEncoded(fields: Uint8Array, before?: readonly Uint8Array[]): void {
     if (before === undefined) {
       this.done(fields);
       return;
     }
+    if (this.#isAnswered) return;
     const end = new Writer(fields.length + DETAILS_BYTES);
     this.write(fields, end);
     this.doneLarge([...before, end.view()]);
@@ -80,6 +114,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
 
   /** The answer is on its way, `elapsedMs` after the request came. */
   protected answered(elapsedMs: number): void {
+    this.#isAnswered = true;
     const { slowLog, traces, coprocessor, buckets, sources } = this.metrics;
     if (this.source !== undefined) sources.answered(this.source, elapsedMs);
     const { lane, command } = this;

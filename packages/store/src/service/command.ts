@@ -1,4 +1,5 @@
 /** A command as the wire knows it: method, place in BatchCommands, and what runs it. Both services work from tables of these. */
+import type { Logger } from '@tessera/base';
 import type { Method, Writer } from '@tessera/proto';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { QUERY_KINDS, type QueryKind } from '@tessera/raftstore';
@@ -22,6 +23,8 @@ export interface Storages {
   readonly resources: ResourceControl;
   /** One of the reads of `txn`. */
   readonly coprocessor: PushDown;
+  /** A rate-limited log for failures that requests cause. */
+  readonly requestLog: Logger;
 }
 
 export interface Command {

@@ -3,6 +3,7 @@ import type { ServerCall, StreamReceiver } from '@tessera/grpc';
 import { Status } from '@tessera/grpc';
 import * as coprocessor from '@tessera/proto/coprocessor';
 import { Tikv } from '@tessera/proto/tikvpb';
+import { continueRequest } from '@tessera/storage';
 import type { StreamSink } from '../coprocessor/coprocessor-read.ts';
 import { type Command, command } from './command.ts';
 import { CommandReply } from './command-reply.ts';
@@ -33,7 +34,7 @@ export class CoprocessorStream implements StreamReceiver {
     this.#context.queried(COMMAND, request);
     const reply = new StreamReply(this.#call, request, this.#context);
     this.#reply = reply;
-    plans.stream(txn, request, reply, reply);
+    continueRequest(reply, () => plans.stream(txn, request, reply, reply));
   }
 
   halfClosed(): void {}
@@ -51,8 +52,8 @@ class StreamReply extends CommandReply implements StreamSink {
   readonly #call: ServerCall;
   #drained: PromiseWithResolvers<void> | undefined;
 
-  constructor(call: ServerCall, request: coprocessor.Request, { metrics }: ServiceContext) {
-    super(COMMAND, request, metrics);
+  constructor(call: ServerCall, request: coprocessor.Request, context: ServiceContext) {
+    super(COMMAND, request, context);
     this.#call = call;
   }
 
@@ -86,10 +87,14 @@ class StreamReply extends CommandReply implements StreamSink {
   }
 
   /** A failure is the last message. */
-  override done(response: object): void {
+  protected override respond(response: object): void {
     if (Object.keys(response).length > 0) this.send(response);
     this.#call.finish();
     this.answered(this.metrics.done(this.command.type, this.receivedMs));
+  }
+
+  protected override respondFailed(message: string): void {
+    this.respond({ otherError: message });
   }
 
   protected override doneLarge(): void {

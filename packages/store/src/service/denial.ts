@@ -1,12 +1,12 @@
 /**
- * Answers to commands of BatchCommands that their user may not use: an error of the command's own kind, which clients take for final. A
- * status would end the stream for everybody on it.
+ * Responses to commands of BatchCommands that are denied, malformed or have failed: an error of the command's own kind,
+ * which clients do not retry. A gRPC status would fail every other command on the stream.
  */
 import type * as tikvpb from '@tessera/proto/tikvpb';
 
-type Kind = NonNullable<tikvpb.BatchCommandsRequest_Request['cmd']>['kind'];
+export type CommandKind = NonNullable<tikvpb.BatchCommandsRequest_Request['cmd']>['kind'];
 
-const TEXTS: ReadonlySet<Kind> = new Set([
+const TEXTS: ReadonlySet<CommandKind> = new Set([
   'rawGet',
   'rawPut',
   'rawBatchPut',
@@ -18,11 +18,11 @@ const TEXTS: ReadonlySet<Kind> = new Set([
   'prepareFlashbackToVersion',
   'flashbackToVersion',
 ]);
-const LISTS: ReadonlySet<Kind> = new Set(['prewrite', 'pessimisticLock', 'pessimisticRollback', 'flush']);
+const LISTS: ReadonlySet<CommandKind> = new Set(['prewrite', 'pessimisticLock', 'pessimisticRollback', 'flush']);
 /** They have no error but that of the region. This one client-go does not try again, and shows its message. */
-const REGION_ERRORS: ReadonlySet<Kind> = new Set(['rawBatchGet', 'rawScan', 'rawBatchScan']);
+const REGION_ERRORS: ReadonlySet<CommandKind> = new Set(['rawBatchGet', 'rawScan', 'rawBatchScan']);
 
-export function denial(kind: Kind, why: string): object {
+export function denial(kind: CommandKind, why: string): object {
   if (TEXTS.has(kind)) return { error: why };
   if (LISTS.has(kind)) return { errors: [{ abort: why }] };
   if (REGION_ERRORS.has(kind)) return { regionError: { message: why, raftEntryTooLarge: {} } };

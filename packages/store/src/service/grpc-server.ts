@@ -5,6 +5,7 @@ import type { Env } from '@tessera/env';
 import { DEFAULT_LIMITS, GrpcServer } from '@tessera/grpc';
 import type { StoreConfig } from '../config/items.ts';
 import { refuseCommonName } from '../tls.ts';
+import { requestBudgets } from './request-budgets.ts';
 
 export function newGrpcServer(
   { clock, tasks }: Env,
@@ -23,6 +24,7 @@ export function newGrpcServer(
       streamWindowBytes,
       connectionWindowBytes: Math.max(streamWindowBytes, DEFAULT_LIMITS.connectionWindowBytes),
     },
+    budgetOf: requestBudgets(config['raftstore.raft-entry-max-size']),
     admit: gate?.admit,
     authorize: (socket) => refuseCommonName(allowed, socket.peerCommonName),
     ...(config['server.grpc-compression-type'] === 'gzip'

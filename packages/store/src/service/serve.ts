@@ -1,12 +1,21 @@
 /** From a decoded request to its command: at once, or in the turn of its resource group when the store is busy. */
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { type Admissible, schedulerIsBusy } from '@tessera/storage';
+import { type Admissible, continueRequest, schedulerIsBusy } from '@tessera/storage';
 import type { Command, ContextRequest } from './command.ts';
 import type { CommandReply } from './command-reply.ts';
 import type { ServiceContext } from './service-context.ts';
 
 // HOT
 export function serve(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
+  try {
+    if (command.query >= 0) context.queried(command, request);
+    admit(context, command, request, reply);
+  } catch (thrown) {
+    reply.fail(thrown);
+  }
+}
+
+function admit(context: ServiceContext, command: Command, request: ContextRequest, reply: CommandReply): void {
   const lane = context.resources.laneOf(request.context);
   if (lane === undefined) {
     command.run(context, request, reply);
@@ -36,7 +45,7 @@ class WaitingCommand implements Admissible {
 
   run(waited: boolean): void {
     if (waited) this.#reply.begins(this.#context.clock.monotonicMs());
-    this.#command.run(this.#context, this.#request, this.#reply);
+    continueRequest(this.#reply, () => this.#command.run(this.#context, this.#request, this.#reply));
   }
 
   refuse(): void {

@@ -1,5 +1,5 @@
 /** What runs the commands of a store: raw and transactional, over the same regions. */
-import type { Logger } from '@tessera/base';
+import { type Logger, throttledLog } from '@tessera/base';
 import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
 import type { Env } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
@@ -70,17 +70,13 @@ export function openStorages(
   });
   parts.defer(async () => causalTs.close());
   const syncedTerm = (regionId: number): number => txn.syncedTerm(regionId);
-  const storage = new RawStorage({
-    ...{ kv, clock, tasks, log, readPool, api, maxKeySizeBytes },
-    versions: { causalTs, syncedTerm },
-  });
+  const requestLog = throttledLog(log, clock);
+  const driver = { kv, clock, tasks, log: requestLog, readPool, api, maxKeySizeBytes };
+  const storage = new RawStorage({ ...driver, versions: { causalTs, syncedTerm } });
   // What a new leader writes must lie above all that its forerunner has written.
   const timestamp = (): Promise<bigint> => (api === 'V2' ? causalTs.flush() : pd.getTimestamp());
   const pessimistic = defaultPessimisticTxnConfig();
-  const txn = new TxnStorage({
-    ...{ kv, clock, tasks, log, readPool, api, maxKeySizeBytes },
-    ...{ timestamp, pessimistic, direct: kv.direct },
-  });
+  const txn = new TxnStorage({ ...driver, timestamp, pessimistic, direct: kv.direct });
   parts.defer(async () => txn.close());
   const maxTs: MaxTsConfig = maxTsOf(online.current);
   const limit = new MaxTsLimit({
@@ -123,7 +119,7 @@ export function openStorages(
   });
   const bucketsOf = (regionId: number) => store.peers.get(regionId)?.buckets;
   const coprocessor = new PushDown({ ...env, limits: coprocessorLimits(online), bucketsOf });
-  return { storage, txn, flow: kv, resources, coprocessor, timestamp };
+  return { storage, txn, flow: kv, resources, coprocessor, timestamp, requestLog };
 }
 
 function maxTsOf(config: StoreConfig): MaxTsConfig {

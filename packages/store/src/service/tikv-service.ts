@@ -13,7 +13,7 @@ import {
   StoreSafeTSResponse,
 } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import { REQUEST_TYPES, type RequestMetrics } from '../metrics/request-metrics.ts';
+import { REQUEST_TYPES } from '../metrics/request-metrics.ts';
 import { BatchStream } from './batch-stream.ts';
 import type { Command, ContextRequest } from './command.ts';
 import { CommandReply } from './command-reply.ts';
@@ -30,8 +30,8 @@ const HEALTH_FEEDBACK = REQUEST_TYPES.indexOf('get_health_feedback');
 class UnaryReply extends CommandReply {
   readonly #call: ServerCall;
 
-  constructor(call: ServerCall, command: Command, request: ContextRequest, metrics: RequestMetrics) {
-    super(command, request, metrics);
+  constructor(call: ServerCall, command: Command, request: ContextRequest, context: ServiceContext) {
+    super(command, request, context);
     this.#call = call;
   }
 
@@ -39,7 +39,12 @@ class UnaryReply extends CommandReply {
     return this.#call.receivedMs;
   }
 
-  override done(response: object): void {
+  protected override respondFailed(message: string): void {
+    this.#call.finish(Status.INTERNAL, message);
+    this.metrics.failed(this.command.type);
+  }
+
+  protected override respond(response: object): void {
     this.#call.reply(this, response);
     this.answered(this.metrics.done(this.command.type, this.#call.receivedMs, this.isTold));
   }
@@ -65,8 +70,7 @@ export function registerTikvService(server: GrpcServerFace, context: ServiceCont
       }
       // A call to be forwarded names another store, and headers are dear to look at: so look only then.
       if (request.context?.peer?.storeId !== storeId && forwarder.unary(call, bytes)) return;
-      if (command.query >= 0) context.queried(command, request);
-      serve(context, command, request, new UnaryReply(call, command, request, metrics));
+      serve(context, command, request, new UnaryReply(call, command, request, context));
     });
   }
   server.unary(Tikv.GetHealthFeedback, (call, bytes) => {
