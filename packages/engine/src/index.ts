@@ -3,7 +3,7 @@ export { type InspectedEntry, inspectBlobs, inspectManifest, inspectTable } from
 export * from './kv-engine.ts';
 export { LmdbEngine } from './lmdb/lmdb-engine.ts';
 export type { CompactionFilter, FilterJob, MergePolicy, PolicyModule } from './lsm/compaction/policy.ts';
-export { checkTable } from './lsm/ingest.ts';
+export { checkTable, checkTableFile } from './lsm/ingest.ts';
 export { LsmEngine } from './lsm/lsm-engine.ts';
 export type { BlobSettings, LsmOptions } from './lsm/options.ts';
 export { type OpenedSnapshot, openSnapshot } from './lsm/read/sequential-snapshot.ts';
@@ -12,6 +12,7 @@ export { compareRanges, copyRange, KIND_PUT } from './lsm/table/coding.ts';
 export { ExternalTableWriter, externalTableBounds, readExternalTable } from './lsm/table/external-table.ts';
 export type { Compression } from './lsm/table/sealed-block.ts';
 export { TableBuilder, type TableCollector, type TableOptions } from './lsm/table/table-builder.ts';
+export type { EntryVisitor } from './lsm/table/table-check.ts';
 export type { TableSummary } from './lsm/table/table-summary.ts';
 export { MemoryEngine } from './memory-engine.ts';
 export { type ReadCounts, readCounts } from './read-counts.ts';

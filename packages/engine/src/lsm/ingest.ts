@@ -4,13 +4,13 @@
  * Their entries carry no sequence of ours: the manifest gives every table one.
  */
 import { assert } from '@tessera/base';
-import type { Tasks } from '@tessera/env';
+import type { Disk, Tasks } from '@tessera/env';
 import { type ColumnFamily, EngineError, type ExternalTable } from '../kv-engine.ts';
 import { syncDirectory, syncFile, tableName } from './files.ts';
 import type { Health } from './health.ts';
 import type { ResolvedOptions } from './options.ts';
 import { Table } from './table/table.ts';
-import { TableCheck } from './table/table-check.ts';
+import { type EntryVisitor, TableCheck } from './table/table-check.ts';
 import type { TableSummary } from './table/table-summary.ts';
 import { filesOverlap, LEVELS, type TableFile, type Version, type VersionEdit } from './version/version.ts';
 
@@ -25,6 +25,7 @@ export interface IngestionContext {
 
 /** Read and looked through before others run: a fraction of a millisecond. */
 const READ_CHUNK_BYTES = 256 * 1024;
+const BLOCKS_PER_READ = 64;
 const COPY_CHUNK_BYTES = 1024 * 1024;
 
 interface Prepared {
@@ -90,41 +91,56 @@ export class Ingestion {
     const stat = await options.disk.stat(path);
     if (stat === undefined) throw new EngineError('KV:Engine:Invalid', `${path}: no such table to ingest`);
     if (checked?.sizeBytes === stat.sizeBytes) return checked;
-    const table = new Table(options.disk, path, stat.sizeBytes);
-    try {
-      return await this.#scan(table);
-    } finally {
-      await table.close();
-    }
-  }
-
-  async #scan(table: Table): Promise<TableSummary> {
-    const { options, health } = this.#context;
-    const { index } = await table.loadMeta();
-    const check = new TableCheck(table);
-    const blocksAtOnce = Math.max(1, Math.floor(READ_CHUNK_BYTES / options.blockBytes));
-    let room: Uint8Array = new Uint8Array(0);
-    for (let first = 0; first < index.separators.length; ) {
-      const read = await table.loadRun(
-        first,
-        table.lastWithin(first, first + blocksAtOnce - 1, READ_CHUNK_BYTES),
-        room,
-      );
-      first += read.blocks.length;
-      for (const block of read.blocks) check.add(block);
-      room = read.room;
+    return await scanFile(new Table(options.disk, path, stat.sizeBytes), async () => {
       await new Promise<void>((resolve) => options.tasks.defer(resolve));
-      health.check();
-    }
-    return summaryOf(table, check);
+      this.#context.health.check();
+    });
   }
 }
 
+/** Verifies every block of `table` and closes it. `pause` is awaited after each chunk. */
+async function scanFile(table: Table, pause: () => Promise<void>, visit?: EntryVisitor): Promise<TableSummary> {
+  try {
+    const { index } = await table.loadMeta();
+    const check = new TableCheck(table, index.separators, visit);
+    let room: Uint8Array = new Uint8Array(0);
+    for (let first = 0; first < index.separators.length; ) {
+      const last = table.lastWithin(first, first + BLOCKS_PER_READ - 1, READ_CHUNK_BYTES);
+      const read = await table.loadRun(first, last, room);
+      first += read.blocks.length;
+      for (const block of read.blocks) check.add(block);
+      room = read.room;
+      await pause();
+    }
+    return summaryOf(table, check);
+  } finally {
+    await table.close();
+  }
+}
+
+/** Like {@link checkTable}, for an SST file on disk. */
+export async function checkTableFile(
+  disk: Disk,
+  path: string,
+  tasks: Tasks,
+  visit?: EntryVisitor,
+): Promise<TableSummary> {
+  const stat = await disk.stat(path);
+  if (stat === undefined) throw new EngineError('KV:Engine:Invalid', `${path}: no such table to ingest`);
+  const pause = (): Promise<void> => new Promise((resolve) => tasks.defer(resolve));
+  return await scanFile(new Table(disk, path, stat.sizeBytes), pause, visit);
+}
+
 /**
- * What the table holds whose file is `bytes`, which must not change meanwhile; `path` is for errors. Rejects as an ingestion would: a damaged
- * table, keys out of order, what only its old engine could read.
+ * Verifies the SST file in `bytes`, which must not change meanwhile, and summarizes it. `path` is for error messages.
+ * Rejects a file that an ingestion would reject: a corrupt one, one with keys out of order, or an unsupported format.
  */
-export async function checkTable(bytes: Uint8Array, path: string, tasks: Tasks): Promise<TableSummary> {
+export async function checkTable(
+  bytes: Uint8Array,
+  path: string,
+  tasks: Tasks,
+  visit?: EntryVisitor,
+): Promise<TableSummary> {
   const read = async (target: Uint8Array, position: number): Promise<number> => {
     const found = bytes.subarray(position, position + target.length);
     target.set(found);
@@ -132,7 +148,7 @@ export async function checkTable(bytes: Uint8Array, path: string, tasks: Tasks):
   };
   const table = new Table({ open: async () => ({ path, read, close: async () => {} }) }, path, bytes.length);
   const { index } = await table.loadMeta();
-  const check = new TableCheck(table);
+  const check = new TableCheck(table, index.separators, visit);
   let slice = READ_CHUNK_BYTES;
   for (let i = 0; i < index.separators.length; i++) {
     for (const block of table.blocksOf(bytes, i, i)) check.add(block);

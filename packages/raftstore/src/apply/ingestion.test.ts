@@ -147,6 +147,22 @@ test('ingest: a follower that lacks a table stops, and takes the state of its le
   await stores.close();
 });
 
+test('ingest: a region recovers when the SST file is missing on one follower and corrupt on the other', async () => {
+  const cluster = await Cluster.open();
+  const { stores } = cluster;
+  const leaderId = cluster.storeOf(cluster.leader);
+  const corrupt = (leaderId % 3) + 1;
+  const meta = await cluster.bring('t', [['a', '1']], [leaderId, corrupt]);
+  const file = await must(cluster.disks.get(corrupt), 'a disk').open('/t', 'read-write');
+  await file.write(utf8('rot'), 3);
+  await file.close();
+  assert.equal(await cluster.ingest(meta), undefined);
+  await stores.advance(5000);
+  assert.equal(await stores.put(cluster.leader, [[utf8('b'), utf8('2')]]), undefined);
+  assert.deepEqual(await cluster.everywhere('a'), ['1', '1', '1']);
+  await stores.close();
+});
+
 test('ingest: a damaged table stops its member and nobody else, though tables of other regions go in with it', async () => {
   const cluster = await Cluster.open({ count: 1, regions: 1 });
   const { stores } = cluster;

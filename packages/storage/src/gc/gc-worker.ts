@@ -30,6 +30,8 @@ export interface GcConfig {
   maxWriteBytesPerSec: number;
   /** Compactions collect: regions are not walked. `gc.enable-compaction-filter`. */
   compactionFilter: boolean;
+  /** While set, no version is deleted. This is the effect of a negative `gc.ratio-threshold`. */
+  isPaused?: boolean;
 }
 
 export interface GcWorkerOptions {
@@ -144,6 +146,7 @@ export class GcWorker {
       if ('failure' in read) return read.failure.regionError ?? read.failure.error;
       let rest = read.found.keys;
       while (rest.length > 0) {
+        while (config.isPaused === true) await sleep(clock, POLL_MS, this.#stop.signal);
         const step = await this.#collectKeys(walk, rest, safePoint);
         if (step.failure !== undefined) return step.failure;
         rest = rest.slice(step.done);

@@ -30,3 +30,10 @@ export function maxKeyBytes(config: StoreConfig): number {
   const bytes = config['storage.max-key-size'];
   return config['storage.kv-engine'] === 'lmdb' ? Math.min(bytes, LMDB_USER_KEY_BYTES_MAX) : bytes;
 }
+
+const LMDB_KEY_BYTES_MAX = 1977;
+
+/** The longest data key that the engine can store, including its prefix and timestamp. */
+export function engineKeyBytesMax(config: StoreConfig): number {
+  return config['storage.kv-engine'] === 'lmdb' ? LMDB_KEY_BYTES_MAX : Number.POSITIVE_INFINITY;
+}

@@ -189,6 +189,11 @@ export const ITEMS = {
     ...ONLINE,
   }),
 
+  'gc.ratio-threshold': float(
+    1.1,
+    'A negative value pauses all garbage collection, as BR requires during a point-in-time restore. Any other value enables it.',
+    { min: -1_000_000, ...ONLINE },
+  ),
   'gc.batch-keys': integer(512, 'keys of one write of garbage collection', { min: 1, max: 65_536, ...ONLINE }),
   'gc.enable-compaction-filter': flag(true, 'compactions drop versions below the GC safe point', ONLINE),
   'gc.max-write-bytes-per-sec': size(0, 'limit of what garbage collection writes; 0: none', { min: 0, ...ONLINE }),

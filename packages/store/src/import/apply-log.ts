@@ -1,6 +1,6 @@
 /**
- * ImportSST/Apply: changes of a log backup are written to one region, through raft like any other write (`do_apply` of TiKV's `sst_service.rs`). Versions
- * keep their timestamps, so what is applied twice changes nothing.
+ * ImportSST/Apply writes the changes of a log backup to one region, through raft like any other write (`do_apply` in
+ * TiKV's `sst_service.rs`). Versions keep their timestamps, so applying a file twice has no further effect.
  */
 import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
 import { dataKey, decodeWriteRecord, encodeWriteRecord, LogEventCursor, timestampOfKey } from '@tessera/codec';
@@ -11,34 +11,36 @@ import type { ApplyRequest, KVMeta, RangeInit, RewriteRule } from '@tessera/prot
 import type { Context } from '@tessera/proto/kvrpcpb';
 import { EMPTY_CONTEXT, type RaftKv, type RegionError } from '@tessera/storage';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
+import { type RecordRules, recordValidator } from './sst-validation.ts';
 
-/** A raft entry takes several times as much. */
+/** The size of one write, well below the maximum size of a raft entry. */
 const BATCH_BYTES = 1024 * 1024;
-/** Tells followers of changes that no user made this one (`TXN_SOURCE_LIGHTNING_PHY_IMPORT_MASK`). */
+/** Marks a change as imported for change feeds (`TXN_SOURCE_LIGHTNING_PHY_IMPORT_MASK`). */
 const IMPORTED = 1 << 16;
-/** A longer prefix is that of a table: there every key must have it. */
+/** A longer prefix identifies a TiDB table, and every key of the file must then have it. */
 const KEYSPACE_PREFIX_BYTES = 4;
 
 export interface ApplyWorld {
-  /** Where external storage in directories lies. */
+  /** The disk of `local://` storage, which does not use the store's encryption. */
   readonly outside: Disk;
   readonly clock: Clock;
   readonly kv: RaftKv;
+  readonly rules: RecordRules;
   readonly throttle: (bytes: number) => Promise<void>;
   readonly background: BackgroundMetrics;
 }
 
-/** The region does not take it: the client looks the region up again. */
+/** The write failed with a region error. The client looks the region up again and retries. */
 export class RegionRefused extends Error {
   readonly error: RegionError;
 
   constructor(error: RegionError) {
-    super(error.message ?? 'the region refuses the write');
+    super(error.message ?? 'the region rejected the write');
     this.error = error;
   }
 }
 
-/** First and last key that was written; undefined: none. */
+/** Returns the first and last key that were written, or undefined if there are none. */
 export async function applyLog(world: ApplyWorld, request: ApplyRequest): Promise<RangeInit | undefined> {
   const { metas, rewriteRules, meta, rewriteRule, storageBackend, cipherInfo, context } = request;
   const { background, clock } = world;
@@ -74,6 +76,7 @@ class LogWriter {
   async add(events: Uint8Array, file: KVMeta, rule: RewriteRule | undefined): Promise<void> {
     const { startTs, restoreTs, startKey, endKey, isDelete } = file;
     const cf = file.cf === 'write' ? CF.write : CF.default;
+    const validate = recordValidator(this.#world.rules, cf);
     const cursor = new LogEventCursor(events);
     while (cursor.next()) {
       const key = moved(cursor.key, rule);
@@ -83,8 +86,10 @@ class LogWriter {
       if (endKey.length > 0 && compareBytes(key, endKey) >= 0) continue;
       const value = cf === CF.write && !isDelete ? imported(cursor.value) : cursor.value;
       if (value === undefined || (value.length === 0 && !isDelete)) continue;
-      if (isDelete) this.#batch.delete(cf, dataKey(key));
-      else this.#batch.put(cf, dataKey(key), value);
+      const stored = dataKey(key);
+      validate(stored, stored.length, !isDelete, value, 0, value.length);
+      if (isDelete) this.#batch.delete(cf, stored);
+      else this.#batch.put(cf, stored, value);
       if (this.#first === undefined || compareBytes(key, this.#first) < 0) this.#first = key.slice();
       if (compareBytes(key, this.#last) > 0) this.#last = key.slice();
       if (this.#batch.sizeBytes >= BATCH_BYTES) await this.#write();
@@ -112,7 +117,7 @@ class LogWriter {
   }
 }
 
-/** Undefined: it is of another keyspace than the one that is moved. Regions, and so files, may have several. */
+/** Applies the rewrite rule. Returns undefined for a key of another keyspace, because a file may span several. */
 function moved(key: Uint8Array, rule: RewriteRule | undefined): Uint8Array | undefined {
   const { oldKeyPrefix = EMPTY_BYTES, newKeyPrefix = EMPTY_BYTES } = rule ?? {};
   const hasPrefix = compareBytes(key.subarray(0, oldKeyPrefix.length), oldKeyPrefix) === 0;
@@ -123,7 +128,7 @@ function moved(key: Uint8Array, rule: RewriteRule | undefined): Uint8Array | und
     : concatBytes(newKeyPrefix, key.subarray(oldKeyPrefix.length));
 }
 
-/** Undefined: a record that no read finds, and that might hide one. */
+/** Marks a write record as imported. Returns undefined for lock and rollback records, which could hide a version. */
 function imported(value: Uint8Array): Uint8Array | undefined {
   const write = decodeWriteRecord(value);
   if (write.kind !== 'put' && write.kind !== 'delete') return undefined;

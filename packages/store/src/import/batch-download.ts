@@ -1,21 +1,22 @@
 /**
- * ImportSST/BatchDownload: several tables of a backup become one that a region can ingest. BatchDownloadLatestMVCC: of each key only the newest version,
- * with its value, so that the history of a log backup's tables need not be loaded (`download_files_ext_*` of TiKV's importer).
+ * ImportSST/BatchDownload merges several SST files of a backup into one that a region can ingest. BatchDownloadLatestMVCC
+ * keeps only the newest version of each key, so that the history in a compacted log backup is not loaded. These
+ * correspond to `download_files_ext_*` in TiKV's importer.
  */
 import { compareBytes, EMPTY_BYTES } from '@tessera/base';
-import { columnFamilyByName, type ExternalTable } from '@tessera/engine';
+import type { ExternalTable } from '@tessera/engine';
 import { type DownloadRequest, DownloadRequestType, type RangeInit, SSTMeta } from '@tessera/proto/import_sstpb';
-import { type DownloadWorld, fetchTable, rewriteTables } from './download.ts';
+import { type DownloadWorld, downloadError, fetchTable, rewriteTables } from './download.ts';
 import { ImportError } from './import-error.ts';
-import type { NewTable } from './import-files.ts';
+import { columnFamilyOf, type NewTable } from './import-files.ts';
 
-/** The first and last key that is here now, and the tables that have them. */
+/** The first and last key that were stored, and the files that contain them. */
 export interface BatchDownloaded {
   readonly range: RangeInit;
   readonly ssts: readonly SSTMeta[];
 }
 
-/** Undefined: nothing of them lies in the region. */
+/** Returns undefined if no key of the files belongs to the region. */
 export async function batchDownload(
   world: DownloadWorld,
   request: DownloadRequest,
@@ -27,25 +28,26 @@ export async function batchDownload(
   const tables: NewTable[] = [];
   const fetched: (ExternalTable & { readonly name: string })[] = [];
   try {
-    for (const output of outputs) tables.push(await world.files.create(output));
+    for (const output of outputs) tables.push(await world.files.create(output, { replace: true }));
     for (const [name, source] of request.ssts) {
       const path = `${tables[0]?.path}.${fetched.length}.fetched`;
-      fetched.push({ cf: columnFamilyByName(source.cfName) ?? 0, path, name });
+      fetched.push({ cf: columnFamilyOf(source), path, name });
       await fetchTable(world, request, name, source, path).catch((error) => {
-        throw new ImportError(`Cannot read ${name}: ${error instanceof Error ? error.message : error}`);
+        throw downloadError(name, error);
       });
     }
     const rewritten = await rewriteTables(world, copy(request, { sst: meta }), {
       way: latest ? 'latest' : 'all',
       tables: fetched,
-      outputs: tables.map(({ path }, i) => ({ path, cf: columnFamilyByName(outputs[i]?.cfName ?? '') ?? 0 })),
+      outputs: tables.map(({ path }, i) => ({ path, cf: columnFamilyOf(outputs[i] as SSTMeta) })),
     });
     if (rewritten === undefined) return undefined;
     const ssts: SSTMeta[] = [];
     for (const [i, table] of tables.slice(0, rewritten.tables).entries()) {
-      const length = (await world.disk.stat(table.path))?.sizeBytes ?? 0;
-      await table.keep();
-      ssts.push(copy(outputs[i] as SSTMeta, { length }));
+      const output = outputs[i] as SSTMeta;
+      const validated = await world.validator.validateFile(table.path, columnFamilyOf(output));
+      await table.keep(validated);
+      ssts.push(copy(output, { length: validated.summary.sizeBytes }));
     }
     return { range: rewritten.range, ssts };
   } finally {
@@ -58,7 +60,7 @@ function copy<T extends object>(message: T, changes: Partial<T>): T {
   return Object.assign(Object.create(Object.getPrototypeOf(message)), message, changes);
 }
 
-/** What the tables have in common, over the range of all. */
+/** Returns the metadata that all files share, with a range that covers all of them. */
 function commonMeta(request: DownloadRequest, latest: boolean): SSTMeta {
   const { sst = new SSTMeta(), ssts, requestType, rewriteRule } = request;
   if (ssts.size === 0) {

@@ -1,28 +1,44 @@
 /**
- * Removes imported tables that nobody will ingest any more: those of a region that has changed since, or that is not here, and those that
- * lie around for a day. An entry of raft that needs one may be applied again after a crash, so the engine writes down first how far it is.
+ * Removes imported SST files that will not be ingested: those of a region that has changed or left this store, those
+ * that a client has abandoned, and those that a repeated download has replaced.
+ *
+ * A file must outlive every raft entry that refers to it, including an entry that is applied again after a crash. So a
+ * file is removed only after its region has applied its whole log, and a file that was ingested only after a flush.
  */
 import { describeError, type Logger } from '@tessera/base';
-import type { Clock, Timer } from '@tessera/env';
+import { type Clock, sleep, type Timer } from '@tessera/env';
+import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import type { ImportFiles, KeptTable } from './import-files.ts';
-import type { TableRooms } from './table-rooms.ts';
+import type { SstBufferPool } from './sst-buffer-pool.ts';
 
-const DAY_MS = 24 * 60 * 60 * 1000;
+/** A file is abandoned after this many cleanup intervals, by default one hour. Clients ingest within minutes. */
+const ABANDONED_INTERVALS = 6;
+/** How long a region is given to apply its log. If it needs longer, the file is left for the next run. */
+const APPLY_POLL_MS = 50;
+const APPLY_POLLS = 20;
+
+/** The state of a region's replica on this store. */
+interface Replica {
+  readonly region: Region;
+  readonly applied: number;
+  readonly raft: { readonly lastIndex: number };
+}
 
 export interface CleanUpOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly files: ImportFiles;
-  readonly rooms: TableRooms;
-  /** As it was applied here; undefined: not here. */
-  regionOf(regionId: number): Region | undefined;
+  readonly buffers: SstBufferPool;
+  /** Returns undefined if the region has no replica on this store. */
+  replicaOf(regionId: number): Replica | undefined;
+  isDiskFull(): boolean;
   flush(): Promise<void>;
 }
 
 export class CleanUp {
   /** `raftstore.cleanup-import-sst-interval` */
-  intervalMs: number;
+  readonly #intervalMs: number;
   readonly #options: CleanUpOptions;
   #timer: Timer | undefined;
   #closed = false;
@@ -30,39 +46,65 @@ export class CleanUp {
 
   constructor(options: CleanUpOptions, intervalMs: number) {
     this.#options = options;
-    this.intervalMs = intervalMs;
+    this.#intervalMs = intervalMs;
     this.#arm();
   }
 
   #arm(): void {
     if (this.#closed) return;
-    this.#timer = this.#options.clock.setTimer(this.intervalMs, () => {
-      this.#running = this.run()
+    this.#timer = this.#options.clock.setTimer(this.#intervalMs, () => {
+      this.#running = this.#run()
         .catch((error) =>
-          this.#options.log.warn?.('imported tables were not looked through', { error: describeError(error) }),
+          this.#options.log.warn?.('failed to clean up imported SST files', { error: describeError(error) }),
         )
         .then(() => this.#arm());
     });
   }
 
-  async run(): Promise<void> {
-    const { clock, files, rooms, flush, log } = this.#options;
-    rooms.shrink();
+  async #run(): Promise<void> {
+    const { clock, files, buffers, flush, log } = this.#options;
+    buffers.shrink();
     const nowMs = clock.wallMs();
     const stale = (await files.list()).filter((table) => this.#isStale(table, nowMs - table.modifiedMs));
-    if (stale.length === 0 || this.#closed) return;
-    await flush();
-    for (const table of stale) await files.remove(table);
-    log.info?.('removed imported tables that nobody ingested', { tables: stale.length });
+    const applied = await Promise.all(stale.map(({ meta }) => this.#awaitApplied(meta.regionId)));
+    const unused = stale.filter((_, i) => applied[i]).map(({ meta }) => meta);
+    const ingested = new Set(unused.filter((meta) => files.wasIngested(meta)));
+    if (unused.length === 0 || this.#closed) return;
+    // Files that were never ingested go first, because the flush may need their space.
+    for (const meta of unused) await files.removeUnused(meta);
+    if (ingested.size > 0) {
+      await flush();
+      files.release([...ingested]);
+    }
+    log.info?.('removed stale imported SST files', { files: unused.length });
+  }
+
+  /** Removes the files of an earlier download that the client has started again under another UUID. */
+  async removeReplaced(metas: readonly SSTMeta[]): Promise<void> {
+    for (const meta of metas) {
+      if (await this.#awaitApplied(meta.regionId)) await this.#options.files.removeUnused(meta);
+    }
+  }
+
+  /** Resolves to true once the region has applied every entry that is in its log now, or to false on a timeout. */
+  async #awaitApplied(regionId: number): Promise<boolean> {
+    const { clock, replicaOf } = this.#options;
+    const lastIndex = replicaOf(regionId)?.raft.lastIndex ?? 0;
+    for (let poll = 0; poll < APPLY_POLLS && !this.#closed; poll++) {
+      if ((replicaOf(regionId)?.applied ?? lastIndex) >= lastIndex) return true;
+      await sleep(clock, APPLY_POLL_MS);
+    }
+    return false;
   }
 
   #isStale({ meta }: KeptTable, ageMs: number): boolean {
-    // The region may come here with a split or a snapshot that is under way.
-    if (ageMs < this.intervalMs) return false;
-    const region = this.#options.regionOf(meta.regionId);
-    const [known, own] = [region?.regionEpoch, meta.regionEpoch];
-    if (known === undefined || own === undefined) return true;
-    return known.version > own.version || known.confVer > own.confVer || ageMs > DAY_MS;
+    // The region may be about to arrive through a split or a snapshot.
+    if (ageMs < this.#intervalMs) return false;
+    const { replicaOf, isDiskFull } = this.#options;
+    const [current, wanted] = [replicaOf(meta.regionId)?.region.regionEpoch, meta.regionEpoch];
+    if (current === undefined || wanted === undefined) return true;
+    if (current.version > wanted.version || current.confVer > wanted.confVer) return true;
+    return isDiskFull() || ageMs > ABANDONED_INTERVALS * this.#intervalMs;
   }
 
   async close(): Promise<void> {

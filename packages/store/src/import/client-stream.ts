@@ -1,16 +1,16 @@
-/** A call to which the client sends much: its messages are worked on one after another, and the client is held back while they wait. */
-import { describeError } from '@tessera/base';
+/** A client-streaming call. Messages are processed in order, and a backlog applies backpressure to the client. */
 import { GrpcError, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
+import { statusMessage } from './import-error.ts';
 
-/** Bytes that wait: a few messages, so that network, loop and disk are all busy. */
+/** The maximum backlog. A few messages are enough to keep the network, the event loop and the disk busy. */
 const WAITING_BYTES_MAX = 8 * 1024 * 1024;
 
 export interface StreamWork {
-  /** The bytes are borrowed until it resolves; undefined: it is done. */
+  /** The bytes are borrowed until the promise resolves. Returns undefined if there is nothing to wait for. */
   message(bytes: Uint8Array): Promise<void> | undefined;
-  /** The client has sent everything: answers the call. */
+  /** Called when the client has sent everything. Sends the response. */
   finish(): Promise<void>;
-  /** After a failure, or when the client went away: nothing else follows. */
+  /** Called after a failure or a cancellation. No other method is called afterwards. */
   abandon(): Promise<void>;
 }
 
@@ -20,11 +20,11 @@ export class ClientStream implements StreamReceiver {
   readonly #onEnd: (isOk: boolean) => void;
   #waitingBytes = 0;
   #last: Promise<void> = Promise.resolve();
-  /** Steps that are not done. */
+  /** The number of steps that have not completed. */
   #waitingSteps = 0;
   #over = false;
 
-  /** `onEnd`: exactly once, when nothing is done any more. */
+  /** `onEnd` is called exactly once, after all work has stopped. */
   constructor(call: ServerCall, work: StreamWork, onEnd: (isOk: boolean) => void) {
     this.#call = call;
     this.#work = work;
@@ -46,11 +46,11 @@ export class ClientStream implements StreamReceiver {
     });
   }
 
-  /** Undefined: it is done. */
+  /** Returns undefined if the message was processed synchronously. */
   #begin(bytes: Uint8Array): (() => Promise<void>) | undefined {
     try {
       const working = this.#work.message(bytes);
-      // Heard of in a moment.
+      // The caller awaits the promise and reports its failure.
       working?.catch(() => {});
       return working && (() => working);
     } catch (error) {
@@ -67,7 +67,7 @@ export class ClientStream implements StreamReceiver {
   }
 
   cancelled(): void {
-    this.#then(() => Promise.reject(new Error('the client went away')));
+    this.#then(() => Promise.reject(new Error('the client cancelled the call')));
   }
 
   #then(step: () => Promise<void>): void {
@@ -83,7 +83,7 @@ export class ClientStream implements StreamReceiver {
         this.#onEnd(false);
         if (!this.#call.closed) {
           const status = error instanceof GrpcError ? error.status : Status.UNKNOWN;
-          this.#call.finish(status, describeError(error));
+          this.#call.finish(status, statusMessage(error));
         }
       }
     });

@@ -17,7 +17,11 @@ async function fetched(bytes: Uint8Array, length: number): Promise<Uint8Array> {
   await file.write(createCipheriv('aes-256-ctr', KEY, IV).update(bytes), 0);
   await file.close();
   const world = {
-    ...{ disk, outside: disk, clock: { monotonicMs: () => 0 }, throttle: async () => {} },
+    disk,
+    outside: disk,
+    clock: { monotonicMs: () => 0 },
+    throttle: async () => {},
+    checkSpace: () => {},
     background: { storageAsked() {}, imports: { downloaded() {} } },
   } as unknown as DownloadWorld;
   const request = Object.assign(new DownloadRequest(), {

@@ -1,60 +1,73 @@
 /**
- * ImportSST/Download: a table of a backup comes from external storage to this store. Its keys get another prefix, or another timestamp, when the
- * client asks for that; then, or when only a part of the table lies in the region, it is written anew. TiKV's `do_download_ext` in
- * `components/sst_importer/src/sst_importer.rs`.
+ * ImportSST/Download fetches an SST file of a backup from external storage and validates it. The file is rewritten if the
+ * client requests another key prefix or timestamp, or if only part of it belongs to the region. This corresponds to
+ * `do_download_ext` in TiKV's `components/sst_importer/src/sst_importer.rs`.
  */
 import { createDecipheriv } from 'node:crypto';
-import { columnFamilyByName, type ExternalTable, externalTableBounds } from '@tessera/engine';
+import { EngineError, type ExternalTable, externalTableBounds } from '@tessera/engine';
 import type { Cancellation, Clock, Disk, Helpers, Memory } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
 import { DownloadRequest, type RangeInit, type SSTMeta } from '@tessera/proto/import_sstpb';
 import { cipherOf } from '../backup/backup-table.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
-import { ImportError } from './import-error.ts';
-import type { ImportFiles } from './import-files.ts';
+import { ImportError, isDiskFull } from './import-error.ts';
+import { columnFamilyOf, type ImportFiles } from './import-files.ts';
 import { Rewrite } from './rewrite.ts';
 import { job, type Rewriting, type Rewritten } from './rewrite-tables.ts';
+import type { SstValidator } from './sst-validation.ts';
 
-/** A restore has many downloads under way, of some 100 MiB each. */
+/** Files are fetched in chunks, because a restore runs many downloads of about 100 MiB at the same time. */
 const PIECE_BYTES = 4 * 1024 * 1024;
 
 export interface DownloadWorld {
   readonly disk: Disk;
   readonly helpers: Helpers;
-  /** When the store stops. */
+  /** Cancelled when the store stops. */
   readonly cancellation: Cancellation;
-  /** Where external storage in directories lies. */
+  /** The disk of `local://` storage, which does not use the store's encryption. */
   readonly outside: Disk;
   readonly clock: Clock;
   readonly memory: Memory | undefined;
   readonly files: ImportFiles;
+  readonly validator: SstValidator;
+  /** Throws `DiskSpaceNotEnough` if the disk is full or almost full. */
+  readonly checkSpace: () => void;
   readonly throttle: (bytes: number) => Promise<void>;
   readonly background: BackgroundMetrics;
 }
 
-/** First and last key that are here now, without the prefix of data keys; undefined: none. */
+/** Returns the first and last key that were stored, without the data prefix, or undefined if there are none. */
 export async function download(world: DownloadWorld, request: DownloadRequest): Promise<RangeInit | undefined> {
   const { sst: meta, name } = request;
-  if (meta === undefined) throw new ImportError('a download names a table');
-  const table = await world.files.create(meta);
-  const fetched: ExternalTable = { cf: columnFamilyByName(meta.cfName) ?? 0, path: `${table.path}.fetched` };
+  if (meta === undefined) throw new ImportError('invalid Download request: the `sst` field is missing');
+  const table = await world.files.create(meta, { replace: true });
+  const fetched: ExternalTable = { cf: columnFamilyOf(meta), path: `${table.path}.fetched` };
   try {
     await fetchTable(world, request, name, meta, fetched.path);
     const fetchedMs = world.clock.monotonicMs();
     const range = await fit(world, request, fetched, table.path);
     world.background.imports.rewritten(world.clock.monotonicMs() - fetchedMs);
     if (range === undefined) await table.discard();
-    else await table.keep();
+    else await table.keep(await world.validator.validateFile(table.path, fetched.cf));
     return range;
   } catch (error) {
     await table.discard();
-    throw new ImportError(`Cannot read ${name}: ${error instanceof Error ? error.message : error}`);
+    throw downloadError(name, error);
   } finally {
     await world.disk.remove(fetched.path).catch(() => {});
   }
 }
 
-/** Makes the table at `path` of the fetched one. */
+/** Adds the name of the backup file to an error. */
+export function downloadError(name: string, error: unknown): unknown {
+  if (isDiskFull(error)) return error;
+  // Clients do not retry a file that is reported as corrupted.
+  const isCorrupt = error instanceof EngineError && ['KV:Engine:Corruption', 'KV:Engine:Invalid'].includes(error.code);
+  const reason = error instanceof Error ? error.message : error;
+  return new ImportError(`Cannot read ${name}: ${isCorrupt ? 'the file is corrupted: ' : ''}${reason}`);
+}
+
+/** Moves the fetched file to `path`, and rewrites it if necessary. */
 async function fit(
   world: DownloadWorld,
   request: DownloadRequest,
@@ -71,7 +84,7 @@ async function fit(
   return (await rewriteTables(world, request, { way: 'one', tables: [fetched], outputs }))?.range;
 }
 
-/** Undefined: no row lies in the region. */
+/** Returns undefined if no key belongs to the region. */
 export function rewriteTables(
   { disk, helpers, cancellation }: DownloadWorld,
   { sst, rewriteRule, requestType }: DownloadRequest,
@@ -81,9 +94,9 @@ export function rewriteTables(
   return helpers.run(job, { ...rewriting, request }, { disk, cancellation, answer: () => undefined });
 }
 
-/** The table of a backup as it was written there, decrypted. */
+/** Copies a file of a backup to `path` and decrypts it. */
 export async function fetchTable(
-  { disk, outside, clock, memory, throttle, background }: DownloadWorld,
+  { disk, outside, clock, memory, throttle, background, checkSpace }: DownloadWorld,
   { storageBackend, cipherInfo }: DownloadRequest,
   name: string,
   meta: SSTMeta,
@@ -103,7 +116,8 @@ export async function fetchTable(
   const file = await disk.open(path, 'create');
   try {
     for (let more = true; more; ) {
-      // One byte more tells whether the file goes on, without another request.
+      checkSpace();
+      // Reading one extra byte shows whether the file continues, without another request.
       const read = await storage.read(name, size, pieceBytes + 1);
       more = read.length > pieceBytes;
       const piece = read.subarray(0, pieceBytes);

@@ -1,9 +1,10 @@
-/** The calls of ImportSST that fetch files of a backup: its tables, and the changes of a log. */
+/** The ImportSST methods that read from external storage: Download, BatchDownload and Apply. */
 import type { Encoder, GrpcServerFace, ServerCall } from '@tessera/grpc';
 import * as sst from '@tessera/proto/import_sstpb';
 import { type ApplyWorld, applyLog, RegionRefused } from './apply-log.ts';
 import { batchDownload } from './batch-download.ts';
 import { type DownloadWorld, download } from './download.ts';
+import { DownloadAttempts } from './download-attempts.ts';
 import { errorMessage } from './import-error.ts';
 
 const { ImportSST } = sst;
@@ -11,9 +12,11 @@ const { ImportSST } = sst;
 type FetchWorld = ApplyWorld & DownloadWorld;
 
 export interface FetchOptions extends Omit<FetchWorld, 'throttle'> {
-  /** That of the speed limit as it is when a call comes. */
+  /** Returns a throttle for the speed limit that is in effect when a request arrives. */
   readonly throttle: () => FetchWorld['throttle'];
-  /** For metrics. */
+  /** Removes the files of a download that the client has repeated. */
+  readonly removeReplaced: (files: readonly sst.SSTMeta[]) => Promise<void>;
+  /** Called when a request has completed, for metrics. */
   readonly ended: (call: ServerCall, isOk: boolean) => void;
 }
 
@@ -22,13 +25,22 @@ export function registerFetches(server: GrpcServerFace, options: FetchOptions): 
     call.reply(type, response);
     options.ended(call, isOk);
   };
-  const begin = (call: ServerCall): FetchWorld => {
+  const attempts = new DownloadAttempts(options.removeReplaced);
+  const begin = async <T>(call: ServerCall, work: (world: FetchWorld) => Promise<T>): Promise<T> => {
     options.background.imports.began(call.path);
-    return { ...options, throttle: options.throttle() };
+    options.checkSpace();
+    return await work({ ...options, throttle: options.throttle() });
   };
   server.unary(ImportSST.Download, (call, bytes) => {
     const request = sst.DownloadRequest.decode(bytes.slice());
-    download(begin(call), request).then(
+    const stored = request.sst === undefined ? [] : [request.sst];
+    begin(call, (world) =>
+      attempts.run(
+        request,
+        () => download(world, request),
+        () => stored,
+      ),
+    ).then(
       (range) => done(call, sst.DownloadResponse, range === undefined ? { isEmpty: true } : { range }),
       (error) => done(call, sst.DownloadResponse, { error: errorMessage(error) }, false),
     );
@@ -39,7 +51,13 @@ export function registerFetches(server: GrpcServerFace, options: FetchOptions): 
   ] as const) {
     server.unary(method, (call, bytes) => {
       const request = sst.DownloadRequest.decode(bytes.slice());
-      batchDownload(begin(call), request, latest).then(
+      begin(call, (world) =>
+        attempts.run(
+          request,
+          () => batchDownload(world, request, latest),
+          (found) => found?.ssts ?? [],
+        ),
+      ).then(
         (found) => {
           const ssts = latest ? found?.ssts : undefined;
           done(call, sst.DownloadResponse, found === undefined ? { isEmpty: true } : { range: found.range, ssts });
@@ -50,7 +68,7 @@ export function registerFetches(server: GrpcServerFace, options: FetchOptions): 
   }
   server.unary(ImportSST.Apply, (call, bytes) => {
     const request = sst.ApplyRequest.decode(bytes.slice());
-    applyLog(begin(call), request).then(
+    begin(call, (world) => applyLog(world, request)).then(
       (range) => done(call, sst.ApplyResponse, { range }),
       (error) => {
         const storeError = error instanceof RegionRefused ? error.error : undefined;
@@ -59,6 +77,6 @@ export function registerFetches(server: GrpcServerFace, options: FetchOptions): 
       },
     );
   });
-  // Of files that `Apply` keeps for further calls: this store keeps none.
+  // TiKV caches the files that Apply reads. This store does not, so there is nothing to clear.
   server.unary(ImportSST.ClearFiles, (call) => call.reply(sst.ClearResponse, {}));
 }

@@ -1,10 +1,14 @@
-/** What importing clients hear of; texts are those of TiKV's `components/sst_importer/src/errors.rs`, on which they match. */
+/**
+ * Errors of the import service. Clients match on some messages, which therefore follow TiKV's
+ * `components/sst_importer/src/errors.rs`.
+ */
 import { describeError, TesseraError } from '@tessera/base';
+import { isNoSpace } from '@tessera/env';
 import type { ErrorInit } from '@tessera/proto/import_sstpb';
 
 export class ImportError extends TesseraError {
   override name = 'ImportError';
-  /** Of a store that is busy: come back after so long. */
+  /** If set, the store is busy and the client should retry after this many milliseconds. */
   readonly backoffMs: number | undefined;
 
   constructor(message: string, backoffMs?: number) {
@@ -13,9 +17,26 @@ export class ImportError extends TesseraError {
   }
 }
 
-/** As a field of an answer. */
+/** The disk is full or almost full, so the store accepts no imported data. */
+export class DiskSpaceNotEnough extends ImportError {
+  constructor() {
+    super('TiKV disk space is not enough.');
+  }
+}
+
+/** Whether the import was rejected for lack of space, or a write to the disk failed for that reason. */
+export function isDiskFull(error: unknown): boolean {
+  return error instanceof DiskSpaceNotEnough || isNoSpace(error);
+}
+
+/** The message of a gRPC status. TiKV puts the name of the error there, and its text into response fields. */
+export function statusMessage(error: unknown): string {
+  return isDiskFull(error) ? `DiskSpaceNotEnough: ${new DiskSpaceNotEnough().message}` : describeError(error);
+}
+
+/** The `error` field of a response. */
 export function errorMessage(error: unknown): ErrorInit {
-  const message = describeError(error);
+  const message = describeError(isDiskFull(error) ? new DiskSpaceNotEnough() : error);
   if (!(error instanceof ImportError) || error.backoffMs === undefined) return { message };
   return { message, storeError: { message, serverIsBusy: { reason: message, backoffMs: error.backoffMs } } };
 }

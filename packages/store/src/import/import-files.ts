@@ -1,36 +1,42 @@
 /**
- * Tables that clients bring for a later ingestion, in `{data-dir}/import`, under TiKV's names:
+ * The SST files that clients have sent for a later ingestion. They are stored in `{data-dir}/import` under TiKV's names:
  *
- *   .temp/NAME   being written; gone at the next start
- *   NAME         whole and on disk, until an entry of raft makes it a part of its region, or nobody can want it any more
- *   NAME = uuid_region_confVer_version_family_2.sst
+ *   .temp/NAME   being written; removed at the next start
+ *   NAME         validated and synced; kept until it has been ingested or is cleaned up
+ *   NAME = uuid_region_confVer_version_cf_2.sst
+ *
+ * A file is read again before it is used, because it may have been corrupted on disk since it was validated.
  */
 import { type Logger, toHex } from '@tessera/base';
-import { columnFamilyByName, type ExternalTable, type TableSummary } from '@tessera/engine';
+import { type ColumnFamily, columnFamilyByName, type ExternalTable, type TableSummary } from '@tessera/engine';
 import { type Disk, makeDurableDirectory } from '@tessera/env';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { ImportedTables } from '@tessera/raftstore';
 import { ImportError } from './import-error.ts';
+import { corruptFile, fileCrc32, type SstValidator, type ValidatedSst } from './sst-validation.ts';
 
 const TEMPORARY = '.temp';
 const SUFFIX = '.sst';
-/** In names since TiKV 6.5; older ones end before it. */
+/** The suffix of file names since TiKV 6.5. Older names have none. */
 const NAME_VERSION = 2;
 const UUID_BYTES = 16;
 
-/** A table that is being written. */
+/** An SST file that is being written. */
 export interface NewTable {
   readonly path: string;
-  /** It is complete and synced under `path`: from now on it can be ingested, without being read where `checked` says what it holds. */
-  keep(checked?: TableSummary): Promise<void>;
-  /** Removes what there is, unless it was kept. Never rejects. */
+  /** Makes the file available for ingestion. It must be complete, synced and validated. */
+  keep(validated: ValidatedSst): Promise<void>;
+  /** Removes the file unless it was kept. Never rejects. */
   discard(): Promise<void>;
 }
 
 export interface KeptTable {
   readonly meta: SSTMeta;
-  readonly path: string;
   readonly modifiedMs: number;
+}
+
+export function columnFamilyOf({ cfName }: SSTMeta): ColumnFamily {
+  return columnFamilyByName(cfName) ?? 0;
 }
 
 export function tableFileName(meta: SSTMeta, version = NAME_VERSION): string {
@@ -43,7 +49,7 @@ export function tableFileName(meta: SSTMeta, version = NAME_VERSION): string {
   return version === 1 ? `${name}${SUFFIX}` : `${name}_${version}${SUFFIX}`;
 }
 
-/** Undefined: no name of ours or TiKV's. */
+/** Returns undefined if `name` is not the name of an imported SST file. */
 function metaOfFile(name: string): SSTMeta | undefined {
   const match = /^([0-9a-f-]{36})_(\d+)_(\d+)_(\d+)_(default|write)(_\d+)?\.sst$/.exec(name);
   if (match === null) return undefined;
@@ -60,10 +66,16 @@ export class ImportFiles implements ImportedTables {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #log: Logger;
-  /** Names in `.temp`. */
+  /** The names of the files in `.temp`. */
   readonly #writing = new Set<string>();
-  /** What kept tables hold, by path, as far as this process has looked through them. */
-  readonly #checked = new Map<string, TableSummary>();
+  /** The files that this process has validated, by name. */
+  readonly #validated = new Map<string, ValidatedSst>();
+  /** The files of Ingest requests that are in progress. They must not be removed or replaced. */
+  readonly #pinned = new Set<string>();
+  /** The files that an applied raft entry refers to. They are removed once the applied index is durable. */
+  readonly #ingested = new Set<string>();
+  /** The files that are being removed. */
+  readonly #removing = new Set<string>();
   #closed = false;
 
   private constructor(disk: Disk, directory: string, log: Logger) {
@@ -79,45 +91,110 @@ export class ImportFiles implements ImportedTables {
     return new ImportFiles(disk, directory, log);
   }
 
-  /** Nothing is removed any more: the directory may be another store's. */
+  /** Stops removing files, because another process may take over the directory. */
   close(): void {
     this.#closed = true;
   }
 
-  /** Rejects when the table is here already, or is being written. */
-  async create(meta: SSTMeta): Promise<NewTable> {
+  /** Rejects if the file exists or is being written. With `replace`, an unused file of the same name is replaced. */
+  async create(meta: SSTMeta, { replace = false } = {}): Promise<NewTable> {
     const name = tableFileName(meta);
     const path = `${this.#directory}/${TEMPORARY}/${name}`;
     const kept = `${this.#directory}/${name}`;
     if (this.#writing.has(name)) throw new ImportError(`File "${path}" exists, cannot create SST upload cache`);
     this.#writing.add(name);
-    if ((await this.#disk.stat(kept)) !== undefined) {
+    try {
+      const isInUse = this.#pinned.has(name) || this.#ingested.has(name) || this.#removing.has(name);
+      if (isInUse || (!replace && (await this.#disk.stat(kept)) !== undefined)) {
+        throw new ImportError(`File "${kept}" exists, cannot create SST upload cache`);
+      }
+    } catch (error) {
       this.#writing.delete(name);
-      throw new ImportError(`File "${kept}" exists, cannot create SST upload cache`);
+      throw error;
     }
+    let isOpen = true;
     return {
       path,
-      keep: async (checked) => {
+      keep: async (validated) => {
+        // The file that is being replaced may have come into use meanwhile.
+        if (this.#pinned.has(name) || this.#ingested.has(name)) {
+          throw new ImportError(`File "${kept}" exists, cannot create SST upload cache`);
+        }
         await this.#disk.rename(path, kept);
+        this.#validated.set(name, validated);
         await this.#disk.syncDirectory(this.#directory);
-        if (checked !== undefined) this.#checked.set(kept, checked);
+        isOpen = false;
         this.#writing.delete(name);
       },
       discard: async () => {
-        if (!this.#writing.delete(name)) return;
-        await this.#remove(path);
+        if (!isOpen) return;
+        isOpen = false;
+        await this.#unlink(path);
+        this.#writing.delete(name);
       },
     };
   }
 
-  async has(meta: SSTMeta): Promise<boolean> {
-    return (await this.#find(meta)) !== undefined;
+  /** Protects the files from removal until the result is disposed. Returns undefined if one is pinned already. */
+  pin(metas: readonly SSTMeta[]): Disposable | undefined {
+    const names = metas.map((meta) => tableFileName(meta));
+    if (names.some((name) => this.#pinned.has(name))) return undefined;
+    for (const name of names) this.#pinned.add(name);
+    return {
+      [Symbol.dispose]: () => {
+        for (const name of names) this.#pinned.delete(name);
+      },
+    };
   }
 
-  async locate(meta: SSTMeta): Promise<ExternalTable> {
+  /** Whether a raft entry has used the file. It is about to be removed, so no further entry may refer to it. */
+  wasIngested(meta: SSTMeta): boolean {
+    return this.#ingested.has(tableFileName(meta));
+  }
+
+  /**
+   * Verifies a pinned file before its ingestion is proposed. Returns undefined if it is missing or was ingested before.
+   * A corrupt file is removed, so that the client can send it again, and the call rejects.
+   */
+  async verify(meta: SSTMeta, validator: SstValidator): Promise<TableSummary | undefined> {
+    const name = tableFileName(meta);
+    if (this.#ingested.has(name) || this.#removing.has(name) || this.#writing.has(name)) return undefined;
     const path = await this.#find(meta);
-    if (path === undefined) throw new ImportError(`the table ${tableFileName(meta)} is not on this store`);
-    return { cf: columnFamilyByName(meta.cfName) ?? 0, path, checked: this.#checked.get(path) };
+    if (path === undefined) return undefined;
+    try {
+      const unchanged = await this.#unchanged(name, path);
+      if (unchanged !== undefined) return unchanged;
+      const validated = await validator.validateFile(path, columnFamilyOf(meta));
+      this.#validated.set(name, validated);
+      return validated.summary;
+    } catch (error) {
+      if (error instanceof ImportError && !this.#ingested.has(name)) await this.#remove(meta);
+      throw error;
+    }
+  }
+
+  /**
+   * Called when a committed entry is applied. A rejection makes the replica request a snapshot from its leader. A file
+   * from before a restart has no summary, and the engine then verifies all of it.
+   */
+  async locate(meta: SSTMeta): Promise<ExternalTable> {
+    const name = tableFileName(meta);
+    this.#ingested.add(name);
+    const path = this.#removing.has(name) ? undefined : await this.#find(meta);
+    if (path === undefined) {
+      this.#ingested.delete(name);
+      throw new ImportError(`the SST file ${name} is missing on this store`);
+    }
+    return { cf: columnFamilyOf(meta), path, checked: await this.#unchanged(name, path) };
+  }
+
+  /** Returns the summary of a file that this process has validated, and rejects if the file has changed since. */
+  async #unchanged(name: string, path: string): Promise<TableSummary | undefined> {
+    const validated = this.#validated.get(name);
+    if (validated === undefined) return undefined;
+    const found = await fileCrc32(this.#disk, path);
+    if (found !== validated.crc32) throw corruptFile(path, `crc32 ${found}, expect ${validated.crc32}`);
+    return validated.summary;
   }
 
   async #find(meta: SSTMeta): Promise<string | undefined> {
@@ -129,35 +206,45 @@ export class ImportFiles implements ImportedTables {
   }
 
   release(metas: readonly SSTMeta[]): void {
-    for (const meta of metas) {
-      void this.#find(meta)
-        .then((path) => (path === undefined ? undefined : this.#remove(path)))
-        .catch(() => {});
-    }
+    for (const meta of metas) void this.#remove(meta).catch(() => {});
   }
 
   async list(): Promise<KeptTable[]> {
     const tables: KeptTable[] = [];
     for (const name of await this.#disk.list(this.#directory)) {
-      const path = `${this.#directory}/${name}`;
       const meta = metaOfFile(name);
-      const stat = meta === undefined ? undefined : await this.#disk.stat(path);
-      if (meta !== undefined && stat !== undefined) tables.push({ meta, path, modifiedMs: stat.modifiedMs });
+      const stat = meta === undefined ? undefined : await this.#disk.stat(`${this.#directory}/${name}`);
+      if (meta !== undefined && stat !== undefined) tables.push({ meta, modifiedMs: stat.modifiedMs });
     }
     return tables;
   }
 
-  async remove({ path }: KeptTable): Promise<void> {
-    await this.#remove(path);
+  /** Removes the file unless it is being written, proposed or ingested. */
+  async removeUnused(meta: SSTMeta): Promise<void> {
+    const name = tableFileName(meta);
+    if (!this.#pinned.has(name) && !this.#ingested.has(name) && !this.#writing.has(name)) await this.#remove(meta);
   }
 
-  async #remove(path: string): Promise<void> {
+  async #remove(meta: SSTMeta): Promise<void> {
+    const name = tableFileName(meta);
+    if (this.#removing.has(name)) return;
+    this.#removing.add(name);
+    try {
+      const path = await this.#find(meta);
+      if (path !== undefined) await this.#unlink(path);
+    } finally {
+      this.#validated.delete(name);
+      this.#ingested.delete(name);
+      this.#removing.delete(name);
+    }
+  }
+
+  async #unlink(path: string): Promise<void> {
     if (this.#closed) return;
-    this.#checked.delete(path);
     try {
       if ((await this.#disk.stat(path)) !== undefined) await this.#disk.remove(path);
     } catch (error) {
-      this.#log.warn?.('an imported table stays though nobody needs it', { path, error });
+      this.#log.warn?.('failed to remove an imported SST file', { path, error });
     }
   }
 }

@@ -1,57 +1,46 @@
 /**
- * import_sstpb.ImportSST: bulk loads by tables, as TiDB Lightning and BR drive them. Tables come to every member of a region (Upload, Write,
- * Download), then its leader is told to ingest them.
+ * The import_sstpb.ImportSST service, which TiDB Lightning and BR use for bulk loads. The client sends SST files to every
+ * replica of a region (Upload, Write, Download) and then requests the leader to ingest them.
  */
 import { describeError, type Logger } from '@tessera/base';
 import { LsmEngine, runRead } from '@tessera/engine';
-import type { Clock, Disk, Tasks } from '@tessera/env';
+import type { Clock, Tasks } from '@tessera/env';
 import { type GrpcServerFace, PushedStream, type ServerCall, Status } from '@tessera/grpc';
 import * as sst from '@tessera/proto/import_sstpb';
 import type { Context } from '@tessera/proto/kvrpcpb';
-import type { Region } from '@tessera/proto/metapb';
 import { RateLimiter } from '@tessera/raftstore';
-import { EMPTY_CONTEXT, type StorageApi } from '@tessera/storage';
-import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
+import { EMPTY_CONTEXT } from '@tessera/storage';
 import { ClientStream, type StreamWork } from './client-stream.ts';
-import type { DownloadWorld } from './download.ts';
 import { duplicatesFrom, findDuplicates } from './duplicates.ts';
-import { registerFetches } from './fetches.ts';
+import { type FetchOptions, registerFetches } from './fetches.ts';
 import { errorMessage, ImportError } from './import-error.ts';
-import type { ImportFiles } from './import-files.ts';
 import { ImportMode, SpeedLimits, Suspension } from './import-mode.ts';
 import { type IngestOptions, Ingests } from './ingest.ts';
 import { type PairTables, RawTables, TxnTables } from './pair-tables.ts';
 import { holdRegion } from './region-read.ts';
-import type { TableRooms } from './table-rooms.ts';
+import type { SstBufferPool } from './sst-buffer-pool.ts';
 import { Upload } from './upload.ts';
 
 const { ImportSST } = sst;
 
 export interface ImportServiceOptions
   extends Omit<IngestOptions, 'level0FilesMax'>,
-    Pick<DownloadWorld, 'helpers' | 'cancellation' | 'memory'> {
+    Omit<FetchOptions, 'kv' | 'throttle' | 'ended'> {
   readonly clock: Clock;
   readonly tasks: Tasks;
   readonly log: Logger;
-  readonly background: BackgroundMetrics;
-  /** Where backups in directories lie: not encrypted as this store's own files are. */
-  readonly outside: Disk;
-  readonly files: ImportFiles;
-  readonly rooms: TableRooms;
-  readonly api: StorageApi;
+  readonly buffers: SstBufferPool;
   /** `import.import-mode-timeout` */
   readonly modeTimeoutMs: number;
   /** `storage.flow-control.l0-files-threshold` */
   level0FilesMax(): number;
-  /** Import mode begins or ends. */
+  /** Called when the store enters or leaves import mode. */
   modeChanged(isImporting: boolean): void;
-  /** As it was applied here; undefined: not here. */
-  regionOf(regionId: number): Region | undefined;
-  /** Why the region takes no tables now, in words. */
+  /** Returns the reason why the region currently accepts no SST files, if there is one. */
   refusalOf(regionId: number): string | undefined;
-  /** They are data now. Resolves before the client is told; the answer says what is missing still, so that it loads them again. */
+  /** Called after an ingestion, before the response. A returned message fails the request, so the client loads again. */
   ingested(regionId: number, tables: readonly sst.SSTMeta[]): Promise<string | undefined>;
-  /** Calls that a stopping store does not wait for. */
+  /** The calls that a stopping store does not wait for. */
   readonly streams: { add(call: ServerCall): void; delete(call: ServerCall): void };
 }
 
@@ -114,7 +103,7 @@ export class ImportService {
     return async (size) => limiter?.take(size);
   }
 
-  /** One for all downloads under one limit. */
+  /** All downloads share one limiter until the limit changes. */
   #limiter(bytesPerSec: number): RateLimiter | undefined {
     if (bytesPerSec !== this.#limited.bytesPerSec) {
       const limiter = bytesPerSec === 0 ? undefined : new RateLimiter(this.#options.clock, bytesPerSec);
@@ -150,15 +139,15 @@ export class ImportService {
         call.reply(sst.SetDownloadSpeedLimitResponse, {});
       });
     });
-    // Hints about where compactions cut tables: ours never join what a region's border parts.
+    // These are hints about where compactions should split their output. The engine does not need them.
     server.unary(ImportSST.AddForcePartitionRange, (call) => call.reply(sst.AddPartitionRangeResponse, {}));
     server.unary(ImportSST.RemoveForcePartitionRange, (call) => call.reply(sst.RemovePartitionRangeResponse, {}));
   }
 
   #registerTables(server: GrpcServerFace): void {
-    const { disk, files, clock, api, tasks, rooms } = this.#options;
-    const pairs = { disk, files, api, wallMs: () => clock.wallMs() };
-    const upload = { disk, files, tasks, rooms };
+    const { disk, files, clock, api, validator, buffers } = this.#options;
+    const pairs = { disk, files, validator, api, wallMs: () => clock.wallMs() };
+    const upload = { disk, files, validator, buffers };
     server.stream(ImportSST.Upload, (call) => this.#stream(call, new Upload(call, upload)));
     server.stream(ImportSST.Write, (call) => {
       const open = async (bytes: Uint8Array): Promise<PairTables<sst.WriteBatch>> => {
@@ -201,10 +190,18 @@ export class ImportService {
   }
 
   #stream(call: ServerCall, work: StreamWork): ClientStream {
-    const { streams } = this.#options;
+    const { streams, checkSpace } = this.#options;
     streams.add(call);
     this.#options.background.imports.began(call.path);
-    return new ClientStream(call, work, (isOk) => {
+    const guarded: StreamWork = {
+      message: (bytes) => {
+        checkSpace();
+        return work.message(bytes);
+      },
+      finish: () => work.finish(),
+      abandon: () => work.abandon(),
+    };
+    return new ClientStream(call, guarded, (isOk) => {
       streams.delete(call);
       this.#ended(call, isOk);
     });
@@ -214,7 +211,7 @@ export class ImportService {
     for (const { totalKvs, totalBytes } of metas) this.#options.background.imports.written(type, totalKvs, totalBytes);
   }
 
-  /** The client has the region from PD: a member that is behind catches up, one that is ahead makes the client look again. */
+  /** The client retries if this replica lags behind its epoch, and looks the region up again if the replica is ahead. */
   #checkRegion({ regionId, regionEpoch: asked }: sst.SSTMeta): void {
     const own = this.#options.regionOf(regionId)?.regionEpoch;
     const retry = { new: 'please retry write later', old: 'please rescan region later' };
@@ -239,19 +236,23 @@ export class ImportService {
       }
       const regionId = context?.regionId ?? 0;
       const refusal = this.#options.refusalOf(regionId);
-      const error =
-        refusal === undefined ? await this.#ingests.ingest(context ?? EMPTY_CONTEXT, metas) : { message: refusal };
-      if (error === undefined) {
-        const { background, clock } = this.#options;
-        const sizes = metas.map(({ length }) => length);
-        background.imports.ingested(sizes, clock.monotonicMs() - call.receivedMs);
+      const result =
+        refusal === undefined
+          ? await this.#ingests.ingest(context ?? EMPTY_CONTEXT, metas)
+          : { error: { message: refusal } };
+      if ('error' in result) {
+        call.reply(sst.IngestResponse, result);
+        return;
       }
-      const missing = error === undefined ? await this.#options.ingested(regionId, metas) : undefined;
-      call.reply(sst.IngestResponse, { error: missing === undefined ? error : { message: missing } });
+      const { background, clock } = this.#options;
+      const sizes = metas.map(({ length }) => length);
+      background.imports.ingested(sizes, clock.monotonicMs() - call.receivedMs);
+      const message = await this.#options.ingested(regionId, result.ingested);
+      call.reply(sst.IngestResponse, { error: message === undefined ? undefined : { message } });
     });
   }
 
-  /** A failure without a field in the answer is a status, as in TiKV. */
+  /** Reports a failure as a gRPC status, as TiKV does when the response has no field for it. */
   #answer(call: ServerCall, work: () => Promise<void>): void {
     this.#options.background.imports.began(call.path);
     work().then(
@@ -293,7 +294,7 @@ export class ImportService {
   }
 }
 
-/** Write and RawWrite: the meta, then batches of pairs. */
+/** A Write or RawWrite stream: the metadata comes first, followed by batches of key-value pairs. */
 class PairStream<Batch> implements StreamWork {
   readonly #open: (bytes: Uint8Array) => Promise<PairTables<Batch>>;
   readonly #read: (bytes: Uint8Array) => Batch | undefined;

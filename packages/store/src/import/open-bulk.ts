@@ -1,17 +1,22 @@
-/** What moves data in bulk into and out of a store that is being put together: imports and backups. */
+/** Sets up the import and backup services of a starting store. */
 import { Cancellation } from '@tessera/env';
 import type { GrpcServerFace } from '@tessera/grpc';
+import { family } from '@tessera/profiling/metrics';
+import { DiskUsage } from '@tessera/proto/disk_usage';
 import { BackupService, type LocalPeer } from '../backup/backup-service.ts';
 import { pauseMetrics, registerVolumePreparation } from '../backup/volume-preparation.ts';
 import type { Building } from '../building.ts';
+import { engineKeyBytesMax } from '../config/engine-options.ts';
 import { apiOf } from '../config/storage-api.ts';
 import type { LogBackup } from '../log-backup/log-backup.ts';
 import type { Replicated } from '../raft/replicate.ts';
 import type { PeerStreams } from '../service/peer-streams.ts';
 import type { OpenedStorages } from '../service/storages.ts';
 import { CleanUp } from './clean-up.ts';
+import { DiskSpaceNotEnough } from './import-error.ts';
 import { ImportService } from './import-service.ts';
-import { TableRooms } from './table-rooms.ts';
+import { SstBufferPool } from './sst-buffer-pool.ts';
+import { SstValidator } from './sst-validation.ts';
 
 export interface BulkParts {
   readonly server: GrpcServerFace;
@@ -31,27 +36,42 @@ function openImports(
   { store, kv, engine, imports }: Replicated,
   { server, peerStreams, storages, logBackup }: BulkParts,
 ): void {
-  const { clock, tasks, random, helpers, memory } = env;
+  const { clock, tasks, helpers, memory } = env;
   const cancellation = new Cancellation();
   const log = parent.child({ name: 'import' });
-  const regionOf = (regionId: number) => store.peers.get(regionId)?.region;
-  const rooms = new TableRooms(encryption.disk);
+  const { disk } = encryption;
+  const replicaOf = (regionId: number) => store.peers.get(regionId);
+  const isDiskFull = (): boolean => store.space.usage !== DiskUsage.Normal;
+  const flush = (): Promise<void> => engine.flush({ inBackground: true });
+  const buffers = new SstBufferPool(disk);
+  const rules = { api: apiOf(online.current), keyBytesMax: engineKeyBytesMax(online.current) };
+  const cleanUp = new CleanUp(
+    { clock, log, files: imports, buffers, replicaOf, isDiskFull, flush },
+    online.current['raftstore.cleanup-import-sst-interval'],
+  );
   const service = new ImportService({
-    ...{
-      clock,
-      tasks,
-      random,
-      log,
-      kv,
-      engine,
-      regionOf,
-      outside: env.disk,
-      background,
-      helpers,
-      memory,
-      cancellation,
+    clock,
+    tasks,
+    log,
+    kv,
+    engine,
+    disk,
+    outside: env.disk,
+    background,
+    helpers,
+    memory,
+    cancellation,
+    files: imports,
+    buffers,
+    rules,
+    api: rules.api,
+    validator: new SstValidator(disk, tasks, rules),
+    streams: peerStreams,
+    regionOf: (regionId) => replicaOf(regionId)?.region,
+    checkSpace: () => {
+      if (isDiskFull()) throw new DiskSpaceNotEnough();
     },
-    ...{ disk: encryption.disk, files: imports, rooms, api: apiOf(online.current), streams: peerStreams },
+    removeReplaced: (files) => cleanUp.removeReplaced(files),
     refusalOf: (regionId) => logBackup?.refusalOfTables(regionId),
     ingested: async (regionId, metas) => await logBackup?.takeTables(regionId, metas),
     modeTimeoutMs: online.current['import.import-mode-timeout'],
@@ -61,9 +81,13 @@ function openImports(
     },
   });
   service.register(server);
-  const flush = (): Promise<void> => engine.flush({ inBackground: true });
-  const interval = online.current['raftstore.cleanup-import-sst-interval'];
-  const cleanUp = new CleanUp({ clock, log, files: imports, rooms, regionOf, flush }, interval);
+  background.more.push(() => {
+    // TiDB Lightning reads the mode from this metric: a limit of 0 means import mode.
+    const limit = online.current['storage.flow-control.hard-pending-compaction-bytes-limit'];
+    return family('tikv_config_rocksdb', 'gauge', 'Engine settings. The pending compaction limit is 0 in import mode', [
+      ['cf="default",name="hard_pending_compaction_bytes_limit"', service.mode.isImporting ? 0 : limit],
+    ]);
+  });
   parts.defer(async () => {
     cancellation.cancel();
     service.mode.close();

@@ -1,6 +1,7 @@
 /**
- * Pairs, sorted by key, become tables in the form in which the store keeps them: transactional pairs as records in the write family with
- * their long values in the default family, raw pairs by the API of the store. TiKV's `components/sst_importer/src/sst_writer.rs`.
+ * ImportSST/Write and RawWrite turn sorted key-value pairs into SST files in the store's own encoding. A transactional
+ * pair becomes a record in the write CF, with a long value in the default CF. A raw pair is encoded for the store's API
+ * version. This corresponds to TiKV's `components/sst_importer/src/sst_writer.rs`.
  */
 import { compareBytes, EMPTY_BYTES } from '@tessera/base';
 import {
@@ -14,40 +15,44 @@ import {
   versionedKey,
   WRITE_DEFAULTS,
 } from '@tessera/codec';
-import { columnFamilyByName, ExternalTableWriter } from '@tessera/engine';
+import { ExternalTableWriter } from '@tessera/engine';
 import type { Disk } from '@tessera/env';
 import { Pair_OP, type RawWriteBatch, SSTMeta, type WriteBatch } from '@tessera/proto/import_sstpb';
 import type { StorageApi } from '@tessera/storage';
 import { ImportError } from './import-error.ts';
-import type { ImportFiles, NewTable } from './import-files.ts';
+import { columnFamilyOf, type ImportFiles, type NewTable } from './import-files.ts';
+import type { SstValidator } from './sst-validation.ts';
 
-/** Longer values go to the default family. */
+/** Longer values are stored in the default CF. */
 const SHORT_VALUE_BYTES = 255;
-/** Of finished blocks in memory, then they are written. */
+/** Finished blocks are written to disk once they reach this size. */
 const WRITE_BYTES = 1024 * 1024;
 
-/** A table of one family that begins with its first row. */
+/** The SST file of one column family. */
 class FamilyTable {
   readonly meta: SSTMeta;
-  readonly #disk: Disk;
-  readonly #files: ImportFiles;
+  readonly #options: PairTablesOptions;
   #table: NewTable | undefined;
   #writer: ExternalTableWriter | undefined;
   #last: Uint8Array = EMPTY_BYTES;
   #writtenBytes = 0;
 
-  constructor(disk: Disk, files: ImportFiles, meta: SSTMeta, cfName: string) {
-    this.#disk = disk;
-    this.#files = files;
+  constructor(options: PairTablesOptions, meta: SSTMeta, cfName: string) {
+    this.#options = options;
     this.meta = SSTMeta.decode(SSTMeta.encode({ ...meta, cfName }));
     this.meta.totalKvs = 0;
     this.meta.totalBytes = 0;
   }
 
   async begin(): Promise<void> {
-    this.#table = await this.#files.create(this.meta);
-    const cf = columnFamilyByName(this.meta.cfName) ?? 0;
-    this.#writer = await ExternalTableWriter.create(this.#disk, this.#table.path, cf);
+    const { disk, files } = this.#options;
+    this.#table = await files.create(this.meta);
+    try {
+      this.#writer = await ExternalTableWriter.create(disk, this.#table.path, columnFamilyOf(this.meta));
+    } catch (error) {
+      await this.#table.discard();
+      throw error;
+    }
   }
 
   /** `key` is kept, `value` borrowed. */
@@ -78,15 +83,15 @@ class FamilyTable {
     this.#writtenBytes = writer.sizeBytes;
   }
 
-  /** False: it has no rows. */
+  /** Returns false if the file would be empty. */
   async finish(): Promise<boolean> {
     if (this.meta.totalKvs === 0) {
       await this.discard();
       return false;
     }
-    const checked = await this.#writer?.finish({ sync: true });
+    await this.#writer?.finish({ sync: true });
     this.meta.length = this.#writer?.sizeBytes ?? 0;
-    await this.#table?.keep(checked);
+    await this.#table?.keep(await this.#options.validator.validateFile(this.#table.path, columnFamilyOf(this.meta)));
     return true;
   }
 
@@ -98,7 +103,7 @@ class FamilyTable {
 
 export interface PairTables<Batch> {
   write(batch: Batch): Promise<void>;
-  /** What can be ingested now. */
+  /** Returns the files that can now be ingested. */
   finish(): Promise<SSTMeta[]>;
   discard(): Promise<void>;
 }
@@ -106,6 +111,7 @@ export interface PairTables<Batch> {
 export interface PairTablesOptions {
   readonly disk: Disk;
   readonly files: ImportFiles;
+  readonly validator: SstValidator;
   readonly api: StorageApi;
   readonly wallMs: () => number;
 }
@@ -116,11 +122,11 @@ export class TxnTables implements PairTables<WriteBatch> {
   readonly #records: FamilyTable;
   readonly #txnSource: number;
 
-  private constructor({ disk, files, api }: PairTablesOptions, meta: SSTMeta, txnSource: number) {
-    this.#api = api;
+  private constructor(options: PairTablesOptions, meta: SSTMeta, txnSource: number) {
+    this.#api = options.api;
     this.#txnSource = txnSource;
-    this.#long = new FamilyTable(disk, files, meta, 'default');
-    this.#records = new FamilyTable(disk, files, meta, 'write');
+    this.#long = new FamilyTable(options, meta, 'default');
+    this.#records = new FamilyTable(options, meta, 'write');
   }
 
   static async open(options: PairTablesOptions, meta: SSTMeta, txnSource: number): Promise<TxnTables> {
@@ -173,7 +179,7 @@ export class RawTables implements PairTables<RawWriteBatch> {
 
   private constructor(options: PairTablesOptions, meta: SSTMeta) {
     this.#options = options;
-    this.#table = new FamilyTable(options.disk, options.files, meta, 'default');
+    this.#table = new FamilyTable(options, meta, 'default');
   }
 
   static async open(options: PairTablesOptions, meta: SSTMeta): Promise<RawTables> {
@@ -190,7 +196,7 @@ export class RawTables implements PairTables<RawWriteBatch> {
       if (api === 'V2') checkMode(key, ['raw'], 'Raw');
       const stored = api === 'V2' ? versionedKey(txnDataKey(key), ts) : dataKey(key);
       if (op !== Pair_OP.Delete) this.#table.put(stored, encodeRawValue(api, value, expirySeconds));
-      // A version above others, which a deletion of this key alone would leave.
+      // In V2 a delete is a new version, because an engine tombstone would leave the older versions visible.
       else if (api === 'V2') this.#table.put(stored, V2_TOMBSTONE);
       else this.#table.delete(stored);
     }

@@ -1,42 +1,43 @@
 /**
- * ImportSST/Upload: a finished table, in pieces. One of the usual size is gathered in memory, checked there, and written past the page cache, so
- * that its ingestion need not read it again. A larger one is written as it comes, and checked when it is ingested.
+ * ImportSST/Upload receives a finished SST file in chunks and validates it before it responds. A file of the usual size
+ * is buffered in memory, validated there, and written with direct I/O. Any other file is streamed to disk and read back.
  */
-import { crc32, describeError } from '@tessera/base';
-import { checkTable, type TableSummary } from '@tessera/engine';
-import type { Disk, DiskFile, Tasks } from '@tessera/env';
+import { crc32 } from '@tessera/base';
+import type { ColumnFamily, TableSummary } from '@tessera/engine';
+import type { Disk, DiskFile } from '@tessera/env';
 import type { ServerCall } from '@tessera/grpc';
 import { type SSTMeta, UploadRequest, UploadResponse } from '@tessera/proto/import_sstpb';
 import type { StreamWork } from './client-stream.ts';
 import { ImportError } from './import-error.ts';
-import type { ImportFiles, NewTable } from './import-files.ts';
-import type { TableRooms } from './table-rooms.ts';
+import { columnFamilyOf, type ImportFiles, type NewTable } from './import-files.ts';
+import type { SstBufferPool } from './sst-buffer-pool.ts';
+import { corruptFile, type SstValidator } from './sst-validation.ts';
 
-/** Messages are gathered: a write of a file costs as much as copying a quarter of this. */
+/** Chunks are combined up to this size, because one file write costs as much as copying a quarter of it. */
 const WRITE_BYTES = 512 * 1024;
-/** What goes past the page cache ends with a page of it: the rest is written through it. */
+/** Direct I/O writes whole pages. The remainder goes through the page cache. */
 const PAGE_BYTES = 4096;
 
-export interface UploadWorld {
+export interface UploadContext {
   readonly disk: Disk;
-  readonly tasks: Tasks;
+  readonly validator: SstValidator;
   readonly files: ImportFiles;
-  readonly rooms: TableRooms;
+  readonly buffers: SstBufferPool;
 }
 
-/** Where the bytes of a table go, in their order. */
+/** Receives the bytes of a file in order. */
 interface Target {
-  /** `data` is borrowed until it resolves; undefined: it is done. */
+  /** `data` is borrowed until the promise resolves. Returns undefined if there is nothing to wait for. */
   add(data: Uint8Array): Promise<void> | undefined;
-  /** All of it is on disk when it resolves, with what it holds where that is known. */
+  /** Syncs the file. Resolves to its summary if it was validated in memory. */
   finish(): Promise<TableSummary | undefined>;
-  /** Exactly once, at the end. */
+  /** Must be called exactly once, at the end. */
   release(): void;
 }
 
 export class Upload implements StreamWork {
   readonly #call: ServerCall;
-  readonly #world: UploadWorld;
+  readonly #context: UploadContext;
   #meta: SSTMeta | undefined;
   #table: NewTable | undefined;
   #file: DiskFile | undefined;
@@ -44,9 +45,9 @@ export class Upload implements StreamWork {
   #bytes = 0;
   #crc32 = 0;
 
-  constructor(call: ServerCall, world: UploadWorld) {
+  constructor(call: ServerCall, context: UploadContext) {
     this.#call = call;
-    this.#world = world;
+    this.#context = context;
   }
 
   message(bytes: Uint8Array): Promise<void> | undefined {
@@ -59,19 +60,25 @@ export class Upload implements StreamWork {
     const data = chunk.value;
     this.#crc32 = crc32(data, this.#crc32);
     this.#bytes += data.length;
+    const declared = this.#meta?.length ?? 0;
+    if (declared !== 0 && this.#bytes > declared) {
+      throw corruptFile(this.#table?.path ?? '', `length ${this.#bytes}, expect ${declared}`);
+    }
     return this.#target.add(data);
   }
 
   async #begin(meta: SSTMeta): Promise<void> {
-    const { disk, files, rooms, tasks } = this.#world;
+    const { disk, files, buffers, validator } = this.#context;
     this.#meta = meta;
     const table = await files.create(meta);
     this.#table = table;
     const file = await disk.open(table.path, 'create');
     this.#file = file;
-    const room = rooms.take(meta.length);
+    const buffer = buffers.take(meta.length);
     this.#target =
-      room === undefined ? new WrittenTable(file) : new GatheredTable(file, room, tasks, () => rooms.give(room));
+      buffer === undefined
+        ? new StreamedFile(file)
+        : new BufferedFile(file, buffer, columnFamilyOf(meta), validator, () => buffers.give(buffer));
   }
 
   async finish(): Promise<void> {
@@ -79,13 +86,17 @@ export class Upload implements StreamWork {
     if (meta === undefined || table === undefined || file === undefined || target === undefined) {
       throw new ImportError('invalid chunk');
     }
-    const corrupted = (why: string): ImportError => new ImportError(`File "${table.path}" corrupted: ${why}`);
+    const corrupted = (why: string): ImportError => corruptFile(table.path, why);
     if (meta.crc32 !== this.#crc32) throw corrupted(`crc32 ${this.#crc32}, expect ${meta.crc32}`);
     if (meta.length !== 0 && meta.length !== this.#bytes)
       throw corrupted(`length ${this.#bytes}, expect ${meta.length}`);
-    const checked = await target.finish();
+    const summary = await target.finish();
     await file.close();
-    await table.keep(checked);
+    await table.keep(
+      summary === undefined
+        ? await this.#context.validator.validateFile(table.path, columnFamilyOf(meta))
+        : { summary, crc32: this.#crc32 },
+    );
     this.#release();
     this.#call.reply(UploadResponse, {});
   }
@@ -102,37 +113,36 @@ export class Upload implements StreamWork {
   }
 }
 
-/** In memory until it is whole. */
-class GatheredTable implements Target {
+/** Holds the file in memory until it is complete. */
+class BufferedFile implements Target {
   readonly #file: DiskFile;
-  readonly #room: Uint8Array;
-  readonly #tasks: Tasks;
+  readonly #buffer: Uint8Array;
+  readonly #cf: ColumnFamily;
+  readonly #validator: SstValidator;
   readonly release: () => void;
   #bytes = 0;
 
-  constructor(file: DiskFile, room: Uint8Array, tasks: Tasks, release: () => void) {
+  constructor(file: DiskFile, buffer: Uint8Array, cf: ColumnFamily, validator: SstValidator, release: () => void) {
     this.#file = file;
-    this.#room = room;
-    this.#tasks = tasks;
+    this.#buffer = buffer;
+    this.#cf = cf;
+    this.#validator = validator;
     this.release = release;
   }
 
-  /** HOT. What is more than the room holds is more than was announced, which its sender hears at the end. */
+  // HOT
   add(data: Uint8Array): undefined {
-    if (this.#bytes + data.length <= this.#room.length) this.#room.set(data, this.#bytes);
+    this.#buffer.set(data, this.#bytes);
     this.#bytes += data.length;
   }
 
   async finish(): Promise<TableSummary> {
-    const bytes = this.#room.subarray(0, this.#bytes);
-    const { path } = this.#file;
+    const bytes = this.#buffer.subarray(0, this.#bytes);
     const writing = this.#write(bytes);
-    // Heard of below, when the disk does not look at the room any more.
+    // A failed write is reported below. The buffer must not be released while the disk still reads from it.
     writing.catch(() => {});
     try {
-      return await checkTable(bytes, path, this.#tasks);
-    } catch (error) {
-      throw new ImportError(`File "${path}" corrupted: ${describeError(error)}`);
+      return await this.#validator.validateBytes(bytes, this.#file.path, this.#cf);
     } finally {
       await writing;
     }
@@ -147,8 +157,8 @@ class GatheredTable implements Target {
   }
 }
 
-/** Written as it comes. */
-class WrittenTable implements Target {
+/** Writes the file to disk as it arrives. */
+class StreamedFile implements Target {
   readonly #file: DiskFile;
   readonly #waiting = new Uint8Array(WRITE_BYTES);
   #waitingBytes = 0;

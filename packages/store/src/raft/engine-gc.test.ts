@@ -75,3 +75,32 @@ test('engine gc: a new safe point does not wait for the flush of versions in mem
   gc.close();
   await engine.close();
 });
+
+test('engine gc: a negative ratio-threshold keeps a delete until its older put has arrived and been flushed', async () => {
+  const env = createMemoryEnv();
+  const config = defaultStoreConfig();
+  const gc = new EngineGc(env, silentLogger, config);
+  const engine = await LsmEngine.open({ directory: '/db', disk: env.disk, tasks: env.tasks, ...gc.engineOptions });
+  gc.start(engine);
+  gc.advance(100n);
+  const key = txnDataKey(Buffer.from('k'));
+  const write = (kind: 'put' | 'delete', ts: bigint): void => {
+    const batch = new WriteBatch();
+    const shortValue = kind === 'put' ? key : undefined;
+    batch.put(CF.write, versionedKey(key, ts), encodeWriteRecord({ ...WRITE_DEFAULTS, kind, startTs: ts, shortValue }));
+    engine.write(batch);
+  };
+  const compacted = async (): Promise<number> => {
+    await engine.flush();
+    await engine.compactRange(CF.write, undefined, undefined);
+    return [...engine.version.files()].reduce((sum, file) => sum + file.entries, 0);
+  };
+  gc.configure({ ...config, 'gc.ratio-threshold': -1 });
+  write('delete', 50n);
+  assert.equal(await compacted(), 1);
+  write('put', 40n);
+  gc.configure(config);
+  assert.equal(await compacted(), 0);
+  gc.close();
+  await engine.close();
+});

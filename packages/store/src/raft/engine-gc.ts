@@ -26,12 +26,15 @@ export class EngineGc {
   #timer: Timer | undefined;
   #looking = false;
   #again = false;
+  /** Set while `gc.ratio-threshold` is negative, and afterwards until the memtables have been flushed. */
+  #isPaused: boolean;
   #flushedMs = Number.NEGATIVE_INFINITY;
 
   constructor({ clock }: { readonly clock: Clock }, log: Logger, config: StoreConfig) {
     this.#clock = clock;
     this.#log = log;
     this.#config = config;
+    this.#isPaused = config['gc.ratio-threshold'] < 0;
   }
 
   get safePoint(): bigint {
@@ -61,9 +64,27 @@ export class EngineGc {
   configure(config: StoreConfig): void {
     const intervalMs = this.#config[INTERVAL];
     this.#config = config;
+    if (config['gc.ratio-threshold'] < 0) this.#isPaused = true;
+    else this.#resume();
     if (this.#timer === undefined || config[INTERVAL] === intervalMs) return;
     this.#timer.cancel();
     this.#arm();
+  }
+
+  /**
+   * BR pauses GC while it applies versions out of order. The compaction filter does not see memtables, so it could drop a
+   * delete whose older put has not been flushed yet. GC therefore resumes only after a flush.
+   */
+  #resume(): void {
+    if (!this.#isPaused) return;
+    const config = this.#config;
+    this.#engine?.flush({ inBackground: true }).then(
+      () => {
+        if (this.#config === config) this.#isPaused = false;
+      },
+      // The engine logs the failure, and the next periodic check tries again.
+      () => {},
+    );
   }
 
   /** Reads below `safePoint` are over for good. Never goes back. */
@@ -91,14 +112,15 @@ export class EngineGc {
 
   #settings(): MvccPolicySettings {
     return {
-      safePoint: this.#config['gc.enable-compaction-filter'] ? this.#safePoint : 0n,
+      safePoint: this.#config['gc.enable-compaction-filter'] && !this.#isPaused ? this.#safePoint : 0n,
       api: apiOf(this.#config),
-      nowSeconds: Math.floor(this.#clock.wallMs() / 1000),
+      nowSeconds: this.#isPaused ? 0 : Math.floor(this.#clock.wallMs() / 1000),
     };
   }
 
   #arm(): void {
     this.#timer = this.#clock.setTimer(this.#config[INTERVAL], () => {
+      if (this.#config['gc.ratio-threshold'] >= 0) this.#resume();
       this.#look();
       if (this.#engine !== undefined) this.#arm();
     });

@@ -88,7 +88,7 @@ export function openStorages(
   txn.concurrency.limit = limit;
   limit.start();
   parts.defer(async () => limit.close());
-  const gc: GcConfig = { batchKeys: 0, maxWriteBytesPerSec: 0, compactionFilter: false };
+  const gc: GcConfig = { batchKeys: 0, maxWriteBytesPerSec: 0, compactionFilter: false, isPaused: false };
   const destroyRange = async (lower: Uint8Array, upper: Uint8Array): Promise<void> => {
     for (const cf of DATA_FAMILIES) if (engine instanceof LsmEngine) await engine.deleteFilesInRange(cf, lower, upper);
     const batch = new WriteBatch(256);
@@ -113,6 +113,7 @@ export function openStorages(
     if (engine instanceof LsmEngine) engine.setRateBytesPerSec(changed['rocksdb.rate-bytes-per-sec']);
     obeyPessimistic(pessimistic, txn, changed);
     Object.assign(maxTs, maxTsOf(changed));
+    gc.isPaused = changed['gc.ratio-threshold'] < 0;
     gc.batchKeys = changed['gc.batch-keys'];
     gc.maxWriteBytesPerSec = changed['gc.max-write-bytes-per-sec'];
     gc.compactionFilter = changed['gc.enable-compaction-filter'] && engine instanceof LsmEngine;

@@ -18,6 +18,16 @@ import type { SizeSample } from './table-summary.ts';
 
 const SAMPLES = 16;
 
+/** Called for each entry. The key is `key[0, keyLength)`; both arrays are borrowed. It throws to reject the file. */
+export type EntryVisitor = (
+  key: Uint8Array,
+  keyLength: number,
+  isPut: boolean,
+  value: Uint8Array,
+  valueStart: number,
+  valueEnd: number,
+) => void;
+
 // HOT
 export class TableCheck {
   entries = 0;
@@ -25,6 +35,8 @@ export class TableCheck {
   smallest = '';
   readonly samples: SizeSample[] = [];
   readonly #table: Table;
+  readonly #separators: readonly string[];
+  readonly #visit: EntryVisitor | undefined;
   readonly #blocksPerSample: number;
   /** The last key, with its trailer. */
   #key = new Uint8Array(256);
@@ -33,8 +45,10 @@ export class TableCheck {
   /** Where a number is read. */
   #reading = 0;
 
-  constructor(table: Table) {
+  constructor(table: Table, separators: readonly string[], visit?: EntryVisitor) {
     this.#table = table;
+    this.#separators = separators;
+    this.#visit = visit;
     this.#blocksPerSample = Math.max(1, Math.floor(table.blockCount / SAMPLES));
   }
 
@@ -50,7 +64,9 @@ export class TableCheck {
       this.samples.push({ key: this.largest, sizeBytes, entries: this.entries });
     }
     const { bytes, view, restartsAt: end } = block;
+    let restart = 0;
     for (let at = 0, length = 0; at < end; ) {
+      const entryAt = at;
       let shared = bytes[at] as number;
       let unshared = bytes[at + 1] as number;
       let valueLength = bytes[at + 2] as number;
@@ -65,6 +81,7 @@ export class TableCheck {
       const userLength = shared + unshared - TRAILER_BYTES;
       at = keyAt + unshared + valueLength;
       if (at > end || shared > length || userLength < 0) this.#fail(block, 'malformed entry');
+      if (restart < block.restarts && shared === 0 && view.getUint32(end + 4 * restart, true) === entryAt) restart++;
       if (this.entries > 0 && !this.#isAfter(bytes, keyAt, shared, userLength)) {
         this.#fail(block, 'keys are not strictly ascending');
       }
@@ -75,6 +92,16 @@ export class TableCheck {
       if (this.entries++ === 0) this.smallest = this.largest;
       const kind = this.#key[userLength] as number;
       if (kind !== KIND_PUT) this.#other(block, kind);
+      if (entryAt === 0 && ordinal > 0 && this.largest <= (this.#separators[ordinal - 1] as string)) {
+        this.#fail(block, 'the index does not match the first key of the block');
+      }
+      this.#visit?.(this.#key, userLength, kind === KIND_PUT, bytes, at - valueLength, at);
+    }
+    if (end === 0) return;
+    // Seeks trust the restart points and the index, so valid checksums are not enough.
+    if (restart < block.restarts) this.#fail(block, 'a restart point is not at the start of an entry');
+    if (this.largest > (this.#separators[ordinal] as string)) {
+      this.#fail(block, 'the index does not match the last key of the block');
     }
   }
 

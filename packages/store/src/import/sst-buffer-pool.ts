@@ -1,0 +1,38 @@
+/**
+ * Buffers that each hold one whole uploaded SST file. The file is validated in its buffer and written from there without
+ * a copy. Buffers are reused, because every allocation of this size triggers a garbage collection.
+ */
+import type { Disk } from '@tessera/env';
+
+/** Fits a file of the size that compactions produce (`target-file-size-base`, 8 MiB) with its index and filter. */
+const BUFFER_BYTES = 9 * 1024 * 1024;
+/** A client uploads only a few files to a store at a time. Further uploads are streamed to disk. */
+const BUFFERS_MAX = 4;
+
+export class SstBufferPool {
+  readonly #disk: Disk;
+  readonly #free: Uint8Array[] = [];
+  #lent = 0;
+
+  constructor(disk: Disk) {
+    this.#disk = disk;
+  }
+
+  /** Returns undefined if the file is too large, its size is unknown (0), or all buffers are in use. */
+  take(fileBytes: number): Uint8Array | undefined {
+    if (fileBytes === 0 || fileBytes > BUFFER_BYTES || this.#lent === BUFFERS_MAX) return undefined;
+    this.#lent++;
+    return this.#free.pop() ?? this.#disk.memory?.(BUFFER_BYTES) ?? new Uint8Array(BUFFER_BYTES);
+  }
+
+  /** Returns a buffer to the pool. No disk write from it may still be in flight. */
+  give(buffer: Uint8Array): void {
+    this.#lent--;
+    this.#free.push(buffer);
+  }
+
+  /** Frees the buffers that are not in use. */
+  shrink(): void {
+    this.#free.length = 0;
+  }
+}
