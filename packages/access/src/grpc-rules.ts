@@ -115,9 +115,12 @@ const TXN: readonly Row[] = [
 /** `plainRawBorders`: feeds of raw pairs name keys as they are, which is so in API V1. */
 export function storeRules(plainRawBorders: boolean): GrpcRules {
   const feed = (method: typeof ChangeData.EventFeed | typeof ChangeData.EventFeedV2): Row =>
-    keyed('read', method, (request) =>
-      plainRawBorders && request.kvApi === ChangeDataRequest_KvAPI.RawKV ? between(request) : encodedBetween(request),
-    );
+    keyed('read', method, (request) => {
+      // Only a registration reads keys. The other messages affect nothing but the subscriptions of their own stream.
+      if ((request.request?.kind ?? 'register') !== 'register') return [];
+      const isPlain = plainRawBorders && request.kvApi === ChangeDataRequest_KvAPI.RawKV;
+      return isPlain ? between(request) : encodedBetween(request);
+    });
   return new Map([
     ...rows('open', Health.Check, Health.List, Health.Watch),
     ...RAW,
