@@ -79,6 +79,9 @@ function feedOn(engine: KvEngine, oldValues: boolean, output: FeedStream, due: (
     queueBytesMax: 1e9,
     defer,
     snapshot,
+    failed: (error: unknown) => {
+      throw error;
+    },
     told: nothing,
     ended: nothing,
   } as const;

@@ -17,6 +17,7 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import type { Progress } from './back-up.ts';
 import { BulkCluster, type LedRegion, Retry, type UserRange } from './bulk-cluster.ts';
 import { BulkError } from './bulk-error.ts';
+import { checkNotDeletedAfter } from './range-deletions.ts';
 import { later, least } from './ranges.ts';
 import { SafePoint } from './safe-point.ts';
 
@@ -85,13 +86,24 @@ class Flashback {
     const startTs = await pd.getTimestamp();
     if (version >= startTs) throw new BulkError('Backup:Refused', 'the moment to go back to has not been yet');
     await using safePoint = await SafePoint.hold(this.#cluster.client, version);
+    await checkNotDeletedAfter(this.#cluster.client, this.#range, version, {
+      what: 'cannot flash back to',
+      advice: 'Choose a later timestamp or a prefix outside this range, or restore a backup.',
+    }).catch(async (error: unknown) => {
+      await safePoint.end(false);
+      throw error;
+    });
     const ranges = await this.#cluster.partsOf(this.#range, false);
     this.#total = ranges.length * 2;
     await this.#all(ranges, (found, range) => this.#prepare(found, range, startTs));
     // Whoever reads from now on is refused, so it is above all reads.
     const commitTs = await pd.getTimestamp();
     await this.#all(ranges, (found, range) => this.#finish(found, range, startTs, commitTs));
-    await safePoint.end(false);
+    // A deletion may have reached a region between the first check and the region's preparation.
+    await checkNotDeletedAfter(this.#cluster.client, this.#range, version, {
+      what: 'the flashback has finished, but could not return all keys to',
+      advice: 'Restore this range from a backup.',
+    }).finally(() => safePoint.end(false));
     return { regions: ranges.length, commitTs };
   }
 

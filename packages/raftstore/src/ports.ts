@@ -58,6 +58,11 @@ export interface Transport {
 export interface ChangeListener {
   /** `operations` are those of the entry at `index`, as a `WriteBatch` encodes them; borrowed for the call. */
   applied(index: number, operations: Uint8Array): void;
+  /**
+   * Called if `applied` throws, after the listener has been detached. The entry is applied regardless. Without this
+   * method, the exception stops the store.
+   */
+  abort?(error: unknown): void;
 }
 
 /** Events; called inside a turn, must not call back into the store before they return. */

@@ -55,6 +55,8 @@ const NOBODY: WriteListener = { written: () => {} };
 // HOT: every request passes here.
 export class RegionKv implements RaftKv {
   readonly reads = new ReadCounts();
+  /** Rejects writes into key ranges that are being deleted. Undefined while there is no such range. */
+  fence: ((regionId: number, batch: WriteBatch) => RegionError | undefined) | undefined = undefined;
   readonly #store: RaftStore;
   #shared: SharedData | undefined;
   #dropDeferred = false;
@@ -129,6 +131,7 @@ export class RegionKv implements RaftKv {
         error = raftEntryTooLarge(peer.region.id, batch.sizeBytes);
       else error = checkBatchKeys(batch, peer.region);
     }
+    if (this.fence !== undefined) error ??= this.fence(context.regionId, batch);
     if (error === undefined && this.#store.busy) error = raftstoreIsBusy();
     error ??= this.#store.pressure.refusal();
     if (error === undefined && peer !== undefined && batch.count > 0 && !this.#store.space.isPlenty) {

@@ -47,6 +47,7 @@ import { registerRegionService } from './raft/region-service.ts';
 import { type Replicated, replicate } from './raft/replicate.ts';
 import { ReplicationModes } from './raft/replication-mode.ts';
 import { StalePeers } from './raft/stale-peers.ts';
+import { openRangeDeleter } from './range-deletion/open-range-deleter.ts';
 import { registerRecovery } from './recovery/recover-data.ts';
 import { openResolvedTs } from './resolved-ts/resolved-ts.ts';
 import { drain } from './service/drain.ts';
@@ -178,7 +179,8 @@ function buildService(building: Building, replication: Replicated): Service {
     storeAddresses: async () => (await pd.getAllStores({ excludeTombstoneStores: true })).map((one) => one.address),
   });
   parts.defer(async () => forwarder.close());
-  const storages = openStorages(building, replication, parts);
+  const opened = openStorages(building, replication, parts);
+  const storages = { ...opened, ranges: openRangeDeleter(building, replication, opened) };
   const server = newGrpcServer(env, config, log, users?.grpc);
   const { clientOf } = replication;
   const resolvedTs = openResolvedTs(building, replication, { server, txn: storages.txn, clientOf }, parts);

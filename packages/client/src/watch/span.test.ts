@@ -15,6 +15,7 @@ class Host implements SpanHost {
   readonly keys = TXN_V1_KEYS;
   readonly slab = new ValueSlab();
   readonly atOnce: boolean;
+  previous = false;
   waitingBytes = 0;
   readonly left: string[] = [];
 

@@ -7,7 +7,7 @@
  *
  * When the region is lost, the next one is asked from the last resolved timestamp on, and sends again what came after that.
  */
-import { compareBytes, fromLatin1, latin1 } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
 import * as cdcpb from '@tessera/proto/cdcpb';
 import type { KeySpace } from '../key-space.ts';
 import type { ValueSlab } from '../value-slab.ts';
@@ -22,6 +22,8 @@ export interface SpanHost {
   readonly slab: ValueSlab;
   /** Changes leave as soon as they are certain, in the order of each key; else the watch takes them in the order of commits. */
   readonly atOnce: boolean;
+  /** Whether the application asked for previous values. TiKV sends them regardless of the request. */
+  readonly previous: boolean;
   /** Bytes that wait in spans. */
   waitingBytes: number;
   found(changes: readonly Found[]): void;
@@ -52,7 +54,7 @@ export class Span {
   #ahead: { readonly start: string; readonly end: string; readonly ts: bigint }[] = [];
   #bytes = 0;
   /** Where tables were loaded: told when a timestamp behind them is settled, so that no older change follows. */
-  #gaps: { readonly start: Uint8Array; readonly end: Uint8Array }[] = [];
+  #gaps: { readonly start: Uint8Array; readonly end: Uint8Array; readonly ts: bigint }[] = [];
 
   constructor(host: SpanHost, start: string, end: string, resolvedTs: bigint) {
     this.#host = host;
@@ -107,7 +109,7 @@ export class Span {
     for (const row of rows) {
       switch (row.type) {
         case COMMITTED:
-          this.#change(row, row.value, row.oldValue);
+          this.#change(row, row.value, this.#previousOf(row));
           break;
         case PREWRITE:
           this.#prewrite(row);
@@ -123,7 +125,7 @@ export class Span {
           this.#initialize();
           break;
         case UNKNOWN:
-          this.#gaps.push({ start: row.key.slice(), end: row.value.slice() });
+          this.#gaps.push({ start: row.key.slice(), end: row.value.slice(), ts: row.commitTs });
           break;
         default:
       }
@@ -134,24 +136,33 @@ export class Span {
   /** Returns whether it has moved on. */
   settled(ts: bigint): boolean {
     if (!this.initialized || ts <= this.resolvedTs) return false;
+    const before = this.resolvedTs;
     this.resolvedTs = ts;
-    this.#tellGaps();
+    if (this.#gaps.length > 0) this.#tellGaps(before);
     for (const [key, left] of this.#left) if (left <= ts) this.#left.delete(key);
     if (this.#ahead.length > 0) this.#ahead = this.#ahead.filter((part) => part.ts > ts);
     return true;
   }
 
-  #tellGaps(): void {
+  #tellGaps(resolvedBefore: bigint): void {
     const { keys, atOnce } = this.#host;
     const gaps: Found[] = [];
-    for (const { start, end } of this.#gaps.splice(0)) {
+    for (const gap of this.#gaps.splice(0)) {
+      const { start, end, ts } = gap;
+      // Stores batch resolved timestamps, so a lower one than the gap's can arrive first.
+      if (ts > this.resolvedTs) {
+        this.#gaps.push(gap);
+        continue;
+      }
       const first = keys.regionKey(start) < this.start ? keys.startOf(this.start) : start;
       const isBeyond = end.length === 0 || (this.end !== '' && keys.regionKey(end) > this.end);
       const last = isBeyond ? keys.endOf(this.end) : end;
       // A neighbour's: spans are cut while gaps wait.
       if (last.length > 0 && compareBytes(first, last) >= 0) continue;
       const change = { kind: 'gap', start: keys.userKey(first), end: keys.userKey(last) } as const;
-      gaps.push({ change, commitTs: this.resolvedTs, key: latin1(first), sizeBytes: CHANGE_BYTES });
+      // A range deletion keeps its own timestamp, so that a watch that resumes from an earlier token receives it again.
+      const commitTs = ts > resolvedBefore ? ts : this.resolvedTs;
+      gaps.push({ change, commitTs, key: latin1(first), sizeBytes: CHANGE_BYTES });
     }
     if (gaps.length === 0) return;
     if (atOnce) this.#host.found(gaps);
@@ -184,11 +195,15 @@ export class Span {
     const { slab } = this.#host;
     const prewrite = {
       value: slab.copy(row.value),
-      previous: slab.copy(row.oldValue),
+      previous: slab.copy(this.#previousOf(row)),
       generation: row.generation,
     };
     this.#prewrites.set(id, prewrite);
     this.#take(bytesOf(id, prewrite));
+  }
+
+  #previousOf({ oldValue }: cdcpb.Event_Row): Uint8Array {
+    return this.#host.previous ? oldValue : EMPTY_BYTES;
   }
 
   #forget(id: string): void {

@@ -41,19 +41,22 @@ export class Watch<C extends RawChange> implements AsyncIterableIterator<C, unde
    * Resolves with the timestamp after which changes are told: a snapshot of that timestamp and the watch together miss nothing. For pairs of API V1
    * with 0, when the watch has begun everywhere: what is read from then on and the watch together miss nothing.
    */
+  readonly startTs: Promise<bigint>;
+  /** @deprecated Use {@link Watch.startTs}, which is the same promise. */
   readonly begun: Promise<bigint>;
   readonly #watcher: Promise<Watcher>;
   #open: Watcher | undefined;
 
   constructor(watcher: Promise<Watcher>) {
     this.#watcher = watcher;
-    this.begun = watcher.then(async (open) => {
+    this.startTs = watcher.then(async (open) => {
       this.#open = open;
       await open.covered;
       return open.beganAt;
     });
     // Whoever reads hears of it.
-    this.begun.catch(() => {});
+    this.startTs.catch(() => {});
+    this.begun = this.startTs;
   }
 
   /**

@@ -70,6 +70,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
   readonly keys: KeySpace;
   readonly slab = new ValueSlab();
   readonly atOnce: boolean;
+  readonly previous: boolean;
   waitingBytes = 0;
   /** Changes after this timestamp are told. */
   readonly beganAt: bigint;
@@ -94,6 +95,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     this.#options = options;
     this.keys = options.keys;
     this.atOnce = options.order === 'key';
+    this.previous = options.previous;
     this.#from = from;
     this.beganAt = from.ts;
     this.covered = this.#covers.promise;
@@ -252,7 +254,12 @@ export class Watcher implements FeedCallOwner, SpanHost {
     const { region, peer } = this.#followers.get(span) ?? {};
     span.reset();
     if (error.compatibility !== undefined) {
-      this.fail(new RefusedError(`watch: the store does not offer this (${error.compatibility.requiredVersion})`));
+      // Tessera stores also use this field for the description of a permanent failure.
+      const { requiredVersion: text } = error.compatibility;
+      const reason = /^\d/.test(text)
+        ? `the store does not support this kind of watch (requires version ${text})`
+        : text;
+      this.fail(new RefusedError(`watch: ${reason}`));
     } else if (error.clusterIdMismatch !== undefined)
       this.fail(new RefusedError('watch: the store is of another cluster'));
     else if (error.congested !== undefined) this.#later(span, 'regionScheduling', 'Congested');

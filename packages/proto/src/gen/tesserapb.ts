@@ -449,6 +449,111 @@ export class LogTables {
   }
 }
 
+export interface RangeDeletionInit {
+  readonly startKey?: Uint8Array | undefined;
+  readonly endKey?: Uint8Array | undefined;
+  readonly ts?: bigint | undefined;
+  readonly endTs?: bigint | undefined;
+  readonly loggedTs?: bigint | undefined;
+  readonly completed?: boolean | undefined;
+}
+
+export class RangeDeletion {
+  static readonly typeName = 'tesserapb.RangeDeletion';
+  declare startKey: Uint8Array;
+  declare endKey: Uint8Array;
+  declare ts: bigint;
+  declare endTs: bigint;
+  declare loggedTs: bigint;
+  declare completed: boolean;
+
+  constructor() {
+    this.startKey = EMPTY_BYTES;
+    this.endKey = EMPTY_BYTES;
+    this.ts = 0n;
+    this.endTs = 0n;
+    this.loggedTs = 0n;
+    this.completed = false;
+  }
+
+  static merge(m: RangeDeletion, r: Reader): RangeDeletion {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; m.startKey = r.bytes(); continue; }
+        case 2: { if (tag !== 18) break; m.endKey = r.bytes(); continue; }
+        case 3: { if (tag !== 24) break; m.ts = r.uint64Big(); continue; }
+        case 4: { if (tag !== 32) break; m.endTs = r.uint64Big(); continue; }
+        case 5: { if (tag !== 40) break; m.loggedTs = r.uint64Big(); continue; }
+        case 6: { if (tag !== 48) break; m.completed = r.bool(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: RangeDeletionInit, w: Writer): void {
+    { const v = m.startKey; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
+    { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
+    { const v = m.ts; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+    { const v = m.endTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
+    { const v = m.loggedTs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
+    { const v = m.completed; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
+  }
+
+  static read(r: Reader): RangeDeletion {
+    return RangeDeletion.merge(new RangeDeletion(), r);
+  }
+
+  static decode(bytes: Uint8Array): RangeDeletion {
+    return RangeDeletion.merge(new RangeDeletion(), new Reader(bytes));
+  }
+
+  static encode(m: RangeDeletionInit): Uint8Array {
+    return encodeWith(RangeDeletion.write, m);
+  }
+}
+
+export interface LogRangeDeletionsInit {
+  readonly deletions?: readonly RangeDeletionInit[] | undefined;
+}
+
+export class LogRangeDeletions {
+  static readonly typeName = 'tesserapb.LogRangeDeletions';
+  declare deletions: readonly RangeDeletion[];
+
+  constructor() {
+    this.deletions = EMPTY_LIST;
+  }
+
+  static merge(m: LogRangeDeletions, r: Reader): LogRangeDeletions {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1003: { if (tag !== 8026) break; const outer = r.enter(); if (m.deletions === EMPTY_LIST) m.deletions = []; (m.deletions as RangeDeletion[]).push(RangeDeletion.merge(new RangeDeletion(), r)); r.leave(outer); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: LogRangeDeletionsInit, w: Writer): void {
+    { const v = m.deletions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8026); const at = w.begin(); RangeDeletion.write(v[i] as RangeDeletionInit, w); w.end(at); } } }
+  }
+
+  static read(r: Reader): LogRangeDeletions {
+    return LogRangeDeletions.merge(new LogRangeDeletions(), r);
+  }
+
+  static decode(bytes: Uint8Array): LogRangeDeletions {
+    return LogRangeDeletions.merge(new LogRangeDeletions(), new Reader(bytes));
+  }
+
+  static encode(m: LogRangeDeletionsInit): Uint8Array {
+    return encodeWith(LogRangeDeletions.write, m);
+  }
+}
+
 export const Tessera = {
   RawAtomic: {
     path: '/tesserapb.Tessera/RawAtomic',

@@ -1,4 +1,7 @@
-/** Several who hear of the same region's changes: change feeds and the log backup. A region that nobody listens to pays nothing. */
+/**
+ * Delivers a region's applied entries to its listeners, such as change feeds and the log backup. A region without
+ * listeners pays nothing. A listener that throws is detached and aborted, and the remaining listeners are unaffected.
+ */
 import type { ChangeListener } from '../ports.ts';
 
 interface Followed {
@@ -7,13 +10,23 @@ interface Followed {
 
 class Listeners implements ChangeListener {
   readonly all: readonly ChangeListener[];
+  readonly #peer: Followed;
 
-  constructor(all: readonly ChangeListener[]) {
+  constructor(peer: Followed, all: readonly ChangeListener[]) {
+    this.#peer = peer;
     this.all = all;
   }
 
   applied(index: number, operations: Uint8Array): void {
-    for (const one of this.all) one.applied(index, operations);
+    for (const listener of this.all) {
+      try {
+        listener.applied(index, operations);
+      } catch (error) {
+        if (listener.abort === undefined) throw error;
+        stopListening(this.#peer, listener);
+        listener.abort(error);
+      }
+    }
   }
 }
 
@@ -23,20 +36,17 @@ function listenersOf({ changes }: Followed): readonly ChangeListener[] {
 }
 
 function setListeners(peer: Followed, all: readonly ChangeListener[]): void {
-  peer.changes = all.length > 1 ? new Listeners(all) : all[0];
+  peer.changes = all.length === 0 ? undefined : new Listeners(peer, all);
 }
 
-/** From the next entry on, until `stopListening`. */
+/** The listener receives every entry from the next one on, until `stopListening`. */
 export function listenTo(peer: Followed, listener: ChangeListener): void {
   setListeners(peer, [...listenersOf(peer), listener]);
 }
 
-/** Nothing happens when it does not listen. */
+/** Does nothing if the listener is not attached. */
 export function stopListening(peer: Followed | undefined, listener: ChangeListener): void {
-  if (peer !== undefined) {
-    setListeners(
-      peer,
-      listenersOf(peer).filter((one) => one !== listener),
-    );
-  }
+  if (peer === undefined) return;
+  const remaining = listenersOf(peer).filter((one) => one !== listener);
+  setListeners(peer, remaining);
 }

@@ -18,13 +18,15 @@ import { ExtraOp } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import { listenTo, type Observer, type RaftStore, type RegionKv, stopListening } from '@tessera/raftstore';
 import { epochNotMatch, notLeader, type RegionSnapshot, type TxnStorage } from '@tessera/storage';
+import { FailureLog, type Isolated, isolate } from '../raft/isolation.ts';
+import { overlapsRegion, type RangeDeleter } from '../range-deletion/range-deleter.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import { gapRow } from './change-row.ts';
 import { FeedStream, featuresOf } from './feed-stream.ts';
 import { scanLocks } from './incremental-scan.ts';
 import type { LoadedFile } from './loaded-file.ts';
 import { LoadedRanges, rangeOfTable } from './loaded-ranges.ts';
-import { feedError } from './region-error.ts';
+import { feedError, scanError } from './region-error.ts';
 import { RegionFeed } from './region-feed.ts';
 import { type ScanConfig, ScanQueue } from './scan-queue.ts';
 import { SettleRounds } from './settle-rounds.ts';
@@ -46,6 +48,7 @@ export interface ChangeFeedOptions {
   readonly store: RaftStore;
   readonly kv: RegionKv;
   readonly txn: TxnStorage;
+  readonly ranges: RangeDeleter;
   readonly resolvedTs: ResolvedTs;
   /** Below all that is written from now on. */
   readonly timestamp: () => Promise<bigint>;
@@ -65,19 +68,25 @@ const LOGICAL_BITS = 18n;
 const OWN_CLIENT = '+tessera';
 const SILENT: StreamReceiver = { message: () => {}, halfClosed: () => {} };
 
-export class ChangeFeed implements Observer {
+export class ChangeFeed implements Observer, Isolated {
   readonly #options: ChangeFeedOptions;
   readonly #feeds = new Map<number, RegionFeed>();
   readonly #streams = new Set<FeedStream>();
   readonly #scans: ScanQueue;
   readonly #loaded = new LoadedRanges();
   readonly #rounds: SettleRounds;
+  readonly #failures: FailureLog;
   #closed = false;
   /** The least that was settled in the last round, for metrics. */
   resolvedTs = 0n;
 
   constructor(options: ChangeFeedOptions) {
     this.#options = options;
+    this.#failures = new FailureLog(options.log);
+    options.ranges.onDeleted = (range) =>
+      isolate(this, () => {
+        for (const feed of this.#feeds.values()) if (overlapsRegion(range, feed.region)) feed.rangeDeleted(range);
+      });
     void options.loadedFile.read().then((ranges) => this.#loaded.restore(ranges));
     this.#rounds = new SettleRounds({
       clock: options.clock,
@@ -87,6 +96,8 @@ export class ChangeFeed implements Observer {
     });
     this.#scans = new ScanQueue({
       ...options,
+      failures: this.#failures,
+      loadDeletions: (subscription) => this.#loadDeletions(subscription),
       join: (subscription, snapshot) => this.#join(subscription, snapshot),
       leave: (subscription, error) => this.#leave(subscription, error),
     });
@@ -141,8 +152,13 @@ export class ChangeFeed implements Observer {
       this.#options.streams.delete(stream);
     },
     bufferBytesMax: (): number => this.#options.config.bufferBytesMax / Math.max(1, this.#streams.size),
-    defer: (task: () => void): void => this.#options.defer(task),
+    defer: (task: () => void): void => this.#options.defer(() => isolate(this, task)),
   };
+
+  abort(error: unknown): void {
+    this.#failures.report(0, 'the change feed failed; all subscribers must register again', error);
+    this.failed();
+  }
 
   #leave(subscription: Subscription, error?: cdcpb.ErrorInit): void {
     subscription.end(error);
@@ -204,6 +220,17 @@ export class ChangeFeed implements Observer {
     if (rows.length > 0) output.rows(subscription, 0, rows);
   }
 
+  /** Deletions that this store executes after the subscription has joined arrive through `onDeleted`. */
+  async #loadDeletions(subscription: Subscription): Promise<void> {
+    const { ranges, timestamp } = this.#options;
+    const deletions = await ranges.journal.since(subscription.options.checkpointTs);
+    // A former leader's deletion with an unknown outcome has been applied here by now, or never will be.
+    const now = deletions.every(({ completed }) => completed) ? 0n : await timestamp();
+    for (const { startKey, endKey, endTs, completed } of deletions) {
+      subscription.rangeDeleted(startKey, endKey, completed || endTs < now ? endTs : now);
+    }
+  }
+
   #newFeed(region: Region): RegionFeed {
     const { store, kv, api, config } = this.#options;
     const regionId = region.id;
@@ -211,6 +238,7 @@ export class ChangeFeed implements Observer {
       ...{ region, api, queueBytesMax: config.bufferBytesMax / 4 },
       defer: this.#requests.defer,
       told: this.#rounds.told,
+      failed: (error) => this.#failures.report(regionId, 'the change feed of a region failed', error),
       snapshot: () => {
         const peer = store.peers.get(regionId);
         return peer === undefined ? { kind: 'refused', error: { message: 'gone' } } : kv.localSnapshot(peer);
@@ -229,8 +257,8 @@ export class ChangeFeed implements Observer {
       const range = { lower: dataKey(region.startKey), upper: dataEndKey(region.endKey) };
       feed.begin(await scanLocks(snapshot, range));
     } catch (error) {
-      this.#options.log.warn?.('the locks of a region cannot be read', { region: region.id, error });
-      feed.end({ regionNotFound: { regionId: region.id } });
+      this.#failures.report(region.id, 'the initial scan of a change feed failed', error);
+      feed.end(scanError(region.id, error));
     } finally {
       snapshot.release();
     }
@@ -241,21 +269,22 @@ export class ChangeFeed implements Observer {
   async #settle(): Promise<void> {
     try {
       await this.#advance();
+      this.#failures.clear(0);
     } catch (error) {
-      if (!this.#closed) this.#options.log.warn?.('no timestamp for change feeds', { error });
+      if (!this.#closed) this.#failures.report(0, 'failed to advance the resolved timestamp of change feeds', error);
     }
   }
 
   async #advance(): Promise<void> {
-    const { store, txn, resolvedTs, timestamp, heldBytes } = this.#options;
+    const { store, txn, ranges, resolvedTs, timestamp, heldBytes } = this.#options;
     const ts = await timestamp();
     for (const { regionId, term } of await resolvedTs.confirm(ts, this.#feeds.keys(), CONFIRM_TIMEOUT_MS)) {
       const feed = this.#feeds.get(regionId);
       const peer = store.peers.get(regionId);
       if (feed === undefined || peer === undefined || !peer.isLeader || peer.term !== term || peer.merging) continue;
       const isQuiet = peer.waitingWrites === 0 && peer.raft.lastIndex === peer.applied && heldBytes() === 0;
-      const bound = txn.settle(peer.region, ts);
-      feed.settle(bound, isQuiet ? ts : undefined);
+      const limit = ranges.limitResolvedTs(peer.region, ts);
+      feed.settle(txn.settle(peer.region, limit), isQuiet ? limit : undefined);
     }
     this.resolvedTs = ts;
   }
@@ -295,7 +324,7 @@ export class ChangeFeed implements Observer {
         feed.subscriptions.add(subscription);
       }
       this.#feeds.set(region.id, feed);
-      peer.changes = feed;
+      listenTo(peer, feed);
     }
   }
 
@@ -316,6 +345,7 @@ export class ChangeFeed implements Observer {
   }
 
   destroyed(regionId: number): void {
+    this.#failures.clear(regionId);
     this.#feeds.get(regionId)?.end({ regionNotFound: { regionId } });
   }
 

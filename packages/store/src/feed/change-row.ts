@@ -45,8 +45,9 @@ export class ChangeRow implements cdcpb.Event_RowInit {
 /** Of this database alone: what happened in `[key, value)` was not told, because tables were loaded into it. TiCDC hears nothing of them. */
 export const GAP = cdcpb.Event_LogType.UNKNOWN;
 
-export function gapRow(start: Uint8Array, end: Uint8Array): ChangeRow {
-  return new ChangeRow(GAP, 0, start, 0n, 0n, end);
+/** `ts` is the position of the gap in commit order. With 0, the client uses the next resolved timestamp. */
+export function gapRow(start: Uint8Array, end: Uint8Array, ts = 0n): ChangeRow {
+  return new ChangeRow(GAP, 0, start, 0n, ts, end);
 }
 
 /** The lowest byte of a transaction's source says that TiCDC wrote it; what lies above, that it is no change of a user's data. */

@@ -18,7 +18,7 @@ import { CF, runRead } from '@tessera/engine';
 import { mvcc, type RegionSnapshot } from '@tessera/storage';
 import { ChangeRow, COMMITTED, DELETE, PREWRITE, PUT } from './change-row.ts';
 import { rawVersion } from './raw-changes.ts';
-import { LockTable, lockedSince } from './txn-changes.ts';
+import { isTxnKey, LockTable, lockedSince } from './txn-changes.ts';
 
 /** A page ends when it has so many bytes, or has looked at so many versions: about a millisecond. */
 const PAGE_BYTES = 128 * 1024;
@@ -45,8 +45,10 @@ export async function scanLocks(region: RegionSnapshot, { lower, upper }: ScanRa
     from = await runRead(region.engine, region.data, () => {
       found.length = 0;
       using cursor = region.data.iterator(CF.lock, { lower: start, upper });
+      let seen = 0;
       for (cursor.seekToFirst(); cursor.valid; cursor.next()) {
-        if (found.length >= PAGE_VERSIONS) return copyBytes(cursor.key());
+        if (seen++ >= PAGE_VERSIONS) return copyBytes(cursor.key());
+        if (!isTxnKey(cursor.key(), 0, cursor.key().length)) continue;
         const lock = decodeLock(cursor.value());
         if (lock.kind === 'put' || lock.kind === 'delete') {
           found.push([Buffer.from(cursor.key()).toString('latin1'), lock.startTs]);
@@ -110,6 +112,7 @@ export class IncrementalScan {
     let seen = 0;
     for (cursor.seekToFirst(); cursor.valid; cursor.next()) {
       if (bytes >= PAGE_BYTES || seen++ >= PAGE_VERSIONS) return { rows, next: copyBytes(cursor.key()) };
+      if (!isTxnKey(cursor.key(), 0, cursor.key().length)) continue;
       const lock = decodeLock(cursor.value());
       if (lock.kind !== 'put' && lock.kind !== 'delete') continue;
       const dataKey = copyBytes(cursor.key());
@@ -139,7 +142,7 @@ export class IncrementalScan {
       const { keyBytes, keyStart, keyEnd } = walk;
       const userEnd = keyEnd - TIMESTAMP_BYTES;
       if (userKey === undefined || !isSame(userKey, keyBytes, keyStart, userEnd)) {
-        userKey = keyBytes.slice(keyStart, userEnd);
+        userKey = isTxnKey(keyBytes, keyStart, userEnd) ? keyBytes.slice(keyStart, userEnd) : undefined;
         open = undefined;
       }
       if (bytes >= PAGE_BYTES || seen++ >= PAGE_VERSIONS) {
@@ -147,6 +150,7 @@ export class IncrementalScan {
         // The row is made again by the next page, which then meets what it replaced.
         if (rows.length > 1) return { rows: rows.slice(0, -1), next: open.at };
       }
+      if (userKey === undefined) continue;
       const isNew = this.#isNew(keyBytes, keyEnd);
       if (!isNew && open === undefined) continue;
       const write = decodeWriteRecord(walk.value());

@@ -6,6 +6,7 @@ import type { OnlineConfig } from '../config/online-config.ts';
 import { apiOf } from '../config/storage-api.ts';
 import type { Observers } from '../raft/observers.ts';
 import type { Replication } from '../raft/replication.ts';
+import type { RangeDeleter } from '../range-deletion/range-deleter.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import type { OpenedStorages } from '../service/storages.ts';
 import { ChangeFeed, type ChangeFeedConfig } from './change-feed.ts';
@@ -23,7 +24,7 @@ export interface ChangeFeedParts {
 export interface ChangeFeedSurroundings {
   readonly server: GrpcServerFace;
   readonly resolvedTs: ResolvedTs;
-  readonly storages: OpenedStorages;
+  readonly storages: OpenedStorages & { readonly ranges: RangeDeleter };
   readonly streams: Set<{ stop(): void }>;
 }
 
@@ -44,17 +45,18 @@ export function openChangeFeed(
     config.scanBytesPerSecond = changed['cdc.incremental-scan-speed-limit'];
     config.bufferBytesMax = changed['cdc.sink-memory-quota'];
   });
-  const { txn, flow, timestamp } = storages;
+  const { txn, flow, ranges, timestamp } = storages;
   const log = parent.child({ name: 'change-feed' });
   const loadedFile = new LoadedFile(encryption.disk, `${online.current['storage.data-dir']}/loaded-ranges.json`, log);
   const feed = new ChangeFeed({
     ...{ clock: env.clock, log, clusterId: ident.clusterId, loadedFile },
     ...{ api: apiOf(online.current), store, kv, txn, resolvedTs, timestamp, config, streams },
+    ranges,
     heldBytes: () => flow.waitingBytes,
     defer: (task) => env.tasks.defer(task),
   });
   feed.register(server);
-  observers.add(feed);
+  observers.addIsolated(feed);
   parts.defer(async () => {
     feed.close();
     await loadedFile.finished();

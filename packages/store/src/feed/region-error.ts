@@ -1,9 +1,22 @@
 /** Errors of a region as `cdcpb.Error` has them: what it has no field for is RegionNotFound, as in TiKV, and the client asks PD again. */
+import { AssertionError, describeError } from '@tessera/base';
+import { CodecError } from '@tessera/codec';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
-import type { RegionError } from '@tessera/storage';
+import { mvcc, type RegionError } from '@tessera/storage';
 
 export function feedError(regionId: number, { notLeader, epochNotMatch }: RegionError): ErrorInit {
   if (notLeader !== undefined) return { notLeader };
   if (epochNotMatch !== undefined) return { epochNotMatch };
   return { regionNotFound: { regionId } };
+}
+
+/**
+ * The error for a subscription whose initial scan threw. Malformed data would fail every retry, and `compatibility` is
+ * the only error of the protocol that carries a message and that clients do not retry.
+ */
+export function scanError(regionId: number, error: unknown): ErrorInit {
+  const isPermanent =
+    error instanceof CodecError || error instanceof AssertionError || error instanceof mvcc.DefaultNotFoundError;
+  if (!isPermanent) return { regionNotFound: { regionId } };
+  return { compatibility: { requiredVersion: `malformed data in region ${regionId}: ${describeError(error)}` } };
 }

@@ -20,6 +20,8 @@ import type { ErrorInit } from '@tessera/proto/cdcpb';
 import type { Region } from '@tessera/proto/metapb';
 import type { ChangeListener } from '@tessera/raftstore';
 import { mvcc, type RegionRefusal, type RegionSnapshot } from '@tessera/storage';
+import { isolate } from '../raft/isolation.ts';
+import type { DataRange, DeletedRange } from '../range-deletion/range-deleter.ts';
 import { type ChangeRow, gapRow } from './change-row.ts';
 import { readRawChanges } from './raw-changes.ts';
 import type { Subscription } from './subscription.ts';
@@ -37,11 +39,14 @@ export interface RegionFeedOptions {
   told(): void;
   /** Nobody follows it any more, or it cannot go on: it hears nothing from now on. */
   ended(feed: RegionFeed): void;
+  /** Called with the exception that ends the feed. */
+  failed(error: unknown): void;
 }
 
 type Item =
   | { readonly kind: 'entry'; readonly index: number; readonly operations: Uint8Array }
   | { readonly kind: 'gap'; readonly start: Uint8Array; readonly end: Uint8Array }
+  | { readonly kind: 'destroyed'; readonly range: DataRange }
   | { readonly kind: 'settled'; readonly ts: bigint; readonly rawTs: bigint | undefined };
 
 /** Rows whose replaced values are read in one go. */
@@ -105,13 +110,31 @@ export class RegionFeed implements ChangeListener {
   settle(ts: bigint, rawTs: bigint | undefined): void {
     if (!this.ready || this.#ended) return;
     // Nothing is before it, in most regions.
-    if (this.#queue.length === 0 && !this.#reading) this.#settled(ts, rawTs ?? this.#newestRaw);
+    if (this.#queue.length === 0 && !this.#reading) isolate(this, () => this.#settled(ts, rawTs ?? this.#newestRaw));
     else this.#add({ kind: 'settled', ts, rawTs });
   }
 
   /** Tables were loaded into a range of user keys. */
   missed(start: Uint8Array, end: Uint8Array): void {
     if (!this.#ended) this.#add({ kind: 'gap', start, end });
+  }
+
+  /** A range that overlaps the region has been deleted, or may have been. */
+  rangeDeleted(range: DeletedRange): void {
+    const { startKey, endKey, lower, upper, ts, isReplicated } = range;
+    for (const subscription of this.subscriptions) {
+      if (subscription.options.kind !== 'live-raw') subscription.rangeDeleted(startKey, endKey, ts);
+      // Raw keys of API V1 are not encoded. Their subscribers see replicated deletions in the raft entry.
+      else if (!isReplicated) subscription.rangeDeleted(lower.subarray(1), upper.subarray(1), ts);
+    }
+    if (!isReplicated && !this.#ended) this.#add({ kind: 'destroyed', range });
+    this.options.told();
+  }
+
+  /** Subscribers register again from their last resolved timestamp, and the scan finds whatever was missed here. */
+  abort(error: unknown): void {
+    this.options.failed(error);
+    this.end({ regionNotFound: { regionId: this.regionId } });
   }
 
   /** The locks of the snapshot from which the first subscription begins; undefined: nobody will follow transactions. */
@@ -156,12 +179,17 @@ export class RegionFeed implements ChangeListener {
   }
 
   #run(): void {
+    isolate(this, () => this.#drain());
+  }
+
+  #drain(): void {
     if (this.#reading || this.#ended || this.#changes === undefined) return;
     const queue = this.#queue;
     let done = 0;
     while (done < queue.length && !this.#ended) {
       const item = queue[done++] as Item;
       if (item.kind === 'settled') this.#settled(item.ts, item.rawTs ?? this.#newestRaw);
+      else if (item.kind === 'destroyed') this.#changes.locks.deleteRange(item.range.lower, item.range.upper);
       else if (item.kind === 'gap') {
         const rows = [gapRow(item.start, item.end)];
         this.#deliver(Number.POSITIVE_INFINITY, rows, rows);
@@ -197,7 +225,7 @@ export class RegionFeed implements ChangeListener {
         this.#reading = false;
         this.#run();
       },
-      () => this.end({ regionNotFound: { regionId: this.regionId } }),
+      (error: unknown) => this.abort(error),
     );
     return false;
   }
@@ -269,9 +297,7 @@ export class RegionFeed implements ChangeListener {
     for (const subscription of this.subscriptions) {
       if (subscription.state === 'ended') this.remove(subscription);
       if (subscription.state !== 'live') continue;
-      const settled = subscription.options.kind === 'txn' ? txnTs : rawTs;
-      if (settled > subscription.resolvedTs) subscription.resolvedTs = settled;
-      if (subscription.resolvedTs > 0n) subscription.options.output.resolved(subscription, subscription.resolvedTs);
+      subscription.resolve(subscription.options.kind === 'txn' ? txnTs : rawTs);
     }
   }
 }

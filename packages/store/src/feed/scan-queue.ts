@@ -2,16 +2,16 @@
  * New subscriptions, a few at a time: each gets a snapshot of its region, joins the region's feed in the same turn, and is sent what changed
  * before. A subscriber that takes nothing holds up its own scan.
  */
-import type { Logger } from '@tessera/base';
 import { dataEndKey, dataKey, RAW_KEY_BYTE } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import { Context } from '@tessera/proto/kvrpcpb';
 import { type RaftStore, RateLimiter, type RegionKv } from '@tessera/raftstore';
 import type { ReadGrant, RegionSnapshot } from '@tessera/storage';
+import { type FailureLog, isolate } from '../raft/isolation.ts';
 import type { FeedStream } from './feed-stream.ts';
 import { IncrementalScan } from './incremental-scan.ts';
-import { feedError } from './region-error.ts';
+import { feedError, scanError } from './region-error.ts';
 import type { Subscription } from './subscription.ts';
 
 export interface ScanConfig {
@@ -22,7 +22,7 @@ export interface ScanConfig {
 
 export interface ScanQueueOptions {
   readonly clock: Clock;
-  readonly log: Logger;
+  readonly failures: FailureLog;
   readonly store: RaftStore;
   readonly kv: RegionKv;
   readonly config: Readonly<ScanConfig>;
@@ -30,6 +30,8 @@ export interface ScanQueueOptions {
   /** From here on the subscription hears what is written behind the snapshot. */
   join(subscription: Subscription, snapshot: RegionSnapshot): void;
   leave(subscription: Subscription, error: ErrorInit): void;
+  /** Passes the range deletions since its checkpoint to a subscription that has joined. */
+  loadDeletions(subscription: Subscription): Promise<void>;
 }
 
 /** Of scans in a row, while requests wait. */
@@ -91,8 +93,8 @@ export class ScanQueue {
       region = await this.#begin(subscription);
       if (region !== undefined) await this.#send(subscription, region);
     } catch (error) {
-      this.#options.log.warn?.('a change feed cannot begin', { region: regionId, error });
-      this.#options.leave(subscription, { regionNotFound: { regionId } });
+      if (!this.#closed) this.#options.failures.report(regionId, 'the initial scan of a change feed failed', error);
+      this.#options.leave(subscription, scanError(regionId, error));
     } finally {
       region?.release();
     }
@@ -107,7 +109,7 @@ export class ScanQueue {
     context.regionId = regionId;
     const meta = peer?.region.peers.find(({ id }) => id === peer.peerId);
     Object.assign(context, { peer: meta, regionEpoch: { confVer: 0, version: regionVersion } });
-    return new Promise((resolve) => {
+    return new Promise((resolve, reject) => {
       const granted = (grant: Exclude<ReadGrant, { kind: 'wait' }>): void => {
         if (subscription.ended) resolve(undefined);
         else if (grant.kind === 'refused') {
@@ -120,7 +122,8 @@ export class ScanQueue {
         }
       };
       const grant = kv.read(context);
-      if (grant.kind === 'wait') grant.onReady(granted);
+      // Raftstore calls back in its own turn.
+      if (grant.kind === 'wait') grant.onReady((ready) => isolate({ abort: reject }, () => granted(ready)));
       else granted(grant);
     });
   }
@@ -132,6 +135,8 @@ export class ScanQueue {
     if (options.kind !== 'live-raw') {
       const { checkpointTs: since, oldValues } = options;
       const raw = options.kind === 'raw';
+      if (options.hearsOfGaps) await this.#options.loadDeletions(subscription);
+      if (subscription.ended) return;
       const scan = new IncrementalScan(region, { ...rangeOf(subscription, region), since, oldValues, raw });
       while (!scan.done) {
         const rows = (await scan.next()).filter((row) => subscription.wants(row));

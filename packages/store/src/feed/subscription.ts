@@ -3,7 +3,7 @@ import { compareBytes, EMPTY_BYTES } from '@tessera/base';
 import { CodecError, decodeBytes } from '@tessera/codec';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import type { Region } from '@tessera/proto/metapb';
-import { type ChangeRow, GAP, isWantedSource } from './change-row.ts';
+import { type ChangeRow, GAP, gapRow, isWantedSource } from './change-row.ts';
 
 /** `live-raw`: pairs of API V1, of which there is no past. */
 export type FeedKind = 'txn' | 'raw' | 'live-raw';
@@ -50,6 +50,8 @@ export class Subscription {
   readonly #end: Uint8Array;
   /** The subscriber wants all of the region. */
   #isWhole = false;
+  /** Gap rows for range deletions. Each waits until the resolved timestamp reaches its `commitTs`. */
+  #deletions: ChangeRow[] = [];
 
   constructor(options: SubscriptionOptions) {
     this.options = options;
@@ -73,10 +75,33 @@ export class Subscription {
   wants(row: ChangeRow): boolean {
     if (!isWantedSource(row.txnSource, this.options.filterLoop)) return false;
     if (row.type === GAP && !this.options.hearsOfGaps) return false;
-    if (this.#isWhole) return true;
     const isRange = row.type === GAP || (row.opType === 0 && this.options.kind === 'live-raw');
     if (isRange) return this.#meets(row.key, row.value ?? EMPTY_BYTES);
+    if (this.#isWhole) return true;
     return compareBytes(row.key, this.#start) >= 0 && (this.#end.length === 0 || compareBytes(row.key, this.#end) < 0);
+  }
+
+  /** Reports a range deletion as a gap, after all changes up to `ts`, so that no destroyed version can follow it. */
+  rangeDeleted(start: Uint8Array, end: Uint8Array, ts: bigint): void {
+    let delivered = this.options.checkpointTs;
+    if (this.resolvedTs > delivered) delivered = this.resolvedTs;
+    const row = gapRow(start, end, ts > delivered ? ts : delivered + 1n);
+    if (this.wants(row)) this.#deletions.push(row);
+  }
+
+  /** Sends the resolved timestamp, after the range deletions that it passes. */
+  resolve(ts: bigint): void {
+    const { output, regionId } = this.options;
+    if (ts > this.resolvedTs) this.resolvedTs = ts;
+    if (this.#deletions.length > 0) {
+      const due = this.#deletions.filter(({ commitTs }) => commitTs <= this.resolvedTs);
+      this.#deletions = this.#deletions.filter(({ commitTs }) => commitTs > this.resolvedTs);
+      if (due.length > 0 && !output.rows(this, 0, due)) {
+        this.end({ congested: { regionId } });
+        return;
+      }
+    }
+    if (this.resolvedTs > 0n) output.resolved(this, this.resolvedTs);
   }
 
   #meets(start: Uint8Array, end: Uint8Array): boolean {

@@ -20,8 +20,25 @@ import {
   userKeyOfDataKey,
   versionedKey,
 } from '@tessera/codec';
-import { BATCH_PUT, BatchCursor, CF } from '@tessera/engine';
+import { BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor, CF } from '@tessera/engine';
 import { ChangeRow, COMMIT, COMMITTED, DELETE, PREWRITE, PUT, ROLLBACK } from './change-row.ts';
+
+/** A memcomparable key consists of groups of eight bytes, each followed by a marker that is 0xff except in the last. */
+const GROUP_BYTES = 9;
+
+/**
+ * Whether `bytes[start, end)` has the layout of a transactional data key. In API V1, raw keys of any form can be stored
+ * in every column family, and they are not changes of transactions.
+ */
+export function isTxnKey(bytes: Uint8Array, start: number, end: number): boolean {
+  const length = end - start - 1;
+  if (length <= 0 || length % GROUP_BYTES !== 0) return false;
+  for (let at = start + GROUP_BYTES; at < end - 1; at += GROUP_BYTES) if (bytes[at] !== 0xff) return false;
+  const padding = 0xff - (bytes[end - 1] as number);
+  if (padding === 0 || padding >= GROUP_BYTES) return false;
+  for (let at = end - 1 - padding; at < end - 1; at++) if (bytes[at] !== 0) return false;
+  return true;
+}
 
 /** From this moment on until its end nobody else commits to the key of a lock. */
 export function lockedSince({ startTs, forUpdateTs }: LockRecord): bigint {
@@ -58,6 +75,12 @@ export class LockTable {
 
   delete(key: string): void {
     if (this.#locks.delete(key)) this.sizeBytes -= key.length + LOCK_BYTES;
+  }
+
+  /** Removes the locks in a half-open range of data keys. */
+  deleteRange(lower: Uint8Array, upper: Uint8Array): void {
+    const [start, end] = [latin1(lower), latin1(upper)];
+    for (const key of this.#locks.keys()) if (key >= start && key < end) this.delete(key);
   }
 
   /** The oldest start; undefined: there is none. */
@@ -97,12 +120,17 @@ export class TxnChanges {
 
   #operation(cursor: BatchCursor, rows: ChangeRow[], lookups: Lookup[]): void {
     const { bytes, kind, cf, keyStart, keyEnd, valueStart, valueEnd } = cursor;
-    if (cf === CF.lock) {
+    if (kind === BATCH_DELETE_RANGE) {
+      if (cf === CF.lock)
+        this.locks.deleteRange(bytes.subarray(keyStart, keyEnd), bytes.subarray(valueStart, valueEnd));
+    } else if (cf === CF.lock) {
+      if (!isTxnKey(bytes, keyStart, keyEnd)) return;
       const key = latin1(bytes, keyStart, keyEnd);
       if (kind === BATCH_PUT) this.#lock(key, cursor, rows, lookups);
       else this.#release(key);
-    } else if (kind === BATCH_PUT && cf === CF.write) this.#write(cursor, rows, lookups);
-    else if (kind === BATCH_PUT && cf === CF.default) {
+    } else if (kind === BATCH_PUT && cf === CF.write) {
+      if (isTxnKey(bytes, keyStart, keyEnd - TIMESTAMP_BYTES)) this.#write(cursor, rows, lookups);
+    } else if (kind === BATCH_PUT && cf === CF.default) {
       this.#values.set(latin1(bytes, keyStart, keyEnd), bytes.subarray(valueStart, valueEnd));
     }
   }

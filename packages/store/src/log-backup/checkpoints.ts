@@ -9,12 +9,13 @@ import { compareBytes, describeError, EMPTY_BYTES, equalBytes, type Logger, utf8
 import type { Clock, Disk, Timer } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
-import type { PdClient } from '@tessera/pd-client';
+import { isSuperseded, type PdClient, type RangeDeletion, RangeDeletionJournal } from '@tessera/pd-client';
 import { StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { LogBackup as Rpc } from '@tessera/proto/logbackup';
 import * as meta from '@tessera/proto/meta_storagepb';
 import type { Region } from '@tessera/proto/metapb';
 import type { RaftStore } from '@tessera/raftstore';
+import { FailureLog } from '../raft/isolation.ts';
 import { evenSteps, type KeyRange, leastStep, risen, type Step, stepsOf } from './covered.ts';
 import type { LogBackup } from './log-backup.ts';
 import { checkpointKey, type LogTask, u64 } from './log-task.ts';
@@ -53,8 +54,13 @@ export class Checkpoints {
   /** What is known of the task with this encoded info. BR can begin one again with the same name and moment, at another place. */
   #covered: { readonly info: Uint8Array; readonly steps: readonly Step[] } | undefined;
 
+  /** The range deletions after the checkpoint that this store has already copied to the log of this task. */
+  #copied = new Set<string>();
+  readonly #failures: FailureLog;
+
   constructor(options: CheckpointsOptions) {
     this.#options = options;
+    this.#failures = new FailureLog(options.log);
   }
 
   close(): void {
@@ -79,12 +85,13 @@ export class Checkpoints {
   async #round(): Promise<void> {
     if (this.#running) return;
     this.#running = true;
-    const { backup, log, config } = this.#options;
+    const { backup, config } = this.#options;
     try {
       const { task } = backup;
       if (task !== undefined && this.#isFirst()) await this.#advance(task);
+      this.#failures.clear(0);
     } catch (error) {
-      if (!this.#closed) log.warn?.('the checkpoint of the log backup stands still', { error: describeError(error) });
+      if (!this.#closed) this.#failures.report(0, 'failed to advance the log backup checkpoint', error);
     } finally {
       this.#running = false;
       this.#arm(config.checkpointIntervalMs);
@@ -100,13 +107,40 @@ export class Checkpoints {
 
   async #advance(task: LogTask): Promise<void> {
     const { pd, store, disk, clock } = this.#options;
-    const least = task.paused ? undefined : await this.#least(task);
-    const isNews = least !== undefined && least > task.checkpoint;
+    const flushedTs = (task.paused ? undefined : await this.#least(task)) ?? 0n;
+    const least = flushedTs > task.checkpoint ? await this.#copyDeletions(task, flushedTs) : 0n;
+    const isNews = least > task.checkpoint;
     await this.#holdGarbage(task.name, isNews ? least : task.checkpoint);
     if (!isNews) return;
     const storage = openStorage({ disk, clock }, task.info.storage);
     await storage.write(`v1/global_checkpoint/${store.storeId}.ts`, u64(least, true));
     await pd.call(meta.MetaStorage.Put, { key: utf8(checkpointKey(task.name)), value: u64(least) });
+  }
+
+  /**
+   * Copies new range deletions from PD's journal to the log, and returns how far the checkpoint may advance. The journal
+   * is read after `flushedTs` was determined, so it lists every deletion that can have affected the log up to there.
+   */
+  async #copyDeletions(task: LogTask, flushedTs: bigint): Promise<bigint> {
+    const { pd, backup } = this.#options;
+    const idOf = ({ ts, endTs }: RangeDeletion): string => `${ts}/${endTs}`;
+    const deletions = await new RangeDeletionJournal(pd).since(task.checkpoint);
+    const copied = new Set<string>();
+    const fresh: RangeDeletion[] = [];
+    let checkpoint = flushedTs;
+    for (const deletion of deletions) {
+      const isCopied = this.#copied.has(idOf(deletion));
+      if (isCopied || deletion.completed || deletion.endTs <= flushedTs || isSuperseded(deletion, deletions)) {
+        copied.add(idOf(deletion));
+        if (!isCopied) fresh.push(deletion);
+      } else if (deletion.loggedTs < checkpoint) {
+        // The deletion is in progress. The checkpoint waits for its outcome, or for the end of its window.
+        checkpoint = deletion.loggedTs;
+      }
+    }
+    if (fresh.length > 0) await backup.writeDeletions(fresh, task.checkpoint);
+    this.#copied = copied;
+    return checkpoint;
   }
 
   /** Of all keys of the task. */
@@ -115,6 +149,7 @@ export class Checkpoints {
     const info = StreamBackupTaskInfo.encode(task.info);
     const known = this.#covered;
     const before = known !== undefined && equalBytes(known.info, info) ? known.steps : [];
+    if (before.length === 0) this.#copied = new Set();
     const told: Told[] = [];
     for (const range of ranges) told.push(...(await this.#askAll(range)));
     told.sort((a, b) => compareBytes(a.startKey, b.startKey));

@@ -9,8 +9,8 @@
  * found again by the scan of whoever leads then. Garbage collection is kept behind that checkpoint (checkpoints.ts).
  */
 import { describeError, type Logger } from '@tessera/base';
-import type { Clock, Disk, Random, Tasks, Timer } from '@tessera/env';
-import type { PdClient } from '@tessera/pd-client';
+import { type Clock, type Disk, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
+import type { PdClient, RangeDeletion } from '@tessera/pd-client';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -18,8 +18,10 @@ import { listenTo, type Observer, type RaftStore, RateLimiter, type RegionKv, st
 import { flashbackContext } from '@tessera/storage';
 import { holdRegion } from '../import/region-read.ts';
 import type { LogBackupMetrics, LogBackupState } from '../metrics/log-backup-metrics.ts';
+import { FailureLog, type Isolated, isolate } from '../raft/isolation.ts';
+import { type DataRange, overlapsRegion } from '../range-deletion/range-deleter.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
-import { type LogFiles, leastTs, openLogFiles } from './log-files.ts';
+import { greatestTs, type LogFiles, leastTs, openLogFiles } from './log-files.ts';
 import { logTables } from './log-tables.ts';
 import { isWanted, type LogTask, tellLogError } from './log-task.ts';
 import { type RawClock, settledWithRaw } from './raw-clock.ts';
@@ -63,8 +65,11 @@ const SCANS_AT_ONCE = 2;
 /** As a multiple of `bufferBytes`: the place is too slow, or away. What is in memory goes, and is scanned for later. */
 const BUFFERS_MAX = 4;
 const RETRY_MS = 5000;
+/** The longest time that a range deletion waits for the log. Client requests time out after about ten seconds. */
+const DELETION_WAIT_MS = 2000;
+const SCAN_POLL_MS = 20;
 
-export class LogBackup implements Observer {
+export class LogBackup implements Observer, Isolated {
   readonly #options: LogBackupOptions;
   readonly #regions = new Map<number, RegionLog>();
   readonly #waiting = new Set<number>();
@@ -76,14 +81,14 @@ export class LogBackup implements Observer {
   #retry: Timer | undefined;
   #flushing: Promise<string | undefined> | undefined;
   #closed = false;
-  /** Since the last flush that went well. */
-  #failing = false;
+  readonly #failures: FailureLog;
   task: LogTask | undefined;
   /** After a flush, the regions whose checkpoints it moved. */
   flushed: (regions: readonly FlushedRegion[]) => void = () => {};
 
   constructor(options: LogBackupOptions) {
     this.#options = options;
+    this.#failures = new FailureLog(options.log);
     this.#limiter = new RateLimiter(options.clock, options.config.scanBytesPerSecond);
   }
 
@@ -93,7 +98,7 @@ export class LogBackup implements Observer {
       if (checkpoint > 0n && (least === undefined || checkpoint < least.checkpoint)) least = { regionId, checkpoint };
     }
     const [regions, waitingScans, scans, bytes] = [this.#regions.size, this.#waiting.size, this.#scans, this.#bytes];
-    return { task: this.task, failing: this.#failing, regions, waitingScans, scans, bytes, least };
+    return { task: this.task, failing: this.#failures.isFailing, regions, waitingScans, scans, bytes, least };
   }
 
   /** 0: its leader here has not written it yet. Undefined: not led or not logged here. */
@@ -126,6 +131,55 @@ export class LogBackup implements Observer {
     }
   }
 
+  /**
+   * Flushes the regions of a range that is about to be deleted, because a later scan would not find its versions.
+   * Resolves with the timestamp up to which the log holds all changes of the range. Never rejects.
+   */
+  async flushRange(range: DataRange): Promise<bigint> {
+    const { task } = this;
+    const { store, clock } = this.#options;
+    if (task === undefined) return 0n;
+    const regionIds = (): number[] =>
+      [...store.peers.values()]
+        .filter(({ region, initialized }) => initialized && overlapsRegion(range, region) && isWanted(task, region))
+        .map(({ region }) => region.id);
+    const isScanning = (id: number): boolean =>
+      store.peers.get(id)?.isLeader === true && this.#regions.get(id)?.isScanned !== true;
+    if (this.#files !== undefined && regionIds().length > 0) {
+      const waited = Promise.withResolvers<void>();
+      let isLate = false;
+      const timer = clock.setTimer(DELETION_WAIT_MS, () => {
+        isLate = true;
+        waited.resolve();
+      });
+      const flush = async (): Promise<void> => {
+        while (!isLate && !this.#closed && regionIds().some(isScanning)) await sleep(clock, SCAN_POLL_MS);
+        // A flush that is already running may have taken its changes too early.
+        await this.#flushing;
+        await this.flush();
+      };
+      void flush().then(waited.resolve, waited.resolve);
+      await waited.promise;
+      timer.cancel();
+    }
+    const flushed = leastTs(regionIds().map((id) => this.#regions.get(id)?.checkpoint ?? 0n));
+    return greatestTs([flushed, task.checkpoint]);
+  }
+
+  /** Stores records of range deletions in the log. Rejects if the log storage cannot be written. */
+  async writeDeletions(deletions: readonly RangeDeletion[], resolvedTs: bigint): Promise<void> {
+    const files = this.#files;
+    if (files === undefined) throw new Error('no log backup is running on this store');
+    await files.write({ changes: [], deletions, flushTs: await this.#options.pd.getTimestamp(), resolvedTs });
+  }
+
+  /** Discards all buffered changes. The regions are scanned again from the task's checkpoint. */
+  abort(error: unknown): void {
+    this.#dropAll();
+    this.#tryAgain();
+    void this.#tellError(error);
+  }
+
   /** The task in PD has changed. */
   obey(task: LogTask | undefined): void {
     const before = this.task;
@@ -134,6 +188,7 @@ export class LogBackup implements Observer {
     if (isSame && before?.paused === task?.paused) return;
     this.#timer?.cancel();
     this.#dropAll();
+    this.#failures.clearAll();
     this.#files = undefined;
     if (task === undefined || task.paused || this.#closed) return;
     try {
@@ -164,7 +219,7 @@ export class LogBackup implements Observer {
   #follow(regionId: number): void {
     if (this.#files === undefined) return;
     this.#waiting.add(regionId);
-    this.#options.tasks.defer(() => this.#next());
+    this.#options.tasks.defer(() => isolate(this, () => this.#next()));
   }
 
   #drop(regionId: number): void {
@@ -191,21 +246,33 @@ export class LogBackup implements Observer {
       const { task } = this;
       if (peer?.isLeader !== true || task === undefined || !isWanted(task, peer.region)) continue;
       this.#scans++;
-      void this.#begin(peer, task).finally(() => {
-        this.#scans--;
-        this.#next();
-      });
+      void this.#begin(peer, task)
+        .catch((error: unknown) => this.#abortRegion(regionId, error))
+        .finally(() => {
+          this.#scans--;
+          isolate(this, () => this.#next());
+        });
     }
   }
 
-  /** Never rejects. */
+  /** The region has no checkpoint until a new scan succeeds, so the task's checkpoint cannot pass what was lost. */
+  #abortRegion(regionId: number, error: unknown): void {
+    this.#drop(regionId);
+    this.#tryAgain();
+    if (!this.#closed) void this.#tellError(error, regionId);
+  }
+
   async #begin(peer: Peer, task: LogTask): Promise<void> {
-    const { kv, log: logger, clock, metrics, rawClock } = this.#options;
+    const { kv, clock, metrics, rawClock } = this.#options;
     const { region } = peer;
     const beganMs = clock.monotonicMs();
     let scannedBytes = 0;
     this.#drop(region.id);
-    const log = new RegionLog(region, (bytes) => this.#grow(log, bytes));
+    const log: RegionLog = new RegionLog(region, {
+      hasRawVersions: rawClock !== undefined,
+      grown: (bytes) => this.#grow(log, bytes),
+      failed: (error) => this.#abortRegion(region.id, error),
+    });
     const context = Object.assign(new Context(), {
       ...{
         regionId: region.id,
@@ -234,10 +301,7 @@ export class LogBackup implements Observer {
       }
       log.isScanned = !log.isOver;
       metrics.scanned(clock.monotonicMs() - beganMs, scannedBytes);
-    } catch (error) {
-      logger.warn?.('the changes of a region can not be read for the log backup', { region: region.id, error });
-      this.#drop(region.id);
-      this.#tryAgain();
+      if (log.isScanned) this.#failures.clear(region.id);
     } finally {
       snapshot.release();
     }
@@ -258,9 +322,9 @@ export class LogBackup implements Observer {
   }
 
   #tryAgain(): void {
-    this.#retry?.cancel();
-    if (this.#closed) return;
+    if (this.#closed || this.#retry !== undefined) return;
     this.#retry = this.#options.clock.setTimer(RETRY_MS, () => {
+      this.#retry = undefined;
       for (const { region, isLeader } of this.#options.store.peers.values()) {
         if (isLeader && !this.#regions.has(region.id)) this.#follow(region.id);
       }
@@ -312,7 +376,7 @@ export class LogBackup implements Observer {
         clock.monotonicMs() - beganMs,
         changes.reduce((sum, { writes, values }) => sum + writes.length + values.length, 0),
       );
-      this.#failing = false;
+      this.#failures.clear(0);
       const told: FlushedRegion[] = [];
       for (const { log, checkpoint } of moved) {
         if (log.isOver || checkpoint <= log.checkpoint) continue;
@@ -330,13 +394,12 @@ export class LogBackup implements Observer {
     }
   }
 
-  /** As BR shows it. */
-  async #tellError(error: unknown): Promise<void> {
-    const { log, pd, clock, store, metrics } = this.#options;
-    const message = describeError(error);
-    this.#failing = true;
+  /** Logs the error once, and stores it in PD for `backup log status`. Region id 0 stands for the whole task. */
+  async #tellError(error: unknown, regionId = 0): Promise<void> {
+    const { pd, clock, store, metrics } = this.#options;
+    const message = `${regionId === 0 ? '' : `region ${regionId}: `}${describeError(error)}`;
     metrics.failed();
-    log.warn?.('the log backup can not be written, trying again', { task: this.task?.name, error: message });
+    this.#failures.report(regionId, 'the log backup failed and will be retried from its checkpoint', error);
     await tellLogError(pd, this.task?.name ?? '', store.storeId, message, clock.wallMs());
   }
 
@@ -344,7 +407,7 @@ export class LogBackup implements Observer {
 
   leaderChanged(region: Region, peerId: number, leader: number): void {
     if (leader === peerId) this.#follow(region.id);
-    else this.#drop(region.id);
+    else this.destroyed(region.id);
   }
 
   regionChanged(region: Region): void {
@@ -355,6 +418,7 @@ export class LogBackup implements Observer {
   }
 
   destroyed(regionId: number): void {
+    this.#failures.clear(regionId);
     this.#drop(regionId);
   }
 }

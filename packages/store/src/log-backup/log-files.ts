@@ -24,6 +24,7 @@ import {
 } from '@tessera/codec';
 import type { Clock, Disk, Random, Tasks } from '@tessera/env';
 import { type ExternalStorage, openStorage, packLogPart } from '@tessera/external-storage';
+import type { RangeDeletion } from '@tessera/pd-client';
 import {
   type CipherInfoInit,
   type CompressionType,
@@ -35,7 +36,7 @@ import {
   type StreamBackupTaskInfo,
 } from '@tessera/proto/backup';
 import type { Region } from '@tessera/proto/metapb';
-import { LogChain, LogTables } from '@tessera/proto/tesserapb';
+import { LogChain, LogRangeDeletions, LogTables } from '@tessera/proto/tesserapb';
 import type { LoggedChanges } from './region-log.ts';
 
 /** Of a part: a few milliseconds to pack, between which others run. */
@@ -65,6 +66,8 @@ export interface LogFlush {
   readonly resolvedTs: bigint;
   /** These are the contents of tables, which became data at this moment; absent: changes as they were made. */
   readonly ingestedTs?: bigint;
+  /** Records from the journal of range deletions. They are stored in the metadata. */
+  readonly deletions?: readonly RangeDeletion[];
 }
 
 interface Part {
@@ -118,7 +121,7 @@ export class LogFiles {
     return written;
   }
 
-  async #write({ changes, resolvedTs, ingestedTs = 0n, ...flush }: LogFlush): Promise<void> {
+  async #write({ changes, resolvedTs, ingestedTs = 0n, deletions = [], ...flush }: LogFlush): Promise<void> {
     // Names are in the order in which they were written.
     const flushTs = flush.flushTs > this.#lastFlushTs ? flush.flushTs : this.#lastFlushTs + 1n;
     this.#lastFlushTs = flushTs;
@@ -129,17 +132,20 @@ export class LogFiles {
         await this.#letOthersRun();
       }
     }
-    if (parts.length === 0) return;
+    if (parts.length === 0 && deletions.length === 0) return;
     const { storage } = this.#place;
-    const group = await this.#writeParts(parts, resolvedTs, ingestedTs);
+    const fileGroups = parts.length === 0 ? [] : [await this.#writeParts(parts, resolvedTs, ingestedTs)];
     this.#last ??= await this.#lastWritten();
     const { storeId } = this.#world;
-    const { minTs = 0n, maxTs = 0n } = group;
-    const minStartTs = leastTs(parts.map((part) => part.minStartTs));
+    const deletedTs = deletions.map(({ ts }) => ts);
+    const minTs = leastTs([...fileGroups.map((group) => group.minTs ?? 0n), ...deletedTs]);
+    const maxTs = greatestTs([...fileGroups.map((group) => group.maxTs ?? 0n), ...deletions.map(({ endTs }) => endTs)]);
+    const minStartTs = leastTs([...parts.map((part) => part.minStartTs), ...deletedTs]);
     const isMeta = parts.some((part) => part.isMeta);
     const metadata = concatBytes(
-      Metadata.encode({ fileGroups: [group], storeId, resolvedTs, minTs, maxTs, metaVersion: MetaVersion.V2 }),
+      Metadata.encode({ fileGroups, storeId, resolvedTs, minTs, maxTs, metaVersion: MetaVersion.V2 }),
       LogTables.encode({ ingestedTs }),
+      LogRangeDeletions.encode({ deletions }),
     );
     const checksum = createHash('sha256').update(metadata).digest();
     const name = `v1/backupmeta/${hex(flushTs)}${hex(storeId)}-d${hex(minStartTs)}l${hex(minTs)}u${hex(maxTs)}p${hex(isMeta ? 0 : NO_META_FILES)}.meta`;
@@ -180,7 +186,7 @@ export class LogFiles {
       await this.#letOthersRun();
     }
     const minTs = leastTs(parts.map((part) => part.minTs));
-    const maxTs = -leastTs([-ingestedTs, ...parts.map((part) => -part.maxTs)]);
+    const maxTs = greatestTs([ingestedTs, ...parts.map((part) => part.maxTs)]);
     // Files go by days: the newest change decides, so that none goes too early.
     // biome-ignore lint/style/noRestrictedGlobals: formats a time that is given, reads no clock
     const time = new Date(Number(maxTs >> LOGICAL_BITS)).toISOString();
@@ -279,6 +285,10 @@ export function leastTs(all: readonly bigint[]): bigint {
   let least = all[0] ?? 0n;
   for (const ts of all) if (ts < least) least = ts;
   return least;
+}
+
+export function greatestTs(all: readonly bigint[]): bigint {
+  return -leastTs(all.map((ts) => -ts));
 }
 
 function hex(value: bigint | number): string {

@@ -38,7 +38,7 @@ export async function logTables(
   snapshot.retain();
   try {
     const ingestedTs = await pd.getTimestamp();
-    const log = new RegionLog(peer.region, () => {});
+    const log = new RegionLog(peer.region, { hasRawVersions: rawClock !== undefined });
     const write = (): Promise<void> =>
       files.write({ changes: [log.take()], flushTs: ingestedTs, resolvedTs, ingestedTs });
     for (const { start, end } of joined(tables.map(rangeOfTable))) {

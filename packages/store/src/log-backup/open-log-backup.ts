@@ -2,7 +2,9 @@
 import type { GrpcServerFace } from '@tessera/grpc';
 import type { Building } from '../building.ts';
 import { LogBackupMetrics } from '../metrics/log-backup-metrics.ts';
+import { isolate } from '../raft/isolation.ts';
 import type { Replicated } from '../raft/replicate.ts';
+import type { RangeDeleter } from '../range-deletion/range-deleter.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import type { PeerStreams } from '../service/peer-streams.ts';
 import type { OpenedStorages } from '../service/storages.ts';
@@ -15,7 +17,7 @@ export interface LogBackupParts {
   readonly server: GrpcServerFace;
   readonly resolvedTs: ResolvedTs;
   readonly peerStreams: PeerStreams;
-  readonly storages: OpenedStorages;
+  readonly storages: OpenedStorages & { readonly ranges: RangeDeleter };
 }
 
 /** What it started ends with the parts of the store. Undefined: `log-backup.enable` is off. */
@@ -62,14 +64,15 @@ export function openLogBackup(
     service.flushed(regions);
     checkpoints.soon();
   };
-  observers.add(backup);
+  observers.addIsolated(backup);
+  storages.ranges.flushLog = (range) => backup.flushRange(range);
   const stop = new AbortController();
   void pd.follow(
     LOG_TASKS_PREFIX,
     (pairs) => {
       // BR runs one at a time, and so does this.
       const before = backup.task;
-      backup.obey(tasksOf(pairs)[0]);
+      isolate(backup, () => backup.obey(tasksOf(pairs)[0]));
       if (before === undefined) checkpoints.soon();
     },
     stop.signal,

@@ -10,6 +10,7 @@ import {
   LogEvents,
   RAW_KEY_BYTE,
   SHORT_VALUE_BYTES_MAX,
+  TIMESTAMP_BYTES,
   timestampOfKey,
   txnDataKey,
   versionedKey,
@@ -19,12 +20,22 @@ import { BATCH_PUT, BatchCursor, CF } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import type { ChangeListener } from '@tessera/raftstore';
 import { type ChangeRow, COMMITTED, PUT } from '../feed/change-row.ts';
+import { isTxnKey } from '../feed/txn-changes.ts';
 
 /** Changes of one region since they were last taken. */
 export interface LoggedChanges {
   readonly region: Region;
   readonly writes: LogEvents;
   readonly values: LogEvents;
+}
+
+export interface RegionLogOwner {
+  /** Whether raw keys have versions, as in API V2. In API V1 they are arbitrary bytes and are not logged. */
+  readonly hasRawVersions: boolean;
+  /** Called with the number of bytes that were added to the buffer. */
+  grown?(bytes: number): void;
+  /** Called if an applied entry could not be logged. */
+  failed?(error: unknown): void;
 }
 
 export class RegionLog implements ChangeListener {
@@ -40,11 +51,15 @@ export class RegionLog implements ChangeListener {
   newestRaw = 0n;
   #writes = new LogEvents();
   #values = new LogEvents();
-  readonly #grown: (bytes: number) => void;
+  readonly #owner: RegionLogOwner;
 
-  constructor(region: Region, grown: (bytes: number) => void) {
+  constructor(region: Region, owner: RegionLogOwner) {
     this.region = region;
-    this.#grown = grown;
+    this.#owner = owner;
+  }
+
+  abort(error: unknown): void {
+    this.#owner.failed?.(error);
   }
 
   // HOT: every entry of the region.
@@ -54,13 +69,15 @@ export class RegionLog implements ChangeListener {
     while (cursor.next()) {
       if (cursor.kind !== BATCH_PUT) continue;
       const { bytes, keyStart, keyEnd, valueStart, valueEnd } = cursor;
+      if (!isTxnKey(bytes, keyStart, keyEnd - TIMESTAMP_BYTES)) continue;
       if (cursor.cf === CF.write) this.#writes.add(bytes, keyStart + 1, keyEnd, valueStart, valueEnd);
       else if (cursor.cf === CF.default) {
         this.#values.add(bytes, keyStart + 1, keyEnd, valueStart, valueEnd);
-        if (bytes[keyStart + 1] === RAW_KEY_BYTE) this.newestRaw = timestampOfKey(bytes, keyEnd);
+        const isRaw = this.#owner.hasRawVersions && bytes[keyStart + 1] === RAW_KEY_BYTE;
+        if (isRaw) this.newestRaw = timestampOfKey(bytes, keyEnd);
       }
     }
-    if (this.sizeBytes > before) this.#grown(this.sizeBytes - before);
+    if (this.sizeBytes > before) this.#owner.grown?.(this.sizeBytes - before);
   }
 
   get sizeBytes(): number {
@@ -91,7 +108,7 @@ export class RegionLog implements ChangeListener {
 
   #scanned(bytes: number): void {
     this.scannedBytes += bytes;
-    this.#grown(bytes);
+    this.#owner.grown?.(bytes);
   }
 
   take(): LoggedChanges {

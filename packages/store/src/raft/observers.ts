@@ -6,14 +6,29 @@ import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import type { ReadIndexRequest } from '@tessera/proto/raft_cmdpb';
 import type { Observer } from '@tessera/raftstore';
+import { type Isolated, isolate } from './isolation.ts';
 
 type EndedProposal = Parameters<NonNullable<Observer['proposalApplied']>>[0];
+
+/** The events that an isolated observer can receive. They return nothing, so raftstore does not depend on them. */
+const NOTIFICATIONS = ['leaderChanged', 'regionChanged', 'split', 'merged', 'ingested', 'destroyed', 'failed'] as const;
 
 export class Observers implements Observer {
   readonly #all: Observer[] = [];
 
   add(observer: Observer): void {
     this.#all.push(observer);
+  }
+
+  /** Adds an observer whose exceptions abort the observer instead of stopping the store. */
+  addIsolated(observer: Pick<Observer, (typeof NOTIFICATIONS)[number]> & Isolated): void {
+    const guarded: Observer = {};
+    for (const event of NOTIFICATIONS) {
+      const handler = observer[event];
+      if (handler === undefined) continue;
+      guarded[event] = (...args: unknown[]) => isolate(observer, () => Reflect.apply(handler, observer, args));
+    }
+    this.add(guarded);
   }
 
   proposalApplied(proposal: EndedProposal): void {

@@ -18,6 +18,7 @@ import type { Observer, RaftStore, RegionKv } from '@tessera/raftstore';
 import { SafeTsTable, type TxnStorage } from '@tessera/storage';
 import type { OnlineConfig } from '../config/online-config.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
+import { FailureLog, type Isolated } from '../raft/isolation.ts';
 import type { Observers } from '../raft/observers.ts';
 
 const CALL_TIMEOUT_MS = 5000;
@@ -46,14 +47,16 @@ const OUTGOING: readonly PeerRole[] = [PeerRole.Voter, PeerRole.DemotingVoter];
 
 type LeaderInfo = kvrpcpb.LeaderInfoInit & { readonly regionId: number };
 
-export class ResolvedTs implements Observer {
+export class ResolvedTs implements Observer, Isolated {
   readonly #options: ResolvedTsOptions;
-  readonly #table = new SafeTsTable();
+  readonly #failures: FailureLog;
+  #table = new SafeTsTable();
   #timer: Timer | undefined;
   #closed = false;
 
   constructor(options: ResolvedTsOptions) {
     this.#options = options;
+    this.#failures = new FailureLog(options.log);
   }
 
   start(): void {
@@ -76,6 +79,12 @@ export class ResolvedTs implements Observer {
     server.unary(Tikv.CheckLeader, (call, bytes) => {
       call.reply(kvrpcpb.CheckLeaderResponse, this.checkLeader(kvrpcpb.CheckLeaderRequest.decode(bytes)));
     });
+  }
+
+  /** Forgets all safe timestamps, as a restart does. Stale reads are rejected until the next round. */
+  abort(error: unknown): void {
+    this.#failures.report(0, 'resolved timestamp tracking failed and was reset', error);
+    this.#table = new SafeTsTable();
   }
 
   split(derived: Region, created: readonly Region[]): void {
@@ -135,8 +144,9 @@ export class ResolvedTs implements Observer {
     if (this.#options.config.enable) {
       try {
         await this.#advance();
+        this.#failures.clear(0);
       } catch (error) {
-        if (!this.#closed) this.#options.log.warn?.('no timestamp for stale reads', { error: describeError(error) });
+        if (!this.#closed) this.#failures.report(0, 'failed to advance the resolved timestamp', error);
       }
     }
     if (!this.#closed) this.start();
@@ -308,7 +318,7 @@ export function openResolvedTs(
     ...{ clock, log: log.child({ name: 'resolved-ts' }), pd, store, kv, txn, clientOf, config, background },
   });
   made.register(server);
-  observers.add(made);
+  observers.addIsolated(made);
   txn.safeTs = (regionId) => made.safeTs(regionId);
   online.obey((changed) => {
     config.enable = changed['resolved-ts.enable'];

@@ -6,6 +6,7 @@ import { QUERY_KINDS, type QueryKind } from '@tessera/raftstore';
 import type { FlowControlledKv, RawStorage, Reply, ResourceControl, TxnStorage } from '@tessera/storage';
 import type { PushDown } from '../coprocessor/push-down.ts';
 import { REQUEST_TYPES, type RequestType } from '../metrics/request-metrics.ts';
+import type { RangeDeleter } from '../range-deletion/range-deleter.ts';
 import { diskFullRule } from './disk-full.ts';
 import type { ExecDetails } from './exec-details.ts';
 
@@ -25,6 +26,11 @@ export interface Storages {
   readonly coprocessor: PushDown;
   /** A rate-limited log for failures that requests cause. */
   readonly requestLog: Logger;
+}
+
+export interface CommandTargets extends Storages {
+  /** Runs the range deletions of `storage` and `txn`, and records them in PD. */
+  readonly ranges: RangeDeleter;
 }
 
 export interface Command {
@@ -47,7 +53,7 @@ export interface Command {
   readonly mayWait: boolean;
   /** What its answer tells of the cost; undefined: nothing. */
   readonly details: ExecDetails | undefined;
-  run(storages: Storages, request: ContextRequest, reply: Reply<object>): void;
+  run(storages: CommandTargets, request: ContextRequest, reply: Reply<object>): void;
 }
 
 /** A command of BatchCommands: `tag` is that of its response in the oneof. */
@@ -133,7 +139,7 @@ const DETAILS: Partial<Record<RequestType, number>> = {
 export function command<Q extends ContextRequest, QI, R, RI extends object>(
   type: RequestType,
   method: Method<Q, QI, R, RI>,
-  run: (storages: Storages, request: Q, reply: Reply<RI>) => void,
+  run: (storages: CommandTargets, request: Q, reply: Reply<RI>) => void,
 ): Command {
   const kind = QUERIES[type];
   const query = kind === undefined ? -1 : QUERY_KINDS.indexOf(kind);
@@ -143,7 +149,7 @@ export function command<Q extends ContextRequest, QI, R, RI extends object>(
       ? undefined
       : { tag: (field << 3) | 2, reads: kind === 'get' || kind === 'coprocessor', isPointGet: type === 'kv_get' };
   const rule = diskFullRule(type);
-  const runWithRule = (storages: Storages, request: Q, reply: Reply<RI>): void => {
+  const runWithRule = (storages: CommandTargets, request: Q, reply: Reply<RI>): void => {
     rule?.(request);
     run(storages, request, reply);
   };

@@ -19,8 +19,8 @@ const scan = command('raw_scan', Tikv.RawScan, ({ storage }, request, reply) => 
 const batchScan = command('raw_batch_scan', Tikv.RawBatchScan, ({ storage }, request, reply) =>
   storage.batchScan(request, reply),
 );
-const deleteRange = command('raw_delete_range', Tikv.RawDeleteRange, ({ storage }, request, reply) =>
-  storage.deleteRange(request, reply),
+const deleteRange = command('raw_delete_range', Tikv.RawDeleteRange, ({ ranges }, request, reply) =>
+  ranges.rawDeleteRange(request, reply),
 );
 const getKeyTtl = command('raw_get_key_ttl', Tikv.RawGetKeyTTL, ({ storage }, request, reply) =>
   storage.getKeyTtl(request, reply),

@@ -3,11 +3,11 @@ import type { GrpcGate } from '@tessera/access';
 import type { Clock, Tasks } from '@tessera/env';
 import type { BusyKeys } from '../busy-keys/busy-keys.ts';
 import type { RequestMetrics } from '../metrics/request-metrics.ts';
-import type { Command, ContextRequest, Storages } from './command.ts';
+import type { Command, CommandTargets, ContextRequest } from './command.ts';
 import type { Forwarder } from './forwarder.ts';
 import type { Health } from './health.ts';
 
-export interface ServiceContext extends Storages {
+export interface ServiceContext extends CommandTargets {
   readonly clusterId: bigint;
   readonly storeId: number;
   readonly metrics: RequestMetrics;

@@ -30,8 +30,8 @@ const scanLock = command('kv_scan_lock', Tikv.KvScanLock, ({ txn }, request, rep
 const resolveLock = command('kv_resolve_lock', Tikv.KvResolveLock, ({ txn }, request, reply) =>
   txn.resolveLock(request, reply),
 );
-const deleteRange = command('kv_delete_range', Tikv.KvDeleteRange, ({ txn }, request, reply) =>
-  txn.deleteRange(request, reply),
+const deleteRange = command('kv_delete_range', Tikv.KvDeleteRange, ({ ranges }, request, reply) =>
+  ranges.deleteRange(request, reply),
 );
 const flush = command('kv_flush', Tikv.KvFlush, ({ txn }, request, reply) => txn.flush(request, reply));
 const bufferBatchGet = command('kv_buffer_batch_get', Tikv.KvBufferBatchGet, ({ txn }, request, reply) =>
@@ -43,8 +43,8 @@ const mvccGetByKey = command('mvcc_get_by_key', Tikv.MvccGetByKey, ({ txn }, req
 const mvccGetByStartTs = command('mvcc_get_by_start_ts', Tikv.MvccGetByStartTs, ({ txn }, request, reply) =>
   txn.mvccGetByStartTs(request, reply),
 );
-const unsafeDestroyRange = command('unsafe_destroy_range', Tikv.UnsafeDestroyRange, ({ txn }, request, reply) =>
-  txn.unsafeDestroyRange(request, reply),
+const unsafeDestroyRange = command('unsafe_destroy_range', Tikv.UnsafeDestroyRange, ({ ranges }, request, reply) =>
+  ranges.unsafeDestroyRange(request, reply),
 );
 
 const prepareFlashback = command(

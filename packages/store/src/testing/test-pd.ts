@@ -119,6 +119,17 @@ export class TestPd {
         return compareBytes(own, key) >= 0 && compareBytes(own, rangeEnd) < 0;
       }),
     }));
+    this.#unary(server, meta.MetaStorage.Put, ({ key, value }) => {
+      const others = this.metadata.filter((pair) => compareBytes(pair.key ?? key, key) !== 0);
+      this.metadata.splice(0, this.metadata.length, ...others, { key, value });
+      return {};
+    });
+    this.#unary(server, meta.MetaStorage.Delete, ({ key, rangeEnd }) => {
+      const isDeleted = ({ key: own = key }: meta.KeyValueInit): boolean =>
+        compareBytes(own, key) === 0 || (compareBytes(own, key) > 0 && compareBytes(own, rangeEnd) < 0);
+      this.metadata.splice(0, this.metadata.length, ...this.metadata.filter((pair) => !isDeleted(pair)));
+      return {};
+    });
     server.stream(meta.MetaStorage.Watch, (call) => ({
       message: () => void this.#watchers.add(call),
       halfClosed: () => undefined,

@@ -1,0 +1,156 @@
+/**
+ * What range deletions mean for backups, restores and flashback. A range deletion destroys all versions and writes none,
+ * so these commands learn about it only from the journal that stores keep in PD (`RangeDeletionJournal`).
+ *
+ *   reading at a timestamp before it   impossible: the command fails
+ *   incremental backup across it       the range is backed up in full, and the restore deletes it first
+ *   log restore across it              the restore deletes the range, and skips the changes that it destroyed
+ */
+import { compareBytes } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import { physicalMsOf } from '@tessera/codec';
+import { isSuperseded, type RangeDeletion, RangeDeletionJournal } from '@tessera/pd-client';
+import { Tikv } from '@tessera/proto/tikvpb';
+import { type BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
+import { BulkError } from './bulk-error.ts';
+import { gapsOf, least, overlapOf } from './ranges.ts';
+
+const DELETE_TIMEOUT_MS = 60_000;
+
+/** Rejects if a range deletion has destroyed versions that a read of `range` at `ts` would return. */
+export async function checkNotDeletedAfter(
+  client: Client,
+  range: UserRange,
+  ts: bigint,
+  { what, advice }: { readonly what: string; readonly advice: string },
+): Promise<void> {
+  const deletions = clip(await new RangeDeletionJournal(client.pd).since(ts), range).filter((one) => one.ts > ts);
+  const last = deletions.at(-1);
+  if (last === undefined) return;
+  const verb = last.completed ? 'destroyed' : 'may have destroyed';
+  const more = deletions.length > 1 ? ` (${deletions.length} range deletions in total)` : '';
+  const cause = `the ${describe(last)} ${verb} all earlier versions of these keys${more}`;
+  throw new BulkError('Backup:Refused', `${what} timestamp ${ts}: ${cause}. ${advice}`);
+}
+
+/** Returns the parts of `range` that may have been deleted after `since`, sorted and disjoint. */
+export async function rangesDeletedSince(client: Client, range: UserRange, since: bigint): Promise<UserRange[]> {
+  return union(clip(await new RangeDeletionJournal(client.pd).since(since), range));
+}
+
+/** A range in which the logged changes up to `ts` were destroyed. */
+export interface DestroyedChanges extends UserRange {
+  readonly ts: bigint;
+}
+
+export interface LogDeletionPlan {
+  /** The ranges to delete from the restored backup before the log is applied. */
+  readonly toDelete: readonly UserRange[];
+  /** Disjoint ranges, each with the timestamp of its last deletion. */
+  readonly destroyed: readonly DestroyedChanges[];
+}
+
+/**
+ * Plans a log restore of `range` from the backup timestamp `from` to `to`. Throws if a range deletion makes the result
+ * uncertain. All keys are those of the source cluster.
+ */
+export function planLogDeletions(
+  logged: readonly RangeDeletion[],
+  range: UserRange,
+  from: bigint,
+  to: bigint,
+): LogDeletionPlan {
+  const deletions = clip(logged, range);
+  const applied = deletions.filter(({ completed, ts }) => completed && ts <= to).sort((a, b) => Number(b.ts - a.ts));
+  for (const deletion of deletions) {
+    const { completed, ts, endTs, loggedTs } = deletion;
+    const isCertain = (completed && ts <= to) || endTs <= from || to <= loggedTs || to === from;
+    if (isCertain || isSuperseded(deletion, applied)) continue;
+    const before = loggedTs > from ? loggedTs : from;
+    const problem = completed
+      ? `destroyed changes that the log had not stored yet. Restore to ${before} or earlier, or to ${ts} or later`
+      : `has an unknown outcome. Restore to ${before} or earlier, or from a full backup taken after ${endTs}`;
+    throw new BulkError('Backup:Refused', `cannot restore to timestamp ${to}: the ${describe(deletion)} ${problem}.`);
+  }
+  // Deletions before `from` count too: raw keys are applied from slightly before the backup timestamp.
+  const destroyed: DestroyedChanges[] = [];
+  for (const deletion of applied) {
+    const newer = destroyed.filter((one) => overlapOf(one, deletion) !== undefined);
+    for (const part of gapsOf(deletion, newer)) destroyed.push({ ...part, ts: deletion.ts });
+  }
+  return { toDelete: union(applied.filter(({ endTs }) => endTs > from)), destroyed };
+}
+
+/** Cuts `range` into parts, each with the timestamp up to which its changes must be skipped, or 0. */
+export function splitByDeletions(range: UserRange, destroyed: readonly DestroyedChanges[]): DestroyedChanges[] {
+  const inside = clip(destroyed, range);
+  return [...inside, ...gapsOf(range, inside).map((part) => ({ ...part, ts: 0n }))];
+}
+
+/** Deletes all versions in ranges of store keys, region by region. Raw keys must be those of API V2. */
+export async function deleteRanges(
+  cluster: BulkCluster,
+  ranges: readonly UserRange[],
+  isRaw: boolean,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  for (const range of ranges) {
+    let startKey: Uint8Array | undefined = range.startKey;
+    while (startKey !== undefined) {
+      const rest: UserRange = { startKey, endKey: range.endKey };
+      const attempt = (): Promise<Uint8Array> => deleteInFirstRegion(cluster, rest, isRaw);
+      const endKey: Uint8Array = await cluster.retrying('failed to apply a range deletion', attempt, signal);
+      startKey = compareBytes(endKey, range.endKey) === 0 ? undefined : endKey;
+    }
+  }
+}
+
+/** Returns the key up to which the range was deleted. */
+async function deleteInFirstRegion(cluster: BulkCluster, range: UserRange, isRaw: boolean): Promise<Uint8Array> {
+  const { world } = cluster.client;
+  const found = await cluster.regionOf(range.startKey, isRaw);
+  if (found === undefined) throw new Retry('PD does not know the leader of a region');
+  const { region, leader } = found;
+  const endKey = least(world.keyOfBorder(region.endKey, isRaw), range.endKey);
+  const context = { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, apiVersion: world.apiVersion };
+  const request = { context, startKey: range.startKey, endKey };
+  const options = { timeoutMs: DELETE_TIMEOUT_MS };
+  const send = async () => {
+    const store = await cluster.store(leader.storeId);
+    return await (isRaw
+      ? store.unary(Tikv.RawDeleteRange, request, options)
+      : store.unary(Tikv.KvDeleteRange, request, options));
+  };
+  const { regionError, error } = await send().catch((cause: unknown) => {
+    cluster.doubt(leader.storeId);
+    throw new Retry(cause);
+  });
+  if (regionError !== undefined) throw new Retry(regionError.message);
+  if (error !== '') throw new BulkError('Backup:Failed', `failed to delete a range in region ${region.id}: ${error}`);
+  return endKey;
+}
+
+/** Keeps the items that overlap `range`, and limits them to it. */
+function clip<T extends UserRange>(items: readonly T[], range: UserRange): T[] {
+  return items.flatMap((item) => {
+    const overlap = overlapOf(item, range);
+    return overlap === undefined ? [] : [{ ...item, ...overlap }];
+  });
+}
+
+function union(ranges: readonly UserRange[]): UserRange[] {
+  const everything = { startKey: new Uint8Array(0), endKey: new Uint8Array(0) };
+  return gapsOf(everything, gapsOf(everything, ranges));
+}
+
+function describe({ startKey, endKey, ts }: RangeDeletion): string {
+  // biome-ignore lint/style/noRestrictedGlobals: formats a given time and does not read the clock
+  const time = new Date(physicalMsOf(ts)).toISOString();
+  return `range deletion of [${quote(startKey)}, ${endKey.length === 0 ? 'end' : quote(endKey)}) at ${time} (${ts})`;
+}
+
+function quote(key: Uint8Array): string {
+  const isPlain = (byte: number): boolean => byte >= 0x20 && byte < 0x7f && byte !== 0x22 && byte !== 0x5c;
+  const escaped = (byte: number): string => `\\x${byte.toString(16).padStart(2, '0')}`;
+  return `"${Array.from(key, (byte) => (isPlain(byte) ? String.fromCharCode(byte) : escaped(byte))).join('')}"`;
+}
