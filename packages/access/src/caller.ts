@@ -1,5 +1,5 @@
 /** Somebody who asks, as long as a server knows it: one object for each token or certificate, changed in place when its user changes. */
-import { type Decision, decide, type Grant, type Rule, type Who } from './decision.ts';
+import { type Decision, decide, type Grant, isRestricted, type Rule, type Who } from './decision.ts';
 
 export class Caller implements Who {
   readonly name: string;
@@ -7,6 +7,7 @@ export class Caller implements Who {
   /** False: the token or the user was removed. */
   isCurrent = true;
   #grants: readonly Grant[];
+  #isRestricted: boolean;
   /** Without keys, by method or route. */
   readonly #decisions = new Map<string, Decision>();
 
@@ -14,6 +15,12 @@ export class Caller implements Who {
     this.name = name;
     this.#grants = grants;
     this.isCluster = isCluster;
+    this.#isRestricted = isRestricted(this);
+  }
+
+  /** Whether there are keys that the caller may not write. Only such callers are screened. */
+  get isRestricted(): boolean {
+    return this.#isRestricted;
   }
 
   get grants(): readonly Grant[] {
@@ -22,6 +29,7 @@ export class Caller implements Who {
 
   set grants(grants: readonly Grant[]) {
     this.#grants = grants;
+    this.#isRestricted = isRestricted(this);
     this.#decisions.clear();
   }
 

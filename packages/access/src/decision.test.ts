@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_BYTES, utf8 } from '@tessera/base';
-import { decide, type Grant, type KeyRange, type Need, type Role } from './decision.ts';
+import { covers, decide, type Grant, type KeyRange, type Need, type Role } from './decision.ts';
 
 const grant = (role: Role, prefix = ''): Grant => ({ role, prefix: utf8(prefix) });
 const who = (...grants: readonly Grant[]) => ({ name: 'ann', grants, isCluster: false });
@@ -27,7 +27,7 @@ test('decision: what has no rule is for members of the cluster only', () => {
 });
 
 test('decision: some keys of the placement driver are for every user', () => {
-  const rule = { need: 'admin', isKeyed: true, openKeys: /^open\// } as const;
+  const rule = { need: 'admin', isKeyed: true, isOpen: (range: KeyRange) => covers(utf8('open/'), range) } as const;
   const ask = (start: string, end?: string): string =>
     decide(who(), 'Range', rule, [{ start: utf8(start), end: end === undefined ? undefined : utf8(end) }]).kind;
   assert.equal(decide(who(), 'Range', rule).kind, 'depends on keys');

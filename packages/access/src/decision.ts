@@ -2,7 +2,7 @@
  * The one decision of this package, as a pure function: who asks, by which rule, for which keys. Stores and placement drivers ask it
  * for gRPC and HTTP alike.
  */
-import { latin1, prefixEnd, startsWith } from '@tessera/base';
+import { EMPTY_BYTES, latin1, prefixEnd, startsWith } from '@tessera/base';
 
 export const ROLES = ['read', 'write', 'admin'] as const;
 /** `write` may read, too; `admin` may do everything but what members of the cluster do among themselves. */
@@ -33,8 +33,8 @@ export interface Rule {
   readonly need: Need;
   /** The request names keys: a role for these is enough. */
   readonly isKeyed?: boolean;
-  /** Keys of the placement driver that every user may read, whatever the role for the others. */
-  readonly openKeys?: RegExp | undefined;
+  /** Whether every user may read this whole range of PD's keys, even though the method needs a role. */
+  readonly isOpen?: ((range: KeyRange) => boolean) | undefined;
 }
 
 export interface Who {
@@ -57,13 +57,13 @@ const DEPENDS: Decision = { kind: 'depends on keys' };
 export function decide(who: Who, path: string, rule: Rule | undefined, keys?: Iterable<KeyRange>): Decision {
   if (rule?.need === 'open' || who.isCluster) return YES;
   if (rule === undefined || rule.need === 'cluster') return no(path, 'is for members of the cluster only');
-  const { need, openKeys } = rule;
+  const { need, isOpen } = rule;
   const lacks = (role: string): Decision => no(path, `needs the role ${role}, which user ${who.name} does not have`);
   if (need === 'user' || who.grants.some(({ role }) => role === 'admin')) return YES;
   if (need === 'admin') {
-    if (openKeys === undefined) return lacks('admin');
+    if (isOpen === undefined) return lacks('admin');
     if (keys === undefined) return DEPENDS;
-    return [...keys].every((range) => isOpen(openKeys, range)) ? YES : lacks('admin');
+    return [...keys].every(isOpen) ? YES : lacks('admin');
   }
   const usable = grantsFor(who, need);
   if (usable.some(({ prefix }) => prefix.length === 0)) return YES;
@@ -76,7 +76,7 @@ export function decide(who: Who, path: string, rule: Rule | undefined, keys?: It
   return YES;
 }
 
-/** Those that let `who` read, or write, some keys. */
+/** The grants that let `who` read, or write, some keys. */
 export function grantsFor({ grants }: Who, need: 'read' | 'write'): readonly Grant[] {
   return grants.filter(({ role }) => role === need || role === 'write');
 }
@@ -85,11 +85,18 @@ function no(path: string, why: string): Decision {
   return { kind: 'no', why: `permission denied: ${path.replace(/^\/.*\//, '')} ${why}` };
 }
 
-function isOpen(openKeys: RegExp, { start, end }: KeyRange): boolean {
-  return openKeys.test(latin1(start)) && (end === undefined || openKeys.test(latin1(end)));
+/** Whether `who` may write this key. */
+export function mayWrite(who: Who, key: Uint8Array): boolean {
+  return who.isCluster || who.grants.some(({ role, prefix }) => role !== 'read' && startsWith(key, prefix));
 }
 
-function covers(prefix: Uint8Array, { start, end }: KeyRange): boolean {
+/** Whether there are keys that `who` may not write. */
+export function isRestricted(who: Who): boolean {
+  return !mayWrite(who, EMPTY_BYTES);
+}
+
+/** Whether every key of the range begins with `prefix`. */
+export function covers(prefix: Uint8Array, { start, end }: KeyRange): boolean {
   if (!startsWith(start, prefix)) return false;
   if (end === undefined) return true;
   if (end.length === 0) return false;

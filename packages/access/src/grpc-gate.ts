@@ -15,12 +15,13 @@ import {
 import { type Access, Refusal } from './access.ts';
 import type { Caller } from './caller.ts';
 import { onBehalfOf, USER_HEADER } from './cluster.ts';
-import { decide, grantsFor } from './decision.ts';
+import { decide } from './decision.ts';
 import type { GrpcRule, GrpcRules } from './grpc-rules.ts';
 import { HeldCall } from './held-call.ts';
+import type { Screen, Verdict } from './screen.ts';
 
-/** Decides on one request among others on a stream. Returns why it may not be served. */
-export type Guard = (path: string, request: object) => string | undefined;
+/** Authorizes one request of a stream that carries requests for several methods. */
+export type Guard = (path: string, request: object) => Verdict | Promise<Verdict>;
 
 interface OpenStream {
   readonly call: ServerCall;
@@ -28,18 +29,16 @@ interface OpenStream {
   readonly grants: Caller['grants'];
 }
 
-interface Narrowed {
-  onlyPrefixes: readonly Uint8Array[];
-}
-
 export class GrpcGate {
   readonly #access: Access;
   readonly #rules: GrpcRules;
+  readonly #screen: Screen | undefined;
   /** Closed ones too until the next sweep. */
   readonly #streams = new Map<ServerCall, OpenStream>();
   #sweepAt = 64;
 
-  constructor(access: Access, rules: GrpcRules) {
+  constructor(access: Access, rules: GrpcRules, screen?: Screen) {
+    this.#screen = screen;
     this.#access = access;
     this.#rules = rules;
     access.onChange(() => this.#review());
@@ -78,7 +77,11 @@ export class GrpcGate {
     const decision = caller.decide(call.path, this.#rules);
     if (decision.kind === 'no') return refusing(Status.PERMISSION_DENIED, decision.why);
     if (entry.kind === 'stream') this.#note(call, caller);
-    return decision.kind === 'yes' ? entry : this.#keyed(caller, entry);
+    return decision.kind === 'yes' && !this.#isScreened(caller, call.path) ? entry : this.#keyed(caller, entry);
+  }
+
+  #isScreened(caller: Caller, path: string): boolean {
+    return caller.isRestricted && this.#screen?.covers(path) === true;
   }
 
   /** For passing a stream on to another member of the cluster, which decides by the user, too. */
@@ -89,50 +92,48 @@ export class GrpcGate {
   /** For a stream whose messages hold requests for several methods. */
   guardOf(call: ServerCall): Guard {
     const caller = this.#streams.get(call)?.caller;
-    return (path, request) => {
-      if (caller === undefined) return 'permission denied: the stream has no user';
-      const decision = caller.decide(path, this.#rules);
-      if (decision.kind === 'yes') return undefined;
-      return decision.kind === 'no' ? decision.why : this.#refuseKeys(caller, path, request);
-    };
+    return (path, request) =>
+      caller === undefined ? 'permission denied: the stream has no user' : this.#verdict(caller, path, request);
   }
 
-  /** Why the keys of a request are not those of its caller. A request that can be narrowed down to them, or made harmless, is, in place. */
-  #refuseKeys(caller: Caller, path: string, request: object): string | undefined {
-    const rule = this.#rules.get(path);
-    const keys = rule?.keyed?.keysOf(request) ?? [];
-    if (keys.length === 0 && rule?.keyed?.canBeNarrowed === true && (rule.need === 'read' || rule.need === 'write')) {
-      (request as Narrowed).onlyPrefixes = grantsFor(caller, rule.need).map(({ prefix }) => prefix);
-      return undefined;
+  /** HOT: checks the method, then the keys of the request, then its effect. */
+  #verdict(caller: Caller, path: string, request: object): Verdict | Promise<Verdict> {
+    let decision = caller.decide(path, this.#rules);
+    if (decision.kind === 'depends on keys') {
+      const rule = this.#rules.get(path);
+      decision = decide(caller, path, rule, rule?.keyed?.keysOf(request) ?? []);
     }
-    const decision = decide(caller, path, rule, keys);
-    if (decision.kind !== 'no') return undefined;
-    const foreign = rule?.keyed?.foreign;
-    return foreign === undefined ? decision.why : foreign(request, this.#access.wallMs);
+    if (decision.kind === 'no') return decision.why;
+    return this.#isScreened(caller, path) ? this.#screen?.check(caller, path, request) : undefined;
   }
 
-  /** Each message is decided by its keys. */
+  /** Wraps a handler so that it receives only the messages that the caller may send. */
   #keyed(caller: Caller, entry: MethodEntry): MethodEntry {
-    const check = (call: ServerCall, bytes: Uint8Array): Uint8Array | undefined => {
+    const check = (call: ServerCall, bytes: Uint8Array): boolean | Promise<boolean> => {
       const keyed = (this.#rules.get(call.path) as GrpcRule).keyed;
-      if (keyed === undefined) return bytes;
-      const request = keyed.type.decode(bytes);
-      const why = this.#refuseKeys(caller, call.path, request);
-      if (why === undefined)
-        return keyed.canBeNarrowed || keyed.foreign !== undefined ? keyed.type.encode(request as never) : bytes;
-      call.fail(new GrpcError(Status.PERMISSION_DENIED, why));
-      return undefined;
+      if (keyed === undefined) return true;
+      const passes = (verdict: Verdict): boolean => {
+        if (call.closed) return false;
+        if (typeof verdict === 'string') call.fail(new GrpcError(Status.PERMISSION_DENIED, verdict));
+        else if (verdict !== undefined) call.reply(keyed.responseType, verdict.response);
+        return verdict === undefined;
+      };
+      const verdict = this.#verdict(caller, call.path, keyed.type.decode(bytes));
+      return verdict instanceof Promise ? verdict.then(passes) : passes(verdict);
     };
     if (entry.kind === 'unary') {
       const handler = (call: ServerCall, bytes: Uint8Array): void => {
-        const checked = check(call, bytes);
-        if (checked !== undefined) entry.handler(call, checked);
+        const passed = check(call, bytes);
+        if (passed === true) entry.handler(call, bytes);
+        else if (passed !== false) {
+          passed.then((late) => late && entry.handler(call, bytes)).catch((error: unknown) => call.fail(error));
+        }
       };
       return { kind: 'unary', handler };
     }
     return {
       kind: 'stream',
-      handler: (call) => new CheckedReceiver(entry.handler(call), (bytes) => check(call, bytes)),
+      handler: (call) => new CheckedReceiver(call, entry.handler(call), (bytes) => check(call, bytes)),
     };
   }
 
@@ -158,22 +159,41 @@ export class GrpcGate {
   }
 }
 
+/** Delivers the messages of a stream that pass a check, in their original order even if a check is asynchronous. */
 class CheckedReceiver implements StreamReceiver {
+  readonly #call: ServerCall;
   readonly #receiver: StreamReceiver;
-  readonly #check: (bytes: Uint8Array) => Uint8Array | undefined;
+  readonly #check: (bytes: Uint8Array) => boolean | Promise<boolean>;
+  /** Set once a check was asynchronous. Later events queue behind it. */
+  #queue: Promise<unknown> | undefined;
 
-  constructor(receiver: StreamReceiver, check: (bytes: Uint8Array) => Uint8Array | undefined) {
+  constructor(call: ServerCall, receiver: StreamReceiver, check: (bytes: Uint8Array) => boolean | Promise<boolean>) {
+    this.#call = call;
     this.#receiver = receiver;
     this.#check = check;
   }
 
   message(bytes: Uint8Array): void {
-    const checked = this.#check(bytes);
-    if (checked !== undefined) this.#receiver.message(checked);
+    this.#inOrder(() => {
+      const passed = this.#check(bytes);
+      if (passed === true) this.#receiver.message(bytes);
+      if (typeof passed === 'boolean') return undefined;
+      // Flow control limits how many messages can queue meanwhile.
+      this.#call.pause();
+      return passed.then((late) => {
+        this.#call.resume();
+        if (late) this.#receiver.message(bytes);
+      });
+    });
   }
 
   halfClosed(): void {
-    this.#receiver.halfClosed();
+    this.#inOrder(() => void this.#receiver.halfClosed());
+  }
+
+  #inOrder(step: () => Promise<void> | undefined): void {
+    const pending = this.#queue?.then(() => (this.#call.closed ? undefined : step())) ?? step();
+    this.#queue = pending?.catch((error: unknown) => this.#call.fail(error));
   }
 
   cancelled(): void {

@@ -2,6 +2,7 @@
  * Who may call which method: the tables of the stores and of the placement drivers. A method without a row is for members of the cluster
  * only, and fails a test.
  */
+import { latin1, utf8 } from '@tessera/base';
 import type { AnyMethod } from '@tessera/grpc';
 import type { MessageType, Method } from '@tessera/proto';
 import { Backup } from '@tessera/proto/backup';
@@ -13,27 +14,35 @@ import { Cluster, KV, Lease, Maintenance, Watch } from '@tessera/proto/etcdserve
 import { Health } from '@tessera/proto/grpc.health.v1';
 import { ImportSST } from '@tessera/proto/import_sstpb';
 import { Keyspace } from '@tessera/proto/keyspacepb';
+import type { RawBatchPutRequest, RawCASRequest, RawPutRequest } from '@tessera/proto/kvrpcpb';
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { PD } from '@tessera/proto/pdpb';
 import { Peer } from '@tessera/proto/pdpeer';
 import { RecoverData } from '@tessera/proto/recover_data';
 import { ResourceManager } from '@tessera/proto/resource_manager';
-import { Tessera, UserList } from '@tessera/proto/tesserapb';
+import { type RawAtomicRequest, Tessera, UserList } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { TraceRecordPubSub } from '@tessera/proto/tracepb';
-import type { KeyRange, Need, Role, Rule } from './decision.ts';
-import { refuseYoungTxn, tameStatusCheck } from './foreign-txn.ts';
-import { between, encodedBetween, mutations, ofParts, one, plans, ranges, scanned, several } from './key-ranges.ts';
+import { covers, type KeyRange, type Need, type Role, type Rule } from './decision.ts';
+import {
+  between,
+  encodedBetween,
+  mutations,
+  ofParts,
+  one,
+  plans,
+  ranges,
+  rawWrite,
+  scanned,
+  several,
+} from './key-ranges.ts';
 
 /** What a rule knows of requests that name keys. */
 export interface KeyedRequest<Q = object> {
   readonly type: MessageType<Q, never>;
   readonly keysOf: (request: Q) => readonly KeyRange[];
-  /** Without keys it is for all locks of a region, unless it has `onlyPrefixes`. */
-  readonly canBeNarrowed: boolean;
-  /** What becomes of a request for keys of others: why it is refused; or it is changed in place and served. Absent: it is refused. */
-  readonly foreign?: ((request: Q, wallMs: number) => string | undefined) | undefined;
+  readonly responseType: MessageType<object, object>;
 }
 
 export interface GrpcRule extends Rule {
@@ -51,15 +60,11 @@ function keyed<Q, QI, R, RI>(
   need: Role,
   method: Method<Q, QI, R, RI>,
   keysOf: (request: Q) => readonly KeyRange[],
-  {
-    canBeNarrowed = false,
-    openKeys,
-    foreign,
-  }: Partial<Pick<KeyedRequest<Q>, 'canBeNarrowed' | 'foreign'>> & Pick<Rule, 'openKeys'> = {},
+  isOpen?: Rule['isOpen'],
 ): Row {
-  const request: KeyedRequest<Q> = { type: method.request as MessageType<Q, never>, keysOf, canBeNarrowed, foreign };
+  const request = { type: method.request, keysOf, responseType: method.response };
   // The table mixes message types; each row's parts were checked against each other here.
-  return [method.path, { need, isKeyed: true, openKeys, keyed: request as unknown as KeyedRequest }];
+  return [method.path, { need, isKeyed: true, isOpen, keyed: request as unknown as KeyedRequest }];
 }
 
 const RAW: readonly Row[] = [
@@ -69,26 +74,35 @@ const RAW: readonly Row[] = [
   keyed('read', Tikv.RawBatchScan, ranges),
   keyed('read', Tikv.RawGetKeyTTL, one),
   keyed('read', Tikv.RawChecksum, ranges),
-  keyed('write', Tikv.RawPut, one),
-  keyed('write', Tikv.RawBatchPut, ({ pairs }) => ofParts(pairs)),
+  keyed('write', Tikv.RawPut, rawWrite<RawPutRequest>(one)),
+  keyed(
+    'write',
+    Tikv.RawBatchPut,
+    rawWrite<RawBatchPutRequest>(({ pairs }) => ofParts(pairs)),
+  ),
   keyed('write', Tikv.RawDelete, one),
   keyed('write', Tikv.RawBatchDelete, several),
   keyed('write', Tikv.RawDeleteRange, between),
-  keyed('write', Tikv.RawCompareAndSwap, one),
+  keyed('write', Tikv.RawCompareAndSwap, rawWrite<RawCASRequest>(one)),
   keyed('write', Tikv.RawCoprocessor, ranges),
-  keyed('write', Tessera.RawAtomic, ({ comparisons, writes }) => [...ofParts(comparisons), ...ofParts(writes)]),
+  keyed(
+    'write',
+    Tessera.RawAtomic,
+    rawWrite<RawAtomicRequest>(({ comparisons, writes }) => [...ofParts(comparisons), ...ofParts(writes)]),
+  ),
 ];
 
+const ANY_KEYS = (): readonly KeyRange[] => [];
+
 /**
- * Whoever reads must be able to find out what became of a transaction whose lock is in the way, whoever has its primary key, and to end
- * the lock. Ending the locks of a whole region ends those that the user may read.
+ * A reader must be able to resolve the locks of a crashed client, whose other keys may be outside the reader's
+ * prefixes. These methods therefore accept any key, and the store's screen limits their effect (see `screen.ts`).
  */
 const LOCKS: readonly Row[] = [
-  keyed('read', Tikv.KvCheckTxnStatus, ({ primaryKey }) => [{ start: primaryKey, end: undefined }], {
-    foreign: tameStatusCheck,
-  }),
-  keyed('read', Tikv.KvCheckSecondaryLocks, several, { foreign: refuseYoungTxn }),
-  keyed('read', Tikv.KvResolveLock, several, { canBeNarrowed: true }),
+  keyed('read', Tikv.KvCheckTxnStatus, ANY_KEYS),
+  keyed('read', Tikv.KvCheckSecondaryLocks, ANY_KEYS),
+  keyed('read', Tikv.KvResolveLock, ANY_KEYS),
+  keyed('read', Tikv.KVPessimisticRollback, ANY_KEYS),
   keyed('read', Tikv.KvScanLock, between),
 ];
 
@@ -103,7 +117,6 @@ const TXN: readonly Row[] = [
   keyed('write', Tikv.KvPrewrite, mutations),
   keyed('write', Tikv.KvFlush, mutations),
   keyed('write', Tikv.KvPessimisticLock, mutations),
-  keyed('write', Tikv.KVPessimisticRollback, several, { canBeNarrowed: true }),
   keyed('write', Tikv.KvCommit, several),
   keyed('write', Tikv.KvCleanup, one),
   keyed('write', Tikv.KvBatchRollback, several),
@@ -166,9 +179,20 @@ const ofEtcd = ({ key, rangeEnd }: { readonly key: Uint8Array; readonly rangeEnd
   { start: key, end: rangeEnd.length === 0 ? undefined : rangeEnd },
 ];
 
-/** What clients read there by themselves: the safe point (client-go), and settings of resource groups. */
-const SAFE_POINT = /^(\/keyspaces\/tidb\/\d+)?\/tidb\/store\/gcworker\/saved_safe_point$/;
-const RESOURCE_GROUPS = /^resource_group\//;
+const SAFE_POINT_KEY = /^(\/keyspaces\/tidb\/\d+)?\/tidb\/store\/gcworker\/saved_safe_point$/;
+
+/** client-go reads the GC safe point from etcd. A range is open only if it can contain no other key. */
+function isSafePoint({ start, end }: KeyRange): boolean {
+  const key = latin1(start);
+  return SAFE_POINT_KEY.test(key) && (end === undefined || latin1(end) === `${key}\0`);
+}
+
+const RESOURCE_GROUP_PREFIX = utf8('resource_group/');
+
+/** Clients read and watch the settings of resource groups. */
+function isResourceGroups(range: KeyRange): boolean {
+  return covers(RESOURCE_GROUP_PREFIX, range);
+}
 
 const STEERING: readonly Row[] = [
   ...rows('admin', PD.UpdateGCSafePoint, PD.UpdateGCSafePointV2, PD.AdvanceGCSafePoint, PD.AdvanceTxnSafePoint),
@@ -181,9 +205,9 @@ const STEERING: readonly Row[] = [
   // The keys behind etcd's API are PD's own, the list of users among them.
   ...rows('admin', ...Object.values(KV), ...Object.values(Lease), ...Object.values(Watch), ...Object.values(Cluster)),
   ...rows('admin', ...Object.values(Maintenance), ...Object.values(MetaStorage)),
-  keyed('admin', KV.Range, ofEtcd, { openKeys: SAFE_POINT }),
-  keyed('admin', MetaStorage.Get, ofEtcd, { openKeys: RESOURCE_GROUPS }),
-  keyed('admin', MetaStorage.Watch, ofEtcd, { openKeys: RESOURCE_GROUPS }),
+  keyed('admin', KV.Range, ofEtcd, isSafePoint),
+  keyed('admin', MetaStorage.Get, ofEtcd, isResourceGroups),
+  keyed('admin', MetaStorage.Watch, ofEtcd, isResourceGroups),
 ];
 
 export const PD_RULES: GrpcRules = new Map([

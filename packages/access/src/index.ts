@@ -1,9 +1,10 @@
 /** Who may do what, for stores and placement drivers alike. */
 export { Access } from './access.ts';
-export type { Grant } from './decision.ts';
+export { type Grant, grantsFor, mayWrite, type Who } from './decision.ts';
 export { GrpcGate, type Guard } from './grpc-gate.ts';
 export { PD_RULES, storeRules } from './grpc-rules.ts';
 export { HttpGate, type HttpUser, readablePrefixes } from './http-gate.ts';
 export { PD_ROUTES, STORE_ROUTES } from './http-rules.ts';
+export type { Screen, Verdict } from './screen.ts';
 export { hashSecret, newToken, tokenText } from './token.ts';
 export { decodeUsers, encodeUsers, grantsJson, grantsOf, type User, UserError, withUser } from './user.ts';

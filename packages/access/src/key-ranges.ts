@@ -13,8 +13,32 @@ export const several = ({ keys }: { readonly keys: readonly Bytes[] }): KeyRange
 /** Mutations, pairs, writes. */
 export const ofParts = (parts: readonly { readonly key: Bytes }[]): KeyRange[] => parts.flatMap(one);
 
-export const mutations = (request: { readonly mutations: readonly { readonly key: Bytes }[] }): KeyRange[] =>
-  ofParts(request.mutations);
+interface Locking {
+  readonly mutations: readonly { readonly key: Bytes }[];
+  readonly primaryLock?: Bytes;
+  readonly primaryKey?: Bytes;
+  readonly secondaries?: readonly Bytes[];
+}
+
+/**
+ * The keys that a request locks, and the keys that its locks refer to. Clients that resolve a lock act on its primary
+ * and secondaries with their own rights, so a user must not be able to point a lock at keys that it may not write.
+ */
+export const mutations = (request: Locking): KeyRange[] => {
+  const named = [request.primaryLock ?? request.primaryKey ?? EMPTY_BYTES, ...(request.secondaries ?? [])];
+  return [...ofParts(request.mutations), ...several({ keys: named.filter((key) => key.length > 0) })];
+};
+
+/**
+ * Raw writes to the lock and write column families could forge transactional records, which refer to arbitrary keys.
+ * They therefore count as writes to all keys.
+ */
+export function rawWrite<Q extends { readonly cf: string }>(
+  keysOf: (request: Q) => KeyRange[],
+): (request: Q) => KeyRange[] {
+  return (request) =>
+    request.cf === '' || request.cf === 'default' ? keysOf(request) : [{ start: EMPTY_BYTES, end: EMPTY_BYTES }];
+}
 
 interface Bounds {
   readonly startKey: Bytes;

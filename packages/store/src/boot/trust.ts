@@ -30,7 +30,7 @@ export async function openTrust(
   const credentials = { tls: certificates && { material: certificates.material }, token };
   const pd = given ?? (await connectPd(options, credentials, background.pdCall.bind(background)));
   if (given === undefined) parts.defer(async () => pd.close());
-  const users = await Users.open({ ...options, pd, clusterToken: token });
+  const users = await Users.open({ ...options, pd, credentials });
   parts.defer(async () => users?.close());
   return { certificates, credentials, pd, users };
 }

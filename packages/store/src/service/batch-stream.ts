@@ -8,7 +8,7 @@
  *
  * HOT: one object of our own per command.
  */
-import type { Guard } from '@tessera/access';
+import type { Guard, Verdict } from '@tessera/access';
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { type DecodeError, Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -209,21 +209,32 @@ export class BatchStream implements StreamReceiver {
       reply.done(denial(cmd.kind, `malformed request: ${malformed.message}`));
     } else if (this.#inFlight > IN_FLIGHT_MAX) {
       reply.done({ regionError: { message: 'scheduler is too busy', serverIsBusy: { reason: 'scheduler is busy' } } });
-    } else if (this.#isPermitted(cmd.kind, command, request, reply)) {
+    } else if (this.#guard === undefined) {
       serve(this.#context, command, request, reply);
+    } else {
+      this.#serveIfPermitted(this.#guard, cmd.kind, command, request, reply);
     }
   }
 
-  /** Responds to a command that is not permitted. The guard may decode a nested payload, and so may throw. */
-  #isPermitted(kind: CommandKind, command: BatchCommand, request: ContextRequest, reply: BatchReply): boolean {
+  /** The guard may decode a nested payload, and so may throw. It may also have to query other servers first. */
+  #serveIfPermitted(
+    guard: Guard,
+    kind: CommandKind,
+    command: BatchCommand,
+    request: ContextRequest,
+    reply: BatchReply,
+  ): void {
+    const apply = (verdict: Verdict): void => {
+      if (verdict === undefined) serve(this.#context, command, request, reply);
+      else reply.done(typeof verdict === 'string' ? denial(kind, verdict) : verdict.response);
+    };
     try {
-      const denied = this.#guard?.(command.method.path, request);
-      if (denied === undefined) return true;
-      reply.done(denial(kind, denied));
+      const verdict = guard(command.method.path, request);
+      if (verdict instanceof Promise) verdict.then(apply).catch((thrown: unknown) => reply.fail(thrown));
+      else apply(verdict);
     } catch (thrown) {
       reply.fail(thrown);
     }
-    return false;
   }
 
   #serveOther(cmd: NonNullable<tikvpb.BatchCommandsRequest_Request['cmd']>, id: number, nowMs: number): void {

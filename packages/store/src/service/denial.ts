@@ -19,8 +19,16 @@ const TEXTS: ReadonlySet<CommandKind> = new Set([
   'flashbackToVersion',
 ]);
 const LISTS: ReadonlySet<CommandKind> = new Set(['prewrite', 'pessimisticLock', 'pessimisticRollback', 'flush']);
-/** They have no error but that of the region. This one client-go does not try again, and shows its message. */
-const REGION_ERRORS: ReadonlySet<CommandKind> = new Set(['rawBatchGet', 'rawScan', 'rawBatchScan']);
+/**
+ * These responses have no error field that clients read. client-go ignores the key error of CheckSecondaryLocks and
+ * would conclude that the transaction was rolled back. It does not retry this region error, and shows its message.
+ */
+const REGION_ERRORS: ReadonlySet<CommandKind> = new Set([
+  'rawBatchGet',
+  'rawScan',
+  'rawBatchScan',
+  'checkSecondaryLocks',
+]);
 
 export function denial(kind: CommandKind, why: string): object {
   if (TEXTS.has(kind)) return { error: why };

@@ -1,17 +1,19 @@
 /**
- * Users at a store: the list comes from the placement driver and is asked for again every second, so a removed token is of no use soon
- * after. While no placement driver answers, the last list holds.
+ * Authentication and authorization in a store. The store polls PD for the user list every second, so a revoked token
+ * stops working soon. While PD is unreachable, the last list remains in effect.
  */
 import type { Access, GrpcGate, HttpGate } from '@tessera/access';
 import { describeError, type Logger } from '@tessera/base';
 import type { Clock, Env, Timer } from '@tessera/env';
+import type { Credentials } from '@tessera/grpc';
 import { type PdClient, PdError } from '@tessera/pd-client';
 import { UserList } from '@tessera/proto/tesserapb';
 import { StoreError } from '../boot/store-ident.ts';
 import type { StoreConfig } from '../config/items.ts';
+import type { StoreCalls } from './store-calls.ts';
 
 const POLL_MS = 1000;
-/** Others with new tokens wait for the answer, too. */
+/** Timeout of the fetch for an unknown token. It is short because other new tokens queue behind it. */
 const LOOK_MS = 500;
 
 interface UsersOptions {
@@ -19,13 +21,14 @@ interface UsersOptions {
   readonly config: StoreConfig;
   readonly log: Logger;
   readonly pd: PdClient;
-  readonly clusterToken: string | undefined;
+  readonly credentials: Credentials;
   readonly signal: AbortSignal;
 }
 
 export class Users {
   readonly grpc: GrpcGate;
   readonly http: HttpGate;
+  readonly stores: StoreCalls;
   readonly #access: Access;
   readonly #pd: PdClient;
   readonly #clock: Clock;
@@ -36,34 +39,46 @@ export class Users {
   #closed = false;
 
   /** Undefined when `security.users` is off. Resolves when the list is there. */
-  static async open({ env, config, log, pd, clusterToken, signal }: UsersOptions): Promise<Users | undefined> {
+  static async open({ env, config, log, pd, credentials, signal }: UsersOptions): Promise<Users | undefined> {
     if (!config['security.users']) return undefined;
     const { Access, GrpcGate, HttpGate, STORE_ROUTES, storeRules } = await import('@tessera/access');
+    const { StoreCalls, TxnScreen } = await import('./txn-screen.ts');
     const clusterNames = config['security.cluster-cn'];
     const lookAgain = async (): Promise<void> => {
-      // Without an answer the present list counts.
+      // If PD does not respond, the current list decides.
       await users.#fetch({ timeoutMs: LOOK_MS }).catch(() => undefined);
     };
-    const access = new Access({ ...env, log, clusterToken, clusterNames, lookAgain });
-    const grpc = new GrpcGate(access, storeRules(config['storage.api-version'] === 1));
-    const users: Users = new Users(access, grpc, new HttpGate(access, STORE_ROUTES), pd, env.clock, log);
+    const access = new Access({ ...env, log, clusterToken: credentials.token, clusterNames, lookAgain });
+    const stores = new StoreCalls({ env, log, pd, credentials });
+    const screen = new TxnScreen(stores, pd, env.clock);
+    const grpc = new GrpcGate(access, storeRules(config['storage.api-version'] === 1), screen);
+    const users: Users = new Users(access, grpc, new HttpGate(access, STORE_ROUTES), stores, pd, env.clock, log);
     try {
       await users.#fetch({ signal });
     } catch (error) {
       if (!(error instanceof PdError) || error.kind !== 'unimplemented') throw error;
       throw new StoreError(
         'KV:Config:Invalid',
-        'security.users: the placement driver has no users: it is not of Tessera',
+        'security.users requires a Tessera PD, but this PD does not implement the user service',
       );
     }
     users.#fetchLater();
     return users;
   }
 
-  private constructor(access: Access, grpc: GrpcGate, http: HttpGate, pd: PdClient, clock: Clock, log: Logger) {
+  private constructor(
+    access: Access,
+    grpc: GrpcGate,
+    http: HttpGate,
+    stores: StoreCalls,
+    pd: PdClient,
+    clock: Clock,
+    log: Logger,
+  ) {
     this.#access = access;
     this.grpc = grpc;
     this.http = http;
+    this.stores = stores;
     this.#pd = pd;
     this.#clock = clock;
     this.#log = log;
@@ -86,7 +101,9 @@ export class Users {
           },
           (error: unknown) => {
             if (!this.#isSilent && !this.#closed) {
-              this.#log.warn?.('no new list of users: the last one holds', { error: describeError(error) });
+              this.#log.warn?.('failed to fetch the user list from PD; the last list remains in effect', {
+                error: describeError(error),
+              });
             }
             this.#isSilent = true;
           },
@@ -98,5 +115,6 @@ export class Users {
   close(): void {
     this.#closed = true;
     this.#timer?.cancel();
+    this.stores.close();
   }
 }

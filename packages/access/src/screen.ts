@@ -1,0 +1,20 @@
+/**
+ * The second step of authorization. The rule tables decide whether a user may make a call. A screen then decides
+ * whether the effect of that call is within the user's rights, which can depend on stored data and on other servers.
+ */
+import type { Who } from './decision.ts';
+
+export type Verdict =
+  /** The request goes to its handler unchanged. */
+  | undefined
+  /** The request is denied for this reason. */
+  | string
+  /** The screen has served the request itself. */
+  | { readonly response: object };
+
+export interface Screen {
+  /** Whether requests of this method are screened. Requests of unrestricted users never are. */
+  covers(path: string): boolean;
+  /** A returned promise never rejects. */
+  check(who: Who, path: string, request: object): Verdict | Promise<Verdict>;
+}
