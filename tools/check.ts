@@ -18,6 +18,7 @@ const CHECKS: readonly (readonly [name: string, ...command: string[]])[] = [
   ['import circles', 'node', 'tools/circles.ts'],
   ['house rules', 'node', 'tools/tidy.ts'],
   ['manual', 'node', 'tools/manual/main.ts', '--check'],
+  ['API report', 'node', 'tools/manual/api-report.ts', '--check'],
   ...(exists(GENERATOR) ? [['generated code is current', 'node', GENERATOR, '--check'] as const] : []),
 ];
 

@@ -81,6 +81,8 @@ export function buildGraph(packages: readonly Package[], files: readonly SourceF
 function crossing(path: string, owner: string | undefined, specifier: string): string | undefined {
   const target = posix.join(posix.dirname(path), specifier);
   if (owner === undefined ? !target.startsWith('packages/') : target.startsWith(`packages/${owner}/`)) return undefined;
+  // The root manifest is the only source of the version.
+  if (target === 'package.json') return undefined;
   if (isTest(path) && /^(tests|tools)\//.test(target)) return undefined;
   return `${path}: ${specifier} goes past a face`;
 }

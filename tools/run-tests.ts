@@ -1,42 +1,58 @@
 /**
- * `npm test [-- PART-OF-A-PATH ... | --RUNNER-OPTION ...]`: node's own test runner over every test of the workspace, its
- * summary last. Suites that need other toolchains (`tests/interop`) have their own command.
+ * Runs test files with the test runner of Node.js.
+ *
+ *   npm test                   the fast tier
+ *   npm run test:all           both tiers; `-- --slow` runs only the slow tier
+ *   npm test -- PART...        the files of either tier that have one of these parts in their path
+ *   npm run coverage           the fast tier with a coverage report; accepts `--all` and parts of paths
+ *
+ * Other options go to the runner. Suites that need other toolchains (`tests/interop`) have their own command.
  */
 import { spawn } from 'node:child_process';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { filesMatching, ROOT } from './house.ts';
 
-const PATTERNS = [
-  'packages/**/*.test.ts',
-  'tests/{contract,crash,integration}/**/*.test.ts',
-  'examples/**/*.test.ts',
-  'tools/**/*.test.ts',
-  'sim/**/*.test.ts',
+/** Tests that start real processes, run the simulator or inject crashes. */
+const SLOW_TIER = ['{tests,sim,examples,tools}/**/*.test.ts'];
+
+const COVERAGE = [
+  '--experimental-test-coverage',
+  '--test-coverage-include=packages/*/src/**',
+  '--test-coverage-exclude=**/{*.test.ts,testing/**,gen/**}',
 ];
 
-/** Of the whole run: several times what a slow machine needs. */
+/** The limit for the whole run, several times what a slow machine needs. */
 const LIMIT_MS = 45 * 60_000;
 
 const given = process.argv.slice(2);
-const options = given.filter((argument) => argument.startsWith('-'));
+const options = given
+  .filter((argument) => argument.startsWith('-') && argument !== '--all' && argument !== '--slow')
+  .flatMap((option) => (option === '--coverage' ? COVERAGE : [option]));
 const filters = given.filter((argument) => !argument.startsWith('-'));
-const files = filesMatching(...PATTERNS).filter(
-  (path) => filters.length === 0 || filters.some((part) => path.includes(part)),
-);
+
+const slow = filesMatching(...SLOW_TIER).filter((path) => !path.startsWith('tests/interop/'));
+const fast = filesMatching('packages/**/*.test.ts').filter((path) => !slow.includes(path));
+const wantsBoth = given.includes('--all') || filters.length > 0;
+const tier = given.includes('--slow') ? slow : wantsBoth ? [...slow, ...fast] : fast;
+const files = tier.filter((path) => filters.length === 0 || filters.some((part) => path.includes(part)));
 if (files.length === 0) {
   console.error(`no test file has ${filters.join(' or ')} in its path`);
   process.exit(1);
 }
 
-// Two at a time: the smallest machine we promise two minutes on has two cores.
-const runner = ['--test', '--test-concurrency=2', '--test-reporter=spec', '--test-timeout=300000', ...options];
-const ending = ['--import', pathToFileURL(join(ROOT, 'tools/end-of-tests.ts')).href];
-// Each file is a process that loads hundreds of modules: from the cache that takes a third of the time.
+const concurrency = Math.min(8, Math.max(2, availableParallelism()));
+const runner = ['--test', `--test-concurrency=${concurrency}`, '--test-reporter=spec', '--test-timeout=300000'];
+const setup = ['--import', pathToFileURL(join(ROOT, 'tools/test-setup.ts')).href];
+// Each file runs in a process that loads hundreds of modules. The compile cache saves two thirds of that time.
 const env = { NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache'), ...process.env };
-// A test that never lets go of its thread cannot be timed out from within. The runner then says which file it was.
-const child = spawn(process.execPath, [...ending, ...runner, ...files], { cwd: ROOT, stdio: 'inherit', env });
+const child = spawn(process.execPath, [...setup, ...runner, ...options, ...files], {
+  cwd: ROOT,
+  stdio: 'inherit',
+  env,
+});
+// A test that blocks its thread cannot time out. On SIGINT, the runner reports the file that was running.
 const limit = setTimeout(() => child.kill('SIGINT'), LIMIT_MS);
 child.once('exit', (code) => {
   clearTimeout(limit);

@@ -1,4 +1,4 @@
-# The tessera program in an image: `npm pack`, then `docker build -f etc/docker/Dockerfile --build-arg PACKAGE=tessera-kv-0.1.0.tgz -t tessera .`
+# The tessera program in an image: `npm pack`, then `docker build -f etc/docker/Dockerfile --build-arg PACKAGE=tessera-kv-VERSION.tgz -t tessera .`
 FROM node:24-slim
 ARG PACKAGE
 COPY ${PACKAGE} /tmp/tessera.tgz

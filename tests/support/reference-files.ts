@@ -1,27 +1,17 @@
-/**
- * Files that say how TiKV and etcd's raft behave; some tests compare ours with them. They are not part of this repository, and these
- * tests are skipped where they are absent. `TESSERA_REFERENCE` names their directory; without it they are looked for in `shared`
- * beside the checkout.
- *
- *   raft-cases/            the `testdata` folders of etcd-io/raft
- *   facts/wire.json        all messages, fields, enums and methods of TiKV's .proto files
- *   facts/config-tikv.txt  TiKV's configuration keys with their defaults, one a line
- *   facts/metrics-*.txt    the metrics of TiKV and of PD, one a line, with `D` where their boards draw it
- */
+/** Locates the files that conformance tests compare Tessera with. `tests/facts/README.md` describes them. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../../tools/house.ts';
 
-const DIRECTORY = process.env['TESSERA_REFERENCE'] ?? join(ROOT, '../shared');
+export function factsFile(name: 'wire.json' | 'config-tikv.txt' | `metrics-${'tikv' | 'pd'}.txt`): string {
+  return join(ROOT, 'tests/facts', name);
+}
 
-export type ReferenceFile =
-  | 'raft-cases'
-  | 'facts/wire.json'
-  | 'facts/config-tikv.txt'
-  | `facts/metrics-${'tikv' | 'pd'}.txt`;
-
-/** Its path; undefined when it is absent. */
-export function referenceFile(name: ReferenceFile): string | undefined {
-  const path = join(DIRECTORY, name);
+/**
+ * Returns the folder with the test files of etcd-io/raft, or undefined if it does not exist. The folder is in
+ * `TESSERA_REFERENCE`, which defaults to a directory named `shared` next to the checkout.
+ */
+export function publicRaftCases(): string | undefined {
+  const path = join(process.env['TESSERA_REFERENCE'] ?? join(ROOT, '../shared'), 'raft-cases');
   return existsSync(path) ? path : undefined;
 }

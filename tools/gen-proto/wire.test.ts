@@ -1,16 +1,13 @@
 /**
  * Our .proto files against those of TiKV (pingcap/kvproto, pingcap/tipb and etcd's): every message, field number, name,
- * type, label, packedness, oneof, enum value, method path and streaming kind. `tests/support/reference-files.ts` says where the
- * file is looked for that holds what theirs say.
+ * type, label, packedness, oneof, enum value, method path and streaming kind. `tests/facts/wire.json` lists theirs.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import protobuf from 'protobufjs';
-import { referenceFile } from '../../tests/support/reference-files.ts';
+import { factsFile } from '../../tests/support/reference-files.ts';
 import { loadProtos } from './main.ts';
-
-const WIRE_FILE = referenceFile('facts/wire.json');
 
 /** Files of the protocol that we do not carry, and why. A store or a PD never meets them on its own ports. */
 const NOT_CARRIED: Readonly<Record<string, string>> = {
@@ -132,60 +129,56 @@ function methodLine(path: string, request = '?', response = '?', clientStream = 
   return `${path} (${clientStream ? 'stream ' : ''}${request}) ${serverStream ? 'stream ' : ''}${response}`;
 }
 
-if (WIRE_FILE === undefined) {
-  test('protocol: our .proto files are not compared with those of TiKV, which are absent', { skip: true });
-} else {
-  const wire: Wire = JSON.parse(readFileSync(WIRE_FILE, 'utf8'));
-  const mine = ours();
-  const carried = (entry: { readonly file: string }): boolean => NOT_CARRIED[entry.file] === undefined;
+const wire: Wire = JSON.parse(readFileSync(factsFile('wire.json'), 'utf8'));
+const mine = ours();
+const carried = (entry: { readonly file: string }): boolean => NOT_CARRIED[entry.file] === undefined;
 
-  test('protocol: the ledger names only files that exist and that we do not carry', () => {
-    for (const file of Object.keys(NOT_CARRIED)) {
-      assert.ok(file in wire.files, `${file} is no file of the protocol`);
-      const names = Object.entries(wire.messages).filter(([, message]) => message.file === file);
-      for (const [name] of names) assert.ok(!mine.messages.has(name), `${name} is carried after all`);
-    }
-  });
+test('protocol: the ledger names only files that exist and that we do not carry', () => {
+  for (const file of Object.keys(NOT_CARRIED)) {
+    assert.ok(file in wire.files, `${file} is no file of the protocol`);
+    const names = Object.entries(wire.messages).filter(([, message]) => message.file === file);
+    for (const [name] of names) assert.ok(!mine.messages.has(name), `${name} is carried after all`);
+  }
+});
 
-  test('protocol: every message has the same fields', () => {
-    for (const [name, message] of Object.entries(wire.messages)) {
-      if (!carried(message)) continue;
-      const type = mine.messages.get(name);
-      assert.ok(type, `message ${name} is missing`);
-      const corrected = OF_RAFT_RS[name] ?? [];
-      const fields = message.fields.filter((field) => !corrected.some((other) => other.name === field.name));
-      const expected = [...fields, ...corrected].map(describeWire).sort();
-      assert.deepEqual(
-        type.fieldsArray
-          .filter(({ id }) => id < OUR_FIELDS_FROM)
-          .map(describeOurs)
-          .sort(),
-        expected,
-        name,
-      );
-    }
-    for (const name of mine.messages.keys())
-      assert.ok(isOurOwn(name) || name in wire.messages, `message ${name} is our invention`);
-  });
+test('protocol: every message has the same fields', () => {
+  for (const [name, message] of Object.entries(wire.messages)) {
+    if (!carried(message)) continue;
+    const type = mine.messages.get(name);
+    assert.ok(type, `message ${name} is missing`);
+    const corrected = OF_RAFT_RS[name] ?? [];
+    const fields = message.fields.filter((field) => !corrected.some((other) => other.name === field.name));
+    const expected = [...fields, ...corrected].map(describeWire).sort();
+    assert.deepEqual(
+      type.fieldsArray
+        .filter(({ id }) => id < OUR_FIELDS_FROM)
+        .map(describeOurs)
+        .sort(),
+      expected,
+      name,
+    );
+  }
+  for (const name of mine.messages.keys())
+    assert.ok(isOurOwn(name) || name in wire.messages, `message ${name} is our invention`);
+});
 
-  test('protocol: every enum has the same values', () => {
-    for (const [name, item] of Object.entries(wire.enums)) {
-      if (carried(item)) assert.deepEqual({ ...mine.enums.get(name)?.values }, item.values, name);
-    }
-    for (const name of mine.enums.keys())
-      assert.ok(isOurOwn(name) || name in wire.enums, `enum ${name} is our invention`);
-  });
+test('protocol: every enum has the same values', () => {
+  for (const [name, item] of Object.entries(wire.enums)) {
+    if (carried(item)) assert.deepEqual({ ...mine.enums.get(name)?.values }, item.values, name);
+  }
+  for (const name of mine.enums.keys())
+    assert.ok(isOurOwn(name) || name in wire.enums, `enum ${name} is our invention`);
+});
 
-  test('protocol: every method has the same path, types and streaming kind', () => {
-    for (const [name, service] of Object.entries(wire.services)) {
-      if (!carried(service)) continue;
-      const expected = service.methods.map((m) =>
-        methodLine(m.path, m.request, m.response, m.client_streaming, m.server_streaming),
-      );
-      const methods = mine.services.get(name)?.methodsArray.map((method) => describeMethod(method, name)) ?? [];
-      assert.deepEqual(methods.sort(), expected.sort(), name);
-    }
-    for (const name of mine.services.keys())
-      assert.ok(isOurOwn(name) || name in wire.services, `service ${name} is our invention`);
-  });
-}
+test('protocol: every method has the same path, types and streaming kind', () => {
+  for (const [name, service] of Object.entries(wire.services)) {
+    if (!carried(service)) continue;
+    const expected = service.methods.map((m) =>
+      methodLine(m.path, m.request, m.response, m.client_streaming, m.server_streaming),
+    );
+    const methods = mine.services.get(name)?.methodsArray.map((method) => describeMethod(method, name)) ?? [];
+    assert.deepEqual(methods.sort(), expected.sort(), name);
+  }
+  for (const name of mine.services.keys())
+    assert.ok(isOurOwn(name) || name in wire.services, `service ${name} is our invention`);
+});

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { referenceFile } from '../../tests/support/reference-files.ts';
+import { factsFile } from '../../tests/support/reference-files.ts';
 import { readText } from '../house.ts';
 import { emptyPanels } from './boards.ts';
 import { linkProblems } from './links.ts';
@@ -31,12 +31,8 @@ test('metrics: the ledger has only what is not served, and leads to what is', ()
   ]);
 });
 
-test("metrics: all that TiKV's and PD's boards draw is served, or has its reason in the ledger", (t) => {
-  const [ofTikv, ofPd] = [referenceFile('facts/metrics-tikv.txt'), referenceFile('facts/metrics-pd.txt')];
-  if (ofTikv === undefined || ofPd === undefined) {
-    t.skip('the lists are absent');
-    return;
-  }
+test("metrics: all that TiKV's and PD's boards draw is served, or has its reason in the ledger", () => {
+  const [ofTikv, ofPd] = [factsFile('metrics-tikv.txt'), factsFile('metrics-pd.txt')];
   // `d` is TiKV-Details, `s` TiKV-Summary. The metrics of a process are Node's, and not on our page.
   const drawn = [
     ...readFileSync(ofTikv, 'utf8').matchAll(/^(?!process_)(\w+) .*D=\w*[ds]\w*$/gm),

@@ -1,3 +1,4 @@
-/** What this build calls itself, and which TiKV release it tells clients it behaves like. */
+/** The version of this build. Its only source is the `package.json` at the root of the repository. */
+import manifest from '../../../package.json' with { type: 'json' };
 
-export const VERSION = '0.1.0';
+export const VERSION: string = manifest.version;

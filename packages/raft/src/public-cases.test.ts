@@ -6,7 +6,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { referenceFile } from '../../../tests/support/reference-files.ts';
+import { publicRaftCases } from '../../../tests/support/reference-files.ts';
 import { checkScenario, type Step } from '../../../tools/datadriven/index.ts';
 import {
   type ChangeRefusal,
@@ -42,8 +42,8 @@ const LEDGER: readonly { readonly file: string; readonly difference: string }[] 
   },
 ];
 
-const CASES = referenceFile('raft-cases');
-if (CASES === undefined) console.log('raft: public cases are absent and skipped');
+const CASES = publicRaftCases();
+if (CASES === undefined) test('raft: the test files of etcd-io/raft', { skip: 'not found; see tests/facts/README.md' });
 
 function files(cases: string, folder: string): readonly string[] {
   return readdirSync(join(cases, folder))

@@ -212,16 +212,16 @@ describe('clients that misbehave', () => {
   });
 });
 
-describe('TLS', async () => {
-  const [authority, stranger] = await Promise.all([TestAuthority.create(), TestAuthority.create('stranger')]);
-  const issue = async (name: string): Promise<TlsMaterial> => authority.issue(name);
-  const presenting = (material: TlsMaterial, alpn: readonly string[] = ['h2']): TlsOptions => ({
-    material: () => material,
-    alpn,
-  });
-  const server = await issue('server-1');
-  const client = await issue('client-1');
+const [authority, stranger] = await Promise.all([TestAuthority.create(), TestAuthority.create('stranger')]);
+const issue = async (name: string): Promise<TlsMaterial> => authority.issue(name);
+const presenting = (material: TlsMaterial, alpn: readonly string[] = ['h2']): TlsOptions => ({
+  material: () => material,
+  alpn,
+});
+const server = await issue('server-1');
+const client = await issue('client-1');
 
+describe('TLS', () => {
   test('ALPN decides: h2 alone to the socket, anything else to HTTP/1.1, also what browsers offer', async () => {
     const listener = await serve({ tls: presenting(server) });
     const h2 = await connectTo(listener, presenting(client));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { txnDataKey, versionedKey } from '@tessera/codec';
-import { referenceFile } from '../../../../tests/support/reference-files.ts';
+import { factsFile } from '../../../../tests/support/reference-files.ts';
 import {
   ConfigError,
   checkStoreConfig,
@@ -166,13 +166,8 @@ test('config: keys that only older releases of TiKV had are accepted and listed'
   assert.deepEqual(ignoredKeys.toSorted(), expected);
 });
 
-test('config: the shipped template of TiKV is known key by key', (t) => {
-  const template = referenceFile('facts/config-tikv.txt');
-  if (template === undefined) {
-    t.skip('the template is absent');
-    return;
-  }
-  const lines = readFileSync(template, 'utf8')
+test('config: the shipped template of TiKV is known key by key', () => {
+  const lines = readFileSync(factsFile('config-tikv.txt'), 'utf8')
     .split('\n')
     .filter((line) => /^[a-z][\w.-]* = /.test(line));
   assert.ok(lines.length > 300);

@@ -1,0 +1,30 @@
+name: Nightly simulation and fuzzing
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  long-run:
+    name: ${{ matrix.name }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { name: simulator, script: sim, options: --scenario all --minutes 60 }
+          - { name: storage engine, script: metamorphic, options: --minutes 30 }
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      # Each night starts at seeds that no earlier run has used. A failure prints the command that replays it.
+      - run: npm run ${{ matrix.script }} -- "$((GITHUB_RUN_NUMBER * 100000))" ${{ matrix.options }}
