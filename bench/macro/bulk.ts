@@ -155,7 +155,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
       {
         name: 'restore',
         settles: true,
-        work: (round) => restore(restored, { ...placeOf(round), over: true, check: false }),
+        work: (round) => restore(restored, { ...placeOf(round), allowNonEmpty: true, checksum: false }),
       },
     ]);
     const of = (name: string): Figures => (loads.get(name) ?? copies.get(name)) as Figures;

@@ -75,7 +75,7 @@ test('program: a flashback beside a transaction, which runs again, and a watch, 
 
   // Milliseconds are no timestamp: everything would be gone.
   await assert.rejects(flashback(db, BigInt(Date.now())), (error) => {
-    return error instanceof InvalidArgumentError && /is the moment 1970-/.test(error.message);
+    return error instanceof InvalidArgumentError && /means 1970-/.test(error.message);
   });
   await assert.rejects(flashback(db, new Date(Number.NaN)), InvalidArgumentError);
   assert.deepEqual(await pairsAt(db), wanted);

@@ -79,15 +79,18 @@ test('backup: while others write, the moment comes back to the byte; then what c
   const { meta } = await backUp(source, { ...full, cipher });
   const ts = meta.endVersion as bigint;
   await writing;
-  await assert.rejects(backUp(source, { ...full, cipher }), /holds a backup already/);
-  await assert.rejects(readMeta(full.storage, undefined), /damaged, or encrypted/);
-  await assert.rejects(readMeta(full.storage, cipherOfKey(new Uint8Array(32))), /not that of the backup/);
+  await assert.rejects(backUp(source, { ...full, cipher }), /already contains a backup/);
+  await assert.rejects(readMeta(full.storage, undefined), /corrupt, or it is encrypted/);
+  await assert.rejects(readMeta(full.storage, cipherOfKey(new Uint8Array(32))), /encryption key is wrong/);
   const changes = placeAt('changes');
   const second = await backUp(source, { ...changes, since: ts });
   const now = second.meta.endVersion as bigint;
 
   await using target = await openEmbedded(join(root, 'target'));
-  await assert.rejects(restore(target, changes), /only what changed since .* restore the backup of that moment first/);
+  await assert.rejects(
+    restore(target, changes),
+    /incremental backup of the changes since .* Restore the base backup first/,
+  );
   const result = await restore(target, { ...full, cipher });
   assert.deepEqual([result.checked, result.pairs], [true, (await pairsAt(source, ts)).length]);
   assert.deepEqual(await pairsAt(target, ts), await pairsAt(source, ts));
@@ -96,7 +99,7 @@ test('backup: while others write, the moment comes back to the byte; then what c
   assert.notDeepEqual(await pairsAt(target, now), await pairsAt(target, ts));
   // It is a database like any other.
   await target.transaction(async (txn) => txn.put('new', 'one'));
-  await assert.rejects(restore(target, { ...full, cipher }), /holds pairs in the range of the backup/);
+  await assert.rejects(restore(target, { ...full, cipher }), /the target is not empty/);
 });
 
 test('backup: one that was broken off goes on at its own moment, and so does a restore', async () => {
@@ -114,8 +117,8 @@ test('backup: one that was broken off goes on at its own moment, and so does a r
     backUp(source, { ...broken, ...halt, signal: AbortSignal.abort(new Error('enough')) }),
     /enough/,
   );
-  await assert.rejects(readMeta(broken.storage, undefined), /holds no finished backup/);
-  await assert.rejects(backUp(source, { ...broken, range }), /another backup that was broken off/);
+  await assert.rejects(readMeta(broken.storage, undefined), /contains no complete backup/);
+  await assert.rejects(backUp(source, { ...broken, range }), /contains an interrupted backup/);
   await write(source, new Prng(9), 5);
   const { meta, resumed } = await backUp(source, broken);
   assert.equal(resumed, true);
@@ -141,7 +144,7 @@ test('backup: raw pairs, and files that are damaged, short or gone are named', a
   const range = { startKey: Buffer.from('k00100'), endKey: Buffer.from('k00200') };
   assert.equal((await restore(target, { ...place, range })).checked, false);
   assert.equal((await target.raw.checksum()).totalKvs, 100);
-  await restore(target, { ...place, over: true });
+  await restore(target, { ...place, allowNonEmpty: true });
   assert.deepEqual(await target.raw.checksum(), await source.raw.checksum());
 
   const meta = await readMeta(place.storage, undefined);
@@ -163,8 +166,8 @@ test('backup: raw pairs, and files that are damaged, short or gone are named', a
   assert.equal(flaws.length, 3);
   for (const [path, flaw] of [
     [damaged, /sha256 differs/],
-    [short, /50 bytes, not/],
-    [gone, /not there/],
+    [short, /50 bytes instead of/],
+    [gone, /missing/],
   ] as const) {
     assert.match(flaws.find((line) => path.endsWith(line.split(':')[0] ?? '?')) ?? '', flaw);
   }
@@ -177,7 +180,7 @@ test('backup: raw pairs, and files that are damaged, short or gone are named', a
   await expiring.close();
   const other = await openEmbedded(join(root, 'raw-other'));
   await assert.rejects(restore(other, leases), /with storage.enable-ttl, and the cluster runs without it/);
-  await assert.rejects(restore(other, place), /Cannot read|damaged/);
+  await assert.rejects(restore(other, place), /cannot restore a corrupt backup/);
   for (const one of [source, target, other]) await one.close();
 });
 
@@ -235,7 +238,7 @@ test('backup: a keyspace comes back in the keyspace that restores it, whatever i
   assert.deepEqual([checked, resumed], [true, false]);
   const ts = meta.endVersion as bigint;
   assert.deepEqual(await pairsAt(target, ts), await pairsAt(source, ts));
-  await assert.rejects(restore(target, pairs), /holds pairs in the range of the backup/);
+  await assert.rejects(restore(target, pairs), /the target is not empty/);
   await restore(late, pairs);
   assert.deepEqual(await pairsAt(late, ts), await pairsAt(source, ts));
   await restore(target, raw);
@@ -244,8 +247,8 @@ test('backup: a keyspace comes back in the keyspace that restores it, whatever i
   assert.deepEqual(await pairsAt(bystander, ts), []);
   // The deletion is newer than what would come.
   await target.raw.delete('raw');
-  await assert.rejects(restore(target, raw), /were deleted here, and older pairs/);
-  await restore(bystander, { ...raw, over: true });
+  await assert.rejects(restore(target, raw), /were deleted in the target/);
+  await restore(bystander, { ...raw, allowNonEmpty: true });
 });
 
 test('backup: garbage collection and deletions of the cluster that restores', async () => {
@@ -266,7 +269,7 @@ test('backup: garbage collection and deletions of the cluster that restores', as
   await target.transaction(async (txn) => {
     for await (const { key } of txn.scan({})) await txn.delete(key);
   });
-  await assert.rejects(restore(target, place), /were deleted here/);
+  await assert.rejects(restore(target, place), /were deleted in the target/);
   // Emptied is not the same as never filled: an earlier backup is there, and all that it had is gone.
   const changes = placeAt('garbage-changes');
   await backUp(source, { ...changes, since: ts });
@@ -275,18 +278,21 @@ test('backup: garbage collection and deletions of the cluster that restores', as
   // A moment that is gone takes no place.
   await source.gc({ keepMs: 0 });
   const next = placeAt('next');
-  await assert.rejects(backUp(source, { ...next, ts }), /is too old: garbage collection keeps versions from/);
+  await assert.rejects(backUp(source, { ...next, ts }), /is too old: the GC safe point is/);
   assert.equal((await backUp(source, next)).resumed, false);
   // Its moment is later than the deletions, its pairs are older.
-  await assert.rejects(restore(target, next), /were deleted here/);
+  await assert.rejects(restore(target, next), /were deleted in the target/);
 });
 
 test('backup: a moment that is still to come is refused, and pushes no commit there', async () => {
   const db = await openEmbedded(join(root, 'future'), SMALL);
   const now = await db.pd.getTimestamp();
   const later = now + (3_600_000n << 18n);
-  await assert.rejects(backUp(db, { ...placeAt('future-place'), ts: later }), /has not been yet/);
-  await assert.rejects(backUp(db, { ...placeAt('future-place'), ts: now, since: later }), /of a later moment than/);
+  await assert.rejects(backUp(db, { ...placeAt('future-place'), ts: later }), /is in the future/);
+  await assert.rejects(
+    backUp(db, { ...placeAt('future-place'), ts: now, since: later }),
+    /is after its backup timestamp/,
+  );
 
   const store = new GrpcClient({ ...db.world.env, host: '127.0.0.1', port: 20160 });
   const answers: BackupResponse[] = [];
@@ -334,7 +340,7 @@ test('backup: a limit that makes files take many minutes breaks nothing off; who
   await inTime(store.unary(ImportSST.SetDownloadSpeedLimit, { speedLimit: 1 }));
   store.close();
   const startedMs = clock.monotonicMs();
-  await inTime(restore(target, { ...slow, bytesPerSec: undefined, over: true }));
+  await inTime(restore(target, { ...slow, bytesPerSec: undefined, allowNonEmpty: true }));
   assert.ok(clock.monotonicMs() - startedMs < 60_000);
   await inTime(Promise.all([source.close(), target.close()]));
 });

@@ -14,8 +14,8 @@ import {
   pauseLog,
   readLog,
   restore,
+  restoreChain,
   restoreLog,
-  restoreTo,
   resumeLog,
   startLog,
   stopLog,
@@ -65,7 +65,7 @@ test('log backup: any moment since the full backup comes back, over splits, a pa
   await writeHistory(source, random, 3);
   const log = { ...placeAt('log'), cipher };
   await startLog(source, { ...log, name: 'all' });
-  await assert.rejects(startLog(source, { ...placeAt('other'), name: 'two' }), /"all" is running already/);
+  await assert.rejects(startLog(source, { ...placeAt('other'), name: 'two' }), /"all" is already running/);
   await writeHistory(source, random, 3);
   const full = placeAt('full');
   const { meta } = await backUp(source, full);
@@ -103,7 +103,7 @@ test('log backup: any moment since the full backup comes back, over splits, a pa
   await assert.rejects(restoreLog(source, { ...log, from, to: checkpoint * 2n }), /complete up to/);
   await truncateLog(log.storage, moments[1]?.ts ?? 0n);
   assert.deepEqual((await readLog(log.storage)).flaws, []);
-  await assert.rejects(restoreLog(source, { ...log, from, to: last.ts }), /the log begins at/);
+  await assert.rejects(restoreLog(source, { ...log, from, to: last.ts }), /the log .* starts at/);
 });
 
 test('log backup: raw pairs of API V2 come back as of a moment, and transactions beside them do not', async () => {
@@ -139,7 +139,7 @@ test('log backup: raw pairs of API V2 come back as of a moment, and transactions
   await stopLog(source);
   for (const [i, { ts, pairs }] of moments.entries()) {
     const target = await openDb(`raw-target-${i}`, 2);
-    await restoreTo(target, { full, log, to: ts });
+    await restoreChain(target, { backups: [full], log, to: ts });
     assert.deepEqual(await pairsOf(target), pairs, `moment ${i}`);
     assert.deepEqual(await pairsAt(target), []);
   }
@@ -160,7 +160,7 @@ test('log backup: a keyspace goes on in the keyspace that restores it, and the o
   await writeHistory(other, new Prng(12), 2);
   await writeHistory(source, new Prng(13), 3);
   const { checkpoint: to } = await stopLog(source);
-  await restoreTo(target, { full, log, to });
+  await restoreChain(target, { backups: [full], log, to });
   const pairs = await pairsAt(source, to);
   assert.ok(pairs.length > 0);
   assert.deepEqual(await pairsAt(target, to), pairs);
@@ -184,7 +184,7 @@ test('log backup: tables that are loaded meanwhile are in it, from their moment 
   };
   await writeHistory(source, new Prng(4), 1);
   await note();
-  await restore(source, { ...older, over: true });
+  await restore(source, { ...older, allowNonEmpty: true });
   await note();
   const loader = new PairLoader(source);
   await loader.load(Array.from({ length: 300 }, (_, i) => ({ key: utf8(`loaded-${i}`), value: utf8(`${i}`) })));
@@ -192,7 +192,7 @@ test('log backup: tables that are loaded meanwhile are in it, from their moment 
   await note();
   await assert.rejects(restoreLog(source, { ...log, from, to: from }), /"all" runs in this cluster/);
   await pauseLog(source);
-  await assert.rejects(restore(source, { ...older, over: true }), /"all" is paused: resume it first/);
+  await assert.rejects(restore(source, { ...older, allowNonEmpty: true }), /"all" is paused: resume it first/);
   await resumeLog(source);
   const { checkpoint } = await stopLog(source);
   assert.ok(checkpoint >= (moments.at(-1)?.ts ?? 0n));
@@ -243,12 +243,12 @@ test('log backup: files that are damaged, cut off or gone are named', async () =
     return bytes;
   };
   const half = (bytes: Buffer): Buffer => bytes.subarray(0, bytes.length >> 1);
-  await change(paths[0] ?? '', flip, /damaged/);
+  await change(paths[0] ?? '', flip, /damaged|corrupt/);
   await change(paths[1] ?? '', half, /it ends at byte/);
-  await change(paths[2] ?? '', () => undefined, /not there/);
-  await change(metas[0] ?? '', flip, /damaged/);
-  await change(metas[1] ?? '', half, /damaged/);
-  for (const path of [metas[0], metas.at(-1)]) await change(path ?? '', () => undefined, /not there/);
+  await change(paths[2] ?? '', () => undefined, /not there|missing/);
+  await change(metas[0] ?? '', flip, /damaged|corrupt/);
+  await change(metas[1] ?? '', half, /corrupt/);
+  for (const path of [metas[0], metas.at(-1)]) await change(path ?? '', () => undefined, /not there|missing/);
   // A store writes the last two while a list is read: it may have one of them, or none.
   for (const late of [metas.slice(-2), metas.slice(-2, -1)]) {
     const { flaws } = await readLog({
@@ -275,6 +275,6 @@ test('log backup: comes back from places that may only be read', async (t) => {
       t.mock.method(storage, name, () => Promise.reject(new Error('read-only')));
   }
   const target = await openDb('kept-target');
-  await restoreTo(target, { full, log, to });
+  await restoreChain(target, { backups: [full], log, to });
   assert.deepEqual(await pairsAt(target), ['key logged']);
 });

@@ -58,7 +58,8 @@ export class BulkWork {
   /** How many pairs it moved; an export ends early when nobody wants it any more. */
   async run(kind: BulkKind, isWanted: () => boolean): Promise<number> {
     if (kind === 'backup') await this.#backUp(`${this.#parts++}`);
-    else if (kind === 'restore') await restore(this.#client, { ...this.#placeOf('first'), over: true, check: false });
+    else if (kind === 'restore')
+      await restore(this.#client, { ...this.#placeOf('first'), allowNonEmpty: true, checksum: false });
     else if (kind === 'import') await this.#loader.load(pairsOf(this.#parts++));
     else return await this.#export(isWanted);
     return PAIRS;

@@ -1,21 +1,21 @@
 /**
- * What comes back must lie in the past of its cluster. A placement driver that was restarted gives timestamps that are up to some seconds ahead
- * of its clock, and whoever goes back to a moment ago with another cluster waits that long.
+ * Restored versions must be in the past of the target cluster. A restarted PD issues timestamps that are a few seconds
+ * ahead of its clock, so a restore of a very recent backup may have to wait that long.
  */
 import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
-import { BulkError } from './bulk-error.ts';
+import { BackupError } from './bulk-error.ts';
 
-const PATIENCE_MS = 10_000;
+const WAIT_MS_MAX = 10_000;
 
 /** Resolves when the timestamps of the cluster have passed `ts`; rejects when that would take long. */
 export async function awaitClock(client: Client, ts: bigint): Promise<void> {
   for (let now = await client.pd.getTimestamp(); now <= ts; now = await client.pd.getTimestamp()) {
     const behindMs = physicalMsOf(ts) - physicalMsOf(now);
-    if (behindMs > PATIENCE_MS) {
-      const text = `the cluster's clock is ${Math.round(behindMs / 1000)} s behind the backup: move it by "tessera ctl reset-ts"`;
-      throw new BulkError('Backup:Refused', text);
+    if (behindMs > WAIT_MS_MAX) {
+      const text = `the cluster's clock is ${Math.round(behindMs / 1000)} s behind the backup: advance it with "tessera ctl reset-ts ${ts}"`;
+      throw new BackupError('Backup:Refused', text);
     }
     await sleep(client.world.env.clock, behindMs + 1);
   }

@@ -6,7 +6,7 @@ import { type Clock, sleep } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import type { Peer, Region } from '@tessera/proto/metapb';
-import { BulkError } from './bulk-error.ts';
+import { BackupError } from './bulk-error.ts';
 
 /** Regions asked for at once. */
 const PAGE = 256;
@@ -57,7 +57,7 @@ export class BulkCluster {
     const { store } = await this.client.pd.getStore(storeId);
     const endpoint = parseEndpoint(store.address);
     if (endpoint === undefined)
-      throw new BulkError('Backup:Failed', `store ${storeId} has no address that can be used: ${store.address}`);
+      throw new BackupError('Backup:Failed', `store ${storeId} has no address that can be used: ${store.address}`);
     const { host, port } = endpoint;
     // What an upload sends ahead of the store's window is copied into a queue and out of it again: so it is never far ahead.
     return new GrpcClient({ ...env, host, port, ...credentials, limits: { streamBufferBytes: 192 * 1024 } });
@@ -117,13 +117,13 @@ export class BulkCluster {
       } catch (error) {
         if (!(error instanceof Retry)) throw error;
         signal?.throwIfAborted();
-        if (isRefusal(error.why)) throw new BulkError('Backup:Refused', `${what}: ${error.message}`, error);
+        if (isRefusal(error.why)) throw new BackupError('Backup:Refused', `${what}: ${error.message}`, error);
         if (error.why instanceof GrpcError && error.why.status === Status.UNIMPLEMENTED) {
           const text = `${what}: a store is of a release that does not offer this, upgrade it first (${error.message})`;
-          throw new BulkError('Backup:Refused', text, error);
+          throw new BackupError('Backup:Refused', text, error);
         }
         if (this.clock.monotonicMs() - sinceMs > this.#patienceMs) {
-          throw new BulkError('Backup:Failed', `${what}: ${error.message}`, error);
+          throw new BackupError('Backup:Failed', `${what}: ${error.message}`, error);
         }
       }
       await sleep(this.clock, pauseMs);

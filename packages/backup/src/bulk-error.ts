@@ -1,11 +1,22 @@
-/** What ends a backup, a restore or a load, in words for those who started it. */
 import { TesseraError } from '@tessera/base';
 
-/** `Backup:Refused` (it can not be done as asked), `Backup:Damaged` (files are not what they should be), `Backup:Failed` (the cluster did not do it). */
-export class BulkError extends TesseraError {
+/**
+ * A backup, restore, flashback or bulk load failed. The `code` is one of:
+ *
+ * - `Backup:Refused`: the request cannot be carried out as given. The message says what to change.
+ * - `Backup:Damaged`: files of a backup are missing or corrupt.
+ * - `Backup:Failed`: the cluster did not complete its part of the work.
+ */
+export class BackupError extends TesseraError {
+  /** Applications compare this name, so it stays the one that the class was released with. */
   override name = 'BulkError';
 
   constructor(code: 'Backup:Refused' | 'Backup:Damaged' | 'Backup:Failed', message: string, cause?: unknown) {
     super(code, message, { cause });
   }
 }
+
+/** @deprecated Use {@link BackupError}. */
+export const BulkError: typeof BackupError = BackupError;
+/** @deprecated Use {@link BackupError}. */
+export type BulkError = BackupError;

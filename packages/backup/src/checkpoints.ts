@@ -1,4 +1,4 @@
-/** Parts of a backup that are done, in memory and now and then beside its files: after a crash it goes on from there. */
+/** The completed parts of a backup. They are saved periodically next to its files, so that the backup can resume. */
 import type { Clock, Random } from '@tessera/env';
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { BackupMeta, BackupMetaInit, CipherInfoInit, File } from '@tessera/proto/backup';
@@ -22,11 +22,11 @@ export class Checkpoints {
   readonly #options: CheckpointOptions;
   readonly #clock: Clock;
   readonly #meta: () => BackupMetaInit;
-  /** Of `parts`, what the files have. */
+  /** The number of `parts` that have been saved. */
   #saved = 0;
   #files = 0;
 
-  /** `meta`: what all checkpoints say of the backup. */
+  /** `meta` returns the description of the backup that every checkpoint repeats. */
   constructor(options: CheckpointOptions, clock: Clock, meta: () => BackupMetaInit) {
     this.#options = options;
     this.#clock = clock;
@@ -39,7 +39,7 @@ export class Checkpoints {
     this.#files = found.length;
   }
 
-  /** The first one is written even without parts: it says which backup this is. */
+  /** The first checkpoint is written even without parts, because it identifies the backup. */
   async save(): Promise<void> {
     const parts = this.parts.slice(this.#saved);
     if (parts.length === 0 && this.#files > 0) return;
@@ -54,7 +54,7 @@ export class Checkpoints {
     let running: Promise<void> = Promise.resolve();
     const next = () =>
       this.#clock.setTimer(SAVE_MS, () => {
-        // A place that fails now fails the files as well, and they are told.
+        // If the storage is failing, the stores' writes fail too, and those errors are reported.
         running = this.save().catch(() => {});
         void running.then(() => {
           if (!isOver) timer = next();

@@ -2,7 +2,7 @@
 import type { Client } from '@tessera/client';
 import { DB, Debug } from '@tessera/proto/debugpb';
 import { BulkCluster } from './bulk-cluster.ts';
-import { BulkError } from './bulk-error.ts';
+import { BackupError } from './bulk-error.ts';
 
 /** Resolves when the family is done, however long that takes. The store goes on with it when the caller goes away. */
 export async function compactStore(client: Client, storeId: number, family: string): Promise<void> {
@@ -10,7 +10,7 @@ export async function compactStore(client: Client, storeId: number, family: stri
   try {
     await (await cluster.store(storeId)).unary(Debug.Compact, { db: DB.KV, cf: family });
   } catch (error) {
-    throw new BulkError('Backup:Failed', `store ${storeId} has not compacted ${family}`, error);
+    throw new BackupError('Backup:Failed', `store ${storeId} has not compacted ${family}`, error);
   } finally {
     cluster.close();
   }

@@ -1,7 +1,12 @@
 /**
- * The list of a backup's files, as BR writes it: `backupmeta`, a `backup.BackupMeta`, encrypted with 16 bytes of IV before it when the backup
- * is. Large ones of BR name further files (version 2). While a backup runs, `checkpoint/N` have what is done, so that it can go on after a
- * crash.
+ * The manifest of a backup is the file `backupmeta`, in BR's format. It records the source cluster, the API version,
+ * the key ranges (which in API V2 identify the keyspace), the timestamp range and the files:
+ *
+ *   [IV, 16 bytes, if encrypted] tesserapb.ManifestChecksum | tesserapb.ManifestExtras | backup.BackupMeta
+ *
+ * BR skips the first two messages as unknown fields. Manifests of BR and of Tessera before 0.3.0 do not have them.
+ * Large manifests of BR refer to further files (version 2). While a backup runs, `checkpoint/N` has the same format and
+ * lists the completed parts.
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
 import { concatBytes, equalBytes, utf8 } from '@tessera/base';
@@ -9,13 +14,19 @@ import type { Random } from '@tessera/env';
 import { type ExternalStorage, StorageError } from '@tessera/external-storage';
 import { BackupMeta, type BackupMetaInit, type CipherInfoInit, type File, MetaFile } from '@tessera/proto/backup';
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
-import { BulkError } from './bulk-error.ts';
+import { ManifestChecksum, ManifestExtras } from '@tessera/proto/tesserapb';
+import { BackupError } from './bulk-error.ts';
 
 export const META_FILE = 'backupmeta';
-/** BR takes a place with this file for one in use, or used. */
+/** BR does not write to a destination that has this file. */
 export const LOCK_FILE = 'backup.lock';
 const CHECKPOINTS = 'checkpoint/';
 const IV_BYTES = 16;
+const CHECKSUM_FIELD_BYTES = ManifestChecksum.encode({ sha256: new Uint8Array(32) }).length;
+
+export type ManifestInit = BackupMetaInit & { readonly finishedTs?: bigint };
+/** `finishedTs` is 0 in manifests of BR and of Tessera before 0.3.0. */
+export type Manifest = BackupMeta & { readonly finishedTs: bigint };
 
 const METHODS: Readonly<Record<number, string>> = {
   [EncryptionMethod.AES128_CTR]: 'aes-128-ctr',
@@ -31,16 +42,16 @@ const METHOD_OF_BYTES: Readonly<Record<number, number>> = {
 export function cipherOfKey(cipherKey: Uint8Array): CipherInfoInit {
   const cipherType = METHOD_OF_BYTES[cipherKey.length];
   if (cipherType !== undefined) return { cipherType, cipherKey };
-  throw new BulkError('Backup:Refused', `a key has 16, 24 or 32 bytes, not ${cipherKey.length}`);
+  throw new BackupError('Backup:Refused', `an encryption key must have 16, 24 or 32 bytes, not ${cipherKey.length}`);
 }
 
-function sealed(bytes: Uint8Array, cipher: CipherInfoInit | undefined, random: Random): Uint8Array {
+function encrypt(bytes: Uint8Array, cipher: CipherInfoInit | undefined, random: Random): Uint8Array {
   if (cipher?.cipherKey === undefined) return bytes;
   const iv = random.fill(new Uint8Array(IV_BYTES));
   return concatBytes(iv, createCipheriv(METHODS[cipher.cipherType ?? 0] ?? '', cipher.cipherKey, iv).update(bytes));
 }
 
-function opened(bytes: Uint8Array, cipher: CipherInfoInit | undefined, iv: Uint8Array): Uint8Array {
+export function decrypt(bytes: Uint8Array, cipher: CipherInfoInit | undefined, iv: Uint8Array): Uint8Array {
   if (cipher?.cipherKey === undefined) return bytes;
   return createDecipheriv(METHODS[cipher.cipherType ?? 0] ?? '', cipher.cipherKey, iv).update(bytes);
 }
@@ -48,48 +59,58 @@ function opened(bytes: Uint8Array, cipher: CipherInfoInit | undefined, iv: Uint8
 export async function writeMeta(
   storage: ExternalStorage,
   name: string,
-  meta: BackupMetaInit,
+  meta: ManifestInit,
   cipher: CipherInfoInit | undefined,
   random: Random,
 ): Promise<void> {
-  await storage.write(name, sealed(BackupMeta.encode(meta), cipher, random));
+  const body = concatBytes(ManifestExtras.encode(meta).slice(), BackupMeta.encode(meta));
+  const checksum = ManifestChecksum.encode({ sha256: createHash('sha256').update(body).digest() });
+  await storage.write(name, encrypt(concatBytes(checksum, body), cipher, random));
 }
 
-/** With all files in `files`, wherever they were listed. */
+/** The result lists all files in `files`, including those that BR lists in further manifest files. */
 export async function readMeta(
   storage: ExternalStorage,
   cipher: CipherInfoInit | undefined,
   name = META_FILE,
-): Promise<BackupMeta> {
+): Promise<Manifest> {
   const bytes = await storage.read(name).catch((error) => {
     if (!(error instanceof StorageError) || error.code !== 'KV:ExternalStorage:NotFound') throw error;
-    throw new BulkError('Backup:Refused', `${storage.url} holds no finished backup (${name} is not there)`, error);
+    throw new BackupError('Backup:Refused', `${storage.url} contains no complete backup (${name} is missing)`, error);
   });
-  const isSealed = cipher?.cipherKey !== undefined;
-  const meta = decoded(
-    storage,
-    name,
-    isSealed ? opened(bytes.subarray(IV_BYTES), cipher, bytes.subarray(0, IV_BYTES)) : bytes,
-    isSealed,
-  );
+  const isEncrypted = cipher?.cipherKey !== undefined;
+  const hasIv = isEncrypted && bytes.length >= IV_BYTES;
+  const meta = decode(hasIv ? decrypt(bytes.subarray(IV_BYTES), cipher, bytes.subarray(0, IV_BYTES)) : bytes);
+  if (meta === undefined) {
+    const hint = isEncrypted ? 'the encryption key is wrong' : 'it is encrypted and needs its key';
+    throw new BackupError('Backup:Damaged', `cannot read ${storage.url}/${name}: the file is corrupt, or ${hint}`);
+  }
   if (meta.fileIndex === undefined) return meta;
   const files: File[] = [...meta.files];
-  // Their names are relative to the list.
+  // Their names are relative to the manifest.
   await walk(storage, name.slice(0, name.lastIndexOf('/') + 1), meta.fileIndex, cipher, files);
   meta.files = files;
   return meta;
 }
 
-function decoded(storage: ExternalStorage, name: string, bytes: Uint8Array, isSealed: boolean): BackupMeta {
+/** Returns undefined if the bytes are not an intact manifest. */
+function decode(bytes: Uint8Array): Manifest | undefined {
   try {
+    const { sha256 } = ManifestChecksum.decode(bytes);
+    const body = bytes.subarray(CHECKSUM_FIELD_BYTES);
+    if (sha256.length > 0 && !equalBytes(createHash('sha256').update(body).digest(), sha256)) return undefined;
     const meta = BackupMeta.decode(bytes);
-    // Random bytes decode now and then, but not to a cluster with files.
-    if (meta.clusterId !== 0n || meta.files.length > 0) return meta;
+    // Random bytes occasionally decode, but not to a manifest with a cluster id or files.
+    if (meta.clusterId === 0n && meta.files.length === 0) return undefined;
+    return Object.assign(meta, { finishedTs: ManifestExtras.decode(bytes).finishedTs });
   } catch {
-    // Told below.
+    return undefined;
   }
-  const hint = isSealed ? 'the key is not that of the backup' : 'it is damaged, or encrypted: give its key';
-  throw new BulkError('Backup:Damaged', `${storage.url}/${name} can not be read: ${hint}`);
+}
+
+/** The manifest of a log backup has neither an end timestamp nor files. */
+export function isLogManifest(meta: BackupMeta): boolean {
+  return meta.endVersion === 0n && meta.files.length === 0 && !meta.isRawKv;
 }
 
 async function walk(
@@ -101,9 +122,9 @@ async function walk(
 ): Promise<void> {
   files.push(...index.dataFiles);
   for (const { name, sha256, cipherIv } of index.metaFiles) {
-    const bytes = opened(await storage.read(`${folder}${name}`), cipher, cipherIv);
+    const bytes = decrypt(await storage.read(`${folder}${name}`), cipher, cipherIv);
     if (!equalBytes(createHash('sha256').update(bytes).digest(), sha256)) {
-      throw new BulkError('Backup:Damaged', `${storage.url}/${name} is damaged: its sha256 differs`);
+      throw new BackupError('Backup:Damaged', `${storage.url}/${name} is corrupt: its sha256 differs`);
     }
     await walk(storage, folder, MetaFile.decode(bytes), cipher, files);
   }
@@ -127,6 +148,4 @@ export async function removeCheckpoints(storage: ExternalStorage): Promise<void>
   for (const { name } of await storage.list(CHECKPOINTS)) await storage.remove(name);
 }
 
-export const LOCK_TEXT: Uint8Array = utf8(
-  'A backup is being written here, or was: keep other backups out of this place.\n',
-);
+export const LOCK_TEXT: Uint8Array = utf8('This location belongs to a backup. Do not write another backup to it.\n');

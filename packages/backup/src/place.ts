@@ -1,4 +1,4 @@
-/** Where a backup lies, as people name it, and the key of an encrypted one. */
+/** Opens the storage URL of a backup. */
 import { resolve } from 'node:path';
 import { silentLogger } from '@tessera/base';
 import type { Random } from '@tessera/env';
@@ -7,21 +7,21 @@ import { type ExternalStorage, openStorage, storageOf } from '@tessera/external-
 import type { CipherInfoInit, StorageBackend } from '@tessera/proto/backup';
 import { cipherOfKey } from './manifest.ts';
 
-/** What backups and restores take of it. */
+/** An opened storage URL, with the encryption key of the backup. */
 export interface Place {
-  /** As stores reach it. */
+  /** The location as the stores address it. */
   readonly place: StorageBackend;
-  /** As this process does. */
+  /** The same location, opened by this process. */
   readonly storage: ExternalStorage;
   readonly cipher: CipherInfoInit | undefined;
   readonly random: Random;
 }
 
-/** A directory, or `s3://bucket/prefix?endpoint=URL`, whose keys may also stand in the environment. Asks the place nothing yet. */
+/** `text` is a directory or `s3://bucket/prefix?endpoint=URL`. S3 credentials may come from the environment. No I/O is done yet. */
 export function openPlace(text: string, key?: Uint8Array): Place {
   const env = createNodeEnv({ log: silentLogger });
   const place = storageOf(text, nodeVariables);
-  // Stores have working directories of their own.
+  // The path must be absolute, because each store has its own working directory.
   if (place.backend?.kind === 'local') place.backend.value.path = resolve(place.backend.value.path);
   const cipher = key === undefined ? undefined : cipherOfKey(key);
   return { place, storage: openStorage(env, place), cipher, random: env.random };

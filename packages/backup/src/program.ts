@@ -1,101 +1,133 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /**
- * Backups from inside a program, the face `tessera-kv/backup`: what `tessera backup`, `restore` and `ctl flashback` do, with a client that is
- * open, embedded or of a cluster.
+ * The entry point `tessera-kv/backup`: backup, restore and flashback from inside an application, with an open client of
+ * a cluster or of an embedded database.
  */
 import { prefixEnd, utf8 } from '@tessera/base';
 import { type Client, ClosedError, InvalidArgumentError } from '@tessera/client';
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { PdError } from '@tessera/pd-client';
-import { type Progress, backUp as runBackUp } from './back-up.ts';
+import { type Progress, backUp as runBackup } from './back-up.ts';
 import { flashback as runFlashback } from './flashback.ts';
 import { openPlace, type Place } from './place.ts';
-import { restore as runRestore } from './restore.ts';
+import { restoreChain } from './restore-chain.ts';
 
 export type { Progress } from './back-up.ts';
-export { BulkError } from './bulk-error.ts';
+export { BackupError, BulkError } from './bulk-error.ts';
 
-/** No database is older: what lies before is a number of another kind, such as milliseconds. */
+/** No database is older than this. A smaller timestamp is a number of another kind, such as milliseconds. */
 const FIRST_MS = Date.UTC(2000);
 
 export interface ProgressOptions {
-  /** Ends the work; the promise rejects with the signal's reason. The same call goes on from there. */
+  /** Cancels the operation. The promise rejects with the signal's reason, and the same call resumes the operation. */
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: Progress) => void;
 }
 
-export interface PlaceOptions extends ProgressOptions {
-  /** Of an encrypted backup: 16, 24 or 32 bytes. */
+export interface StorageOptions extends ProgressOptions {
+  /** The encryption key of the backup: 16, 24 or 32 bytes. */
   readonly key?: Uint8Array;
-  /** To spare disks and network: of a backup for all stores together, of a restore for each. */
+  /** Limits the throughput. For a backup this is the total of all stores, and for a restore it applies to each store. */
   readonly bytesPerSec?: number;
 }
 
-export interface BackUpOptions extends PlaceOptions {
-  /** Raw pairs, each as of its own moment, instead of transactional ones. */
+export interface BackupOptions extends StorageOptions {
+  /** Back up raw keys instead of transactional keys. A raw backup is not a consistent snapshot. */
   readonly raw?: boolean;
-  /** Only what changed since: the `ts` of an earlier backup. */
+  /** Takes an incremental backup. Pass the `ts` of the previous backup, which must not be before the GC safe point. */
   readonly since?: bigint;
 }
 
-export interface RestoreOptions extends PlaceOptions {
-  /** On top of pairs that are there: of a transactional key the newer version counts. */
+export interface RestoreOptions extends StorageOptions {
+  /** Restore even if the database has keys or lacks the base backup. For a transactional key, the newer version wins. */
+  readonly allowNonEmpty?: boolean;
+  /** With false, the files are not read before the restore, and the result is not compared with the backup. */
+  readonly checksum?: boolean;
+  /** @deprecated Use {@link RestoreOptions.allowNonEmpty}. */
   readonly over?: boolean;
 }
 
 export interface FlashbackOptions extends ProgressOptions {
-  /** Only keys that begin with it. */
+  /** Restricts the flashback to the keys with this prefix. */
   readonly prefix?: string | Uint8Array;
 }
 
-export interface BackUpResult {
-  /** The moment that was backed up; 0 for raw pairs. */
+export interface BackupResult {
+  /** The snapshot timestamp of the backup. For a raw backup, it is the time at which the backup started. */
   readonly ts: bigint;
   readonly files: number;
   readonly pairs: number;
   readonly bytes: number;
-  /** It went on from a call that was broken off. */
+  /** Whether an interrupted call was resumed. */
   readonly resumed: boolean;
+  /**
+   * Present if the database also has keys of this kind, which are **not** in the backup. Take a second backup with the
+   * other value of {@link BackupOptions.raw} to include them.
+   */
+  readonly omitted?: 'raw' | 'transactional';
 }
 
-export interface RestoreResult extends BackUpResult {
-  /** The sums of database and backup were compared. */
+export interface RestoreResult extends Omit<BackupResult, 'omitted'> {
+  /** Whether the restored keys were compared with the checksums of the full backup. */
   readonly checked: boolean;
 }
 
+/** @deprecated Use {@link StorageOptions}. */
+export type PlaceOptions = StorageOptions;
+/** @deprecated Use {@link BackupOptions}. */
+export type BackUpOptions = BackupOptions;
+/** @deprecated Use {@link BackupResult}. */
+export type BackUpResult = BackupResult;
+
 export interface FlashbackResult {
   readonly regions: number;
-  /** From this timestamp on the old values are seen. */
+  /** The restored values are visible from this timestamp on. */
   readonly commitTs: bigint;
 }
 
 /**
- * Copies a database as of now to a directory, which all stores must reach, or to `s3://bucket/prefix?endpoint=URL`, while others read and write.
- * Garbage collection keeps away from that moment meanwhile. Rejects with {@link BulkError}.
+ * Backs up a database while it serves reads and writes. `storageUrl` is a directory that all stores can reach, or
+ * `s3://bucket/prefix?endpoint=URL`. Garbage collection is held back during the backup. Rejects with {@link BackupError}.
  */
-export async function backUp(client: Client, place: string, options: BackUpOptions = {}): Promise<BackUpResult> {
+export async function backup(client: Client, storageUrl: string, options: BackupOptions = {}): Promise<BackupResult> {
   const { raw = false, since, bytesPerSec, signal, onProgress: progress } = options;
   if (raw && since !== undefined) {
-    throw new InvalidArgumentError('since is for transactional pairs: raw ones are backed up as they are');
+    throw new InvalidArgumentError('since cannot be combined with raw: a raw backup is always a full backup');
   }
-  const opened = placeOf(place, options);
-  const running = runBackUp(client, { ...opened, raw, since, bytesPerSec, signal, progress });
-  const { meta, files, pairs, bytes, resumed } = await running.catch(rethrow);
-  return { ts: meta.endVersion ?? 0n, files, pairs, bytes, resumed };
+  if (since !== undefined && (typeof since !== 'bigint' || since < 0n)) {
+    throw new InvalidArgumentError(
+      `since must be the ts of an earlier backup (a bigint), got ${typeof since} ${since}`,
+    );
+  }
+  const running = runBackup(client, { ...placeOf(storageUrl, options), raw, since, bytesPerSec, signal, progress });
+  const { meta, files, pairs, bytes, resumed, omitted } = await running.catch(rethrow);
+  return { ts: meta.endVersion ?? 0n, files, pairs, bytes, resumed, ...(omitted !== undefined && { omitted }) };
 }
 
-/** Brings a backup into a database that is empty there. Rejects with {@link BulkError}. */
-export async function restore(client: Client, place: string, options: RestoreOptions = {}): Promise<RestoreResult> {
-  const { over, bytesPerSec, signal, onProgress: progress } = options;
-  const opened = placeOf(place, options);
-  const running = runRestore(client, { ...opened, over, bytesPerSec, signal, progress });
-  const { meta, files, pairs, bytes, resumed, checked } = await running.catch(rethrow);
-  return { ts: meta.endVersion, files, pairs, bytes, resumed, checked };
+/** @deprecated Use {@link backup}. */
+export const backUp: typeof backup = backup;
+
+/**
+ * Restores a backup, or a full backup followed by its incremental backups. A full backup needs an empty key range, and
+ * an incremental backup needs its base to have been restored. The whole chain is validated before anything is written.
+ * Rejects with {@link BackupError}.
+ */
+export async function restore(
+  client: Client,
+  storageUrl: string | readonly string[],
+  options: RestoreOptions = {},
+): Promise<RestoreResult> {
+  const { over, allowNonEmpty = over, checksum, bytesPerSec, signal, onProgress: progress } = options;
+  const backups = [storageUrl].flat().map((url) => placeOf(url, options));
+  const running = restoreChain(client, { backups, allowNonEmpty, checksum, bytesPerSec, signal, progress });
+  const { ts, files, pairs, bytes, resumed, checked } = await running.catch(rethrow);
+  return { ts, files, pairs, bytes, resumed, checked };
 }
 
 /**
- * Makes transactional keys what they were at `to` (`Snapshot.ts`, `commitTs`, or a time), in place. Their regions refuse reads and writes until it
- * is done: when it was broken off, until the same call has ended. Rejects with {@link BulkError}.
+ * Reverts transactional keys in place to their values at `to` (`Snapshot.ts`, a `commitTs`, or a time). Their regions
+ * reject reads and writes until the flashback is complete. If it is interrupted, repeat the call to complete it.
+ * Rejects with {@link BackupError}.
  */
 export async function flashback(
   client: Client,
@@ -109,21 +141,23 @@ export async function flashback(
   return await runFlashback(client, { version, range, signal, progress }).catch(rethrow);
 }
 
-/** A client that is closed has an error of its own. */
+/** Reports a closed client with the same error as every other call does. */
 function rethrow(error: unknown): never {
   throw error instanceof PdError && error.kind === 'aborted' ? new ClosedError({ cause: error }) : error;
 }
 
-function placeOf(place: string, { key }: PlaceOptions): Place {
-  if (typeof place === 'string') return openPlace(place, key);
-  throw new InvalidArgumentError(`a place is a directory or an s3:// address as text, not ${typeof place}`);
+function placeOf(storageUrl: string, { key }: StorageOptions): Place {
+  if (typeof storageUrl === 'string') return openPlace(storageUrl, key);
+  throw new InvalidArgumentError(`a storage URL must be a string (a directory or s3://...), got ${typeof storageUrl}`);
 }
 
 function timestampOf(to: bigint | Date): bigint {
   const ms = to instanceof Date ? to.getTime() : typeof to === 'bigint' ? physicalMsOf(to) : Number.NaN;
-  if (Number.isNaN(ms)) throw new InvalidArgumentError(`${to} is no timestamp (a bigint) or Date`);
+  if (Number.isNaN(ms)) throw new InvalidArgumentError(`${to} is neither a timestamp (a bigint) nor a valid Date`);
   if (ms < FIRST_MS) {
-    throw new InvalidArgumentError(`${to} is the moment ${new Date(ms).toISOString()}: nothing was there yet`);
+    throw new InvalidArgumentError(
+      `${to} means ${new Date(ms).toISOString()}: pass a timestamp of the cluster or a Date`,
+    );
   }
   return typeof to === 'bigint' ? to : composeTimestamp(ms, 0);
 }

@@ -1,8 +1,8 @@
-/** Half-open ranges of keys, whose empty end is open. */
+/** Key ranges are half-open, and an empty end is unbounded. */
 import { compareBytes } from '@tessera/base';
 import type { UserRange } from './bulk-cluster.ts';
 
-/** What of `range` no part of `done` covers. */
+/** The parts of `range` that no range of `done` covers. */
 export function gapsOf(range: UserRange, done: readonly UserRange[]): UserRange[] {
   const sorted = [...done].sort((a, b) => compareBytes(a.startKey, b.startKey));
   const gaps: UserRange[] = [];
@@ -23,14 +23,19 @@ export function least(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareBytes(a, b) <= 0 ? a : b;
 }
 
-/** Of two starts. */
+/** The larger of two start keys. */
 export function later(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareBytes(a, b) >= 0 ? a : b;
 }
 
-/** Undefined: they do not meet. */
+/** Returns undefined if the ranges do not overlap. */
 export function overlapOf(a: UserRange, b: UserRange): UserRange | undefined {
   const startKey = later(a.startKey, b.startKey);
   const endKey = least(a.endKey, b.endKey);
   return endKey.length > 0 && compareBytes(startKey, endKey) >= 0 ? undefined : { startKey, endKey };
+}
+
+export function laterTs(a: bigint, b: bigint): bigint {
+  if (a > b) return a;
+  return b;
 }

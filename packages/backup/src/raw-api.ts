@@ -1,10 +1,10 @@
-/** How stores keep raw values. In API V1 with `storage.enable-ttl` each has a time at its end, of which clients do not know. */
+/** The stored format of raw values. In API V1 with `storage.enable-ttl`, each value ends with a hidden expiry time. */
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { RawApi } from '@tessera/codec';
-import { BulkError } from './bulk-error.ts';
+import { BackupError } from './bulk-error.ts';
 
-/** As `kvrpcpb.APIVersion` numbers them. */
+/** In the order of `kvrpcpb.APIVersion`. */
 const RAW_APIS: readonly RawApi[] = ['V1', 'V1ttl', 'V2'];
 const ANY_KEY = utf8('0');
 
@@ -19,7 +19,7 @@ export async function rawApiOf(client: Client, someKey: Uint8Array = ANY_KEY): P
   }
 }
 
-/** Values of one kind would be read as the other: with bytes too many, or too few. */
+/** Rejects if the formats differ, because the restored values would be read with bytes added or missing. */
 export async function checkRawApi(client: Client, apiVersion: number): Promise<void> {
   const [there, here] = [RAW_APIS[apiVersion], await rawApiOf(client)];
   if (there === here) return;
@@ -27,5 +27,5 @@ export async function checkRawApi(client: Client, apiVersion: number): Promise<v
     there === 'V1ttl'
       ? 'with storage.enable-ttl, and the cluster runs without it'
       : 'without storage.enable-ttl, and the cluster runs with it';
-  throw new BulkError('Backup:Refused', `the backup is of stores ${which}: bring its pairs over by export and import`);
+  throw new BackupError('Backup:Refused', `the backup was taken ${which}: use export and import to move these keys`);
 }

@@ -1,15 +1,13 @@
 /**
- * Brings a backup into a cluster: regions are cut first, each then takes its files (`ImportSST`), and at the end the cluster's own sums are
- * compared with those of the backup. What is done is noted beside the backup, so that the same call goes on after a crash; a file that comes
- * twice changes nothing.
+ * Loads the files of one backup, which `restore-chain.ts` has validated. Regions are split first, then every replica
+ * downloads its files and the leader ingests them (`ImportSST`). A checkpoint next to the backup lists the files that
+ * are complete, so that a resumed restore skips them. Ingesting a file twice changes nothing.
  */
-import { fromUtf8, toHex } from '@tessera/base';
+import { fromUtf8, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { decodeBytes } from '@tessera/codec';
-import type { Random } from '@tessera/env';
-import { type ExternalStorage, NO_STORAGE, storageOf } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
-import type { BackupMeta, CipherInfoInit, File, FileInit, StorageBackend } from '@tessera/proto/backup';
+import type { File } from '@tessera/proto/backup';
 import {
   DownloadRequest,
   DownloadRequestType,
@@ -18,145 +16,104 @@ import {
   type SSTMetaInit,
 } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
-import { awaitClock } from './await-clock.ts';
-import { type BackUpResult, backUp, type Progress } from './back-up.ts';
-import { BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
-import { BulkError } from './bulk-error.ts';
-import { checkEarlier, checkEmpty } from './check-empty.ts';
+import { BulkCluster, type UserRange } from './bulk-cluster.ts';
+import type { ChainBackup, CheckOptions } from './chain.ts';
+import { totalsOf } from './files.ts';
+import { importErrorOf } from './import-error.ts';
 import { KeyspaceMove } from './keyspace-move.ts';
-import { readMeta } from './manifest.ts';
 import { overlapOf } from './ranges.ts';
-import { checkRawApi } from './raw-api.ts';
+import { checkRestored } from './restore-checksum.ts';
+import { runConcurrently } from './run-concurrently.ts';
 import { metaOf, TableLoader } from './table-loader.ts';
 
 const GROUPS_AT_ONCE = 4;
-/** What a region should hold: below the size at which stores split them. */
+/** The amount of data for one region. It is below the size at which stores split regions. */
 const REGION_BYTES = 64 * 1024 * 1024;
-/** Beside the time that a limit of the speed takes. */
+/** The time that a rate limit needs is added to this. */
 const DOWNLOAD_TIMEOUT_MS = 300_000;
-const NOTE_MS = 15_000;
+const CHECKPOINT_MS = 15_000;
 const LIMIT_TIMEOUT_MS = 10_000;
-const NO_PLACE: StorageBackend = storageOf('noop://');
 
-export interface RestoreOptions {
-  readonly place: StorageBackend;
-  readonly storage: ExternalStorage;
-  readonly random: Random;
-  readonly cipher?: CipherInfoInit | undefined;
-  /** Only this part of the backup. */
+export interface RestoreOptions extends CheckOptions {
+  /** Restore only this part of the backups. */
   readonly range?: UserRange | undefined;
-  /** On top of what is there: of a transactional key the newer version counts. */
-  readonly over?: boolean | undefined;
-  /** Of each store. */
+  /** Skips the checks of the target's contents. For a transactional key, the newer version wins. */
+  readonly allowNonEmpty?: boolean | undefined;
+  /** The download limit of each store. */
   readonly bytesPerSec?: number | undefined;
-  /** Compare sums at the end; default: yes. */
-  readonly check?: boolean | undefined;
-  readonly signal?: AbortSignal | undefined;
-  readonly progress?: ((done: Progress) => void) | undefined;
 }
 
-export interface RestoreResult {
-  readonly meta: BackupMeta;
-  readonly resumed: boolean;
-  readonly files: number;
-  readonly pairs: number;
-  readonly bytes: number;
-  /** The cluster's sums were compared. */
-  readonly checked: boolean;
-}
-
-/** Files of one range, which are ingested together. The range is that of the cluster. */
+/** The files of one key range, which are ingested together. The range is in terms of the target's keys. */
 interface Group extends UserRange {
   readonly files: File[];
 }
 
-export async function restore(client: Client, options: RestoreOptions): Promise<RestoreResult> {
-  const cluster = new BulkCluster(client);
-  try {
-    const meta = await readMeta(options.storage, options.cipher);
-    return await new Restore(cluster, options, meta).run();
-  } finally {
-    cluster.close();
-  }
-}
-
-/** What is noted of a restore, beside the backup: one for each cluster, and for each keyspace of it. */
-export function noteOf(client: Client, isRaw: boolean): string {
-  const keyspace = toHex(client.world.prefix(isRaw));
-  return `restore/${client.clusterId}${keyspace === '' ? '' : `-${keyspace}`}`;
-}
-
-class Restore {
+export class BackupRestore {
   readonly #cluster: BulkCluster;
+  readonly #backup: ChainBackup;
   readonly #options: RestoreOptions;
-  readonly #meta: BackupMeta;
   readonly #move: KeyspaceMove | undefined;
   readonly #loader: TableLoader;
-  /** Names of first files of groups that are in the cluster. */
+  readonly #groups: readonly Group[];
+  /** The name of the first file of each group that has been ingested. */
   readonly #done = new Set<string>();
   #bytes = 0;
 
-  constructor(cluster: BulkCluster, options: RestoreOptions, meta: BackupMeta) {
-    this.#cluster = cluster;
+  constructor(client: Client, backup: ChainBackup, options: RestoreOptions) {
+    const { meta } = backup;
+    this.#cluster = new BulkCluster(client);
+    this.#backup = backup;
     this.#options = options;
-    this.#meta = meta;
-    this.#move = KeyspaceMove.of(meta, cluster.client.world.prefix(meta.isRawKv));
-    this.#loader = new TableLoader(cluster, meta.isRawKv);
+    this.#move = KeyspaceMove.of(meta, client.world.prefix(meta.isRawKv));
+    this.#loader = new TableLoader(this.#cluster, meta.isRawKv);
+    this.#groups = this.#groupFiles();
   }
 
-  async run(): Promise<RestoreResult> {
-    await this.#checkCluster();
-    const groups = this.#groups();
-    const resumed = await this.#readNotes();
-    if (!resumed && this.#options.over !== true) {
-      const { client } = this.#cluster;
-      if (this.#meta.startVersion === 0n) await checkEmpty(client, this.#meta, groups, this.#options.random);
-      else await checkEarlier(client, this.#meta, this.#covered(), this.#options.random);
+  get files(): File[] {
+    return this.#groups.flatMap((group) => group.files);
+  }
+
+  /** The key ranges of the target that this restore fills. */
+  get ranges(): UserRange[] {
+    const { rawRanges, isRawKv } = this.#backup.meta;
+    const { range: wanted } = this.#options;
+    const [first, last] = [this.#groups[0], this.#groups.at(-1)];
+    let ranges = rawRanges.map((range) => this.#inTarget(range));
+    // BR records no ranges for transactional keys.
+    if (ranges.length === 0) {
+      const whole = this.#cluster.client.world.range(isRawKv);
+      ranges = [first && last ? { startKey: first.startKey, endKey: last.endKey } : whole];
     }
-    // Before the first pair is there: the next run would take it for somebody else's.
-    if (!resumed) await this.#note();
-    const { bytesPerSec = 0 } = this.#options;
-    // Without one, too: a restore that was killed has left its limit.
-    await this.#limitSpeed(bytesPerSec);
+    return wanted === undefined ? ranges : ranges.flatMap((range) => overlapOf(range, wanted) ?? []);
+  }
+
+  async run(): Promise<{ readonly resumed: boolean; readonly checked: boolean }> {
+    const { bytesPerSec = 0, checksum = true, allowNonEmpty = false, range } = this.#options;
+    const { meta, storage } = this.#backup;
+    const resumed = await this.#readCheckpoint();
+    if (!resumed) await this.#writeCheckpoint();
     try {
-      await this.#loader.importing(() => this.#load(groups));
+      // The limit is set even if it is zero, because a restore that was killed has left its own limit behind.
+      await this.#limitSpeed(bytesPerSec);
+      await this.#loader.importing(() => this.#load());
     } finally {
       if (bytesPerSec > 0) await this.#limitSpeed(0);
+      this.#cluster.close();
     }
-    const files = groups.flatMap((group) => group.files);
-    const checked = await this.#checkSums(files);
-    await this.#options.storage.remove(this.#noteName).catch(() => {});
-    const sum = (of: (file: File) => number): number => files.reduce((total, file) => total + of(file), 0);
-    const totals = { pairs: sum(({ totalKvs }) => totalKvs), bytes: sum(({ size }) => size) };
-    return { meta: this.#meta, resumed, files: files.length, ...totals, checked };
+    const checked = checksum && !allowNonEmpty && meta.startVersion === 0n && range === undefined;
+    if (checked) await checkRestored(this.#cluster.client, this.#backup, this.ranges, this.#move !== undefined);
+    await storage.remove(this.#checkpointName).catch(() => {});
+    return { resumed, checked };
   }
 
-  async #checkCluster(): Promise<void> {
-    const { client } = this.#cluster;
-    const { apiVersion, endVersion, isRawKv } = this.#meta;
-    if ((apiVersion === 2) !== (client.world.apiVersion === 2)) {
-      throw new BulkError('Backup:Refused', `the backup is of API V${apiVersion === 2 ? 2 : 1}, the cluster is not`);
-    }
-    if (isRawKv) await checkRawApi(client, apiVersion);
-    else await awaitClock(client, endVersion);
-  }
-
-  /** Where a range of the backup lies in the cluster. */
-  #here(range: UserRange): UserRange {
+  #inTarget(range: UserRange): UserRange {
     return this.#move?.range(range) ?? range;
   }
 
-  /** The ranges of the backup, as they lie in the cluster. */
-  #covered(): UserRange[] {
-    const { rawRanges, isRawKv } = this.#meta;
-    const ranges = rawRanges.length > 0 ? rawRanges : [this.#cluster.client.world.range(isRawKv)];
-    return ranges.map((range) => this.#here(range));
-  }
-
-  #groups(): Group[] {
+  #groupFiles(): Group[] {
     const groups = new Map<string, Group>();
-    for (const file of this.#meta.files) {
-      const range = this.#here({ startKey: file.startKey, endKey: file.endKey });
+    for (const file of this.#backup.meta.files) {
+      const range = this.#inTarget({ startKey: file.startKey, endKey: file.endKey });
       const { range: wanted } = this.#options;
       if (wanted !== undefined && overlapOf(range, wanted) === undefined) continue;
       const key = `${toHex(range.startKey)}-${toHex(range.endKey)}`;
@@ -167,7 +124,7 @@ class Restore {
     return [...groups.values()].sort((a, b) => Buffer.compare(a.startKey, b.startKey));
   }
 
-  /** As well as stores can be reached: one that starts anew has no limit. */
+  /** This is best effort: an unreachable or restarted store has no limit. */
   async #limitSpeed(speedLimit: number): Promise<void> {
     const stores = await this.#cluster.client.pd.getAllStores({ excludeTombstoneStores: true }).catch(() => []);
     await Promise.allSettled(
@@ -178,52 +135,42 @@ class Restore {
     );
   }
 
-  async #load(groups: readonly Group[]): Promise<void> {
-    const left = groups.filter(({ files }) => !this.#done.has(files[0]?.name ?? ''));
-    this.#tell(groups.length);
-    await this.#loader.split(splitKeys(left));
-    const queue = left[Symbol.iterator]();
-    let notedMs = this.#cluster.clock.monotonicMs();
-    let failure: { readonly error: unknown } | undefined;
-    const work = async (): Promise<void> => {
-      for (const group of queue) {
-        this.#options.signal?.throwIfAborted();
-        if (failure !== undefined) return;
-        await this.#loader.load(
-          group,
-          {
-            prepare: async (region, uuid) => ({ region, uuid }),
-            bring: (store, { region, uuid }) => this.#download(store, region, uuid, group),
-          },
-          this.#options.signal,
-        );
-        this.#done.add(group.files[0]?.name ?? '');
-        for (const { size } of group.files) this.#bytes += size;
-        this.#tell(groups.length);
-        const nowMs = this.#cluster.clock.monotonicMs();
-        if (nowMs - notedMs < NOTE_MS) continue;
-        notedMs = nowMs;
-        await this.#note();
-      }
+  async #load(): Promise<void> {
+    const { signal, progress } = this.#options;
+    const { clock } = this.#cluster;
+    const report = (): void => progress?.({ done: this.#done.size, total: this.#groups.length, bytes: this.#bytes });
+    const remaining = this.#groups.filter(({ files }) => !this.#done.has(files[0]?.name ?? ''));
+    report();
+    await this.#loader.split(splitKeys(remaining));
+    let savedMs = clock.monotonicMs();
+    const loadGroup = async (group: Group): Promise<void> => {
+      signal?.throwIfAborted();
+      await this.#loader.load(
+        group,
+        {
+          prepare: async (region, uuid) => ({ region, uuid }),
+          bring: (store, { region, uuid }) => this.#download(store, region, uuid, group),
+        },
+        signal,
+      );
+      this.#done.add(group.files[0]?.name ?? '');
+      this.#bytes += totalsOf(group.files).bytes;
+      report();
+      if (clock.monotonicMs() - savedMs < CHECKPOINT_MS) return;
+      savedMs = clock.monotonicMs();
+      await this.#writeCheckpoint();
     };
-    const workers = Array.from({ length: GROUPS_AT_ONCE }, () =>
-      work().catch((error) => {
-        failure ??= { error };
-      }),
-    );
-    await Promise.all(workers);
-    if (failure === undefined) return;
-    await this.#note();
-    throw failure.error;
-  }
-
-  #tell(total: number): void {
-    this.#options.progress?.({ done: this.#done.size, total, bytes: this.#bytes });
+    try {
+      await runConcurrently(remaining, GROUPS_AT_ONCE, loadGroup);
+    } catch (error) {
+      await this.#writeCheckpoint();
+      throw error;
+    }
   }
 
   async #download(store: GrpcClient, region: Region, uuid: Uint8Array, group: Group): Promise<SSTMetaInit[]> {
-    const { place, cipher } = this.#options;
-    const { isRawKv, apiVersion } = this.#meta;
+    const { place, cipher, meta } = this.#backup;
+    const { isRawKv, apiVersion } = meta;
     const wanted = this.#options.range === undefined ? group : (overlapOf(group, this.#options.range) ?? group);
     const bounds = {
       startKey: this.#cluster.border(wanted.startKey, isRawKv),
@@ -232,7 +179,7 @@ class Restore {
     const part = overlapOf(region, bounds);
     if (part === undefined) return [];
     const metas: SSTMetaInit[] = [];
-    // With another prefix the store wants bounds as keys are, not as they are in regions.
+    // When it rewrites the keyspace prefix, the store expects the bounds as plain keys instead of encoded ones.
     const range =
       this.#move === undefined
         ? { start: part.startKey, end: part.endKey }
@@ -254,90 +201,51 @@ class Restore {
       };
       const sst = metaOf(region, uuid, changes);
       const request = { sst, name, storageBackend: place, isRawKv, cipherInfo: cipher, ...moved };
-      const answer: DownloadResponse = await store.unary(
+      const response: DownloadResponse = await store.unary(
         ImportSST.Download,
         DownloadRequest.decode(DownloadRequest.encode(request)),
         { timeoutMs: this.#downloadMs(size), signal: this.#options.signal },
       );
-      if (answer.error !== undefined) {
-        const { message } = answer.error;
-        // Neither comes back by itself.
-        if (/not there|bytes, expect|corrupt|checksum/i.test(message)) throw new BulkError('Backup:Damaged', message);
-        throw new Retry(message);
-      }
-      if (!answer.isEmpty && answer.range !== undefined) metas.push({ ...sst, range: answer.range });
+      if (response.error !== undefined) throw importErrorOf(response.error, region.id);
+      if (!response.isEmpty && response.range !== undefined) metas.push({ ...sst, range: response.range });
     }
     return metas;
   }
 
-  /** A store serves all groups by turns. */
+  /** A store shares its rate limit among all groups that are in flight. */
   #downloadMs(sizeBytes: number): number {
     const { bytesPerSec = 0 } = this.#options;
     return DOWNLOAD_TIMEOUT_MS + (bytesPerSec === 0 ? 0 : Math.ceil((GROUPS_AT_ONCE * sizeBytes * 2000) / bytesPerSec));
   }
 
-  /** A backup to nowhere gives the sums of what the cluster holds. */
-  async #checkSums(files: readonly File[]): Promise<boolean> {
-    const { startVersion } = this.#meta;
-    const { check = true, over, range: wanted } = this.#options;
-    if (!check || over === true || startVersion !== 0n || wanted !== undefined || files.length === 0) return false;
-    const found: FileInit[] = [];
-    for (const one of this.#covered()) {
-      const { meta } = await this.#readBack(one);
-      found.push(...(meta.files ?? []));
-    }
-    const [here, there] = [sumOf(found), sumOf(files)];
-    // The prefix of a key is in its sum: under another one only numbers and sizes are the same.
-    const isSame = this.#move === undefined ? here.crc === there.crc : here.bytes === there.bytes;
-    if (isSame && here.pairs === there.pairs) return true;
-    const text = `the cluster holds ${here.pairs} pairs with the sum ${here.crc}, the backup ${there.pairs} with ${there.crc}`;
-    throw new BulkError('Backup:Failed', text);
-  }
+  // ---- the checkpoint
 
-  /** As of the backup, which leaves out what others write by now; where that is garbage already, as of now. */
-  async #readBack(range: UserRange): Promise<BackUpResult> {
-    const { isRawKv: raw, apiVersion, endVersion: ts } = this.#meta;
-    const options = { place: NO_PLACE, storage: NO_STORAGE, random: this.#options.random, raw, apiVersion, range };
+  /** There is one checkpoint for each target cluster and keyspace. */
+  get #checkpointName(): string {
     const { client } = this.#cluster;
-    if (raw) return await backUp(client, options);
-    return await backUp(client, { ...options, ts }).catch((error: unknown) => {
-      if (error instanceof BulkError && error.code === 'Backup:Refused') return backUp(client, options);
-      throw error;
-    });
+    const keyspace = toHex(client.world.prefix(this.#backup.meta.isRawKv));
+    return `restore/${client.clusterId}${keyspace === '' ? '' : `-${keyspace}`}`;
   }
 
-  // ---- notes beside the backup
-
-  get #noteName(): string {
-    return noteOf(this.#cluster.client, this.#meta.isRawKv);
+  /** Whether a restore of this backup into this target was interrupted. */
+  hasCheckpoint(): Promise<boolean> {
+    return this.#backup.storage.exists(this.#checkpointName);
   }
 
-  async #readNotes(): Promise<boolean> {
-    const { storage } = this.#options;
-    if (!(await storage.exists(this.#noteName))) return false;
-    const names = fromUtf8(await storage.read(this.#noteName)).split('\n');
+  async #readCheckpoint(): Promise<boolean> {
+    if (!(await this.hasCheckpoint())) return false;
+    const names = fromUtf8(await this.#backup.storage.read(this.#checkpointName)).split('\n');
     for (const name of names) if (name !== '') this.#done.add(name);
     return true;
   }
 
-  /** A place that takes no files has no notes: the next run begins anew. */
-  async #note(): Promise<void> {
-    const text = new TextEncoder().encode([...this.#done].join('\n'));
-    await this.#options.storage.write(this.#noteName, text).catch(() => {});
+  /** Read-only storage gets no checkpoint. A resumed restore then loads all files of this backup again. */
+  async #writeCheckpoint(): Promise<void> {
+    await this.#backup.storage.write(this.#checkpointName, utf8([...this.#done].join('\n'))).catch(() => {});
   }
 }
 
-function sumOf(files: readonly FileInit[]): { readonly crc: bigint; readonly pairs: number; readonly bytes: number } {
-  let [crc, pairs, bytes] = [0n, 0, 0];
-  for (const { crc64xor = 0n, totalKvs = 0, totalBytes = 0 } of files) {
-    crc ^= crc64xor;
-    pairs += totalKvs;
-    bytes += totalBytes;
-  }
-  return { crc, pairs, bytes };
-}
-
-/** Where regions should begin, so that none has to be split while it fills. */
+/** Chooses region boundaries such that no region has to split while it is being filled. */
 function splitKeys(groups: readonly Group[]): Uint8Array[] {
   const keys: Uint8Array[] = [];
   let bytes = 0;

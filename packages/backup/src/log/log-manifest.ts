@@ -1,33 +1,37 @@
 /**
- * What a log backup consists of, read from its files. Each flush of a store has metadata, and each metadata names the one before it, so that a file that
- * is gone is missed as well as one that is damaged. Logs of TiKV have no such names: there a lost metadata file goes unnoticed.
+ * Reads the metadata of a log backup. Each flush of a store writes one metadata file, which names the previous one, so
+ * a lost file is detected like a corrupt one. TiKV's logs have no such links, and a lost metadata file goes unnoticed.
  */
 import { createHash } from 'node:crypto';
-import { describeError, equalBytes } from '@tessera/base';
-import { type ExternalStorage, type LogPart, readLogPart, StorageError } from '@tessera/external-storage';
-import { BackupMeta, type CipherInfoInit, type DataFileInfo, FileType, Metadata } from '@tessera/proto/backup';
+import { equalBytes, fromUtf8 } from '@tessera/base';
+import type { ExternalStorage, LogPart } from '@tessera/external-storage';
+import { type DataFileInfo, FileType, Metadata } from '@tessera/proto/backup';
 import { LogChain, LogTables } from '@tessera/proto/tesserapb';
-import type { Progress } from '../back-up.ts';
-import { BulkError } from '../bulk-error.ts';
-import type { FileFlaw } from '../files.ts';
-import { META_FILE } from '../manifest.ts';
+import type { UserRange } from '../bulk-cluster.ts';
+import { BackupError } from '../bulk-error.ts';
+import { timestampText } from '../describe.ts';
+import { type FileFlaw, summarizeFlaws } from '../files.ts';
+import { isLogManifest, readMeta } from '../manifest.ts';
+import { laterTs } from '../ranges.ts';
 
 const LOG_METADATA = 'v1/backupmeta/';
 const CHECKPOINTS = 'v1/global_checkpoint/';
 const HEADS = 'v1/heads/';
-/** BR's name: how far the log was cut off at its beginning, in decimal digits. */
+/** The timestamp up to which the log was truncated, in decimal digits. The spelling is BR's. */
 export const TRUNCATED_FILE = 'v1_stream_trancate_safepoint.txt';
 
-/** A part of a file: the changes of one region, table and column family. */
+/** A part of a data file. It has the changes of one region, TiDB table and column family. */
 export interface LogFilePart extends LogPart {
   readonly info: DataFileInfo;
-  /** It holds tables, which came into the cluster at this moment with versions of any age; 0: changes as they were made. */
+  /** If not 0, the part has the contents of SST files that were ingested at this timestamp, with versions of any age. */
   readonly ingestedTs: bigint;
 }
 
 export interface LogFlush {
-  /** Of its metadata. */
+  /** The name of the metadata file. */
   readonly name: string;
+  /** When the store wrote the flush, or 0 if the name of the metadata file does not say. */
+  readonly flushTs: bigint;
   readonly previous: string;
   readonly files: readonly { readonly path: string; readonly length: number }[];
   readonly parts: readonly LogFilePart[];
@@ -35,19 +39,24 @@ export interface LogFlush {
 
 export interface LogManifest {
   readonly clusterId: bigint;
-  /** Every change after it is there. */
+  readonly apiVersion: number;
+  /** The keys that the log covers. Logs of BR and of Tessera before 0.3.0 record neither these nor the API version. */
+  readonly ranges: readonly UserRange[];
+  /** The log has every change after `startTs`, up to and including `checkpoint`. */
   readonly startTs: bigint;
-  /** And up to here. */
   readonly checkpoint: bigint;
   readonly flushes: readonly LogFlush[];
-  /** Of metadata. */
+  /** Metadata files that are missing or corrupt. */
   readonly flaws: readonly FileFlaw[];
 }
 
 export async function readLog(storage: ExternalStorage): Promise<LogManifest> {
-  const { clusterId, startVersion } = await readBeginning(storage);
-  const truncated = await optional(storage, TRUNCATED_FILE);
-  const cutAt = truncated === undefined ? 0n : BigInt(new TextDecoder().decode(truncated).trim() || '0');
+  const meta = await readMeta(storage, undefined);
+  if (!isLogManifest(meta)) {
+    throw new BackupError('Backup:Refused', `${storage.url} contains a full or incremental backup, not a log backup`);
+  }
+  const { clusterId, apiVersion, rawRanges: ranges, startVersion } = meta;
+  const cutAt = await readTruncation(storage);
   let checkpoint = startVersion;
   for (const { name } of await storage.list(CHECKPOINTS)) {
     const bytes = await storage.read(name);
@@ -60,33 +69,35 @@ export async function readLog(storage: ExternalStorage): Promise<LogManifest> {
   for (const { name } of await storage.list(LOG_METADATA)) {
     names.add(name);
     const flush = readFlush(name, await storage.read(name));
-    if (flush === undefined) flaws.push({ name, flaw: 'is damaged: it can not be read' });
+    if (flush === undefined) flaws.push({ name, flaw: 'the file is corrupt' });
     else flushes.push(flush);
   }
   const wanted = flushes.map(({ previous }) => previous);
   for (const { name } of await storage.list(HEADS)) wanted.push(new TextDecoder().decode(await storage.read(name)));
   for (const name of wanted) {
     if (name === '' || names.has(name) || newestIn(name) <= cutAt) continue;
-    // A log that runs has gone on since the list was read. What came later is above the checkpoint that was read before.
-    if (!(await storage.exists(name))) flaws.push({ name, flaw: 'is not there' });
+    // A running log may have advanced since the listing. Such files are above the checkpoint that was read before.
+    if (!(await storage.exists(name))) flaws.push({ name, flaw: 'the file is missing' });
   }
-  return { clusterId, startTs: cutAt > startVersion ? cutAt : startVersion, checkpoint, flushes, flaws };
+  const startTs = laterTs(cutAt, startVersion);
+  return { clusterId, apiVersion, ranges, startTs, checkpoint, flushes, flaws };
 }
 
-async function readBeginning(storage: ExternalStorage): Promise<BackupMeta> {
-  if (await isLog(storage)) return BackupMeta.decode(await storage.read(META_FILE));
-  throw new BulkError('Backup:Refused', `${storage.url} holds no log backup`);
+async function readTruncation(storage: ExternalStorage): Promise<bigint> {
+  if (!(await storage.exists(TRUNCATED_FILE))) return 0n;
+  const text = fromUtf8(await storage.read(TRUNCATED_FILE)).trim();
+  if (/^\d{1,20}$/.test(text)) return BigInt(text);
+  throw new BackupError('Backup:Damaged', `${storage.url}/${TRUNCATED_FILE} is corrupt: it must contain a timestamp`);
 }
 
-/** Of a log backup, not of a full one. */
+/** Whether the storage contains a log backup, as opposed to a full or incremental backup or nothing. */
 export async function isLog(storage: ExternalStorage): Promise<boolean> {
-  const bytes = await optional(storage, META_FILE);
-  const meta = bytes === undefined ? undefined : attempt(() => BackupMeta.decode(bytes));
-  return meta !== undefined && meta.endVersion === 0n && meta.files.length === 0 && meta.clusterId !== 0n;
-}
-
-async function optional(storage: ExternalStorage, name: string): Promise<Uint8Array | undefined> {
-  return (await storage.exists(name)) ? await storage.read(name) : undefined;
+  try {
+    return isLogManifest(await readMeta(storage, undefined));
+  } catch (error) {
+    if (error instanceof BackupError) return false;
+    throw error;
+  }
 }
 
 function attempt<T>(work: () => T): T | undefined {
@@ -110,7 +121,10 @@ function readFlush(name: string, bytes: Uint8Array): LogFlush | undefined {
   // Before TiKV 6.3 each part was a file.
   for (const info of metadata.files) groups.push({ path: info.path, length: 0, infos: [info] });
   return {
-    ...{ name, previous: chain.previous, files: groups },
+    name,
+    flushTs: flushTsOf(name),
+    previous: chain.previous,
+    files: groups,
     parts: groups.flatMap(({ path, infos }) =>
       infos.map((info) => ({ ...partOf(path, info), info, ingestedTs: tables.ingestedTs })),
     ),
@@ -122,49 +136,59 @@ function partOf(name: string, info: DataFileInfo): LogPart {
   return { name, rangeOffset, rangeLength, length, sha256, compressionType, fileEncryptionInfo };
 }
 
-/** The newest change of a flush, as the name of its metadata has it. */
+function flushTsOf(name: string): bigint {
+  const [, digits] = /\/([0-9A-F]{16})[0-9A-F]{16}-/.exec(name) ?? [];
+  return digits === undefined ? 0n : BigInt(`0x${digits}`);
+}
+
+/** The timestamp of the newest change in a flush, from the name of its metadata file. */
 function newestIn(name: string): bigint {
   const [, digits] = /u([0-9A-F]{16})/.exec(name) ?? [];
   return digits === undefined ? 0n : BigInt(`0x${digits}`);
 }
 
-/** Reads everything, and names what is not as it was written. */
-export async function checkLog(
-  storage: ExternalStorage,
-  { flushes, flaws }: LogManifest,
-  cipher: CipherInfoInit | undefined,
-  progress: (done: Progress) => void = () => {},
-): Promise<FileFlaw[]> {
-  const found = [...flaws];
-  const told = new Set<string>();
-  let bytes = 0;
-  for (const [done, { parts }] of flushes.entries()) {
-    for (const part of parts) {
-      if (told.has(part.name)) continue;
-      try {
-        bytes += (await readLogPart(storage, part, cipher)).length;
-      } catch (error) {
-        if (!(error instanceof StorageError)) throw error;
-        told.add(part.name);
-        found.push({ name: part.name, flaw: describeError(error).replace(`${part.name} `, '') });
-      }
-    }
-    progress({ done: done + 1, total: flushes.length, bytes });
-  }
-  return found;
-}
-
 export interface LogSpan {
-  /** Parts that have changes of it. */
+  /** The parts that have changes in the time span. */
   readonly parts: readonly LogFilePart[];
-  /** Long values may have been written before, since this one. */
+  /** The oldest start timestamp of a long value that is committed in the time span. */
   readonly valuesFrom: bigint;
 }
 
-/** Stores give raw writes timestamps that may be so much older than the oracle's (`causal-ts.alloc-ahead-buffer`, 3 s). */
+/** Stores prefetch timestamps for raw writes (`causal-ts.alloc-ahead-buffer`, 3 s), so these may be this much too old. */
 const RAW_AHEAD = 10_000n << 18n;
 
-/** What a restore from the moment `from` to the moment `to` needs. `isRaw`: of raw pairs, all of whose versions are values. */
+/** Rejects if metadata is missing or corrupt, unless its name shows that it has only changes up to `after`. */
+export function checkMetadata(storage: ExternalStorage, log: LogManifest, after = 0n): void {
+  const flaws = log.flaws.filter(({ name }) => newestIn(name) === 0n || newestIn(name) > after);
+  if (flaws.length === 0) return;
+  throw new BackupError('Backup:Damaged', `the log backup is incomplete: ${summarizeFlaws(storage, flaws)}`);
+}
+
+/** Like {@link spanOf}, but rejects unless the metadata shows that the log has every change between the timestamps. */
+export function spanWithin(
+  storage: ExternalStorage,
+  log: LogManifest,
+  from: bigint,
+  to: bigint,
+  isRaw: boolean,
+): LogSpan {
+  checkMetadata(storage, log);
+  const backup = `the backup timestamp ${timestampText(from)}`;
+  let text: string | undefined;
+  if (from < log.startTs) {
+    text = `the log ${storage.url} starts at ${timestampText(log.startTs)}, after ${backup}: use a later backup`;
+  } else if (to < from && to !== log.checkpoint) {
+    text = `the target timestamp ${timestampText(to)} is before ${backup}: use an earlier backup`;
+  } else if (to < from || to > log.checkpoint) {
+    const end = `the log ${storage.url} is complete up to ${timestampText(log.checkpoint)}`;
+    text = `${end}, which is before ${to < from ? backup : `the target timestamp ${timestampText(to)}`}`;
+    text += `: wait for the log to advance, or choose an earlier ${to < from ? 'backup' : 'timestamp'}`;
+  }
+  if (text !== undefined) throw new BackupError('Backup:Refused', text);
+  return spanOf(log, from, to, isRaw);
+}
+
+/** What a restore from the timestamp `from` to the timestamp `to` needs. All versions of raw keys are stored as values. */
 export function spanOf({ flushes }: Pick<LogManifest, 'flushes'>, from: bigint, to: bigint, isRaw = false): LogSpan {
   const whole = flushes.flatMap(({ parts }) => parts).filter(({ info }) => info.type === FileType.Put);
   const tables = whole.filter(({ ingestedTs }) => ingestedTs > from && ingestedTs <= to);

@@ -1,13 +1,13 @@
 /**
- * Begins, ends and shows log backups. A task is a few keys in PD, as BR writes them (`br/pkg/streamhelper`); the stores follow these keys and do
- * the work (`packages/store/src/log-backup`).
+ * Starts, stops and reports log backups. A task is a few keys in PD, in the layout of BR (`br/pkg/streamhelper`). The
+ * stores watch these keys and do the work (`packages/store/src/log-backup`).
  */
 import { EMPTY_BYTES, fromLatin1, latin1, prefixEnd, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import type { ExternalStorage } from '@tessera/external-storage';
 import {
-  BackupMeta,
   type CipherInfoInit,
   CompressionType,
   type StorageBackend,
@@ -16,14 +16,14 @@ import {
 } from '@tessera/proto/backup';
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import { BulkCluster } from '../bulk-cluster.ts';
-import { BulkError } from '../bulk-error.ts';
-import { LOCK_FILE, LOCK_TEXT, META_FILE } from '../manifest.ts';
+import { BulkCluster, type UserRange } from '../bulk-cluster.ts';
+import { BackupError } from '../bulk-error.ts';
+import { LOCK_FILE, LOCK_TEXT, META_FILE, writeMeta } from '../manifest.ts';
 
 const PREFIX = '/tidb/br-stream/';
-/** Versions that the log needs are kept for so long while no store tells of progress. */
+/** How long GC keeps the versions that the log needs while no store reports progress. */
 const SAFE_POINT_SECONDS = 24n * 3600n;
-/** Behind all keys; TiKV knows no open end here. */
+/** A key after all others. TiKV does not accept an unbounded end in a task's range. */
 const LAST_KEY: Uint8Array = new Uint8Array(32).fill(0xff);
 const FLUSH_TIMEOUT_MS = 120_000;
 const WAIT_MS = 500;
@@ -34,7 +34,7 @@ export interface LogTaskState {
   readonly name: string;
   readonly place: StorageBackend | undefined;
   readonly startTs: bigint;
-  /** The log is complete up to here. */
+  /** The log is complete up to this timestamp. */
   readonly checkpoint: bigint;
   readonly paused: boolean;
   readonly errors: readonly { readonly storeId: number; readonly message: string; readonly atMs: number }[];
@@ -42,8 +42,11 @@ export interface LogTaskState {
 
 export interface StartLogOptions {
   readonly name: string;
-  /** As stores reach it, and as this process does. */
+  /** In API V2, log every keyspace instead of only that of the client. */
+  readonly allKeyspaces?: boolean | undefined;
+  /** The destination as the stores address it. */
   readonly place: StorageBackend;
+  /** The same destination, opened by this process. */
   readonly storage: ExternalStorage;
   readonly cipher?: CipherInfoInit | undefined;
 }
@@ -59,7 +62,7 @@ class Keys {
     return this.#client.pd.call(MetaStorage.Put, { key: fromLatin1(`${PREFIX}${path}`), value });
   }
 
-  /** All below it when it ends with a slash. */
+  /** A path that ends with a slash removes all keys with that prefix. */
   remove(path: string): Promise<unknown> {
     const key = fromLatin1(`${PREFIX}${path}`);
     return this.#client.pd.call(MetaStorage.Delete, {
@@ -91,7 +94,11 @@ export async function logTasks(client: Client): Promise<LogTaskState[]> {
     });
     const paused = keys.has(`pause/${name}`);
     tasks.push({
-      ...{ name, place, startTs, paused, errors },
+      name,
+      place,
+      startTs,
+      paused,
+      errors,
       checkpoint: checkpoint > startTs ? checkpoint : startTs,
     });
   }
@@ -102,50 +109,68 @@ async function taskNamed(client: Client, name: string | undefined): Promise<LogT
   const tasks = await logTasks(client);
   const task = name === undefined ? tasks[0] : tasks.find((one) => one.name === name);
   if (task !== undefined) return task;
-  throw new BulkError(
+  throw new BackupError(
     'Backup:Refused',
     name === undefined ? 'no log backup is running' : `there is no log backup "${name}"`,
   );
 }
 
-/** From the answer on every change comes to the place. */
+/** The log covers every change after the returned timestamp. */
 export async function startLog(client: Client, options: StartLogOptions): Promise<{ readonly startTs: bigint }> {
   const { name, place, storage, cipher } = options;
   if (!/^[\w.-]{1,100}$/.test(name))
-    throw new BulkError(
+    throw new BackupError(
       'Backup:Refused',
-      `"${name}" is no name for a log backup: use letters, digits, "-", "_" and "."`,
+      `"${name}" is not a valid task name: use up to 100 letters, digits, "-", "_" and "."`,
     );
   const [running] = await logTasks(client);
   if (running !== undefined)
-    throw new BulkError('Backup:Refused', `the log backup "${running.name}" is running already`);
+    throw new BackupError(
+      'Backup:Refused',
+      `the log backup "${running.name}" is already running: a cluster has one log backup at a time`,
+    );
   if ((await storage.exists(META_FILE)) || (await storage.exists(LOCK_FILE))) {
-    throw new BulkError('Backup:Refused', `${storage.url} holds a backup already: name another place`);
+    throw new BackupError('Backup:Refused', `${storage.url} already contains a backup: choose another destination`);
   }
   const startTs = await client.pd.getTimestamp();
   await client.pd.updateServiceGcSafePoint(utf8(safePointId(name)), SAFE_POINT_SECONDS, startTs - 1n);
-  const { clusterId } = client;
+  const { apiVersion, env } = client.world;
+  const ranges = rangesToLog(client, options.allKeyspaces === true);
+  const meta = { clusterId: client.clusterId, clusterVersion: '"8.5.0"', apiVersion, startVersion: startTs };
   await storage.write(LOCK_FILE, LOCK_TEXT);
-  // Never encrypted, as BR does: it says only where the log begins.
-  await storage.write(META_FILE, BackupMeta.encode({ clusterId, startVersion: startTs, clusterVersion: '"8.5.0"' }));
-  const cluster = new BulkCluster(client);
+  // As in BR, the manifest of a log is never encrypted. It describes the log and contains no user data.
+  await writeMeta(storage, META_FILE, { ...meta, rawRanges: ranges }, undefined, env.random);
   const keys = new Keys(client);
-  // Raw pairs have versions in API V2, and a range of their own.
-  for (const isRaw of client.world.apiVersion === 2 ? [true, false] : [false]) {
-    const { startKey, endKey } = client.world.range(isRaw);
-    const end = cluster.border(endKey, isRaw);
-    await keys.put(`ranges/${name}/${latin1(cluster.border(startKey, isRaw))}`, end.length === 0 ? LAST_KEY : end);
+  // A start that was interrupted may have left other ranges behind.
+  await keys.remove(`ranges/${name}/`);
+  for (const { startKey, endKey } of ranges) {
+    const start = startKey.length === 0 ? startKey : encodeBytes(startKey);
+    await keys.put(`ranges/${name}/${latin1(start)}`, endKey.length === 0 ? LAST_KEY : encodeBytes(endKey));
   }
   const info: Parameters<typeof StreamBackupTaskInfo.encode>[0] = {
-    ...{ name, storage: place, startTs, endTs: NEVER, tableFilter: ['*.*'], compressionType: CompressionType.ZSTD },
+    name,
+    storage: place,
+    startTs,
+    endTs: NEVER,
+    tableFilter: ['*.*'],
+    compressionType: CompressionType.ZSTD,
     ...(cipher !== undefined && { securityConfig: { encryption: { kind: 'plaintextDataKey', value: cipher } } }),
   };
-  // Last: stores take it up when it is there.
+  // This key is written last, because the stores start the task when it appears.
   await keys.put(`info/${name}`, StreamBackupTaskInfo.encode(info));
   return { startTs };
 }
 
-/** The log then ends at the timestamp that is returned, which is not before the call. */
+/** Raw keys have versions only in API V2, where they have a key range of their own. */
+function rangesToLog({ world }: Client, allKeyspaces: boolean): UserRange[] {
+  if (world.apiVersion !== 2) return [world.range(false)];
+  return [true, false].map((isRaw) => {
+    const startKey = allKeyspaces ? world.prefix(isRaw).subarray(0, 1) : world.prefix(isRaw);
+    return { startKey, endKey: prefixEnd(startKey) };
+  });
+}
+
+/** The log ends at the returned checkpoint. Unless the task is paused, that is not before the time of the call. */
 export async function stopLog(client: Client, name?: string): Promise<LogTaskState> {
   const task = await taskNamed(client, name);
   const last = task.paused ? task : await flushLog(client, task.name);
@@ -158,7 +183,7 @@ export async function stopLog(client: Client, name?: string): Promise<LogTaskSta
   return last;
 }
 
-/** Has all stores write what they have, and waits until the log is complete up to now. */
+/** Makes all stores flush, and waits until the log is complete up to the time of the call. */
 export async function flushLog(client: Client, name?: string): Promise<LogTaskState> {
   const { name: task } = await taskNamed(client, name);
   const now = await client.pd.getTimestamp();
@@ -169,11 +194,16 @@ export async function flushLog(client: Client, name?: string): Promise<LogTaskSt
       if (state.checkpoint >= now || state.paused) return state;
       if (waits >= WAITS_MAX) {
         const why = state.errors.map(({ storeId, message }) => `store ${storeId}: ${message}`).join('; ');
-        throw new BulkError('Backup:Failed', `the log backup does not get on${why === '' ? '' : `: ${why}`}`);
+        throw new BackupError(
+          'Backup:Failed',
+          `the checkpoint of the log backup does not advance${why === '' ? '' : `: ${why}`}`,
+        );
       }
-      // Again now and then: a region may have had no leader. A log is complete only up to the oldest transaction that may still commit, also if
-      // its client is gone and nobody reads its keys.
-      if (waits % 10 === 0) await Promise.allSettled([flushStores(client, cluster), client.resolveLocks()]);
+      // The flush is repeated, because a region may have had no leader. Locks are resolved because the checkpoint
+      // cannot pass a transaction that may still commit, even if its client has exited.
+      if (waits % 10 === 0) {
+        await Promise.allSettled([flushStores(client, cluster), client.resolveLocks({ allKeyspaces: true })]);
+      }
       await sleep(cluster.clock, WAIT_MS);
     }
   } finally {
@@ -197,12 +227,13 @@ export async function pauseLog(client: Client, name?: string): Promise<LogTaskSt
   return task;
 }
 
-/** What was committed meanwhile is caught up with, unless it was collected. */
+/** The stores catch up with the changes made during the pause, unless GC has removed them. */
 export async function resumeLog(client: Client, name?: string): Promise<LogTaskState> {
   const task = await taskNamed(client, name);
   if ((await client.pd.getGcSafePoint()) > task.checkpoint) {
-    const text = 'versions that it has not written were collected: stop it, and begin it again with a new full backup';
-    throw new BulkError('Backup:Refused', `the log backup "${task.name}" can not go on: ${text}`);
+    const text =
+      'GC has removed versions that it had not logged yet. Stop it, start a new log, and take a new full backup';
+    throw new BackupError('Backup:Refused', `cannot resume the log backup "${task.name}": ${text}`);
   }
   const keys = new Keys(client);
   await keys.remove(`last-error/${task.name}/`);
@@ -210,7 +241,7 @@ export async function resumeLog(client: Client, name?: string): Promise<LogTaskS
   return task;
 }
 
-/** As the stores have it. */
+/** The stores renew the safe point under the same id. */
 function safePointId(task: string): string {
   return `backup-stream-${task}`;
 }

@@ -1,38 +1,52 @@
-/** Gives back the room of a log's beginning: what no restore to a later moment needs. */
+/** Removes the beginning of a log backup: the files that no restore from a backup at or after `until` needs. */
 import { utf8 } from '@tessera/base';
+import { RAW_KEY_BYTE } from '@tessera/codec';
 import type { ExternalStorage } from '@tessera/external-storage';
-import { BulkError } from '../bulk-error.ts';
-import { readLog, spanOf, TRUNCATED_FILE } from './log-manifest.ts';
+import { BackupError } from '../bulk-error.ts';
+import { timestampText } from '../describe.ts';
+import { checkMetadata, type LogFilePart, type LogFlush, readLog, spanOf, TRUNCATED_FILE } from './log-manifest.ts';
 
-/** Full backups of before `until` are of no use with this log any more. */
+const NEVER = 2n ** 64n - 1n;
+
+/** Afterwards, backups from before `until` can no longer be combined with this log. */
 export async function truncateLog(
   storage: ExternalStorage,
   until: bigint,
 ): Promise<{ readonly files: number; readonly bytes: number }> {
   const log = await readLog(storage);
   if (until > log.checkpoint) {
-    throw new BulkError(
-      'Backup:Refused',
-      `the log is complete up to ${log.checkpoint}: it can not be cut off at ${until}`,
-    );
+    const text = `cannot truncate the log at ${timestampText(until)}, because it is complete only up to`;
+    throw new BackupError('Backup:Refused', `${text} ${timestampText(log.checkpoint)}: choose an earlier timestamp`);
   }
   if (until <= log.startTs) return { files: 0, bytes: 0 };
-  const { valuesFrom } = spanOf(log, until, 2n ** 64n - 1n);
-  // First: whoever reads meanwhile sees that the beginning is gone.
+  // A commit that is listed in lost metadata may need a value that would be removed here.
+  checkMetadata(storage, log, until);
+  const { valuesFrom } = spanOf(log, until, NEVER);
+  const { valuesFrom: rawValuesFrom } = spanOf(log, until, NEVER, true);
+  const isV1 = log.ranges.length > 0 && log.apiVersion !== 2;
+  const isNeeded = ({ flushTs }: LogFlush, { info, ingestedTs }: LogFilePart): boolean => {
+    if (ingestedTs !== 0n) return ingestedTs > until;
+    if (info.cf === 'write') return info.maxTs > until;
+    // A long value carries the start timestamp of its transaction, which can be arbitrarily old, and its commit may not
+    // be in the log yet. If the value was flushed before `until`, the checkpoint has passed its lock since then, so the
+    // commit is in the log and `valuesFrom` accounts for it.
+    if (flushTs > until) return true;
+    const mayBeRaw = !isV1 && (info.startKey[0] ?? 0) <= RAW_KEY_BYTE && (info.endKey[0] ?? 0) >= RAW_KEY_BYTE;
+    return info.maxTs >= (mayBeRaw ? rawValuesFrom : valuesFrom);
+  };
+  // The marker is written first, so that a concurrent restore sees that the beginning is gone.
   await storage.write(TRUNCATED_FILE, utf8(String(until)));
   let files = 0;
   let bytes = 0;
   for (const flush of log.flushes) {
-    const isNeeded = flush.parts.some(({ info, ingestedTs }) =>
-      ingestedTs === 0n ? info.maxTs > until || (info.cf !== 'write' && info.maxTs >= valuesFrom) : ingestedTs > until,
-    );
-    if (isNeeded) continue;
+    if (flush.parts.some((part) => isNeeded(flush, part))) continue;
+    // The metadata goes first: a crash then leaves an unused file behind instead of a reference to a missing one.
+    await storage.remove(flush.name);
     for (const { path, length } of flush.files) {
       await storage.remove(path);
       files++;
       bytes += length;
     }
-    await storage.remove(flush.name);
   }
   return { files, bytes };
 }

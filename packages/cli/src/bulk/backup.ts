@@ -1,16 +1,16 @@
 /** `tessera backup`, `restore`, `verify` and `list`. */
-import type { Place } from '@tessera/backup';
+import type { ChainOptions, FileFlaw, Place, Progress } from '@tessera/backup';
 import { formatSize, parseSize } from '@tessera/base';
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { UsageError } from '../failure.ts';
 import { MOMENT, momentOf, timeText } from '../moment.ts';
-import { json, print } from '../terminal.ts';
-import { openPlace, PLACE, type PlaceOptions, placeOptions } from './backup-place.ts';
+import { json, print, terminal } from '../terminal.ts';
+import { openStorageUrl, STORAGE_URL, type StorageFlags, withStorageOptions } from './backup-place.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
 import { logCommand } from './log-backup.ts';
 import { progressBar } from './progress.ts';
 
-interface BackUpFlags extends DatabaseOptions, PlaceOptions {
+interface BackupFlags extends DatabaseOptions, StorageFlags {
   readonly raw?: boolean;
   readonly at?: string;
   readonly since?: string;
@@ -18,13 +18,22 @@ interface BackUpFlags extends DatabaseOptions, PlaceOptions {
   readonly rateLimit?: string;
 }
 
-interface RestoreFlags extends DatabaseOptions, PlaceOptions {
-  readonly over?: boolean;
-  readonly check: boolean;
-  readonly rateLimit?: string;
+interface ChainFlags extends StorageFlags {
   readonly log?: string;
   readonly to?: string;
 }
+
+interface RestoreFlags extends DatabaseOptions, ChainFlags {
+  readonly allowNonEmpty?: boolean;
+  readonly checksum: boolean;
+  readonly rateLimit?: string;
+  /** Deprecated alias of `--allow-non-empty`. */
+  readonly over?: boolean;
+  /** Deprecated alias of `--no-checksum`. */
+  readonly check: boolean;
+}
+
+const CHAIN = `a full backup, then its incremental backups from oldest to newest; each is ${STORAGE_URL}`;
 
 function bytesOf(name: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
@@ -37,127 +46,132 @@ function timestampOf(name: string, text: string | undefined): bigint | undefined
   return text === undefined ? undefined : momentOf(name, text, Date.now());
 }
 
+async function withProgress<T>(name: string, work: (progress: (done: Progress) => void) => Promise<T>): Promise<T> {
+  const bar = progressBar(name);
+  return await work(bar.update).finally(() => bar.stop());
+}
+
 export function backupCommand(): Command {
   const command = new Command('backup')
-    .description('back up a running cluster to a directory or a bucket; the same command goes on after a crash')
-    .argument('<place>', PLACE)
-    .option('--raw', 'raw pairs instead of transactional ones')
-    .option('--at <time>', 'the moment to back up, not collected yet (default: now)')
-    .option('--since <time>', 'only what changed since: the moment of an earlier backup')
-    .option('--no-compress', 'larger files, less CPU')
-    .option('--rate-limit <size>', 'bytes a second of all stores together, such as 100MB');
+    .description(
+      'Back up a running cluster to a directory or S3. Run the command again to resume an interrupted backup.',
+    )
+    .argument('<storage-url>', STORAGE_URL)
+    .option('--raw', 'back up raw keys instead of transactional keys')
+    .option('--at <time>', 'snapshot timestamp, which must not be before the GC safe point (default: now)')
+    .option('--since <time>', 'take an incremental backup of the changes since the timestamp of an earlier backup')
+    .option('--no-compress', 'write uncompressed files, which uses less CPU')
+    .option('--rate-limit <size>', 'maximum bytes per second for all stores together, such as 100MB');
   command.addCommand(logCommand());
-  return placeOptions(withDatabaseOptions(command)).action(async (text: string, options: BackUpFlags) => {
-    if (options.raw === true && (options.at ?? options.since) !== undefined) {
-      throw new UsageError('--at and --since are for transactional pairs: raw ones are backed up as they are');
+  return withStorageOptions(withDatabaseOptions(command)).action(async (url: string, flags: BackupFlags) => {
+    const { raw, compress } = flags;
+    if (raw === true && (flags.at ?? flags.since) !== undefined) {
+      throw new UsageError('--at and --since cannot be combined with --raw: a raw backup copies the current values');
     }
-    const opened = await openPlace(text, options);
+    const options = {
+      ...(await openStorageUrl(url, flags)),
+      raw,
+      compress,
+      ts: timestampOf('--at', flags.at),
+      since: timestampOf('--since', flags.since),
+      bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
+    };
     const { backUp } = await import('@tessera/backup');
-    await withDatabase(options, async (client, signal) => {
-      const bar = progressBar('backup');
-      try {
-        const result = await backUp(client, {
-          ...{ ...opened, signal, raw: options.raw, compress: options.compress, progress: bar.update },
-          ...{ ts: timestampOf('--at', options.at), since: timestampOf('--since', options.since) },
-          bytesPerSec: bytesOf('--rate-limit', options.rateLimit),
-        });
-        const { files, pairs, bytes, resumed, meta } = result;
-        const ts = meta.endVersion ?? 0n;
-        bar.stop();
-        if (options.json === true) print(json({ place: opened.storage.url, ts, files, pairs, bytes, resumed }));
-        else {
-          const moment = ts === 0n ? '' : ` as of ${timeText(ts)} (${ts})`;
-          print(`${pairs} pairs${moment} in ${files} files, ${formatSize(bytes)}: ${opened.storage.url}`);
-        }
-      } finally {
-        bar.stop();
-      }
+    await withDatabase(flags, async (client, signal) => {
+      const result = await withProgress('backup', (progress) => backUp(client, { ...options, signal, progress }));
+      const { files, pairs, bytes, resumed, omitted, meta } = result;
+      const ts = meta.endVersion ?? 0n;
+      const place = options.storage.url;
+      if (flags.json === true) print(json({ place, ts, files, pairs, bytes, resumed, omitted }));
+      else print(`${pairs} pairs as of ${timeText(ts)} (${ts}) in ${files} files, ${formatSize(bytes)}: ${place}`);
+      if (omitted === undefined) return;
+      const advice = `Take a second backup ${omitted === 'raw' ? 'with' : 'without'} --raw to include them.`;
+      terminal.err(`warning: the database also has ${omitted} keys, which are not in this backup. ${advice}\n`);
     });
   });
+}
+
+function withChainOptions(command: Command): Command {
+  return command
+    .argument('<storage-url...>', CHAIN)
+    .option('--log <storage-url>', 'log backup that continues the last backup, for point-in-time recovery')
+    .option('--to <time>', `target time for --log (default: the end of the log): ${MOMENT}`);
+}
+
+async function openChain(urls: readonly string[], flags: ChainFlags): Promise<ChainOptions> {
+  if (flags.to !== undefined && flags.log === undefined) {
+    throw new UsageError('--to needs --log: without a log, a backup restores only its own timestamp');
+  }
+  return {
+    backups: await Promise.all(urls.map((url) => openStorageUrl(url, flags))),
+    log: flags.log === undefined ? undefined : await openStorageUrl(flags.log, flags),
+    to: timestampOf('--to', flags.to),
+  };
 }
 
 export function restoreCommand(): Command {
-  const command = new Command('restore')
-    .description('bring a backup into a cluster that is empty there; the same command goes on after a crash')
-    .argument('<place>', PLACE)
-    .option('--log <place>', 'then go on with this log backup')
-    .option('--to <time>', `with --log: up to this moment (default: its end): ${MOMENT}`)
-    .option('--over', 'on top of pairs that are there: of a transactional key the newer version counts')
-    .option('--no-check', 'do not compare the sums of cluster and backup at the end')
-    .option('--rate-limit <size>', 'bytes a second that each store reads, such as 100MB');
-  return placeOptions(withDatabaseOptions(command)).action(async (text: string, options: RestoreFlags) => {
-    const opened = await openPlace(text, options);
-    if (options.log !== undefined) return await restoreToMoment(opened, options.log, options);
-    if (options.to !== undefined) throw new UsageError('--to needs --log: a backup alone has one moment');
-    const { restore } = await import('@tessera/backup');
-    await withDatabase({ ...options, createIfMissing: true }, async (client, signal) => {
-      const bar = progressBar('restore');
-      try {
-        const { files, pairs, bytes, checked, resumed } = await restore(client, {
-          ...{ ...opened, signal, over: options.over, check: options.check, progress: bar.update },
-          bytesPerSec: bytesOf('--rate-limit', options.rateLimit),
-        });
-        bar.stop();
-        if (options.json === true) print(json({ files, pairs, bytes, checked, resumed }));
-        else print(`${pairs} pairs from ${files} files, ${formatSize(bytes)}${checked ? ', sums compared' : ''}`);
-      } finally {
-        bar.stop();
-      }
+  const command = withChainOptions(new Command('restore'))
+    .description(
+      'Restore a backup. The target key range must be empty. Run the command again to resume an interrupted restore.',
+    )
+    .option('--allow-non-empty', 'restore even if the target has keys or lacks the base backup; newer versions win')
+    .option('--no-checksum', 'do not read the files before the restore, and do not compare checksums after it')
+    .option('--rate-limit <size>', 'maximum bytes per second that each store downloads, such as 100MB')
+    .addOption(new Option('--over').hideHelp())
+    .addOption(new Option('--no-check').hideHelp());
+  return withStorageOptions(withDatabaseOptions(command)).action(async (urls: string[], flags: RestoreFlags) => {
+    const options = {
+      ...(await openChain(urls, flags)),
+      allowNonEmpty: flags.allowNonEmpty ?? flags.over,
+      checksum: flags.checksum && flags.check,
+      bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
+    };
+    const { readChain, restoreChain } = await import('@tessera/backup');
+    // An invalid chain must not leave a new, empty database behind.
+    if (flags.embedded !== undefined) await readChain(options);
+    await withDatabase({ ...flags, createIfMissing: true }, async (client, signal) => {
+      const result = await withProgress('restore', (progress) =>
+        restoreChain(client, { ...options, signal, progress }),
+      );
+      const { ts, files, pairs, bytes, parts, checked, resumed } = result;
+      const hasLog = options.log !== undefined;
+      if (flags.json === true) print(json({ files, pairs, bytes, checked, resumed, ...(hasLog && { to: ts, parts }) }));
+      else if (hasLog) print(`${pairs} pairs, then ${parts} parts of the log: as of ${timeText(ts)} (${ts})`);
+      else print(`${pairs} pairs from ${files} files, ${formatSize(bytes)}${checked ? ', checksums match' : ''}`);
     });
-  });
-}
-
-/** The full backup, then the log. What the log lacks is said before anything is written. */
-async function restoreToMoment(full: Place, logText: string, options: RestoreFlags): Promise<void> {
-  const log = await openPlace(logText, options);
-  const { readLog, restoreTo } = await import('@tessera/backup');
-  const to =
-    options.to === undefined ? (await readLog(log.storage)).checkpoint : momentOf('--to', options.to, Date.now());
-  await withDatabase({ ...options, createIfMissing: true }, async (client, signal) => {
-    const bar = progressBar('restore');
-    try {
-      const { pairs, parts } = await restoreTo(client, {
-        ...{ full, log, to, signal, over: options.over, progress: bar.update },
-        bytesPerSec: bytesOf('--rate-limit', options.rateLimit),
-      });
-      bar.stop();
-      if (options.json === true) print(json({ to, pairs, parts }));
-      else print(`${pairs} pairs, then ${parts} parts of the log: as of ${timeText(to)} (${to})`);
-    } finally {
-      bar.stop();
-    }
   });
 }
 
 export function verifyCommand(): Command {
-  const command = new Command('verify')
-    .description('read all files of a backup and name those that are missing or damaged; needs no cluster')
-    .argument('<place>', PLACE);
-  return placeOptions(command).action(async (text: string, options: PlaceOptions) => {
-    const { storage, cipher } = await openPlace(text, options);
-    const { BulkError, checkFiles, checkLog, isLog, readLog, readMeta } = await import('@tessera/backup');
-    const bar = progressBar('verify');
-    const check = async () => {
-      if (await isLog(storage)) {
-        const log = await readLog(storage);
-        const files = log.flushes.reduce((sum, flush) => sum + flush.files.length + 1, 0);
-        return { files, flaws: await checkLog(storage, log, cipher, bar.update) };
-      }
-      const meta = await readMeta(storage, cipher);
-      return { files: meta.files.length, flaws: await checkFiles(storage, meta, bar.update) };
-    };
-    const { files, flaws } = await check().finally(() => bar.stop());
-    if (options.json === true) print(json({ files, flaws }));
+  const command = withChainOptions(new Command('verify')).description(
+    'Check a backup, a log backup or a whole chain, and list missing or corrupt files. No cluster is needed.',
+  );
+  return withStorageOptions(command).action(async (urls: string[], flags: ChainFlags) => {
+    const options = await openChain(urls, flags);
+    const { BackupError, checkLog, isLog, readLog, verifyChain } = await import('@tessera/backup');
+    const { storage, cipher } = options.backups[0] as Place;
+    const { files, flaws } = await withProgress('verify', async (progress) => {
+      const isLogAlone = urls.length === 1 && options.log === undefined && (await isLog(storage));
+      if (!isLogAlone) return await verifyChain({ ...options, progress });
+      const log = await readLog(storage);
+      const found: readonly FileFlaw[] = await checkLog(storage, log, cipher, progress);
+      return { files: log.flushes.reduce((sum, flush) => sum + flush.files.length + 1, 0), flaws: found };
+    });
+    if (flags.json === true) print(json({ files, flaws }));
     else for (const { name, flaw } of flaws) print(`${name}: ${flaw}`);
     if (flaws.length > 0)
-      throw new BulkError('Backup:Damaged', `${flaws.length} of ${files} files can not be restored`);
-    if (options.json !== true) print(`${files} files are as they were written`);
+      throw new BackupError('Backup:Damaged', `${flaws.length} of ${files} files cannot be restored`);
+    if (flags.json !== true) print(`${files} files are intact`);
   });
 }
 
 interface Row {
   readonly place: string;
-  readonly kind: string;
+  /** `changes` is an incremental backup. */
+  readonly kind: 'full' | 'changes' | 'raw' | 'log' | 'unfinished' | 'unreadable';
+  readonly clusterId?: bigint;
+  readonly apiVersion?: number;
+  readonly covers?: string;
   readonly ts?: bigint;
   readonly since?: bigint;
   readonly pairs?: number;
@@ -167,43 +181,54 @@ interface Row {
 
 export function listCommand(): Command {
   const command = new Command('list')
-    .description('the backups below a directory or a prefix of a bucket')
-    .argument('<place>', PLACE);
-  return placeOptions(command).action(async (text: string, options: PlaceOptions) => {
-    const { storage, cipher } = await openPlace(text, options);
-    const { LOCK_FILE, META_FILE, readMeta } = await import('@tessera/backup');
-    const names = (await storage.list('')).map(({ name }) => name);
-    const found = names.filter((name) => name.split('/').at(-1) === META_FILE);
-    const rows = await Promise.all(
-      found.map(async (name): Promise<Row> => {
-        const place = name.slice(0, -META_FILE.length).replace(/\/$/, '') || '.';
-        try {
-          const { startVersion, endVersion, isRawKv, files } = await readMeta(storage, undefined, name).catch(() =>
-            readMeta(storage, cipher, name),
-          );
-          if (endVersion === 0n && files.length === 0) return { place, kind: 'log', since: startVersion };
-          const sum = (of: 'size' | 'totalKvs'): number => files.reduce((total, file) => total + file[of], 0);
-          const kind = isRawKv ? 'raw' : startVersion === 0n ? 'full' : 'changes';
-          return { place, kind, ts: endVersion, since: startVersion, pairs: sum('totalKvs'), bytes: sum('size') };
-        } catch (error) {
-          return { place, kind: 'unreadable', flaw: (error as Error).message };
-        }
-      }),
-    );
-    const locks = names
-      .filter((name) => name.split('/').at(-1) === LOCK_FILE)
-      .map((name) => name.slice(0, -LOCK_FILE.length));
-    const unfinished = locks.filter((folder) => !found.includes(`${folder}${META_FILE}`));
-    const all: Row[] = [
-      ...rows,
-      ...unfinished.map((folder) => ({ place: folder.replace(/\/$/, '') || '.', kind: 'unfinished' })),
-    ];
-    if (options.json === true) return print(json(all));
-    if (all.length === 0) return print(`no backups in ${storage.url}`);
-    for (const row of all) {
-      const { place, kind, ts, pairs, bytes = 0, flaw } = row;
-      const told = ts === undefined ? (flaw ?? '') : `${timeText(ts)}  ${pairs} pairs  ${formatSize(bytes)}`;
-      print(`${place}  ${kind}  ${told}`.trimEnd());
+    .description('List the backups under a directory or an S3 prefix.')
+    .argument('<storage-url>', STORAGE_URL);
+  return withStorageOptions(command).action(async (url: string, flags: StorageFlags) => {
+    const location = await openStorageUrl(url, flags);
+    const { LOCK_FILE, META_FILE } = await import('@tessera/backup');
+    const names = (await location.storage.list('')).map(({ name }) => name);
+    const foldersWith = (file: string): string[] =>
+      names.filter((name) => name.split('/').at(-1) === file).map((name) => name.slice(0, -file.length));
+    const complete = foldersWith(META_FILE);
+    const rows = await Promise.all(complete.map((folder) => readRow(location, folder)));
+    for (const folder of foldersWith(LOCK_FILE)) {
+      if (!complete.includes(folder)) rows.push({ place: folderText(folder), kind: 'unfinished' });
     }
+    if (flags.json === true) return print(json(rows));
+    if (rows.length === 0) return print(`no backups in ${location.storage.url}`);
+    for (const row of rows) print(rowText(row));
   });
+}
+
+function folderText(folder: string): string {
+  return folder.replace(/\/$/, '') || '.';
+}
+
+async function readRow({ storage, cipher }: Place, folder: string): Promise<Row> {
+  const { coverageText, isLogManifest, META_FILE, readMeta, totalsOf } = await import('@tessera/backup');
+  const place = folderText(folder);
+  const name = `${folder}${META_FILE}`;
+  try {
+    const meta = await readMeta(storage, undefined, name).catch(() => readMeta(storage, cipher, name));
+    const { clusterId, startVersion: since, endVersion: ts } = meta;
+    const covers = coverageText(meta.apiVersion, meta.rawRanges);
+    const source = { clusterId, apiVersion: meta.apiVersion === 2 ? 2 : 1, covers };
+    if (isLogManifest(meta)) {
+      // A log that does not record its key ranges does not record its API version either.
+      return { place, kind: 'log', since, ...(meta.rawRanges.length > 0 ? source : { clusterId }) };
+    }
+    const { pairs, bytes } = totalsOf(meta.files);
+    const kind = meta.isRawKv ? 'raw' : since === 0n ? 'full' : 'changes';
+    return { place, kind, ts, since, pairs, bytes, ...source };
+  } catch (error) {
+    return { place, kind: 'unreadable', flaw: (error as Error).message };
+  }
+}
+
+function rowText({ place, kind, ts, since = 0n, pairs, bytes = 0, clusterId, covers, flaw }: Row): string {
+  const columns = [place, kind, flaw];
+  if (ts !== undefined) columns.push(timeText(ts), `${pairs} pairs`, formatSize(bytes));
+  if (since > 0n) columns.push(`since ${timeText(since)}`);
+  if (clusterId !== undefined) columns.push(`cluster ${clusterId}`, covers);
+  return columns.filter((column) => column !== undefined).join('  ');
 }

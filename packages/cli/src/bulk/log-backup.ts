@@ -1,4 +1,4 @@
-/** `tessera backup log`: every change of a cluster, all the time, for `tessera restore --log --to`. The words are those of BR. */
+/** `tessera backup log`: continuous backup for point-in-time recovery. The subcommands are named as in BR. */
 import { formatSize } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { storageText } from '@tessera/external-storage';
@@ -6,49 +6,57 @@ import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
 import { MOMENT, momentOf, timeText } from '../moment.ts';
 import { json, print } from '../terminal.ts';
-import { openPlace, PLACE, type PlaceOptions, placeOptions } from './backup-place.ts';
+import { openStorageUrl, STORAGE_URL, type StorageFlags, withStorageOptions } from './backup-place.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
 
-interface TaskFlags extends DatabaseOptions, PlaceOptions {
+interface TaskFlags extends DatabaseOptions, StorageFlags {
   readonly taskName?: string;
+  readonly raw?: boolean;
 }
 
 type Tasks = typeof import('@tessera/backup');
 
-/** `tessera backup` has some of the same options, and takes them wherever they stand. */
+/** Options of `tessera backup` that have no meaning for a log. */
+const SNAPSHOT_ONLY = { at: '--at', since: '--since', compress: '--no-compress', rateLimit: '--rate-limit' };
+
+/** The parent command `tessera backup` has some of the same options, and parses them wherever they appear. */
 function flagsOf<T>(command: Command): T {
+  for (const [name, flag] of Object.entries(SNAPSHOT_ONLY)) {
+    if (command.getOptionValueSourceWithGlobals(name) !== 'cli') continue;
+    throw new UsageError(`${flag} does not apply to a log backup: remove it`);
+  }
   return command.optsWithGlobals() as T;
 }
 
 export function logCommand(): Command {
   return new Command('log')
-    .description('write every change to a directory or a bucket, from now on, so that any moment can be restored')
+    .description('Continuously back up changes to a directory or S3, for point-in-time recovery.')
     .addCommand(startCommand())
     .addCommand(statusCommand())
     .addCommand(
-      taskCommand('stop', 'end it; the log has everything up to now', async ({ stopLog }, client, name) => {
+      taskCommand('stop', 'Flush the remaining changes and stop the log backup.', async ({ stopLog }, client, name) => {
         const { name: task, checkpoint } = await stopLog(client, name);
         return {
           task,
           checkpoint,
-          text: `${task} has ended: any moment up to ${timeText(checkpoint)} can be restored`,
+          text: `${task} is stopped: the log is complete up to ${timeText(checkpoint)}`,
         };
       }),
     )
     .addCommand(
-      taskCommand('pause', 'write nothing for a while, a day at the most', async ({ pauseLog }, client, name) => {
+      taskCommand('pause', 'Pause the log backup for at most 24 hours.', async ({ pauseLog }, client, name) => {
         const { name: task, checkpoint } = await pauseLog(client, name);
         return {
           task,
           checkpoint,
-          text: `${task} pauses: what is written meanwhile is caught up with when it goes on`,
+          text: `${task} is paused: it catches up with the missed changes when it is resumed`,
         };
       }),
     )
     .addCommand(
-      taskCommand('resume', 'go on after a pause', async ({ resumeLog }, client, name) => {
+      taskCommand('resume', 'Resume a paused log backup.', async ({ resumeLog }, client, name) => {
         const { name: task, checkpoint } = await resumeLog(client, name);
-        return { task, checkpoint, text: `${task} goes on from ${timeText(checkpoint)}` };
+        return { task, checkpoint, text: `${task} resumes from ${timeText(checkpoint)}` };
       }),
     )
     .addCommand(truncateCommand());
@@ -56,27 +64,35 @@ export function logCommand(): Command {
 
 function startCommand(): Command {
   const command = new Command('start')
-    .description('begin; then make a full backup, since a restore needs both')
-    .argument('<place>', PLACE)
-    .option('--task-name <name>', 'how to call it', 'log');
-  return placeOptions(withDatabaseOptions(command)).action(async (text: string, _: TaskFlags, self: Command) => {
+    .description(
+      'Start a log backup, of all keyspaces unless --keyspace is given. Then take a full backup: a restore needs both.',
+    )
+    .argument('<storage-url>', STORAGE_URL)
+    .option('--task-name <name>', 'name of the log backup task', 'log');
+  return withStorageOptions(withDatabaseOptions(command)).action(async (text: string, _: TaskFlags, self: Command) => {
     const options = flagsOf<TaskFlags>(self);
-    const opened = await openPlace(text, options);
+    const opened = await openStorageUrl(text, options);
     const { startLog } = await import('@tessera/backup');
     await withDatabase(options, async (client) => {
       const name = options.taskName ?? 'log';
-      const { startTs } = await startLog(client, { ...opened, name });
-      if (options.json === true) print(json({ task: name, startTs }));
+      const isV2 = client.world.apiVersion === 2;
+      if (options.raw === true && !isV2) {
+        throw new UsageError('a log backup covers raw keys only in API V2: use "tessera backup --raw" instead');
+      }
+      const { keyspace } = options;
+      const { startTs } = await startLog(client, { ...opened, name, allKeyspaces: keyspace === undefined });
+      const keyspaces = keyspace === undefined ? 'all keyspaces' : `keyspace "${keyspace}" only`;
+      const covers = isV2 ? keyspaces : 'transactional keys only (not raw keys)';
+      if (options.json === true) print(json({ task: name, startTs, covers }));
       else {
-        const what = client.world.apiVersion === 2 ? 'every change' : 'what transactions change, but no raw pair,';
-        print(`${name}: ${what} after ${timeText(startTs)} goes to ${opened.storage.url}`);
-        print('Now make a full backup: tessera backup PLACE');
+        print(`${name}: changes after ${timeText(startTs)} to ${covers} are written to ${opened.storage.url}`);
+        print(`Now take a full backup${isV2 ? ' of each keyspace' : ''}: tessera backup STORAGE_URL`);
       }
     });
   });
 }
 
-interface Told {
+interface TaskOutcome {
   readonly task: string;
   readonly checkpoint: bigint;
   readonly text: string;
@@ -85,25 +101,25 @@ interface Told {
 function taskCommand(
   name: string,
   description: string,
-  run: (tasks: Tasks, client: Client, task: string | undefined) => Promise<Told>,
+  run: (tasks: Tasks, client: Client, task: string | undefined) => Promise<TaskOutcome>,
 ): Command {
   const command = new Command(name)
     .description(description)
-    .option('--task-name <name>', 'which one (default: the one that is there)')
+    .option('--task-name <name>', 'name of the log backup task (default: the running task)')
     .option('--json', 'print the result as JSON');
   return withDatabaseOptions(command).action(async (_: TaskFlags, self: Command) => {
     const options = flagsOf<TaskFlags>(self);
     const tasks = await import('@tessera/backup');
     await withDatabase(options, async (client) => {
-      const { text, ...told } = await run(tasks, client, options.taskName);
-      print(options.json === true ? json(told) : text);
+      const { text, ...result } = await run(tasks, client, options.taskName);
+      print(options.json === true ? json(result) : text);
     });
   });
 }
 
 function statusCommand(): Command {
   const command = new Command('status')
-    .description('how far the log is, and what keeps it from going on')
+    .description('Show the checkpoint of the log backup and the errors that block it.')
     .option('--json', 'print the result as JSON');
   return withDatabaseOptions(command).action(async (_: TaskFlags, self: Command) => {
     const options = flagsOf<TaskFlags>(self);
@@ -130,14 +146,14 @@ function statusCommand(): Command {
 
 function truncateCommand(): Command {
   const command = new Command('truncate')
-    .description('remove the beginning of a log; full backups from before are of no use with it any more')
-    .argument('<place>', PLACE)
-    .option('--until <time>', `keep what comes after: ${MOMENT}`);
-  return placeOptions(command).action(async (text: string, _: PlaceOptions, self: Command) => {
-    const options = flagsOf<PlaceOptions & { readonly until?: string }>(self);
+    .description('Remove the beginning of a log. Backups from before --until can no longer be combined with it.')
+    .argument('<storage-url>', STORAGE_URL)
+    .option('--until <time>', `keep the changes after this time: ${MOMENT}`);
+  return withStorageOptions(command).action(async (text: string, _: StorageFlags, self: Command) => {
+    const options = flagsOf<StorageFlags & { readonly until?: string }>(self);
     if (options.until === undefined)
-      throw new UsageError('--until is missing: the moment from which on the log is to be kept');
-    const { storage } = await openPlace(text, options);
+      throw new UsageError('--until is required: pass the timestamp of the oldest backup that you keep');
+    const { storage } = await openStorageUrl(text, options);
     const { truncateLog } = await import('@tessera/backup');
     const { files, bytes } = await truncateLog(storage, momentOf('--until', options.until, Date.now()));
     print(options.json === true ? json({ files, bytes }) : `${files} files removed, ${formatSize(bytes)}`);

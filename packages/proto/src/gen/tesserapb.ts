@@ -360,6 +360,90 @@ export class UserListResponse {
   }
 }
 
+export interface ManifestChecksumInit {
+  readonly sha256?: Uint8Array | undefined;
+}
+
+export class ManifestChecksum {
+  static readonly typeName = 'tesserapb.ManifestChecksum';
+  declare sha256: Uint8Array;
+
+  constructor() {
+    this.sha256 = EMPTY_BYTES;
+  }
+
+  static merge(m: ManifestChecksum, r: Reader): ManifestChecksum {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1010: { if (tag !== 8082) break; m.sha256 = r.bytes(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: ManifestChecksumInit, w: Writer): void {
+    { const v = m.sha256; if (v !== undefined && v.length > 0) { w.tag(8082); w.bytes(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): ManifestChecksum {
+    return ManifestChecksum.merge(new ManifestChecksum(), r);
+  }
+
+  static decode(bytes: Uint8Array): ManifestChecksum {
+    return ManifestChecksum.merge(new ManifestChecksum(), new Reader(bytes));
+  }
+
+  static encode(m: ManifestChecksumInit): Uint8Array {
+    return encodeWith(ManifestChecksum.write, m);
+  }
+}
+
+export interface ManifestExtrasInit {
+  readonly finishedTs?: bigint | undefined;
+}
+
+export class ManifestExtras {
+  static readonly typeName = 'tesserapb.ManifestExtras';
+  declare finishedTs: bigint;
+
+  constructor() {
+    this.finishedTs = 0n;
+  }
+
+  static merge(m: ManifestExtras, r: Reader): ManifestExtras {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1011: { if (tag !== 8088) break; m.finishedTs = r.uint64Big(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: ManifestExtrasInit, w: Writer): void {
+    { const v = m.finishedTs; if (v !== undefined && v !== 0n) { w.tag(8088); w.big(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): ManifestExtras {
+    return ManifestExtras.merge(new ManifestExtras(), r);
+  }
+
+  static decode(bytes: Uint8Array): ManifestExtras {
+    return ManifestExtras.merge(new ManifestExtras(), new Reader(bytes));
+  }
+
+  static encode(m: ManifestExtrasInit): Uint8Array {
+    return encodeWith(ManifestExtras.write, m);
+  }
+}
+
 export interface LogChainInit {
   readonly previous?: string | undefined;
   readonly checksum?: Uint8Array | undefined;
@@ -501,6 +585,8 @@ export class RangeDeletion {
     { const v = m.completed; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
   }
 
+  static shapeOf(): FieldShape { return undefined; }
+
   static read(r: Reader): RangeDeletion {
     return RangeDeletion.merge(new RangeDeletion(), r);
   }
@@ -539,6 +625,13 @@ export class LogRangeDeletions {
 
   static write(m: LogRangeDeletionsInit, w: Writer): void {
     { const v = m.deletions; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8026); const at = w.begin(); RangeDeletion.write(v[i] as RangeDeletionInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1003: return RangeDeletion;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): LogRangeDeletions {

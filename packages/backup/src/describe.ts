@@ -1,0 +1,31 @@
+/** How timestamps, key ranges and keyspaces appear in messages and listings. */
+import { equalBytes, prefixEnd, toHex } from '@tessera/base';
+import { physicalMsOf } from '@tessera/codec';
+import type { UserRange } from './bulk-cluster.ts';
+
+/** In API V2 a key starts with a mode byte and a keyspace id of three bytes. */
+export const KEYSPACE_PREFIX_BYTES = 4;
+
+export function timestampText(ts: bigint): string {
+  // biome-ignore lint/style/noRestrictedGlobals: this formats a given time and does not read the clock
+  return `${ts} (${new Date(physicalMsOf(ts)).toISOString()})`;
+}
+
+/** Equal ranges give equal strings. */
+export function rangesText(ranges: readonly UserRange[]): string {
+  return ranges.map(({ startKey, endKey }) => `[${toHex(startKey)}, ${toHex(endKey)})`).join(' ');
+}
+
+/** Describes the key ranges of a backup or log, for example "keyspace 2". */
+export function coverageText(apiVersion: number, ranges: readonly UserRange[]): string {
+  const parts = ranges.map((range) => {
+    const { startKey, endKey } = range;
+    if (startKey.length === 0 && endKey.length === 0) return 'all keys';
+    if (apiVersion === 2 && startKey.length > 0 && equalBytes(endKey, prefixEnd(startKey))) {
+      if (startKey.length === 1) return 'all keyspaces';
+      if (startKey.length === KEYSPACE_PREFIX_BYTES) return `keyspace ${Buffer.from(startKey).readUIntBE(1, 3)}`;
+    }
+    return `key range ${rangesText([range])}`;
+  });
+  return parts.length === 0 ? 'unrecorded key ranges' : [...new Set(parts)].join(', ');
+}

@@ -1,0 +1,19 @@
+/** Decides whether an error of `ImportSST/Download` or `ImportSST/Apply` is worth a retry. */
+import type { DownloadResponse } from '@tessera/proto/import_sstpb';
+import { Retry } from './bulk-cluster.ts';
+import { BackupError } from './bulk-error.ts';
+
+// TiKV's protocol has only a message for these errors.
+const DISK_FULL = /disk ?space|disk ?(is )?full|no space left|ENOSPC/i;
+const BAD_FILE = /not there|is missing|bytes, expect|corrupt|checksum|is damaged|is encrypted|not supported/i;
+
+export function importErrorOf(
+  { message, storeError }: NonNullable<DownloadResponse['error']>,
+  regionId: number,
+): Error {
+  if (storeError?.diskFull !== undefined || DISK_FULL.test(message)) {
+    const text = `the restore stopped because a store of region ${regionId} is out of disk space (${message})`;
+    return new BackupError('Backup:Failed', `${text}. Free space or add stores, then run the same command to resume`);
+  }
+  return BAD_FILE.test(message) ? new BackupError('Backup:Damaged', message) : new Retry(message);
+}

@@ -1,0 +1,183 @@
+/**
+ * Has the leader of each region write its part of a key range to external storage (`backup.Backup`). A part is
+ * accepted only if it starts where the previous one ended, so a region that splits, moves or has a lock is requested
+ * again from the end of its last file.
+ */
+import { describeError, equalBytes } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import { storageOf } from '@tessera/external-storage';
+import {
+  Backup,
+  type BackupResponse,
+  type CipherInfoInit,
+  CompressionType,
+  type File,
+  type StorageBackend,
+} from '@tessera/proto/backup';
+import type { LockInfo } from '@tessera/proto/kvrpcpb';
+import { BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
+import { BackupError } from './bulk-error.ts';
+import type { Part } from './checkpoints.ts';
+import { least } from './ranges.ts';
+import { runConcurrently } from './run-concurrently.ts';
+
+/** The number of regions that one store backs up concurrently. */
+const REGIONS_PER_STORE = 2;
+
+export interface RangeRequest {
+  readonly place: StorageBackend;
+  readonly raw: boolean;
+  /** The snapshot timestamp. It is ignored for raw keys. */
+  readonly ts: bigint;
+  /** If not zero, only the changes after this timestamp are included, deletions too. */
+  readonly since: bigint;
+  /** The API version that raw keys are written in. The default is that of the cluster. */
+  readonly apiVersion?: number | undefined;
+  readonly cipher?: CipherInfoInit | undefined;
+  readonly compress?: boolean | undefined;
+  /** The limit for all stores together. */
+  readonly bytesPerSec?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface RangeListener {
+  /** Called when files have been written. `apiVersion` is the format of their keys, as the store reports it. */
+  part(part: Part, apiVersion: number): void;
+  /** Called at the start and after each region. It may throw to stop the backup. */
+  regions?(done: number, total: number): void;
+}
+
+/** Runs a backup that stores nothing. The returned files carry the counts and checksums of what the range contains. */
+export async function dryRun(client: Client, range: UserRange, request: Omit<RangeRequest, 'place'>): Promise<File[]> {
+  const cluster = new BulkCluster(client);
+  const files: File[] = [];
+  try {
+    const listener = { part: (part: Part) => void files.push(...part.files) };
+    await new RangeBackup(cluster, { ...request, place: storageOf('noop://') }, listener).run([range]);
+    return files;
+  } finally {
+    cluster.close();
+  }
+}
+
+export class RangeBackup {
+  readonly #cluster: BulkCluster;
+  readonly #request: RangeRequest;
+  readonly #listener: RangeListener;
+
+  constructor(cluster: BulkCluster, request: RangeRequest, listener: RangeListener) {
+    this.#cluster = cluster;
+    this.#request = request;
+    this.#listener = listener;
+  }
+
+  async run(ranges: readonly UserRange[]): Promise<void> {
+    const tasks: UserRange[] = [];
+    for (const range of ranges) {
+      for (const task of await this.#cluster.partsOf(range, this.#request.raw)) tasks.push(task);
+    }
+    let done = 0;
+    this.#listener.regions?.(done, tasks.length);
+    const stores = await this.#cluster.client.pd.getAllStores({ excludeTombstoneStores: true });
+    const concurrency = Math.max(1, Math.min(tasks.length, stores.length * REGIONS_PER_STORE));
+    await runConcurrently(tasks, concurrency, async (task) => {
+      await this.#backUpTask(task, concurrency);
+      done++;
+      this.#listener.regions?.(done, tasks.length);
+    });
+  }
+
+  /** A task was one region when the backup started. It may span several regions by now. */
+  async #backUpTask(task: UserRange, concurrency: number): Promise<void> {
+    const { raw, signal } = this.#request;
+    let startKey: Uint8Array | undefined = task.startKey;
+    while (startKey !== undefined) {
+      const from: Uint8Array = startKey;
+      startKey = await this.#cluster.retrying(
+        'failed to back up a region',
+        async () => {
+          const found = await this.#cluster.regionOf(from, raw);
+          if (found === undefined) throw new Retry('PD reports no leader for the region');
+          const regionEnd = this.#cluster.client.world.keyOfBorder(found.region.endKey, raw);
+          const range = { startKey: from, endKey: least(regionEnd, task.endKey) };
+          return await this.#accept(await this.#send(found.leader.storeId, range, concurrency), range, task);
+        },
+        signal,
+      );
+    }
+  }
+
+  async #send(storeId: number, range: UserRange, concurrency: number): Promise<BackupResponse[]> {
+    const { place, raw, ts, since, cipher, compress = true, bytesPerSec = 0, apiVersion, signal } = this.#request;
+    const { client } = this.#cluster;
+    const responses: BackupResponse[] = [];
+    const store = await this.#cluster.store(storeId).catch((error) => {
+      throw new Retry(error);
+    });
+    await new Promise<void>((resolve, reject) => {
+      const receiver = {
+        message: (response: BackupResponse) => void responses.push(response),
+        end: (error: unknown) => {
+          if (error === undefined) resolve();
+          else reject(new Retry(error));
+        },
+      };
+      const stream = store.stream(Backup.backup, receiver, { signal });
+      stream.send({
+        ...range,
+        clusterId: client.clusterId,
+        storageBackend: place,
+        isRawKv: raw,
+        cf: 'default',
+        startVersion: since,
+        endVersion: raw ? 0n : ts,
+        cipherInfo: cipher,
+        compressionType: compress ? CompressionType.ZSTD : CompressionType.UNKNOWN,
+        rateLimit: bytesPerSec === 0 ? 0 : Math.max(1, Math.floor(bytesPerSec / concurrency)),
+        dstApiVersion: apiVersion ?? client.world.apiVersion,
+      });
+      stream.halfClose();
+    }).catch((error) => {
+      this.#cluster.doubt(storeId);
+      if (responses.length === 0) throw error;
+    });
+    return responses;
+  }
+
+  /** Returns the key at which the rest of `task` starts, or undefined if the task is complete. */
+  async #accept(responses: BackupResponse[], range: UserRange, task: UserRange): Promise<Uint8Array | undefined> {
+    let at = range.startKey;
+    for (const { startKey, endKey, files, error, apiVersion } of responses) {
+      if (error !== undefined) {
+        await this.#handle(error);
+        break;
+      }
+      // The store may have continued after a part that failed.
+      if (!equalBytes(startKey, at)) break;
+      this.#listener.part({ startKey, endKey, files }, apiVersion);
+      if (endKey.length === 0 || equalBytes(endKey, task.endKey)) return undefined;
+      at = endKey;
+    }
+    if (equalBytes(at, range.startKey)) throw new Retry('the leader did not back up its part of the range');
+    return at;
+  }
+
+  /** Returns if the part can be requested again, and throws otherwise. */
+  async #handle({ detail, msg }: NonNullable<BackupResponse['error']>): Promise<void> {
+    if (detail?.kind === 'regionError') return;
+    if (detail?.kind === 'kvError' && detail.value.locked !== undefined) {
+      await this.#resolveLock(detail.value.locked);
+      return;
+    }
+    const text = msg !== '' ? msg : (detail?.kind ?? 'unknown error');
+    throw new BackupError('Backup:Failed', `a store failed to back up a region: ${text}`);
+  }
+
+  /** Reading the key resolves the lock of a finished transaction, or waits for a running one. */
+  async #resolveLock({ key }: LockInfo): Promise<void> {
+    const snapshot = await this.#cluster.client.snapshot(this.#request.ts);
+    await snapshot.get(this.#cluster.client.world.withoutPrefix(key)).catch((error) => {
+      throw new Retry(`a lock blocks the backup: ${describeError(error)}`);
+    });
+  }
+}

@@ -1,0 +1,290 @@
+/**
+ * Model-based check of backup and restore: a restore equals the source, or it fails with the reason.
+ *
+ * Two source clusters go through a random history and take backups. Then random chains of those backups are restored.
+ * The model alone decides whether a chain is valid. A valid chain must restore the model's contents, and an invalid
+ * one must fail with the expected reason and leave the target unchanged.
+ *
+ *   node tests/contract/backup-model.ts [SEED] [--minutes N] [--trace]
+ *
+ * Without a seed, the run starts from a fresh one. With `--minutes`, it continues with the following seeds.
+ */
+import assert from 'node:assert/strict';
+import { randomInt } from 'node:crypto';
+import { parseArgs } from 'node:util';
+import { cipherOfKey, type Place, restoreChain, verifyChain } from '@tessera/backup';
+import type { Prng } from '@tessera/base';
+import { type Api, KEYSPACES, ModelCluster, Simulation } from './backup-model-cluster.ts';
+import {
+  type Contents,
+  describeBackup,
+  type ModelBackup,
+  type ModelLog,
+  ModelSource,
+  type Point,
+  type Scope,
+} from './backup-model-source.ts';
+
+const STEPS = 40;
+const CHAINS = 8;
+/** TTLs are rounded to seconds, so a key this close to its expiry may be present or absent. */
+const EXPIRY_SLACK_MS = 2000;
+
+interface Chain {
+  readonly backups: readonly ModelBackup[];
+  readonly log?: { readonly log: ModelLog; readonly point: Point } | undefined;
+}
+
+/** The seed selects the API version and the kinds of keys, so that six consecutive seeds cover all of them. */
+function layoutOf(seed: number): { readonly api: Api; readonly scopes: readonly Scope[] } {
+  const scopes = (isRaw: boolean): Scope[] => KEYSPACES.map((_, keyspace) => ({ keyspace, isRaw }));
+  const layouts = [
+    { api: 'V1', scopes: scopes(false).slice(0, 1) },
+    { api: 'V2', scopes: scopes(false) },
+    { api: 'V2', scopes: [...scopes(true), ...scopes(false)] },
+    { api: 'V1', scopes: scopes(false).slice(0, 1) },
+    { api: 'V2', scopes: [...scopes(false), ...scopes(true)] },
+    { api: seed % 12 < 6 ? 'V1ttl' : 'V1', scopes: scopes(true).slice(0, 1) },
+  ] as const;
+  return layouts[seed % layouts.length] as (typeof layouts)[number];
+}
+
+/** The reasons for which a restore must reject the chain. It may name any of them. */
+function faultsOf({ backups, log }: Chain): string[] {
+  const faults: string[] = [];
+  const [first] = backups as [ModelBackup];
+  if (first.since !== 0n) faults.push('base backup');
+  for (const [i, backup] of backups.entries()) {
+    const previous = backups[i - 1];
+    if (previous === undefined) continue;
+    if (backup.since === 0n) faults.push('is a full backup');
+    if (backup.source !== previous.source) faults.push('different cluster');
+    if (backup.scope !== previous.scope) faults.push('different key range');
+    if (backup.since > previous.ts) faults.push('gap');
+    if (backup.ts < previous.ts) faults.push('out of order');
+  }
+  if (log === undefined) return faults;
+  const last = backups.at(-1) as ModelBackup;
+  if (log.log.source !== last.source) faults.push('different cluster');
+  if ((log.log.keyspace ?? last.scope.keyspace) !== last.scope.keyspace) faults.push('does not cover');
+  if (log.log.startTs > last.ts) faults.push('starts at');
+  if (log.point.ts < last.ts) faults.push('is before');
+  return faults;
+}
+
+export class BackupModel {
+  readonly trace: string[] = [];
+  /** How often each kind of event took place. */
+  readonly counts: Map<string, number>;
+  readonly #simulation: Simulation;
+  readonly #prng: Prng;
+  readonly #layout: ReturnType<typeof layoutOf>;
+  readonly #sources: ModelSource[] = [];
+  readonly #clusters = new Set<ModelCluster>();
+  /** A rejected chain leaves its target empty, so the next chain uses that target again. */
+  #emptyTarget: ModelCluster | undefined;
+
+  constructor(seed: number, counts = new Map<string, number>()) {
+    this.#simulation = new Simulation(seed);
+    this.#prng = this.#simulation.prng;
+    this.#layout = layoutOf(seed);
+    this.counts = counts;
+  }
+
+  async run(): Promise<void> {
+    try {
+      await this.#makeHistory();
+      for (let i = 0; i < CHAINS; i++) await this.#simulation.run(this.#checkChain(i % 2 === 0));
+    } finally {
+      for (const cluster of this.#clusters) await this.#simulation.run(cluster.close());
+    }
+  }
+
+  #record(event: string, detail = ''): void {
+    this.counts.set(event, (this.counts.get(event) ?? 0) + 1);
+    this.trace.push(`${event} ${detail}`);
+  }
+
+  async #openCluster(): Promise<ModelCluster> {
+    const cluster = new ModelCluster(this.#simulation, this.#layout.api);
+    this.#clusters.add(cluster);
+    await cluster.open();
+    return cluster;
+  }
+
+  async #makeHistory(): Promise<void> {
+    const simulation = this.#simulation;
+    const { scopes } = this.#layout;
+    const [scope] = scopes as [Scope];
+    const cipher = this.#prng.chance(0.3) ? cipherOfKey(this.#prng.fill(new Uint8Array(32))) : undefined;
+    const clusters: ModelCluster[] = [];
+    for (const name of ['A', 'B']) {
+      const cluster = await simulation.run(this.#openCluster());
+      const record = (event: string, detail = ''): void => this.#record(event, `[${name}] ${detail}`);
+      const source = new ModelSource({ simulation, cluster, scopes, cipher, record });
+      clusters.push(cluster);
+      this.#sources.push(source);
+      await simulation.run(source.write(scope));
+      await simulation.run(source.toggleLog());
+      await simulation.run(source.backup(scope));
+    }
+    // The second cluster only supplies backups and a log whose timestamps would fit into the chains of the first.
+    const [main, other] = this.#sources as [ModelSource, ModelSource];
+    for (let i = 0; i < STEPS; i++) await simulation.run(main.step());
+    await simulation.run(other.write(scope));
+    await simulation.run(other.incrementalBackup(scope));
+    for (const [i, cluster] of clusters.entries()) {
+      const check = (one: Scope, contents: Contents) => this.#compare(cluster, one, contents, 'the source');
+      await simulation.run((this.#sources[i] as ModelSource).finish(check));
+      await simulation.run(cluster.close());
+    }
+  }
+
+  // ---- chains
+
+  #validChain(): Chain {
+    const { backups: all, logs } = this.#sources[0] as ModelSource;
+    const backups = [this.#prng.pick(all.filter(({ since }) => since === 0n))];
+    const isValid = (chain: Chain): boolean => faultsOf(chain).length === 0;
+    while (this.#prng.chance(0.8)) {
+      const next = all.filter((backup) => !backups.includes(backup) && isValid({ backups: [...backups, backup] }));
+      if (next.length === 0) break;
+      backups.push(this.#prng.pick(next));
+    }
+    const ends = logs.flatMap((log) => log.points.map((point) => ({ log, point })));
+    const reachable = ends.filter((log) => isValid({ backups, log }));
+    return { backups, log: reachable.length > 0 && this.#prng.chance(0.7) ? this.#prng.pick(reachable) : undefined };
+  }
+
+  /** Prefers a chain with exactly one fault, so that no other check can hide a missing one. */
+  #invalidChain(): Chain | undefined {
+    const { backups, log } = this.#validChain();
+    const candidates: Chain[] = [];
+    for (const other of this.#sources.flatMap((source) => source.backups)) {
+      candidates.push({ backups: [other] }, { backups: [...backups, other] }, { backups: [other], log });
+    }
+    for (const other of this.#sources.flatMap((source) => source.logs)) {
+      for (const point of other.points) candidates.push({ backups, log: { log: other, point } });
+    }
+    const byFault = Map.groupBy(candidates, (chain) => `${chain.log ? 'log' : 'backup'}: ${faultsOf(chain).join()}`);
+    const groups = [...byFault.values()].filter(([chain]) => faultsOf(chain as Chain).length === 1);
+    return groups.length === 0 ? undefined : this.#prng.pick(this.#prng.pick(groups));
+  }
+
+  async #checkChain(isValid: boolean): Promise<void> {
+    const invalid = isValid || this.#prng.chance(0.25) ? undefined : this.#invalidChain();
+    const chain = invalid ?? this.#validChain();
+    const target = this.#emptyTarget ?? (await this.#openCluster());
+    this.#emptyTarget = undefined;
+    const last = chain.backups.at(-1) as ModelBackup;
+    const keyspace = this.#layout.api === 'V2' ? this.#prng.int(0, KEYSPACES.length) : 0;
+    const logText = chain.log && `${chain.log.log.location.storage.url} to ${chain.log.point.ts}`;
+    this.#record('chain', `${chain.backups.map(describeBackup).join(' + ')} + ${logText} into keyspace ${keyspace}`);
+
+    // The chain is restored by one command, or by two. In the second case the target has to remember the first part.
+    const { backups } = chain;
+    const cut = backups.length > 1 && this.#prng.chance(0.5) ? this.#prng.int(1, backups.length) : 0;
+    const isSplit = cut > 0 && faultsOf({ backups: backups.slice(0, cut) }).length === 0 && last.since !== 0n;
+    if (isSplit) await this.#restore(target, keyspace, { backups: backups.slice(0, cut) });
+    const rest = { backups: backups.slice(isSplit ? cut : 0), log: chain.log };
+
+    if (isValid) {
+      assert.deepEqual((await verifyChain(locationsOf(chain))).flaws, []);
+      await this.#restore(target, keyspace, rest);
+      const contents = chain.log?.point.contents.get(last.scope) ?? last.contents;
+      await this.#compare(target, { keyspace, isRaw: last.scope.isRaw }, contents, 'the restored cluster');
+      this.#record(`restored ${chain.log ? 'log' : backups.length > 1 ? 'increments' : 'full backup'}`);
+    } else {
+      const undo = invalid === undefined ? await this.#corrupt(this.#prng.pick(rest.backups).location) : undefined;
+      const reason = invalid === undefined ? 'corrupt' : (faultsOf(chain)[0] as string);
+      await assert.rejects(restoreChain(target.client(keyspace), locationsOf(rest)), new RegExp(reason));
+      // An incremental backup without its base is intact, so only a restore rejects it.
+      if (reason !== 'base backup') {
+        const verified = verifyChain(locationsOf(chain)).then(({ flaws }) => flaws.length === 0);
+        assert.equal(await verified.catch(() => false), false, `verify accepted a chain that is invalid: ${reason}`);
+      }
+      await undo?.();
+      const base = isSplit ? (backups[cut - 1] as ModelBackup) : { scope: last.scope, contents: new Map() };
+      await this.#compare(target, { keyspace, isRaw: base.scope.isRaw }, base.contents, 'the target after a rejection');
+      this.#record(`rejected: ${reason}`);
+    }
+    if (!isValid && !isSplit) this.#emptyTarget = target;
+    else await target.close();
+  }
+
+  /** Some restores are interrupted first, with or without a crash of the target. */
+  async #restore(target: ModelCluster, keyspace: number, chain: Chain): Promise<void> {
+    const stop = new AbortController();
+    let callsLeft = this.#prng.chance(0.4) ? this.#prng.int(1, 12) : Number.POSITIVE_INFINITY;
+    const progress = (): void => {
+      if (--callsLeft === 0) stop.abort(new Error('interrupted'));
+    };
+    try {
+      await restoreChain(target.client(keyspace), { ...locationsOf(chain), signal: stop.signal, progress });
+    } catch (error) {
+      if (error !== stop.signal.reason) throw error;
+      this.#record('interrupted restore');
+      if (this.#prng.chance(0.5)) await target.crash();
+      await restoreChain(target.client(keyspace), locationsOf(chain));
+    }
+  }
+
+  /** Corrupts, truncates or removes one file of a backup. Returns a function that repairs it. */
+  async #corrupt({ storage }: Place): Promise<() => Promise<void>> {
+    const files = (await storage.list('')).filter(({ name }) => name.endsWith('.sst') || name === 'backupmeta');
+    const { name } = this.#prng.pick(files);
+    const bytes = await storage.read(name);
+    const at = this.#prng.int(bytes.length >> 1, bytes.length);
+    const how = this.#prng.pick(name === 'backupmeta' ? ['flip', 'truncate'] : ['flip', 'truncate', 'remove']);
+    this.#record('corruption', `${how} ${name} at ${at}`);
+    if (how === 'remove') await storage.remove(name);
+    else await storage.write(name, how === 'flip' ? bytes.with(at, (bytes[at] ?? 0) ^ 1) : bytes.subarray(0, at));
+    return () => storage.write(name, bytes);
+  }
+
+  async #compare(cluster: ModelCluster, scope: Scope, contents: Contents, subject: string): Promise<void> {
+    const fromMs = this.#simulation.clock.wallMs() - EXPIRY_SLACK_MS;
+    const found = await cluster.scan(scope.keyspace, scope.isRaw);
+    const untilMs = this.#simulation.clock.wallMs() + EXPIRY_SLACK_MS;
+    const expected = [...contents].filter(
+      ([key, { expiresMs }]) => expiresMs > untilMs || (expiresMs >= fromMs && found.has(key)),
+    );
+    if (expected.length < contents.size) this.#record('expired keys');
+    const line = (key: string, value: string): string => `${key}=${value.replace(/\.+$/, '')} (${value.length} bytes)`;
+    const actualLines = [...found].map(([key, value]) => line(key, value));
+    const expectedLines = expected.map(([key, { value }]) => line(key, value)).sort();
+    const difference = [
+      ...actualLines.filter((one) => !expectedLines.includes(one)).map((one) => `unexpected ${one}`),
+      ...expectedLines.filter((one) => !actualLines.includes(one)).map((one) => `missing ${one}`),
+    ];
+    assert.ok(difference.length === 0, `${subject} differs from the model: ${difference.join(', ')}`);
+  }
+}
+
+function locationsOf({ backups, log }: Chain) {
+  return { backups: backups.map(({ location }) => location), log: log?.log.location, to: log?.point.ts };
+}
+
+async function main(): Promise<void> {
+  const options = { minutes: { type: 'string', default: '0' }, trace: { type: 'boolean' } } as const;
+  const { values, positionals } = parseArgs({ options, allowPositionals: true });
+  const first = Number(positionals[0] ?? randomInt(2 ** 30));
+  const endMs = performance.now() + Number(values.minutes) * 60_000;
+  if (!Number.isSafeInteger(first) || Number.isNaN(endMs)) throw new Error('the seed and --minutes must be numbers');
+  const counts = new Map<string, number>();
+  let [seed, failures] = [first, 0];
+  do {
+    const model = new BackupModel(seed, counts);
+    await model.run().catch((error: unknown) => {
+      failures++;
+      console.log(`FAILED: node tests/contract/backup-model.ts ${seed} --trace\n  after: ${model.trace.at(-1)}`);
+      console.log(values.trace === true ? error : `  ${error}`);
+    });
+    if (values.trace === true) console.log(model.trace.join('\n'));
+    seed++;
+  } while (performance.now() < endMs);
+  console.log(`seeds ${first} to ${seed - 1}: ${failures} failed`, Object.fromEntries([...counts].sort()));
+  process.exitCode = failures === 0 ? 0 : 1;
+}
+
+if (import.meta.main) await main();
