@@ -1,3 +1,4 @@
+/** The error of all operations of this package. */
 import { TesseraError } from '@tessera/base';
 
 /**
