@@ -56,7 +56,7 @@ export class Cluster extends Simulation<SimStore> {
       ...(guests && { otherStores: kindsFor(id, STORES_MAX) }),
       transport: (from) => {
         const transport = this.#net.transport(from);
-        return guests ? judged(transport, (failure) => this.fail(failure)) : transport;
+        return guests ? judged(from, transport, (failure) => this.fail(failure)) : transport;
       },
       observer: (node) => this.#observer(node),
       ...(mutant?.wrapEngine === undefined ? {} : { wrapEngine: mutant.wrapEngine }),

@@ -22,14 +22,26 @@ export function kindsFor(storeId: number, max: number): ReadonlyMap<number, Stor
   return new Map(others.filter((id) => isGuest(id) || isGuest(storeId)).map((id) => [id, 'tikv']));
 }
 
-/** `transport`, with a look at what goes to guests. */
-export function judged(transport: Transport, fail: (failure: CheckFailure) => void): Transport {
+/** Wraps the transport of store `from`. It checks what guests receive, and makes guests send what TiKV sends. */
+export function judged(from: number, transport: Transport, fail: (failure: CheckFailure) => void): Transport {
   const check = (to: number, what: string | undefined): void => {
     if (what !== undefined && isGuest(to)) fail(new CheckFailure('tikv', `store ${to} is sent ${what}`));
   };
+  /** The transfers that this store has offered, as `peer/term`. */
+  const offered = new Set<string>();
+  const transferFlaw = ({ message }: RaftMessage): string | undefined => {
+    if (message?.msgType === MessageType.MsgTransferLeader) offered.add(`${message.to}/${message.logTerm}`);
+    if (message?.msgType !== MessageType.MsgTimeoutNow || offered.has(`${message.to}/${message.term}`))
+      return undefined;
+    return 'MsgTimeoutNow without an offer, which it may ignore';
+  };
   return {
     send: (to, messages) => {
-      for (const message of messages) check(to, flawOf(message));
+      for (const envelope of messages) {
+        check(to, flawOf(envelope) ?? transferFlaw(envelope));
+        // A TiKV leader with a valid lease leaves the sender of this response unset.
+        if (isGuest(from) && envelope.message?.msgType === MessageType.MsgReadIndexResp) envelope.message.from = 0;
+      }
       transport.send(to, messages);
     },
     sendSnapshot: (to, head, chunks, done) => {

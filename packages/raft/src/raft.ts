@@ -379,6 +379,11 @@ export class Raft {
     return this.#core.confChangePending;
   }
 
+  /** At a leader, an index at or after the last configuration change in its log. */
+  get lastConfChangeIndex(): number {
+    return this.#core.pendingConfIndex;
+  }
+
   get uncommittedBytes(): number {
     return this.#core.uncommittedBytes;
   }

@@ -4,7 +4,7 @@
  *
  * Reads of one turn share one engine snapshot until a write or the end of the turn.
  */
-import { assert } from '@tessera/base';
+import { assert, must } from '@tessera/base';
 import type { WriteBatch } from '@tessera/engine';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import { type Context, DiskFullOpt } from '@tessera/proto/kvrpcpb';
@@ -42,15 +42,14 @@ import type { Peer } from './peer/peer.ts';
 import { refusedByLock, WaitingRead } from './peer/waiting-read.ts';
 import { changeFlaw, encodeChange, memberRules, transferFlaw } from './propose/admin-check.ts';
 import { encodeAdmin, encodeTables } from './propose/command.ts';
+import { beginTransfer } from './propose/leader-transfer.ts';
 import { prepareFlaw, proposePrepareMerge } from './propose/merge-proposal.ts';
 import type { RaftStore } from './raftstore.ts';
 import { ReadCounts } from './read-counts.ts';
-import { confVer, sameEpoch, splitRegion } from './region/region.ts';
+import { confVer, peerById, sameEpoch, splitRegion } from './region/region.ts';
 import { RegionView, SharedData } from './region-view.ts';
 
 const FLASHBACK_ADMIN: ReadonlySet<number> = new Set([AdminCmdType.PrepareFlashback, AdminCmdType.FinishFlashback]);
-
-const NOBODY: WriteListener = { written: () => {} };
 
 // HOT: every request passes here.
 export class RegionKv implements RaftKv {
@@ -166,7 +165,11 @@ export class RegionKv implements RaftKv {
     const data = encodeAdmin(peer.region, request);
     switch (request.cmdType) {
       case AdminCmdType.TransferLeader:
-        this.#transfer(peer, request.transferLeader?.peer?.id ?? 0);
+        beginTransfer(
+          this.#store,
+          peer,
+          must(peerById(peer.region, request.transferLeader?.peer?.id ?? 0), 'the target was checked'),
+        );
         listener.written(undefined);
         break;
       case AdminCmdType.ChangePeerV2:
@@ -212,19 +215,11 @@ export class RegionKv implements RaftKv {
     return this.#checkWrite(context, this.#store.peers.get(context.regionId));
   }
 
-  /** Proposes the locks that are only in this leader's memory, before its successor is told to campaign. */
-  #transfer(peer: Peer, to: number): void {
-    const nowMs = this.#store.nowMs();
-    const batch = this.#store.observer.beforeTransfer?.(peer.region.id);
-    if (batch !== undefined) peer.write(batch, NOBODY, nowMs);
-    peer.flush(nowMs);
-    peer.raft.transferLeader(to);
-  }
-
-  /** Somebody wants to write, which another member could take. */
+  /** Transfers leadership to a peer that has disk space for the write that this leader has just rejected. */
   #leaveFullDisk(peer: Peer): void {
     const to = this.#store.space.successorsOf(peer).find((one) => transferFlaw(this.#store, peer, one) === undefined);
-    if (to !== undefined && peer.raft.transferee === 0 && !this.#store.pause.active) this.#transfer(peer, to.id);
+    if (to !== undefined && peer.raft.transferee === 0 && !this.#store.pause.active)
+      beginTransfer(this.#store, peer, to);
     this.#store.activate(peer);
   }
 

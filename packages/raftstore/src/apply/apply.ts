@@ -26,7 +26,7 @@ import {
   type VerifyHashRequest,
 } from '@tessera/proto/raft_cmdpb';
 import { MergeState, PeerState } from '@tessera/proto/raft_serverpb';
-import { type ConfChangeV2, decodeConfChange, type Entry, type StorageApply } from '@tessera/raft';
+import { ConfChangeType, type ConfChangeV2, decodeConfChange, type Entry, type StorageApply } from '@tessera/raft';
 import { epochNotMatch, proposalInMergingMode, type RegionError } from '@tessera/storage';
 import { UnknownEntryError } from '../errors.ts';
 import { putApplyState, putRegionState } from '../peer/local-state.ts';
@@ -39,6 +39,7 @@ import {
   commitMerge,
   confVer,
   peerById,
+  peerOnStore,
   prepareMerge,
   rollbackMerge,
   rulesOf,
@@ -48,6 +49,7 @@ import {
 } from '../region/region.ts';
 import { flashbackError, flashbackRegion } from './flashback.ts';
 import { type Outcome, tablesOf } from './ingestion.ts';
+import { withoutRejectedWrites } from './tikv-write-checks.ts';
 
 /** Where an applied batch ends up: the store. */
 export interface ApplyTarget {
@@ -131,7 +133,7 @@ function applyEntry(peer: Peer, entry: Entry, target: ApplyTarget): RegionError 
   if (entry.data.length === 0) return undefined;
   const { region } = peer;
   const { sizeBytes, count } = target.batch;
-  if (applyWrites(entry.data, region, target.batch)) {
+  if (applyWrites(withoutRejectedWrites(entry.data, region), region, target.batch)) {
     const bytes = target.batch.sizeBytes - sizeBytes;
     const keys = target.batch.count - count;
     peer.stats.wrote(bytes, keys);
@@ -187,7 +189,12 @@ function applyAdmin(
       const { compactIndex, compactTerm } = must(request.compactLog, 'a compaction says how far');
       // What a merge carries must stay.
       const isKept = peer.merge !== undefined && compactIndex >= peer.merge.minIndex;
-      if (!isKept && compactIndex > peer.apply.truncatedIndex && compactIndex <= peer.apply.applied) {
+      if (
+        !isKept &&
+        compactTerm !== 0 &&
+        compactIndex > peer.apply.truncatedIndex &&
+        compactIndex <= peer.apply.applied
+      ) {
         peer.apply = { ...peer.apply, truncatedIndex: compactIndex, truncatedTerm: compactTerm };
         peer.storage.truncate(compactIndex, compactTerm);
       }
@@ -324,6 +331,13 @@ function applyConfChange(peer: Peer, change: ConfChangeV2, target: ApplyTarget):
   const inFlashback = flashbackError(region, header, adminRequest);
   if (inFlashback !== undefined) return inFlashback;
   if (peer.merge !== undefined) return proposalInMergingMode(region.id);
+  const { changeType, peer: changed } = adminRequest?.changePeer ?? {};
+  // Unlike ChangePeerV2, TiKV's ChangePeer command cannot demote a voter.
+  const isSimpleAddLearner =
+    adminRequest?.cmdType === AdminCmdType.ChangePeer && changeType === ConfChangeType.AddLearnerNode;
+  if (isSimpleAddLearner && peerOnStore(region, changed?.storeId ?? 0) !== undefined) {
+    return { message: `store ${changed?.storeId} already has a peer of region ${region.id}` };
+  }
   const next = changeMembers(region, changesOf(header, adminRequest), rulesOf(header));
   if (typeof next === 'string') return { message: next };
   peer.raft.applyConfChange(change);

@@ -8,7 +8,7 @@ import { type Message, MessageType } from '@tessera/raft';
 import { rests } from '../peer/hibernation.ts';
 import { EMPTY_APPLY_STATE } from '../peer/local-state.ts';
 import type { Peer } from '../peer/peer.ts';
-import { takeTransferOffer } from '../propose/transfer-offer.ts';
+import { stepTransferHandshake } from '../propose/leader-transfer.ts';
 import type { RaftStore } from '../raftstore.ts';
 import { confVer, newEpoch, newRegion, peerById } from '../region/region.ts';
 import { heard } from '../region/region-stats.ts';
@@ -98,6 +98,8 @@ function step(store: RaftStore, peer: Peer, envelope: RaftMessage): void {
     } else store.hibernation.onExtra(peer, fromPeer, extraMsg, termOf(envelope));
     return;
   }
+  // A TiKV leader with a valid lease builds this response outside of raft, and leaves the sender unset.
+  if (message.msgType === MessageType.MsgReadIndexResp && message.from === 0) message.from = fromPeer.id;
   if (fromPeer.id !== message.from || message.to !== peer.peerId) return;
   if (store.pressure.rejectAppends && message.msgType === MessageType.MsgAppend) {
     store.pressure.appendsRejected++;
@@ -113,7 +115,7 @@ function step(store: RaftStore, peer: Peer, envelope: RaftMessage): void {
   peer.silentTicks = 0;
   if (rests(peer) && !letsSleep(peer, message)) store.hibernation.wake(peer, message.from === peer.raft.leader);
   if (!peer.initialized && peer.storage.awaited.keeps(envelope, (key) => store.regions.find(key))) return;
-  if (takeTransferOffer(store, peer, message)) return;
+  if (stepTransferHandshake(store, peer, message)) return;
   if (message.msgType === MessageType.MsgReadIndex && !checkLocks(store, peer, message)) return;
   peer.raft.step(message);
   if (isMember && peer.isLeader && heard(peer, message.from, store.nowMs())) {

@@ -8,7 +8,7 @@ import { ConfChangeType } from '@tessera/proto/eraftpb';
 import { PeerRole } from '@tessera/proto/metapb';
 import { AdminCmdType, AdminRequest } from '@tessera/proto/raft_cmdpb';
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
-import { MessageType } from '@tessera/raft';
+import { Message, MessageType } from '@tessera/raft';
 import { newPeer } from '../region/region.ts';
 import { TestStores } from '../testing/test-stores.ts';
 
@@ -79,5 +79,61 @@ test('merge: a region with a member on TiKV is not prepared, and no answer of ou
       : [],
   );
   assert.ok(answers.length > 0 && answers.every((commit) => commit === 0));
+  await stores.close();
+});
+
+test('replica read: a response without a sender, as a TiKV leader with a lease builds it, completes the read', async () => {
+  const stores = await TestStores.open({
+    count: 3,
+    onSend: (messages) => {
+      for (const { message } of messages) if (message?.msgType === MessageType.MsgReadIndexResp) message.from = 0;
+    },
+  });
+  const leader = must(stores.leader(1), 'a leader');
+  const { store, kv } = stores.node((stores.nodeOf(leader).store.storeId % 3) + 1);
+  const context = stores.contextOf(must(store.peers.get(1), 'a follower'));
+  context.replicaRead = true;
+  const grant = kv.read(context);
+  assert.ok(grant.kind === 'wait');
+  let outcome = 'waiting';
+  grant.onReady(({ kind }) => {
+    outcome = kind;
+  });
+  await stores.advance(100);
+  assert.equal(outcome, 'snapshot');
+  await stores.close();
+});
+
+test('transfer: a TiKV peer is told to campaign only after it has applied the last configuration change', async () => {
+  const sent: number[] = [];
+  const stores = await TestStores.open({
+    count: 3,
+    onSend: (messages) => sent.push(...messages.map(({ message }) => message?.msgType ?? -1)),
+  });
+  const leader = must(stores.leader(1), 'a leader');
+  const { store } = stores.nodeOf(leader);
+  const storeId = (store.storeId % 3) + 1;
+  const target = must(stores.node(storeId).store.peers.get(1), 'a follower');
+  store.others.kindOf = (id) => (id === storeId ? 'tikv' : 'current');
+  const transferLeader = { peer: newPeer(target.peerId, storeId) };
+  const order = AdminRequest.decode(AdminRequest.encode({ cmdType: AdminCmdType.TransferLeader, transferLeader }));
+
+  stores.deaf.add(`1/${storeId}`);
+  assert.equal(await stores.admin(leader, order), undefined);
+  const lagging = new Message();
+  lagging.msgType = MessageType.MsgTransferLeader;
+  lagging.from = target.peerId;
+  lagging.to = leader.peerId;
+  lagging.logTerm = leader.term;
+  lagging.index = leader.raft.lastConfChangeIndex - 1;
+  stores.deliver(target, leader, lagging);
+  assert.equal(await stores.put(leader, [[utf8('k'), utf8('1')]]), undefined);
+  assert.ok(sent.includes(MessageType.MsgTransferLeader) && !sent.includes(MessageType.MsgTimeoutNow));
+
+  stores.deaf.clear();
+  await stores.advance(300);
+  assert.equal(await stores.admin(leader, order), undefined);
+  await stores.advance(100);
+  assert.equal(stores.leader(1), target);
   await stores.close();
 });
