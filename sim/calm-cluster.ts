@@ -26,7 +26,7 @@ const START_MS = 60_000;
 export interface CalmOptions {
   readonly seed: number;
   readonly pd?: Partial<PdConfig>;
-  /** One for each store, which have the ids 1, 2 ... in this order. */
+  /** One for each store. The stores run on the machines 1, 2, ... in this order. */
   readonly stores: readonly Partial<StoreConfig>[];
 }
 
@@ -34,6 +34,7 @@ export class CalmCluster {
   readonly scheduler = new Scheduler();
   readonly prng: Prng;
   readonly #process = new SimProcess(this.scheduler);
+  readonly #links: Links;
   readonly #internet: SimInternet;
   readonly #network: Network;
   readonly #pd: ProductPd;
@@ -43,8 +44,8 @@ export class CalmCluster {
 
   private constructor({ seed, pd, stores }: CalmOptions) {
     this.prng = new Prng(seed);
-    const links = new Links(this.scheduler, new Prng(this.prng.u32()), 1, 0);
-    this.#internet = new SimInternet(this.scheduler, links, new Prng(this.prng.u32()));
+    this.#links = new Links(this.scheduler, new Prng(this.prng.u32()), 1, 0);
+    this.#internet = new SimInternet(this.scheduler, this.#links, new Prng(this.prng.u32()));
     this.#network = this.#internet.networkOf(CLIENT_ID, this.#process);
     this.#pd = new ProductPd(this.#nodeOptions(PD_ID), pd ?? {});
     const sizes = { memtableBytes: 2 ** 20, segmentBytes: 2 ** 20, raftstore: {} };
@@ -120,6 +121,14 @@ export class CalmCluster {
     const text = Buffer.from(response.body).toString();
     if (response.status !== 200) throw new Error(`${path}: ${response.status} ${text}`);
     return JSON.parse(text) as T;
+  }
+
+  /** Partitions the network between `machine` and each of `others`. PD runs on the machine `PD_ID`. */
+  partition(machine: number, others: readonly number[], forMs: number): void {
+    for (const other of others) {
+      this.#links.cut(machine, other, forMs);
+      this.#links.cut(other, machine, forMs);
+    }
   }
 
   /** PD is gone from one moment to the next, until {@link pdComesBack}. */

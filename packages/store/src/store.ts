@@ -9,7 +9,7 @@ import { openProfiling, type Profiling } from '@tessera/profiling';
 import { Recovery, takeStoreReads } from '@tessera/raftstore';
 import { openRangeBalance } from './balance/range-balance.ts';
 import { settleApi } from './boot/api-version.ts';
-import { type BootOptions, describeStore, establishIdent, joinCluster } from './boot/boot.ts';
+import { type BootOptions, describeStore, establishIdent, joinCluster, registeredStores } from './boot/boot.ts';
 import { takeDirectory } from './boot/data-directory.ts';
 import { beginFirstRegion, untilLeadersKnown } from './boot/first-region.ts';
 import { listenGrpc, listenStatus, statusAddressOf, withPort } from './boot/listeners.ts';
@@ -40,12 +40,14 @@ import { RequestMetrics } from './metrics/request-metrics.ts';
 import { StoreMetrics } from './metrics/store-metrics.ts';
 import { TxnMetrics } from './metrics/txn-metrics.ts';
 import { Observers, stopOf } from './raft/observers.ts';
+import { watchPdIsolation } from './raft/pd-isolation.ts';
 import { registerRaftService } from './raft/raft-service.ts';
 import { RegionAdmin } from './raft/region-admin.ts';
 import { RegionReporter } from './raft/region-reporter.ts';
 import { registerRegionService } from './raft/region-service.ts';
 import { type Replicated, replicate } from './raft/replicate.ts';
 import { ReplicationModes } from './raft/replication-mode.ts';
+import { reportedVersion } from './raft/reported-version.ts';
 import { StalePeers } from './raft/stale-peers.ts';
 import { openRangeDeleter } from './range-deletion/open-range-deleter.ts';
 import { registerRecovery } from './recovery/recover-data.ts';
@@ -114,7 +116,8 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
     parts,
     stopTime,
   };
-  const replication = await replicate(building);
+  const stores = await registeredStores(bootOptions, pd);
+  const replication = await replicate(building, stores);
   const ident = { ...(await settleApi(replication, known, config)), engineUsed: true };
   if (!known.engineUsed || known.api !== ident.api) await writeIdent(env.disk, config['storage.data-dir'], ident);
   const service = buildService(building, replication);
@@ -138,7 +141,7 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
   }
 
   const startSeconds = Math.floor(env.clock.wallMs() / 1000);
-  const version = { version: STORE_VERSION, gitHash: options.gitHash ?? '' };
+  const version = { version: reportedVersion(stores), gitHash: options.gitHash ?? '' };
   const store = describeStore(ident.storeId, config, { address, statusAddress }, startSeconds, version);
   const joined = await joinCluster(bootOptions, pd, env.disk, ident, store);
   await beginFirstRegion(env.disk, config, replication, joined);
@@ -257,6 +260,7 @@ function startReporting(
   observers.add(new StalePeers({ store, pd, background, log: log.child({ name: 'stale-peers' }) }));
   parts.defer(async () => reporter.close());
   openRangeBalance({ clock, pd, store, log, instruct, isHeard: () => reporter.connected }, parts);
+  watchPdIsolation({ clock, pd, store, log, instruct }, parts);
   service.context.health.slowScore = () => store.slowness.value;
   const space = new DiskGuard({ ...building, ...{ clock, disk: env.disk, engine, store } });
   const heartbeat = new StoreHeartbeat({

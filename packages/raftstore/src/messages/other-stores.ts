@@ -15,6 +15,12 @@ import { PATIENCE_MS_MAX } from '../lateness.ts';
 /** `release1`: our first release. */
 export type StoreKind = 'current' | 'release1' | 'tikv';
 
+/** Whether a store has been able to reach PD for the last few seconds. Stores before 0.3.0 do not announce it. */
+export type PdLink = 'unknown' | 'connected' | 'isolated';
+
+/** In the order of their codes in a greeting. */
+const PD_LINKS: readonly PdLink[] = ['unknown', 'connected', 'isolated'];
+
 export interface StoreTimes {
   /** The shortest time after which a member there campaigns, and for which it keeps its promise to a leader. */
   readonly electionMs: number;
@@ -41,14 +47,21 @@ const GREETING_BYTES = 9;
 const GREETING_BYTES_PATIENT = 13;
 const GREETING_VERSION = 1;
 
-/** version (1) | electionMs (u32) | tickMs (u32) | patienceMs (u32, may be missing), little-endian; more may follow. */
-export function encodeGreeting({ electionMs, tickMs, patienceMs = 0 }: StoreTimes): Uint8Array {
-  const bytes = new Uint8Array(GREETING_BYTES_PATIENT);
+/**
+ * version (1) | electionMs (u32) | tickMs (u32) | patienceMs (u32) | PD link (1), little-endian.
+ * The last two fields may be missing, and more may follow.
+ */
+export function encodeGreeting(
+  { electionMs, tickMs, patienceMs = 0 }: StoreTimes,
+  pdLink: PdLink = 'unknown',
+): Uint8Array {
+  const bytes = new Uint8Array(GREETING_BYTES_PATIENT + 1);
   const view = new DataView(bytes.buffer);
   bytes[0] = GREETING_VERSION;
   view.setUint32(1, electionMs, true);
   view.setUint32(5, tickMs, true);
   view.setUint32(9, patienceMs, true);
+  bytes[GREETING_BYTES_PATIENT] = PD_LINKS.indexOf(pdLink);
   return bytes;
 }
 
@@ -64,6 +77,9 @@ export class OtherStores {
   readonly #changed: (storeId: number) => void;
   /** How late this store runs itself. */
   ownPatienceMs = 0;
+  /** What this store announces in its greetings. */
+  ownPdLink: PdLink = 'unknown';
+  readonly #pdLinks = new Map<number, PdLink>();
 
   /** `changed`: regions with a member on that store are to be timed anew. */
   constructor(changed: (storeId: number) => void) {
@@ -72,6 +88,10 @@ export class OtherStores {
 
   kindOf(storeId: number): StoreKind {
     return this.#known.get(storeId)?.kind ?? 'current';
+  }
+
+  pdLinkOf(storeId: number): PdLink {
+    return this.#pdLinks.get(storeId) ?? 'unknown';
   }
 
   /** Certain: what only our own stores understand may be sent there. */
@@ -88,6 +108,7 @@ export class OtherStores {
 
   /** It greets. */
   greeted(storeId: number, greeting: Uint8Array): void {
+    this.#pdLinks.set(storeId, PD_LINKS[greeting[GREETING_BYTES_PATIENT] ?? 0] ?? 'unknown');
     const times = decodeGreeting(greeting);
     const known = this.#known.get(storeId);
     if (times === undefined) {

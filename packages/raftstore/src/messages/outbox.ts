@@ -179,11 +179,8 @@ export class Outbox {
     out.extraMsg.index = hibernation.incarnation;
     // A store that checks messages as TiKV does drops those without, and logs an error.
     out.regionEpoch = newEpoch(0, 0);
-    out.extraCtx = encodeGreeting({
-      electionMs: electionMsOf(config),
-      tickMs: config.tickMs,
-      patienceMs: others.ownPatienceMs,
-    });
+    const times = { electionMs: electionMsOf(config), tickMs: config.tickMs, patienceMs: others.ownPatienceMs };
+    out.extraCtx = encodeGreeting(times, others.ownPdLink);
     out.diskUsage = this.#store.space.usage;
     this.#greeted.add(storeId);
     this.#push(storeId, out);

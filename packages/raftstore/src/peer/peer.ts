@@ -364,6 +364,11 @@ export class Peer implements PeerState {
     this.raft.tick();
     if (this.halted !== undefined) this.raft.requestSnapshot(this.leader !== undefined && !this.reads.asksRelease1);
     this.silentTicks = this.raft.isLeader ? 0 : this.silentTicks + 1;
+    // A former leader that receives no messages cannot learn the outcome of its proposals. Their clients should retry
+    // at the new leader instead of waiting for their deadlines.
+    if (this.silentTicks > 2 * this.#config.heartbeatTicks) {
+      this.abandon(Number.POSITIVE_INFINITY, 'the leader stepped down and cannot reach the other peers');
+    }
     const patience = 2 * this.raft.electionTicks;
     if (this.reads.tick(this.silentTicks, patience)) this.reads.fail(notLeader(this.region.id, this.leader));
   }

@@ -20,6 +20,9 @@ export function transferFlaw(store: RaftStore, peer: Peer, to: MetaPeer | undefi
   if (store.space.usage === DiskUsage.Normal && store.space.usageOf(target.storeId) !== DiskUsage.Normal) {
     return `the disk of store ${target.storeId} is full`;
   }
+  if (store.others.ownPdLink === 'connected' && store.others.pdLinkOf(target.storeId) === 'isolated') {
+    return `store ${target.storeId} cannot reach PD`;
+  }
   // It may be the end of a joint state that demotes the target, which would give up what it has just got.
   if (peer.raft.confChangePending) return 'a change of members is under way';
   // Locks of the leader's memory would come behind it in the log, and be refused for their epoch.

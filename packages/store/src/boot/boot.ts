@@ -8,9 +8,8 @@ import type { Credentials } from '@tessera/grpc';
 import { PdClient, type PdClientOptions, PdError } from '@tessera/pd-client';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
-import type { StoreKind } from '@tessera/raftstore';
 import type { StoreConfig } from '../config/items.ts';
-import { gitHashForPd, kindOfStore } from '../raft/store-kinds.ts';
+import { gitHashForPd } from '../raft/store-kinds.ts';
 import { readIdent, regionOf, StoreError, type StoreIdent, writeIdent } from './store-ident.ts';
 
 export interface BootOptions {
@@ -102,18 +101,12 @@ async function isSnapshotRecovering(options: BootOptions, pd: PdClient): Promise
   }
 }
 
-/** The other stores of the cluster, before any message of theirs arrives. */
-export async function otherStores(
-  options: BootOptions,
-  pd: PdClient,
-  storeId: number,
-): Promise<ReadonlyMap<number, StoreKind>> {
-  if (!(await untilPdAnswers(options, 'is bootstrapped', (abortable) => pd.isBootstrapped(abortable))))
-    return new Map();
-  const stores = await untilPdAnswers(options, 'all stores', (abortable) =>
+/** Returns the stores that are registered with PD, except tombstones. */
+export async function registeredStores(options: BootOptions, pd: PdClient): Promise<readonly metapb.Store[]> {
+  if (!(await untilPdAnswers(options, 'is bootstrapped', (abortable) => pd.isBootstrapped(abortable)))) return [];
+  return await untilPdAnswers(options, 'all stores', (abortable) =>
     pd.getAllStores({ excludeTombstoneStores: true, ...abortable }),
   );
-  return new Map(stores.filter(({ id }) => id !== storeId).map((store) => [store.id, kindOfStore(store)]));
 }
 
 /** Steps 9 and 10: the first region of an empty cluster is ours; then PD learns this store's address. */

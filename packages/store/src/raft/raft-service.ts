@@ -32,6 +32,11 @@ export function registerRaftService(server: GrpcServerFace, options: RaftService
           const received = decode(bytes);
           options.background.raftMessages += received.length;
           receiveMessages(store, received);
+          const addressee = received[0]?.toPeer?.storeId ?? store.storeId;
+          if (addressee === store.storeId) return;
+          // The sender has an outdated address. Closing the stream makes it look up the address again.
+          streams.delete(call);
+          call.finish(Status.FAILED_PRECONDITION, `this is store ${store.storeId}, not store ${addressee}`);
           return;
         }
         streams.delete(call);

@@ -3,7 +3,7 @@
  * it, and one Snapshot call a snapshot. Raft repeats what is lost, so nothing is kept for a store that cannot be reached.
  *
  *   address unknown -> asked of PD, messages of the meantime wait (bounded)
- *   stream ends     -> its address is forgotten: the store may have come back elsewhere; the next message connects anew
+ *   stream ends     -> the next message looks up the address again, because the store may have moved
  *   peer reads too slowly -> messages are dropped until it has caught up
  */
 import { describeError, type Logger, TesseraError } from '@tessera/base';

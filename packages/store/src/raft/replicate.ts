@@ -1,7 +1,9 @@
 /** Replication of a store that is being put together: the way to the other stores, and the regions that are here. */
+import { endsWithin } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
+import { PdError } from '@tessera/pd-client';
+import type { Store } from '@tessera/proto/metapb';
 import type { RaftStore } from '@tessera/raftstore';
-import { otherStores } from '../boot/boot.ts';
 import type { Building } from '../building.ts';
 import { ImportFiles } from '../import/import-files.ts';
 import { RaftTransport, type RaftTransportStats } from './raft-transport.ts';
@@ -16,14 +18,28 @@ export interface Replicated extends Replication {
   readonly sent: RaftTransportStats;
 }
 
-export async function replicate(building: Building): Promise<Replicated> {
+/** The timeout for looking up the address of a store in PD. */
+const LOOKUP_MS = 2000;
+/** How long PD may take to confirm a known address before that address is used. */
+const REFRESH_MS = 500;
+
+/** `stores` are the stores that are registered with PD. */
+export async function replicate(building: Building, stores: readonly Store[]): Promise<Replicated> {
   const { env, encryption, log, credentials, pd, options, parts } = building;
   const { network, clock, tasks } = env;
   let raftstore: RaftStore | undefined;
-  const addressOf = async (storeId: number): Promise<string> => {
-    const { store } = await pd.getStore(storeId, { timeoutMs: 2000 });
+  const addresses = new Map(stores.map((store) => [store.id, store.peerAddress || store.address]));
+  const lookUp = async (storeId: number): Promise<void> => {
+    const { store } = await pd.getStore(storeId, { timeoutMs: LOOKUP_MS });
     raftstore?.others.described(storeId, kindOfStore(store));
-    return store.peerAddress || store.address;
+    addresses.set(storeId, store.peerAddress || store.address);
+  };
+  const addressOf = async (storeId: number): Promise<string> => {
+    if (addresses.has(storeId)) {
+      // Replication must not depend on PD: while PD is down, the last known address is used.
+      await endsWithin(clock, REFRESH_MS, lookUp(storeId).catch(ignoreUnreachable));
+    } else await lookUp(storeId);
+    return addresses.get(storeId) ?? '';
   };
   const transport = new RaftTransport({
     network,
@@ -35,11 +51,16 @@ export async function replicate(building: Building): Promise<Replicated> {
   });
   parts.defer(async () => transport.close());
   const parted = { ...building, env: { ...env, disk: encryption.disk }, transport, engine: options.engine };
-  const stores = await otherStores(building, pd, building.ident.storeId);
+  const others = stores.filter(({ id }) => id !== building.ident.storeId);
+  const otherStores = new Map(others.map((store) => [store.id, kindOfStore(store)]));
   const directory = `${building.config['storage.data-dir']}/import`;
   const imports = await ImportFiles.open(encryption.disk, directory, log.child({ name: 'import' }));
   parts.defer(async () => imports.close());
-  const opened = await openReplication({ ...parted, imports, otherStores: stores }, parts);
+  const opened = await openReplication({ ...parted, imports, otherStores }, parts);
   raftstore = opened.store;
   return { ...opened, imports, sent: transport.stats, clientOf: (storeId) => transport.clientOf(storeId) };
+}
+
+function ignoreUnreachable(error: unknown): void {
+  if (!(error instanceof PdError && (error.kind === 'unavailable' || error.kind === 'deadline'))) throw error;
 }

@@ -1,0 +1,102 @@
+/**
+ * Moves leaders off a store that cannot reach PD while other stores can.
+ *
+ * A leader needs timestamps from PD for async commit, 1PC and resolved timestamps, and PD must learn of it before
+ * clients can find it. Each store therefore probes PD and announces the result in its greeting to other stores. A store
+ * that is isolated transfers its leaders to stores that are connected.
+ *
+ * Both states require several consecutive probes with the same result. When PD itself fails or recovers, all stores
+ * pass through `unknown` at about the same time, so no store is isolated while another is connected, and no leader moves.
+ */
+import type { Logger } from '@tessera/base';
+import { type Clock, sleep } from '@tessera/env';
+import type { PdClient } from '@tessera/pd-client';
+import { PeerRole } from '@tessera/proto/metapb';
+import * as pdpb from '@tessera/proto/pdpb';
+import type { RaftStore } from '@tessera/raftstore';
+
+/** The interval between two probes. An interval in which PD has not responded counts as a failure. */
+const PROBE_MS = 500;
+const FAILURES_UNTIL_ISOLATED = 4;
+/** Covers the longest reconnection backoff of a store that has not yet noticed that PD is back. */
+const SUCCESSES_UNTIL_CONNECTED = 10;
+/** The maximum number of transfers after one probe. Each transfer is an election. */
+const TRANSFERS_MAX = 512;
+
+export interface PdIsolationOptions {
+  readonly clock: Clock;
+  readonly pd: PdClient;
+  readonly store: RaftStore;
+  readonly log: Logger;
+  /** Executes an operator step as if PD had sent it. */
+  readonly instruct: (step: pdpb.RegionHeartbeatResponse) => void;
+}
+
+/** Probes PD until `parts` is disposed. */
+export function watchPdIsolation(options: PdIsolationOptions, parts: AsyncDisposableStack): void {
+  const closing = new AbortController();
+  parts.defer(async () => closing.abort());
+  probeUntilAborted(options, closing.signal).catch((error: unknown) => {
+    if (!closing.signal.aborted) options.store.fail(error);
+  });
+}
+
+async function probeUntilAborted(options: PdIsolationOptions, signal: AbortSignal): Promise<void> {
+  const { clock, pd, store, log } = options;
+  let successes = 0;
+  let failures = 0;
+  let hasWarned = false;
+  let isInFlight = false;
+  let succeeded = false;
+  while (!store.stopped) {
+    // Without other replicas, there is no store that could take over.
+    if (!isInFlight && store.regions.stores.size > 0) {
+      isInFlight = true;
+      succeeded = false;
+      // The call keeps its normal timeout. A shorter one would make the client drop its connection to a slow PD.
+      void pd
+        .isBootstrapped({ signal })
+        .catch(() => false)
+        .then((result) => {
+          isInFlight = false;
+          succeeded = result;
+        });
+    }
+    await sleep(clock, PROBE_MS, signal);
+    if (store.regions.stores.size === 0) continue;
+    successes = succeeded ? successes + 1 : 0;
+    failures = succeeded ? 0 : failures + 1;
+    if (failures < FAILURES_UNTIL_ISOLATED) {
+      store.others.ownPdLink = successes >= SUCCESSES_UNTIL_CONNECTED ? 'connected' : 'unknown';
+      hasWarned = false;
+      continue;
+    }
+    store.others.ownPdLink = 'isolated';
+    if (transferLeaders(options) === 0 || hasWarned) continue;
+    log.warn?.('this store cannot reach PD although other stores can; it transfers its leaders to them');
+    hasWarned = true;
+  }
+}
+
+/** Returns the number of transfers that were requested. Regions that are in use go before hibernated regions. */
+function transferLeaders({ store, instruct }: PdIsolationOptions): number {
+  const { others, hibernation } = store;
+  const canTakeOver = (storeId: number): boolean =>
+    others.pdLinkOf(storeId) === 'connected' && hibernation.isAlive(storeId);
+  if (![...store.regions.stores.keys()].some(canTakeOver)) return 0;
+  let count = 0;
+  for (const peer of new Set([...hibernation.awake, ...store.peers.values()])) {
+    if (!peer.isLeader || peer.raft.transferee !== 0) continue;
+    const { id, regionEpoch, peers } = peer.region;
+    const targets = peers.filter(({ role, storeId }) => role === PeerRole.Voter && canTakeOver(storeId));
+    if (targets.length === 0) continue;
+    const step = {
+      regionId: id,
+      regionEpoch,
+      transferLeader: { peer: targets[store.env.random.u32() % targets.length] },
+    };
+    instruct(pdpb.RegionHeartbeatResponse.decode(pdpb.RegionHeartbeatResponse.encode(step)));
+    if (++count === TRANSFERS_MAX) break;
+  }
+  return count;
+}

@@ -1,0 +1,88 @@
+/** How long clients wait when the network separates a store from its peers or from PD. All times are virtual. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CalmCluster } from './calm-cluster.ts';
+import { PD_ID } from './product-nodes.ts';
+
+interface RegionJson {
+  readonly leader: { readonly store_id: number };
+  readonly peers: readonly { readonly store_id: number; readonly role_name: string }[];
+}
+
+const STORES = [1, 2, 3];
+const except = (storeId: number): number[] => STORES.filter((id) => id !== storeId);
+const regionOf = (cluster: CalmCluster): Promise<RegionJson> => cluster.http<RegionJson>('/region/key/k');
+
+/** The machine of the leader. Stores start one after the other, so their ids ascend with their machines. */
+async function leaderOf(cluster: CalmCluster): Promise<number> {
+  const { leader, peers } = await regionOf(cluster);
+  return peers.filter((peer) => peer.store_id <= leader.store_id).length;
+}
+
+/** One region with three voters, whose leader the client has cached. */
+async function replicatedCluster(): Promise<CalmCluster> {
+  const cluster = await CalmCluster.start({
+    seed: 1,
+    pd: { 'schedule.leader-schedule-limit': 0 },
+    stores: STORES.map(() => ({})),
+  });
+  while ((await regionOf(cluster)).peers.filter(({ role_name: role }) => role === 'Voter').length < 3) {
+    await cluster.pass(1000);
+  }
+  await cluster.pass(6000);
+  await cluster.wait(cluster.client.raw.put('k', 'before'));
+  return cluster;
+}
+
+async function durationMs(cluster: CalmCluster, operation: Promise<unknown>): Promise<number> {
+  const startMs = cluster.scheduler.nowMs;
+  await cluster.wait(operation);
+  return cluster.scheduler.nowMs - startMs;
+}
+
+test('availability: a write that waits at a partitioned leader is retried at the new leader', async () => {
+  const cluster = await replicatedCluster();
+  const leader = await leaderOf(cluster);
+  cluster.partition(leader, except(leader), 30_000);
+  const waitedMs = await durationMs(cluster, cluster.client.raw.put('k', 'during'));
+  assert.ok(waitedMs < 4000, `${waitedMs} ms`);
+  assert.equal(Buffer.from((await cluster.wait(cluster.client.raw.get('k'))) ?? []).toString(), 'during');
+  await cluster.close();
+});
+
+test('availability: a store that cannot reach PD transfers its leaders', async () => {
+  const cluster = await replicatedCluster();
+  const leader = await leaderOf(cluster);
+  cluster.partition(leader, [PD_ID], 30_000);
+  await cluster.pass(3000);
+  assert.notEqual(await leaderOf(cluster), leader);
+  const transaction = cluster.client.transaction(async (txn) => await txn.put('t', 'during'));
+  assert.ok((await durationMs(cluster, transaction)) < 500);
+  await cluster.close();
+});
+
+test('availability: no leader moves when PD itself fails and recovers', async () => {
+  const cluster = await replicatedCluster();
+  const leader = await leaderOf(cluster);
+  for (const downMs of [1700, 2300, 20_000]) {
+    cluster.pdGoes();
+    await cluster.pass(downMs);
+    await cluster.pdComesBack();
+    await cluster.pass(10_000);
+    assert.equal(await leaderOf(cluster), leader);
+  }
+  await cluster.close();
+});
+
+test('availability: stores reconnect to each other while PD is down', async () => {
+  const cluster = await replicatedCluster();
+  const followers = except(await leaderOf(cluster));
+  cluster.pdGoes();
+  for (const storeId of followers) {
+    cluster.partition(storeId, except(storeId), 40_000);
+    await cluster.pass(45_000);
+  }
+  await cluster.wait(cluster.client.raw.put('k', 'after'));
+  await cluster.pdComesBack();
+  await cluster.close();
+});
