@@ -11,6 +11,7 @@ import { createNodeEnv, warnProgram } from '@tessera/env/node';
 import type { PdClient } from '@tessera/pd-client';
 import { ClientWorld } from './client-world.ts';
 import { connectError, connectPd } from './connect-pd.ts';
+import { copyArgument } from './copy-argument.ts';
 import { InvalidArgumentError } from './errors.ts';
 import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './key-space.ts';
 import { RawClient } from './raw-client.ts';
@@ -212,9 +213,10 @@ export class Client {
   async table<const C extends Columns, const P extends PrimaryKey<C>>(
     definition: TableDefinition<C, P>,
   ): Promise<Table<C, P>> {
-    // Who uses no tables loads nothing of them.
+    const copy = copyArgument(definition) as TableDefinition<C, P>;
+    // An application that uses no tables does not load their code.
     const { openTable } = await import('./table/table.ts');
-    return await openTable(this, this.#txn, definition);
+    return await openTable(this, this.#txn, copy);
   }
 
   /**

@@ -20,6 +20,7 @@ export type { Columns, JsonValue, NewRow, Row, TableDefinition } from './table/d
 export type { IndexBuild } from './table/index-build.ts';
 export type { Query } from './table/query.ts';
 export type { Table } from './table/table.ts';
+export type { TableCheck, TableCheckOptions, TableProblem } from './table/table-check.ts';
 export * from './table/table-errors.ts';
 export type { GcOptions, GcResult, ResolveLocksOptions } from './txn/gc.ts';
 export type { RunOptions } from './txn/run-transaction.ts';

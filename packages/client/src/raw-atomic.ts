@@ -2,6 +2,7 @@
  * Raw writes that happen together, in one entry of one region's log. Their keys must lie in one region, which the client makes sure of; a split in
  * between sends it back to look again.
  */
+import { copyBytes } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import type * as tesserapb from '@tessera/proto/tesserapb';
 import { Tessera } from '@tessera/proto/tesserapb';
@@ -84,16 +85,19 @@ export class AtomicBatch {
    * KeysApartError when the keys lie in several regions, and with RefusedError beside stores of TiKV, which have no such call.
    */
   async commit(options: RawOptions = {}): Promise<AtomicResult> {
-    const all = [...this.#comparisons, ...this.#writes];
+    // The caller may add to this batch while the request is in flight.
+    const [comparisons, writes] = [[...this.#comparisons], [...this.#writes]];
+    const { cf = '' } = options;
+    const all = [...comparisons, ...writes];
     const [first] = all;
     if (first === undefined) return { applied: true };
     const limits = this.#router.limits(options);
     const budget = new Budget(limits.deadlineMs, limits.timeoutMs);
-    const command = this.#comparisons.length === 0 ? BLIND : COMPARING;
-    const sizeBytes = this.#writes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+    const command = comparisons.length === 0 ? BLIND : COMPARING;
+    const sizeBytes = writes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
     for (;;) {
       const pinned = await this.#regionOf(all, { ...limits, budget });
-      const request: Request = { comparisons: this.#comparisons, writes: this.#writes, cf: options.cf ?? '' };
+      const request: Request = { comparisons, writes, cf };
       const place = { key: this.#keys.regionKey(first.key), sizeBytes, pinned };
       const response = await this.#router.run(command, request, place, { ...limits, budget }).catch(explain);
       if (response !== MOVED) return this.#resultOf(response);
@@ -121,6 +125,6 @@ export class AtomicBatch {
   #resultOf({ succeed, failed, absent, value }: tesserapb.RawAtomicResponse): AtomicResult {
     if (succeed) return { applied: true };
     const key = this.#comparisons[failed]?.key ?? new Uint8Array(0);
-    return { applied: false, key: this.#keys.userKey(key), value: absent ? undefined : value.slice() };
+    return { applied: false, key: copyBytes(this.#keys.userKey(key)), value: absent ? undefined : copyBytes(value) };
   }
 }

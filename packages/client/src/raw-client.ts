@@ -1,8 +1,8 @@
 /**
  * The raw key-value API: single keys, batches, ranges and scans, without transactions.
  *
- * Keys and values are strings (taken as UTF-8) or bytes; results are bytes. Bytes that are passed in are borrowed
- * until the promise settles. Results are owned by the caller, but small ones share a buffer like Node's Buffers do:
+ * Keys and values are strings (taken as UTF-8) or bytes; results are bytes. Arguments are copied, so the caller may
+ * reuse its buffers as soon as a method returns. Results are owned by the caller, but small ones share a buffer like Node's Buffers do:
  * copy before transferring `value.buffer`.
  *
  * Every method rejects with a {@link ClientError} only. Writes are retried until they are answered or their deadline
@@ -20,6 +20,7 @@ import { type Checksum, type CompareAndSwapResult, type RawCommands, rawCommands
 import {
   type Bytes,
   MAX_PAGE_SIZE,
+  ownRange,
   type PutOptions,
   pagingOf,
   type RangeOptions,
@@ -186,7 +187,11 @@ export class RawClient {
   }
 
   /** Pairs in key order, each once. Leaving the loop early stops fetching. */
-  async *scan(options: ScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
+  scan(options: ScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
+    return this.#scan(ownRange(options));
+  }
+
+  async *#scan(options: ScanOptions): AsyncGenerator<KvPair, void, undefined> {
     for await (const page of this.scanPages(options)) yield* page;
   }
 
@@ -209,12 +214,13 @@ export class RawClient {
     options: Omit<ScanOptions, 'start' | 'end' | 'limit'> = {},
   ): Promise<KvPair[][]> {
     const pageSize = options.pageSize ?? Math.max(1, Math.min(eachLimit, MAX_PAGE_SIZE));
-    const all = [...ranges];
+    const all = Array.from(ranges, ownRange);
+    const shared = { ...options };
     const found: KvPair[][] = [];
     for (let i = 0; i < all.length; i += SCANS_AT_A_TIME) {
       const scans = all.slice(i, i + SCANS_AT_A_TIME).map(async (range) => {
         const pairs: KvPair[] = [];
-        for await (const page of this.scanPages({ ...options, ...range, limit: eachLimit, pageSize })) {
+        for await (const page of this.scanPages({ ...shared, ...range, limit: eachLimit, pageSize })) {
           for (const pair of page) pairs.push(pair);
         }
         return pairs;

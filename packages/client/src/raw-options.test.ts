@@ -34,6 +34,6 @@ test('keys and values: what is neither text nor bytes is refused, not stored as 
 
 test('keys and values: bytes of another realm are bytes', () => {
   const foreign = runInNewContext('new Uint8Array([1, 2])') as Uint8Array;
-  assert.equal(toBytes(foreign), foreign);
+  assert.deepEqual([...toBytes(foreign)], [1, 2]);
   assert.deepEqual([...toBytes(Buffer.from('ab'))], [97, 98]);
 });

@@ -48,14 +48,31 @@ export const MAX_PAGE_SIZE = 10_240;
 const DEFAULT_PAGE_SIZE = 256;
 
 /**
- * Never shown to the user. From Node's pool: TextEncoder makes an ArrayBuffer per text, 0.3 us more a call. Programs without types
- * pass numbers and objects, which would be stored as something else without a word.
+ * Returns a private copy of a key or value, because requests are encoded later and again on every retry, when the
+ * caller may have reused its buffer. Small copies come from Node's buffer pool, which is about 0.3 us cheaper than a
+ * new ArrayBuffer. Throws InvalidArgumentError for numbers and objects, which would be stored as something else.
  */
 export function toBytes(bytes: Bytes): Uint8Array {
   if (typeof bytes === 'string') return Buffer.from(bytes, 'utf8');
-  // Not `instanceof`: test runners give programs an Uint8Array of their own.
-  if (ArrayBuffer.isView(bytes) && bytes.BYTES_PER_ELEMENT === 1) return bytes;
-  throw notBytes(bytes);
+  if (!isByteArray(bytes)) throw notBytes(bytes);
+  const copy = Buffer.allocUnsafe(bytes.length);
+  copy.set(bytes);
+  return copy;
+}
+
+/** Does not use `instanceof`, because some test runners give applications their own Uint8Array class. */
+export function isByteArray(value: unknown): value is Uint8Array {
+  return ArrayBuffer.isView(value) && (value as Uint8Array).BYTES_PER_ELEMENT === 1;
+}
+
+/** Copies the options of a scan, which are not read until its first page is requested. */
+export function ownRange<O extends Pick<RangeOptions, 'start' | 'end'>>(options: O): O {
+  const { start, end } = options;
+  return {
+    ...options,
+    ...(isByteArray(start) && { start: toBytes(start) }),
+    ...(isByteArray(end) && { end: toBytes(end) }),
+  };
 }
 
 function notBytes(given: unknown): InvalidArgumentError {

@@ -20,7 +20,6 @@ import { orderedInt, rangeOfPrefix } from './table-keys.ts';
 /** Lists multiply: beyond so many ranges the next columns are left to the check of the rows. */
 const RANGES_MAX = 1000;
 const PATTERN_BYTES = utf8('%_\\');
-const ZERO = Uint8Array.of(0);
 
 export interface Access {
   /** Undefined: rows by the primary key. */
@@ -36,7 +35,8 @@ interface Bounds {
   readonly upper?: Value | undefined;
 }
 
-export function chooseAccess(layout: Layout, terms: readonly Term[]): Access {
+/** `indexes`: those that are complete in the snapshot that the query reads. */
+export function chooseAccess(layout: Layout, indexes: readonly Index[], terms: readonly Term[]): Access {
   const encode = (value: Value, { type }: Column): Uint8Array => {
     const sink = new ByteSink();
     writeKeyDatum(value, type, sink);
@@ -44,10 +44,10 @@ export function chooseAccess(layout: Layout, terms: readonly Term[]): Access {
   };
   const encodeHandle = layout.hasIntHandles ? (value: Value): Uint8Array => orderedInt(value as bigint) : encode;
   const byRows = rangesOf(layout.rowPrefix, layout.primary, terms, encodeHandle);
-  let best: Access & { readonly used: number } = { index: undefined, ...byRows };
+  const ranges = byRows.ranges.map((range) => fromFirstRow(layout, range));
+  let best: Access & { readonly used: number } = { index: undefined, ranges, used: byRows.used };
   if (byRows.used === 0) {
-    for (const index of layout.indexes) {
-      if (index.state !== 'public') continue;
+    for (const index of indexes) {
       const found = rangesOf(index.prefix, index.columns, terms, encode);
       if (found.used > best.used) best = { index, ...found };
     }
@@ -79,9 +79,16 @@ function rangesOf(
     }));
     return { ranges: inOrder(ranges), used: used + 0.5 };
   }
-  if (used > 0) return { ranges: inOrder(prefixes.map(rangeOfPrefix)), used };
-  // Stores take a range from a key to the next of the same length for that key alone.
-  return { ranges: [{ start: concatBytes(prefix, ZERO), end: prefixEnd(prefix) }], used };
+  return { ranges: inOrder(prefixes.map(rangeOfPrefix)), used };
+}
+
+/**
+ * Stores read a range from a key to the next key of the same length as that one key. A range without a lower bound
+ * therefore starts at the smallest possible row key instead of at the row prefix.
+ */
+function fromFirstRow({ rowPrefix, hasIntHandles }: Layout, range: StoreRange): StoreRange {
+  if (range.start.length > rowPrefix.length) return range;
+  return { start: concatBytes(rowPrefix, new Uint8Array(hasIntHandles ? 8 : 1)), end: range.end };
 }
 
 function boundsOf(column: Column, terms: readonly Term[]): Bounds {

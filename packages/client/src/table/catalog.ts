@@ -1,15 +1,15 @@
 /**
- * Definitions of tables, as the cluster keeps them: under the keys of a table of their own, by name, in JSON. Ids begin where those of TiDB
- * do not come.
+ * The catalog stores the definition of each table as JSON, by name, in the key range of a table of its own. Table ids
+ * start far above those that TiDB allocates.
  */
 import { concatBytes, fromUtf8, utf8 } from '@tessera/base';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
-import type { TableDefinition } from './definition.ts';
-import { migrated, tableOf } from './migration.ts';
-import type { IndexState, StoredTable } from './stored-table.ts';
+import { migrated } from './migration.ts';
+import type { IndexState, StoredIndex, StoredTable } from './stored-table.ts';
 import type { TableClient } from './table-client.ts';
-import { rowPrefix } from './table-keys.ts';
+import { TableChangedError } from './table-errors.ts';
+import { rangeOfPrefix, rowPrefix } from './table-keys.ts';
 
 const CATALOG_ID = 2 ** 40;
 const LAST_ID = concatBytes(rowPrefix(CATALOG_ID), utf8('#'));
@@ -18,13 +18,16 @@ function keyOf(name: string): Uint8Array {
   return concatBytes(rowPrefix(CATALOG_ID), utf8(`/${name}`));
 }
 
-/** The table as it is kept; made when there is none, and changed when the definition only adds to it. Rejects with TableChangedError. */
-export async function openStored(client: TableClient, definition: TableDefinition): Promise<void> {
-  const wanted = tableOf(definition);
-  await client.transaction(async (txn) => {
+/**
+ * Creates the table, or adds the columns and indexes that are new in `wanted`. Rejects with TableChangedError if the
+ * stored definition is incompatible.
+ */
+export function openStored(client: TableClient, wanted: StoredTable): Promise<StoredTable> {
+  return client.transaction(async (txn) => {
     const stored = await readStored(txn, wanted.name);
     const table = stored === undefined ? await numbered(txn, wanted) : migrated(stored, wanted);
     if (table !== stored) await txn.put(keyOf(wanted.name), JSON.stringify(table));
+    return table;
   });
 }
 
@@ -43,22 +46,53 @@ export async function readStored(
   return stored && (JSON.parse(fromUtf8(stored)) as StoredTable);
 }
 
-/** Nothing is left but the rows, which nobody finds any more. */
-export async function forgetStored(client: TableClient, name: string): Promise<void> {
-  await client.transaction((txn) => txn.delete(keyOf(name)));
+/** The names of all tables, in order. */
+export async function tableNames(client: TableClient): Promise<string[]> {
+  const snapshot = await client.snapshot();
+  const stored = await Array.fromAsync(snapshot.scan(rangeOfPrefix(keyOf(''))));
+  return stored.map(({ value }) => (JSON.parse(fromUtf8(value)) as StoredTable).name);
 }
 
-/** Those indexes that are at `from` go on to `to`. */
-export async function advanceIndexes(
-  client: TableClient,
+/** Removes the definition and returns it. The rows remain, but no client can find them. */
+export function forgetStored(client: TableClient, name: string): Promise<StoredTable> {
+  return client.transaction(async (txn) => {
+    const table = await readExisting(txn, name);
+    await txn.delete(keyOf(name));
+    return table;
+  });
+}
+
+/** Rejects with TableChangedError if the table was dropped, or if `id` is given and the table was created again. */
+export async function readExisting(
+  from: Pick<Snapshot | Transaction, 'get'>,
   name: string,
-  from: IndexState,
+  id?: number,
+): Promise<StoredTable> {
+  const table = await readStored(from, name);
+  if (table !== undefined && (id === undefined || table.id === id)) return table;
+  throw new TableChangedError(name, ['it was dropped']);
+}
+
+/**
+ * Moves indexes to the state `to`, as a compare-and-swap: an index is skipped if its state has changed since `seen`
+ * was read. Returns the table as it is afterwards.
+ */
+export function changeIndexStates(
+  client: TableClient,
+  { name, id }: StoredTable,
+  seen: readonly StoredIndex[],
   to: IndexState,
-): Promise<void> {
-  await client.transaction(async (txn) => {
-    const table = await readStored(txn, name);
-    if (table === undefined || table.indexes.every(({ state }) => state !== from)) return;
-    const indexes = table.indexes.map((index) => (index.state === from ? { ...index, state: to } : index));
-    await txn.put(keyOf(name), JSON.stringify({ ...table, indexes }));
+): Promise<StoredTable> {
+  return client.transaction(async (txn) => {
+    const table = await readExisting(txn, name, id);
+    const isUnchanged = (index: StoredIndex): boolean =>
+      seen.some((one) => one.id === index.id && one.state === index.state && one.epoch === index.epoch);
+    if (!table.indexes.some(isUnchanged)) return table;
+    const indexes = table.indexes.map((index) =>
+      isUnchanged(index) ? { ...index, state: to, epoch: (index.epoch ?? 0) + 1 } : index,
+    );
+    const changed = { ...table, indexes };
+    await txn.put(keyOf(name), JSON.stringify(changed));
+    return changed;
   });
 }

@@ -7,6 +7,7 @@
  * They follow SQL: a comparison with a null in the row is neither true nor false, and such rows are left out.
  */
 import type { Value } from '@tessera/coprocessor/format';
+import { isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
 import type { Column } from './column.ts';
 import type { Columns, ValueOf } from './definition.ts';
@@ -90,6 +91,3 @@ function testOf(column: Column, operator: Operator, value: unknown): Term {
   return { kind: 'test', column, operator, values };
 }
 
-function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
-}

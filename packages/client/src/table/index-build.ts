@@ -1,94 +1,105 @@
 /**
- * Builds new indexes while the table is in use: first every writer keeps them for the rows that it changes, then the entries of all other
- * rows are added. Whoever opens the table next goes on with a build that was left, from its beginning; entries may be written twice.
+ * Builds new indexes while the table is in use, following the online schema change of F1 (Rae et al., VLDB 2013):
+ *
+ *   deleting --(wait for leases)--> writing --(wait for leases, backfill)--> public
+ *       ^--------------------------------'  a unique index contains duplicates
+ *
+ * Any number of clients may build the same or different indexes at the same time, and may crash at any step. A builder
+ * moves an index only out of a state that it has itself observed, waited for and backfilled, by a compare-and-swap on
+ * the index's epoch. The next client that opens the table resumes an interrupted build, and repeats the backfill.
  */
-import { concatBytes, equalBytes, fromLatin1, latin1 } from '@tessera/base';
-import type { Transaction } from '../txn/transaction.ts';
-import { advanceIndexes } from './catalog.ts';
-import type { Layout } from './layout.ts';
+import { changeIndexStates, readExisting } from './catalog.ts';
+import { auditRows, batchesOf, correct } from './index-audit.ts';
+import { Layout, type Values } from './layout.ts';
 import type { LiveTable } from './live-table.ts';
-import { duplicate, entriesOf } from './row-writer.ts';
+import { duplicate } from './row-writer.ts';
+import type { StoredIndex, StoredTable } from './stored-table.ts';
 import type { TableClient } from './table-client.ts';
+import type { DuplicateRowError } from './table-errors.ts';
 import { rangeOfPrefix } from './table-keys.ts';
 
-const BATCH_ROWS = 256;
-
-/** How far the build of new indexes is. */
+/** The progress of an online index build. */
 export interface IndexBuild {
-  /** Their names. */
+  /** The names of the indexes that are being built. */
   readonly indexes: readonly string[];
-  /** Rows that have their entries. */
+  /** The number of rows that the backfill has processed. */
   readonly rows: number;
   /**
-   * Resolves when queries use the indexes. Rejects when the client is closed, or with DuplicateRowError when rows are not unique: put them
-   * right, and open the table again.
+   * Resolves when queries use the indexes. Rejects with DuplicateRowError if the rows violate a new unique index; the
+   * other indexes are still completed. Also rejects if the client is closed or the cluster is unavailable. To try
+   * again, open the table again.
    */
   readonly done: Promise<void>;
 }
 
-/** Undefined when there is nothing to build. */
-export async function buildIndexes(client: TableClient, table: LiveTable): Promise<IndexBuild | undefined> {
-  const indexes = (await table.layout()).indexes.filter(({ state }) => state !== 'public').map(({ name }) => name);
-  if (indexes.length === 0) return undefined;
-  const build = { indexes, rows: 0, done: Promise.resolve() };
-  build.done = run(client, table, (rows) => {
+/** Starts to build those of the indexes `names` that are not public yet. Returns undefined if there are none. */
+export function buildIndexes(
+  client: TableClient,
+  live: LiveTable,
+  table: StoredTable,
+  names: readonly string[],
+): IndexBuild | undefined {
+  const pending = table.indexes.filter(({ name, state }) => state !== 'public' && names.includes(name));
+  if (pending.length === 0) return undefined;
+  const build = { indexes: pending.map(({ name }) => name), rows: 0, done: Promise.resolve() };
+  build.done = run(client, live, table, new Set(pending.map(({ id }) => id)), (rows) => {
     build.rows += rows;
   });
-  // Who does not ask for it is not told.
+  // An application that does not await the build must not crash with an unhandled rejection.
   build.done.catch(() => {});
   return build;
 }
 
-async function run(client: TableClient, table: LiveTable, count: (rows: number) => void): Promise<void> {
-  await table.settled();
-  await advanceIndexes(client, table.name, 'deleting', 'writing');
-  await table.settled();
-  try {
-    await addEntries(client, await table.layout(), count);
-  } catch (error) {
-    await advanceIndexes(client, table.name, 'writing', 'deleting').catch(() => {});
-    throw error;
-  }
-  await advanceIndexes(client, table.name, 'writing', 'public');
-  table.forget();
-}
-
-async function addEntries(client: TableClient, layout: Layout, count: (rows: number) => void): Promise<void> {
-  const { start, end } = rangeOfPrefix(layout.rowPrefix);
-  for (let from: Uint8Array | undefined = start; from !== undefined; ) {
-    const keys: Uint8Array[] = [];
-    const snapshot = await client.snapshot();
-    for await (const { key } of snapshot.scan({ start: from, end, limit: BATCH_ROWS, keyOnly: true })) keys.push(key);
-    await addEntriesOf(client, layout, keys);
-    count(keys.length);
-    const last = keys.length < BATCH_ROWS ? undefined : keys.at(-1);
-    from = last && concatBytes(last, Uint8Array.of(0));
-  }
-}
-
-/** Locks the rows: without that, those who write all the time would always be faster. */
-async function addEntriesOf(client: TableClient, layout: Layout, keys: readonly Uint8Array[]): Promise<void> {
-  const work = async (txn: Transaction): Promise<void> => {
-    const rows = await txn.batchGetForUpdate(keys);
-    const entries = keys.flatMap((key, i) => {
-      const row = rows[i];
-      if (row === undefined) return [];
-      const values = layout.readRow(key, row);
-      const handle = layout.handleOf(values);
-      return entriesOf(layout, handle, values).map((entry, place) => ({ place, values, handle, entry }));
-    });
-    const wanted = entries.filter(({ place }) => layout.indexes[place]?.state === 'writing');
-    const stored = await txn.batchGetForUpdate(wanted.map(({ entry }) => entry.key));
-    const added = new Map<string, Uint8Array>();
-    for (const [i, { place, values, handle, entry }] of wanted.entries()) {
-      const value = stored[i] ?? added.get(latin1(entry.key));
-      const index = layout.indexes[place];
-      if (value === undefined) added.set(latin1(entry.key), entry.value);
-      else if (index?.isUnique === true && !equalBytes(index.handleOf({ key: entry.key, value }), handle)) {
-        throw duplicate(layout, index.columns, values);
-      }
+async function run(
+  client: TableClient,
+  live: LiveTable,
+  opened: StoredTable,
+  ids: ReadonlySet<number>,
+  onRows: (rows: number) => void,
+): Promise<void> {
+  const failures = new Map<number, DuplicateRowError>();
+  for (let table = opened; ; ) {
+    const pending = table.indexes.filter(({ id, state }) => ids.has(id) && state !== 'public' && !failures.has(id));
+    if (pending.length === 0) break;
+    await live.awaitLeases();
+    const deleting = pending.filter(({ state }) => state === 'deleting');
+    if (deleting.length > 0) {
+      table = await changeIndexStates(client, table, deleting, 'writing');
+      continue;
     }
-    await txn.batchPut([...added].map(([key, value]) => [fromLatin1(key), value]));
-  };
-  await client.transaction(work, { pessimistic: true });
+    await backfill(client, table, pending, failures, onRows);
+    const complete = pending.filter(({ id }) => !failures.has(id));
+    table = await changeIndexStates(client, table, complete, 'public');
+  }
+  await live.refresh();
+  for (const failure of failures.values()) throw failure;
+}
+
+/** Adds the entries of all existing rows. A unique index with duplicates returns to `deleting` and is skipped. */
+async function backfill(
+  client: TableClient,
+  table: StoredTable,
+  pending: readonly StoredIndex[],
+  failures: Map<number, DuplicateRowError>,
+  onRows: (rows: number) => void,
+): Promise<void> {
+  const layout = new Layout({ ...table, indexes: pending });
+  for await (const { snapshot, pairs } of batchesOf(client, rangeOfPrefix(layout.rowPrefix))) {
+    // Another builder may have finished first.
+    const { indexes: current } = await readExisting(snapshot, table.name, table.id);
+    const indexes = layout.indexes.filter(
+      (index) => !failures.has(index.id) && current.some(({ id, state }) => id === index.id && state !== 'public'),
+    );
+    if (indexes.length === 0) return;
+    const keys = pairs.map(({ key }) => key);
+    for (const { kind, index, rows } of await correct(client, layout, (read) =>
+      auditRows(read, layout, indexes, keys),
+    )) {
+      if (kind !== 'duplicate' || failures.has(index.id)) continue;
+      failures.set(index.id, duplicate(layout, index.columns, rows[0] as Values));
+      const failed = pending.filter(({ id }) => id === index.id);
+      await changeIndexStates(client, table, failed, 'deleting');
+    }
+    onRows(keys.length);
+  }
 }

@@ -8,7 +8,6 @@ import * as tipb from '@tessera/proto/tipb';
 import { DAG_REQUEST } from '../txn/plan-ranges.ts';
 import { Layout } from './layout.ts';
 import { tableOf } from './migration.ts';
-import { entriesOf } from './row-writer.ts';
 import { rangeOfPrefix } from './table-keys.ts';
 
 const COLUMNS = {
@@ -32,9 +31,9 @@ for (const primaryKey of ['id', ['name', 'id']] as const) {
       const layout = new Layout(tableOf({ name: 'table', columns: COLUMNS, primaryKey, ...named } as never));
       for (const [place, { columns, prefix, ...index }] of layout.indexes.entries()) {
         const entries = ROWS.map((row) => {
-          const values = layout.valuesOf(row);
+          const values = layout.assign(undefined, layout.parseRow(row));
           const handle = layout.handleOf(values);
-          const entry = entriesOf(layout, handle, values)[place] as { key: Uint8Array; value: Uint8Array };
+          const entry = layout.entryOf(layout.indexes[place] ?? assert.fail(), handle, values);
           assert.deepEqual(layout.indexes[place]?.handleOf(entry), handle, index.name);
           return entry;
         });

@@ -2,7 +2,7 @@
  * Entries of indexes in TiDB's format. The key has the indexed values, and the row's handle unless the index is unique and no value is
  * null; then the value has the handle. Texts whose keys are sort keys are in the value too, as a row.
  */
-import { utf8 } from '@tessera/base';
+import { copyBytes, utf8 } from '@tessera/base';
 import { ByteSink, keyDatumsEnd, type Value, writeKeyDatum, writeRow } from '@tessera/coprocessor/format';
 import { BYTEWISE, type Column } from './column.ts';
 import type { IndexState } from './stored-table.ts';
@@ -31,6 +31,7 @@ export interface IndexOptions {
 }
 
 export class Index {
+  readonly id: number;
   readonly name: string;
   readonly state: IndexState;
   readonly isUnique: boolean;
@@ -41,6 +42,7 @@ export class Index {
 
   /** `primary`: the columns of the primary key. */
   constructor(tableId: number, primary: readonly Column[], { id, name, state, isUnique, columns }: IndexOptions) {
+    this.id = id;
     this.name = name;
     this.state = state;
     this.isUnique = isUnique;
@@ -98,11 +100,11 @@ export class Index {
   /** Of the row that an entry is for. */
   handleOf({ key, value }: IndexEntry): Uint8Array {
     const end = keyDatumsEnd(key, this.prefix.length, this.columns.length);
-    if (end < key.length) return key.slice(this.#hasIntHandles ? end + 1 : end);
+    if (end < key.length) return copyBytes(key.subarray(this.#hasIntHandles ? end + 1 : end));
     if (this.#hasIntHandles) return turned(value.subarray(value.length - INT_HANDLE_BYTES));
     const start = CLUSTERED.length + 3;
     const length = ((value[start - 2] as number) << 8) | (value[start - 1] as number);
-    return value.slice(start, start + length);
+    return copyBytes(value.subarray(start, start + length));
   }
 }
 
@@ -128,7 +130,7 @@ function needsRestoring({ type }: StoredPair): boolean {
 
 /** Between an integer as values have it and as keys have it: the sign bit. */
 function turned(handle: Uint8Array): Uint8Array {
-  const copy = handle.slice();
+  const copy = copyBytes(handle);
   copy[0] = (copy[0] as number) ^ 0x80;
   return copy;
 }

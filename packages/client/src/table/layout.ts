@@ -1,21 +1,25 @@
 /** A table as it is stored: ids of columns and indexes, rows to pairs and back. */
 
-import { concatBytes, equalBytes } from '@tessera/base';
+import { concatBytes } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/coprocessor/format';
 import { InvalidArgumentError } from '../errors.ts';
 import { Column } from './column.ts';
-import { Index, isIntHandle } from './index-entry.ts';
+import { Index, type IndexEntry, isIntHandle } from './index-entry.ts';
 import type { StoredTable } from './stored-table.ts';
 import { orderedInt, rowPrefix } from './table-keys.ts';
 
 /** Values of a row in the order of the columns. */
 export type Values = readonly (Value | null)[];
 
+/** Stored values by column name. They share no memory with the application's objects. */
+export type Assignments = ReadonlyMap<string, Value | null>;
+
 /** A row in JavaScript. */
 export type PlainRow = Readonly<Record<string, unknown>>;
 
 export class Layout {
+  readonly id: number;
   readonly name: string;
   readonly columns: readonly Column[];
   readonly primary: readonly Column[];
@@ -30,6 +34,7 @@ export class Layout {
 
   /** `shown`: columns that rows of JavaScript have; default: all. */
   constructor({ id, name, columns, primaryKey, indexes }: StoredTable, shown?: readonly string[]) {
+    this.id = id;
     this.name = name;
     this.columns = columns.map((column) => new Column(column.id, column.name, column.type));
     this.#shown = shown ?? columns.map((column) => column.name);
@@ -53,10 +58,59 @@ export class Layout {
     return place;
   }
 
-  /** Throws InvalidArgumentError when a value does not fit, is missing, or belongs to no column. */
-  valuesOf(row: PlainRow): Values {
-    for (const name of Object.keys(row)) this.#placeOf(name);
-    return this.columns.map((column) => column.toStored(row[column.name]));
+  /**
+   * Converts a row for an insert or upsert. A column of the application's definition that the row omits is null.
+   * Throws InvalidArgumentError if a value is invalid, is missing, or belongs to no column.
+   */
+  parseRow(row: PlainRow): Assignments {
+    const assignments = this.parseChanges(row);
+    for (const name of this.#shown) {
+      if (!assignments.has(name)) assignments.set(name, this.column(name).toStored(undefined));
+    }
+    return assignments;
+  }
+
+  /** Converts the changes of an update. A value of `undefined` is not a change. Throws InvalidArgumentError. */
+  parseChanges(changes: PlainRow): Map<string, Value | null> {
+    if (typeof changes !== 'object' || changes === null) {
+      throw new InvalidArgumentError(`table ${this.name}: expected an object with column values, not ${changes}`);
+    }
+    for (const name of Object.keys(changes)) this.#placeOf(name);
+    const assignments = new Map<string, Value | null>();
+    for (const column of this.columns) {
+      const value = changes[column.name];
+      // A column may have the name of a method that every object inherits, such as `constructor`.
+      const isInherited = typeof value === 'function' && !Object.hasOwn(changes, column.name);
+      if (value !== undefined && !isInherited) assignments.set(column.name, column.toStored(value));
+    }
+    return assignments;
+  }
+
+  /** The row `before` with the assigned values. Other columns keep their values, or are null in a new row. */
+  assign(before: Values | undefined, assignments: Assignments): Values {
+    return this.columns.map(({ name }, i) => {
+      const value = assignments.get(name);
+      return value === undefined ? (before?.[i] ?? null) : value;
+    });
+  }
+
+  /** The values of some columns of a row, as the application sees them. */
+  pick(columns: readonly Column[], values: Values): PlainRow {
+    const picked = this.valuesAt(columns, values);
+    return Object.fromEntries(columns.map((column, i) => [column.name, column.fromStored(picked[i] ?? null)]));
+  }
+
+  /** The entry that a row has in an index. */
+  entryOf(index: Index, handle: Uint8Array, values: Values): IndexEntry {
+    return index.entry(this.valuesAt(index.columns, values), handle, this.valuesAt(this.primary, values));
+  }
+
+  /** Whether a stored row was written with a later definition, which has more columns. */
+  lacksColumnsOf(row: Uint8Array): boolean {
+    // Row format 2 stores the numbers of non-null and of null columns at offsets 2 and 4.
+    const header = new DataView(row.buffer, row.byteOffset, row.length);
+    const stored = header.getUint16(2, true) + header.getUint16(4, true);
+    return stored > this.columns.length - (this.hasIntHandles ? 1 : 0);
   }
 
   rowOf(values: Values): PlainRow {
@@ -75,6 +129,12 @@ export class Layout {
 
   /** `key`: values of the primary key, as in rows of JavaScript. */
   handleOfKey(key: readonly unknown[]): Uint8Array {
+    if (key.length !== this.primary.length) {
+      const names = this.primary.map(({ name }) => name).join(', ');
+      throw new InvalidArgumentError(
+        `table ${this.name}: the primary key is (${names}), but ${key.length} values were given`,
+      );
+    }
     return this.#handle(this.primary.map((column, i) => column.toStored(key[i])));
   }
 
@@ -83,16 +143,6 @@ export class Layout {
     const sink = new ByteSink();
     for (const [i, { type }] of this.primary.entries()) writeKeyDatum(key[i] ?? null, type, sink);
     return sink.take();
-  }
-
-  /** A row with other values in the columns that `changes` names. Throws InvalidArgumentError, also for another primary key. */
-  changed(values: Values, changes: PlainRow): Values {
-    for (const name of Object.keys(changes)) this.#placeOf(name);
-    const after = this.columns.map((column, i) => {
-      return column.name in changes ? column.toStored(changes[column.name]) : (values[i] ?? null);
-    });
-    if (equalBytes(this.handleOf(after), this.handleOf(values))) return after;
-    throw new InvalidArgumentError(`table ${this.name}: the primary key of a row stays; insert another row instead`);
   }
 
   valuesAt(columns: readonly Column[], values: Values): Values {

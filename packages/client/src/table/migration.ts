@@ -22,8 +22,8 @@ export function tableOf(definition: TableDefinition): StoredTable {
     id: 0,
     name,
     columns: Object.entries(columns).map(([column, type], i) => ({ id: i + 1, name: column, type })),
-    primaryKey: typeof primaryKey === 'string' ? [primaryKey] : primaryKey,
-    indexes: all.map((index, i) => ({ id: i + 1, state: 'public', ...index })),
+    primaryKey: typeof primaryKey === 'string' ? [primaryKey] : [...primaryKey],
+    indexes: all.map((index, i) => ({ id: i + 1, state: 'public', ...index, columns: [...index.columns] })),
   };
   check(new Layout(table));
   return table;
@@ -41,8 +41,9 @@ function check({ primary, indexes }: Layout): void {
 }
 
 /**
- * The table with what the definition adds: columns that may be null, and indexes, which are yet to be built. The table itself when there is
- * nothing new. Throws {@link TableChangedError} on any other difference.
+ * Returns the stored table plus the nullable columns and the indexes that `wanted` adds, or `stored` itself if there
+ * are none. `wanted` may omit nullable columns and indexes, as an earlier release of the application does; they remain
+ * in the table. Throws {@link TableChangedError} on any other difference.
  */
 export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable {
   const columns = compared('column', stored.columns, wanted.columns, ({ type }) => type);
@@ -51,6 +52,7 @@ export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable 
   const changes = [
     ...needed.map(({ name }) => `column ${name} is new, and its rows there have no value for it: let it be null`),
     ...columns.changes,
+    ...columns.omitted.filter(({ type }) => !type.endsWith('?')).map(({ name }) => `column ${name} is missing`),
     ...indexes.changes,
   ];
   const [before, after] = [stored.primaryKey.join(', '), wanted.primaryKey.join(', ')];
@@ -76,16 +78,14 @@ function compared<T extends StoredColumn | StoredIndex>(
   stored: readonly T[],
   wanted: readonly T[],
   shown: (one: T) => string,
-): { readonly added: readonly T[]; readonly changes: readonly string[] } {
+): { readonly added: readonly T[]; readonly omitted: readonly T[]; readonly changes: readonly string[] } {
   const known = new Map(stored.map((one) => [one.name, shown(one)]));
   const names = new Set(wanted.map(({ name }) => name));
   const other = wanted.filter((one) => known.has(one.name) && known.get(one.name) !== shown(one));
   return {
     added: wanted.filter(({ name }) => !known.has(name)),
-    changes: [
-      ...other.map((one) => `${what} ${one.name} is ${known.get(one.name)}, not ${shown(one)}`),
-      ...stored.filter(({ name }) => !names.has(name)).map(({ name }) => `${what} ${name} is missing`),
-    ],
+    omitted: stored.filter(({ name }) => !names.has(name)),
+    changes: other.map((one) => `${what} ${one.name} is ${known.get(one.name)}, not ${shown(one)}`),
   };
 }
 

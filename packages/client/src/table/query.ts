@@ -4,6 +4,7 @@
  */
 import { orderOf } from '@tessera/coprocessor/format';
 import * as tipb from '@tessera/proto/tipb';
+import { copyArgument } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
 import { chooseAccess } from './access.ts';
 import {
@@ -32,10 +33,15 @@ export interface Ordering {
   readonly isDescending: boolean;
 }
 
-/** What a query reads: the table as of one moment, a new one for each question outside of transactions. */
+/** The state of a table that one execution of a query reads. */
+export interface TableView {
+  readonly layout: Layout;
+  readonly source: RowSource;
+}
+
 export interface QueryWorld {
-  layout(): Promise<Layout>;
-  source(layout: Layout): Promise<RowSource>;
+  /** Outside a transaction each view has a new snapshot. In a transaction it includes the writes of earlier calls. */
+  view(): Promise<TableView>;
 }
 
 export interface QueryParts {
@@ -57,7 +63,7 @@ export class Query<C extends Columns> {
 
   /** Rows for which the condition holds, and all that were given before. */
   where(condition: Condition<C>): Query<C> {
-    return this.#with({ conditions: [...this.#parts.conditions, condition] });
+    return this.#with({ conditions: [...this.#parts.conditions, copyArgument(condition)] });
   }
 
   /** After the columns given before. Nulls come first. Without it rows come in any order. */
@@ -84,8 +90,8 @@ export class Query<C extends Columns> {
 
   /** Rows as they arrive, many at a time. Pages are never empty. */
   async *pages(): AsyncGenerator<Row<C>[], void, undefined> {
-    const layout = await this.#world.layout();
-    for await (const page of readRows(layout, await this.#world.source(layout), this.#parts)) {
+    const { layout, source } = await this.#world.view();
+    for await (const page of readRows(layout, source, this.#parts)) {
       if (page.length > 0) yield page.map((values) => layout.rowOf(values) as Row<C>);
     }
   }
@@ -145,11 +151,10 @@ export class Query<C extends Columns> {
     if (order.length > 0 || limit !== Number.POSITIVE_INFINITY) {
       throw new InvalidArgumentError('aggregates are of all rows: leave out orderBy and limit');
     }
-    const layout = await this.#world.layout();
+    const grouping = { groups, aggregates: copyArgument(aggregates) as Grouping['aggregates'] };
+    const { layout, source } = await this.#world.view();
     const terms = conditions.flatMap((condition) => termsOf(condition, layout));
-    return await aggregate(layout, await this.#world.source(layout), terms, {
-      ...{ groups, aggregates: aggregates as Grouping['aggregates'] },
-    });
+    return await aggregate(layout, source, terms, grouping);
   }
 }
 
@@ -163,7 +168,7 @@ async function* readRows(
     return { column: layout.column(name), isDescending: direction === 'descending' };
   });
   if (limit === 0) return;
-  const isSorted = isKeyOrder(layout, ordering, terms);
+  const isSorted = isKeyOrder({ layout, source }, ordering, terms);
   const plan = new TablePlan(layout);
   for (const column of layout.columns) plan.ref(column);
   plan.filter(terms);
@@ -189,12 +194,12 @@ async function* readRows(
 }
 
 /** The order of the rows' keys, forwards or backwards, or none at all. */
-function isKeyOrder(layout: Layout, ordering: readonly Ordering[], terms: readonly Term[]): boolean {
+function isKeyOrder({ layout, source }: TableView, ordering: readonly Ordering[], terms: readonly Term[]): boolean {
   if (ordering.length === 0) return true;
   const isPrefix = ordering.every(
     ({ column, isDescending }, i) => column === layout.primary[i] && isDescending === ordering[0]?.isDescending,
   );
-  return isPrefix && chooseAccess(layout, terms).index === undefined;
+  return isPrefix && chooseAccess(layout, source.indexes, terms).index === undefined;
 }
 
 function orderingOf(plan: TablePlan, ordering: readonly Ordering[]): tipb.ByItemInit[] {

@@ -1,84 +1,107 @@
-/** Writes rows with their index entries into a transaction, and keeps what is unique unique. */
+/**
+ * Writes rows and their index entries into a transaction, and enforces the primary key and unique constraints. A write
+ * reads before it changes anything, so two writes of one transaction must not overlap (`Transaction.enqueue`).
+ */
 import { equalBytes, fromLatin1, latin1 } from '@tessera/base';
 import type { Transaction } from '../txn/transaction.ts';
 import type { Column } from './column.ts';
-import type { IndexEntry } from './index-entry.ts';
+import type { Index, IndexEntry } from './index-entry.ts';
 import type { Layout, Values } from './layout.ts';
+import type { LiveTable } from './live-table.ts';
 import { DuplicateRowError } from './table-errors.ts';
 
 export interface RowChange {
   readonly handle: Uint8Array;
-  /** The row that there should be, undefined for none; may refuse by an error. */
-  after(before: Values | undefined): Values | undefined;
+  /** Returns the new row, or undefined to delete it. Throws to reject the whole write. */
+  after(layout: Layout, before: Values | undefined): Values | undefined;
 }
 
-/** A row before and after its change. */
-interface Changed {
+/** The entry of one row in one index, before and after the change of the row. */
+interface EntryChange {
+  readonly index: Index;
   readonly handle: Uint8Array;
-  readonly before: Values | undefined;
   readonly after: Values | undefined;
+  readonly removed: IndexEntry | undefined;
+  readonly added: IndexEntry | undefined;
 }
 
-/** Applies the changes in order; nothing is written when one of them fails. Returns the rows as they were. */
-export async function writeRows(
-  txn: Transaction,
+/** Applies the changes in order, and writes nothing if one of them fails. Returns whether each row existed. */
+export async function writeRows(txn: Transaction, table: LiveTable, changes: readonly RowChange[]): Promise<boolean[]> {
+  let layout = await table.layout();
+  for (;;) {
+    const state = new PendingState(txn);
+    const keys = changes.map(({ handle }) => layout.rowKey(handle));
+    const rows = await state.load(keys);
+    // Another client has added a column and already written to it. Rewriting the row with this layout would erase it.
+    if (rows.some((row) => row !== undefined && layout.lacksColumnsOf(row))) {
+      const stale = layout;
+      layout = await table.refresh();
+      if (layout !== stale) continue;
+    }
+    const existed = await stage(state, layout, changes, keys);
+    await state.write();
+    txn.limitCommit(layout, () => table.commitLimit(layout));
+    return existed;
+  }
+}
+
+async function stage(
+  state: PendingState,
   layout: Layout,
   changes: readonly RowChange[],
-): Promise<(Values | undefined)[]> {
-  const state = new PairState(txn);
-  const keys = changes.map(({ handle }) => layout.rowKey(handle));
-  await state.load(keys);
-  const changed = changes.map(({ handle, after }, i): Changed => {
+  keys: readonly Uint8Array[],
+): Promise<boolean[]> {
+  const entries: EntryChange[] = [];
+  const existed = changes.map((change, i) => {
+    const { handle } = change;
     const key = keys[i] as Uint8Array;
     const stored = state.get(key);
     const before = stored && layout.readRow(key, stored);
-    const next = after(before);
-    state.set(key, next && layout.rowValue(next));
-    return { handle, before, after: next };
-  });
-  const entries = changed.map(({ handle, before, after }) => ({
-    old: before === undefined ? [] : entriesOf(layout, handle, before),
-    fresh: after === undefined ? [] : entriesOf(layout, handle, after),
-  }));
-  const isWritten = layout.indexes.map(({ state }) => state !== 'deleting');
-  const isUnique = layout.indexes.map((index, i) => index.isUnique && isWritten[i]);
-  const unique = entries.flatMap(({ fresh }) => fresh.filter((_, i) => isUnique[i]));
-  await state.load(unique.map(({ key }) => key));
-  for (const [i, { old, fresh }] of entries.entries()) {
-    // Of an index that is being built an entry may be missing although nothing changes in it.
-    const isSame = (place: number): boolean =>
-      layout.indexes[place]?.state === 'public' && areEqual(old[place], fresh[place]);
-    for (const [place, { key }] of old.entries()) if (!isSame(place)) state.set(key, undefined);
-    for (const [place, { key, value }] of fresh.entries()) {
-      if (isSame(place)) continue;
-      if (isWritten[place] !== true) continue;
-      if (isUnique[place] === true && state.get(key) !== undefined) {
-        throw duplicate(layout, layout.indexes[place]?.columns ?? [], changed[i]?.after as Values);
-      }
-      state.set(key, value);
+    const after = change.after(layout, before);
+    state.set(key, after && layout.rowValue(after));
+    for (const index of layout.indexes) {
+      const removed = before && layout.entryOf(index, handle, before);
+      const added = after && index.state !== 'deleting' ? layout.entryOf(index, handle, after) : undefined;
+      // An unchanged entry is written too if the backfill may not have reached it, or if the transaction is
+      // pessimistic: it changes the newest row, whose entry may be missing from the snapshot that its queries read.
+      const isNeeded = index.state !== 'public' || state.isPessimistic || !areEqual(removed, added);
+      if (isNeeded) entries.push({ index, handle, after, removed, added });
     }
+    return before !== undefined;
+  });
+  const unique = entries.flatMap(({ index, removed, added }) => (index.isUnique ? [removed, added] : []));
+  await state.load(unique.flatMap((entry) => (entry === undefined ? [] : [entry.key])));
+  for (const entry of entries) stageEntry(state, layout, entry);
+  return existed;
+}
+
+/**
+ * Until a unique index is complete, two rows can have the same value, and the entry belongs to only one of them. The
+ * other row may keep its value, change it or be deleted, but it must not touch that entry.
+ */
+function stageEntry(state: PendingState, layout: Layout, { index, handle, after, removed, added }: EntryChange): void {
+  const belongsToAnother = ({ key }: IndexEntry): boolean => {
+    const value = index.isUnique ? state.get(key) : undefined;
+    return value !== undefined && !equalBytes(index.handleOf({ key, value }), handle);
+  };
+  if (removed !== undefined && !belongsToAnother(removed)) state.set(removed.key, undefined);
+  if (added === undefined) return;
+  if (!belongsToAnother(added)) state.set(added.key, added.value);
+  else if (removed === undefined || !equalBytes(removed.key, added.key)) {
+    throw duplicate(layout, index.columns, after as Values);
   }
-  await state.write();
-  return changed.map(({ before }) => before);
 }
 
 export function duplicate(layout: Layout, columns: readonly Column[], values: Values): DuplicateRowError {
-  const shown = layout.valuesAt(columns, values).map((value, i) => [columns[i]?.name, columns[i]?.fromStored(value)]);
-  return new DuplicateRowError(layout.name, Object.fromEntries(shown) as Record<string, unknown>);
+  return new DuplicateRowError(layout.name, layout.pick(columns, values));
 }
 
 function areEqual(a: IndexEntry | undefined, b: IndexEntry | undefined): boolean {
   return a !== undefined && b !== undefined && equalBytes(a.key, b.key) && equalBytes(a.value, b.value);
 }
 
-/** One for each index. */
-export function entriesOf(layout: Layout, handle: Uint8Array, values: Values): IndexEntry[] {
-  const primary = layout.valuesAt(layout.primary, values);
-  return layout.indexes.map((index) => index.entry(layout.valuesAt(index.columns, values), handle, primary));
-}
-
-/** Pairs as the transaction will leave them. */
-class PairState {
+/** The keys that one write has read, with its changes on top. The transaction receives the changes all at once. */
+class PendingState {
   readonly #txn: Transaction;
   readonly #stored = new Map<string, Uint8Array | undefined>();
   readonly #written = new Map<string, Uint8Array | undefined>();
@@ -87,12 +110,17 @@ class PairState {
     this.#txn = txn;
   }
 
-  /** The newest values, which nobody else may change from here on; in optimistic transactions the commit finds that out. */
-  async load(keys: readonly Uint8Array[]): Promise<void> {
-    if (keys.length === 0) return;
+  get isPessimistic(): boolean {
+    return this.#txn.isPessimistic;
+  }
+
+  /** A pessimistic transaction locks the keys. An optimistic one detects conflicts on them when it commits. */
+  async load(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    if (keys.length === 0) return [];
     const txn = this.#txn;
     const values = txn.isPessimistic ? await txn.batchGetForUpdate(keys) : await txn.batchGet(keys);
     for (const [i, key] of keys.entries()) this.#stored.set(latin1(key), values[i]);
+    return values;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -104,13 +132,7 @@ class PairState {
     this.#written.set(latin1(key), value);
   }
 
-  async write(): Promise<void> {
-    const puts: [Uint8Array, Uint8Array][] = [];
-    for (const [name, value] of this.#written) {
-      const key = fromLatin1(name);
-      if (value !== undefined) puts.push([key, value]);
-      else await this.#txn.delete(key);
-    }
-    await this.#txn.batchPut(puts);
+  write(): Promise<void> {
+    return this.#txn.batchWrite(Array.from(this.#written, ([name, value]) => [fromLatin1(name), value] as const));
   }
 }

@@ -8,14 +8,17 @@ export interface StoredColumn {
 }
 
 /**
- * How far an index is. Programs learn of a step at different times, and one step apart they do not harm each other: entries are deleted by
- * all before any are written (`deleting`), and written by all before those of older rows are added (`writing`).
+ * The state of an index in an online schema change. Clients learn of a new state at different times, and clients that
+ * are one state apart do not corrupt the index: all of them delete entries (`deleting`) before any writes one, all of
+ * them write entries (`writing`) before the backfill starts, and queries use the index (`public`) after the backfill.
  */
 export type IndexState = 'deleting' | 'writing' | 'public';
 
 export interface StoredIndex {
   readonly id: number;
   readonly state: IndexState;
+  /** Counts the changes of `state`, so that a build notices when the index left a state and returned. Absent: 0. */
+  readonly epoch?: number;
   readonly name: string;
   readonly isUnique: boolean;
   readonly columns: readonly string[];

@@ -34,8 +34,8 @@ export async function* readTable(
     reverse,
     types.map((_, i) => i),
   );
-  const access = chooseAccess(layout, terms);
-  for await (const ranges of rangesToRead(layout, source, access)) {
+  const access = chooseAccess(layout, source.indexes, terms);
+  for await (const ranges of rangesToRead(source, access)) {
     if (ranges.length === 0) continue;
     const arePoints = access.index !== undefined;
     for await (const answer of source.run({ data, ranges, reverse, isPaged, arePoints })) {
@@ -47,7 +47,6 @@ export async function* readTable(
 }
 
 async function* rangesToRead(
-  layout: Layout,
   source: RowSource,
   { index, ranges }: Access,
 ): AsyncGenerator<readonly StoreRange[]> {
@@ -56,12 +55,10 @@ async function* rangesToRead(
     return;
   }
   let found: StoreRange[] = [];
-  for (const range of ranges) {
-    for await (const entry of source.scan(range)) {
-      if (found.push(pointOf(layout.rowKey(index.handleOf(entry)))) < LOOKUP_ROWS) continue;
-      yield inKeyOrder(found);
-      found = [];
-    }
+  for await (const rowKey of source.lookUp(index, ranges)) {
+    if (found.push(pointOf(rowKey)) < LOOKUP_ROWS) continue;
+    yield inKeyOrder(found);
+    found = [];
   }
   yield inKeyOrder(found);
 }

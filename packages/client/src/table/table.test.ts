@@ -168,7 +168,7 @@ test('table: a transaction that takes long commits, unless the table was changed
         name: 'people',
         primaryKey: 'id',
         uniqueIndexes: { byName: ['name'] },
-        indexes: { byCity: ['city', 'age'] },
+        indexes: { byCity: ['city', 'age'], byMail: ['mail'] },
       },
       columns: { id: 'int', name: 'text', city: 'text?', age: 'int?', mail: 'text?' },
     }),

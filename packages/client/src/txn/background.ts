@@ -4,29 +4,35 @@
  * operation waits for its own.
  */
 import { describeError, type Logger } from '@tessera/base';
+import { ClosedError } from '../errors.ts';
 
 const MAX_TASKS = 1024;
 
 export class Background {
   readonly #log: Logger;
   readonly #running = new Set<Promise<void>>();
-  #closed = false;
+  readonly #closing = new AbortController();
 
   constructor(log: Logger) {
     this.#log = log;
   }
 
   get closed(): boolean {
-    return this.#closed;
+    return this.#closing.signal.aborted;
+  }
+
+  /** Aborted with ClosedError when the client closes. */
+  get signal(): AbortSignal {
+    return this.#closing.signal;
   }
 
   /** Resolves at once while there is room. Never rejects. */
   async run(what: string, task: () => Promise<unknown>): Promise<void> {
-    if (this.#closed) return;
+    if (this.closed) return;
     const running = task().then(
       () => {},
       (error: unknown) => {
-        if (!this.#closed) this.#log.debug?.('background work failed', { what, error: describeError(error) });
+        if (!this.closed) this.#log.debug?.('background work failed', { what, error: describeError(error) });
       },
     );
     this.#running.add(running);
@@ -42,6 +48,6 @@ export class Background {
   }
 
   close(): void {
-    this.#closed = true;
+    this.#closing.abort(new ClosedError());
   }
 }

@@ -7,7 +7,7 @@ import type { CallPlace, Command, ContextExtra, RegionRequest, RegionResponse, R
 import type { ClientError } from '../errors.ts';
 import { fanOutKeys, KEY, type Route, type StoreRange } from '../fan-out.ts';
 import type { KvPair, Page } from '../kv-pair.ts';
-import { type Bytes, toBytes } from '../raw-options.ts';
+import { type Bytes, ownRange, toBytes } from '../raw-options.ts';
 import { type Step, walk, walkPlace, withStop } from '../scan.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import type { ReadMarks } from './lock-resolver.ts';
@@ -53,7 +53,11 @@ export class Snapshot implements ReadMarks {
   }
 
   /** Pairs in key order. Leaving the loop early stops fetching. */
-  async *scan(options: TxnScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
+  scan(options: TxnScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
+    return this.#scan(ownRange(options));
+  }
+
+  async *#scan(options: TxnScanOptions): AsyncGenerator<KvPair, void, undefined> {
     const { limit = Number.POSITIVE_INFINITY } = options;
     for await (const { pairs } of this.steps(rangeOf(this.#world.keys, options), options, limit)) yield* pairs;
   }

@@ -12,7 +12,7 @@ import type { ContextExtra } from '../call.ts';
 import { InvalidArgumentError, UndeterminedError } from '../errors.ts';
 import type { StoreRange } from '../fan-out.ts';
 import type { KvPair } from '../kv-pair.ts';
-import { type Bytes, toBytes } from '../raw-options.ts';
+import { type Bytes, isByteArray, ownRange, toBytes } from '../raw-options.ts';
 import type { CallOptions } from '../router.ts';
 import { Committer } from './committer.ts';
 import type { Claim } from './conflict-queues.ts';
@@ -31,7 +31,7 @@ import {
   type TxnScanOptions,
 } from './txn-options.ts';
 import type { TxnWorld } from './txn-world.ts';
-import { WriteBuffer } from './write-buffer.ts';
+import { detached, WriteBuffer } from './write-buffer.ts';
 
 const DEFAULT_MAX_BYTES = 100 * 1024 * 1024;
 
@@ -51,6 +51,21 @@ export interface LockKeysOptions extends LockOptions {
    * transactions that have written or locked another key before; optimistic ones take it for an ordinary lock. Default false.
    */
   readonly shared?: boolean;
+}
+
+/** A put, or a deletion if the value is undefined. */
+export interface PendingWrite {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | undefined;
+}
+
+/** What a transaction sees of a key range at one point in time. Its later writes do not change the view. */
+export interface ReadView {
+  readonly snapshot: Snapshot;
+  /** In key order. The bytes belong to the transaction and must not be modified. */
+  readonly writes: readonly PendingWrite[];
+  /** The transaction's timeout and signal. */
+  readonly options: ReadOptions;
 }
 
 /** What a lock is wanted for. */
@@ -78,8 +93,10 @@ export class Transaction {
   readonly #heartbeat: Heartbeat;
   readonly #locks: PessimisticLocks;
   readonly #commitLimits = new Map<object, () => Promise<bigint>>();
-  /** Calls that take locks, with the writes that follow. */
+  /** Calls that the commit waits for: those that take locks and then write, and queued ones. */
   readonly #underWay = new Set<Promise<unknown>>();
+  /** Resolves when the last call of {@link Transaction.enqueue} has settled. */
+  #queue: Promise<unknown> | undefined;
   #state: TransactionState = 'active';
 
   /** Use `client.begin`. */
@@ -114,7 +131,8 @@ export class Transaction {
   async get(key: Bytes, options: ReadOptions = {}): Promise<Uint8Array | undefined> {
     const storeKey = this.#start(key);
     const written = this.#buffer.get(storeKey);
-    return written === undefined ? await this.#snapshot.getStoreKey(storeKey, this.#limited(options)) : written.value;
+    if (written !== undefined) return detached(written.value);
+    return await this.#snapshot.getStoreKey(storeKey, this.#limited(options));
   }
 
   /** Values in the order of `keys`; undefined where there is none. */
@@ -122,14 +140,15 @@ export class Transaction {
     const storeKeys = Array.from(keys, (key) => this.#start(key));
     const unknown = storeKeys.filter((key) => this.#buffer.get(key) === undefined);
     const found = await this.#snapshot.getStoreKeys(unknown, this.#operation('batchGet', options));
-    return storeKeys.map((key) => {
-      const written = this.#buffer.get(key);
-      return written === undefined ? found.get(this.#world.keys.regionKey(key)) : written.value;
-    });
+    return storeKeys.map((key) => this.#newest(key, found.get(this.#world.keys.regionKey(key))));
   }
 
   /** Pairs in key order, with what this transaction has written. Leaving the loop early stops fetching. */
-  async *scan(options: TxnScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
+  scan(options: TxnScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
+    return this.#scan(ownRange(options));
+  }
+
+  async *#scan(options: TxnScanOptions): AsyncGenerator<KvPair, void, undefined> {
     this.#check();
     const { keys } = this.#world;
     const { limit = Number.POSITIVE_INFINITY, reverse = false, keyOnly = false } = options;
@@ -145,10 +164,14 @@ export class Transaction {
     }
   }
 
-  /** What it reads from, as long as it has written nothing in `range`; internal. */
-  snapshotOf(range: StoreRange): Snapshot | undefined {
+  /** @internal `range` and the keys of the result are the application's keys, without a keyspace prefix. */
+  readView(range: StoreRange): ReadView {
     this.#check();
-    return this.#buffer.touches(range) ? undefined : this.#snapshot;
+    const { keys } = this.#world;
+    const writes = this.#buffer
+      .within(rangeOf(keys, range))
+      .map(({ key, value }) => ({ key: keys.userKey(key), value }));
+    return { snapshot: this.#snapshot, writes, options: this.#limited({}) };
   }
 
   // Writes
@@ -163,10 +186,34 @@ export class Transaction {
   /** As many puts, with one round of locking. */
   async batchPut(pairs: Iterable<readonly [Bytes, Bytes]>, options: LockOptions = {}): Promise<void> {
     const writes = Array.from(pairs, ([key, value]) => ({ key: this.#start(key), value: own(value) }));
+    await this.#writeAll(writes, options);
+  }
+
+  /** @internal Puts values and deletes the keys that have none. If it fails, nothing is written. */
+  async batchWrite(changes: Iterable<readonly [Bytes, Bytes | undefined]>): Promise<void> {
+    const writes = Array.from(changes, ([key, value]) => ({
+      key: this.#start(key),
+      value: value === undefined ? undefined : own(value),
+    }));
+    await this.#writeAll(writes, {});
+  }
+
+  #writeAll(writes: readonly PendingWrite[], options: LockOptions): Promise<void> {
     const storeKeys = writes.map(({ key }) => key);
-    await this.#write(storeKeys, {}, options, () => {
-      for (const { key, value } of writes) this.#buffer.put(key, value);
-    });
+    return this.#write(storeKeys, {}, options, () => this.#buffer.writeAll(writes));
+  }
+
+  /**
+   * @internal Runs `work` after all work that was enqueued before it has settled, so that operations of several steps
+   * do not interleave. The commit waits for it. `work` must not wait for other enqueued work.
+   */
+  enqueue<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#queue === undefined ? work() : this.#queue.then(work);
+    const forget = (): void => void this.#underWay.delete(settled);
+    const settled: Promise<void> = result.then(forget, forget);
+    this.#queue = settled;
+    this.#underWay.add(settled);
+    return result;
   }
 
   /**
@@ -332,7 +379,7 @@ export class Transaction {
 
   #newest(storeKey: Uint8Array, committed: Uint8Array | undefined): Uint8Array | undefined {
     const written = this.#buffer.get(storeKey);
-    return written === undefined ? committed : written.value;
+    return written === undefined ? committed : detached(written.value);
   }
 
   /** What is written is locked before, in pessimistic transactions. */
@@ -391,8 +438,7 @@ export class Transaction {
   }
 }
 
-/** Bytes of the user may be changed by the user; those made of a text are ours. */
+/** A private copy. Bytes stay a plain Uint8Array, because reads of the transaction's own writes return that type. */
 function own(bytes: Bytes): Uint8Array {
-  const taken = toBytes(bytes);
-  return typeof bytes === 'string' ? taken : copyBytes(taken);
+  return isByteArray(bytes) ? copyBytes(bytes) : toBytes(bytes);
 }

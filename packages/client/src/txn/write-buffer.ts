@@ -21,6 +21,11 @@ export interface BufferedWrite {
   readonly mustBeNew: boolean;
 }
 
+/** A copy of buffered bytes for the application, which may modify it. Buffer's own `slice` would return a view. */
+export function detached<T extends Uint8Array | undefined>(bytes: T): T {
+  return (bytes && Uint8Array.prototype.slice.call(bytes)) as T;
+}
+
 export class WriteBuffer {
   readonly #maxBytes: number;
   readonly #writes = new Map<string, BufferedWrite>();
@@ -58,6 +63,19 @@ export class WriteBuffer {
     this.#set({ key, value: undefined, mustBeNew: this.get(key)?.mustBeNew ?? false });
   }
 
+  /** Applies puts and deletions in order. If one of them exceeds a limit, it throws and applies none. */
+  writeAll(changes: readonly Omit<BufferedWrite, 'mustBeNew'>[]): void {
+    const writes = new Map<string, BufferedWrite>();
+    for (const { key, value } of changes) {
+      const name = latin1(key);
+      writes.set(name, { key, value, mustBeNew: this.#writes.get(name)?.mustBeNew ?? false });
+    }
+    let sizeBytes = this.#sizeBytes;
+    for (const [name, write] of writes) sizeBytes += this.#growth(name, write);
+    this.#resize(sizeBytes);
+    for (const [name, write] of writes) this.#store(name, write);
+  }
+
   /** `isNew`: it is known already that the key has no value. Throws AlreadyExistsError when this transaction wrote one. */
   insert(key: Uint8Array, value: Uint8Array, userKey: Uint8Array, isNew: boolean): void {
     const before = this.get(key);
@@ -67,21 +85,38 @@ export class WriteBuffer {
 
   #set(write: BufferedWrite): void {
     const name = latin1(write.key);
-    const before = this.#writes.get(name);
+    this.#resize(this.#sizeBytes + this.#growth(name, write));
+    this.#store(name, write);
+  }
+
+  /** By how many bytes `write` grows the buffer. Throws TxnTooLargeError if the entry itself is too large. */
+  #growth(name: string, write: BufferedWrite): number {
     const entryBytes = write.key.length + (write.value?.length ?? 0);
     if (entryBytes > MAX_ENTRY_BYTES) {
       const text = `an entry of ${entryBytes} bytes; at most ${MAX_ENTRY_BYTES} fit`;
       throw new TxnTooLargeError(text, { entryBytes, limit: MAX_ENTRY_BYTES });
     }
-    const beforeBytes = before === undefined ? 0 : before.key.length + (before.value?.length ?? 0);
-    const sizeBytes = this.#sizeBytes + entryBytes - beforeBytes;
+    const before = this.#writes.get(name);
+    return entryBytes - (before === undefined ? 0 : before.key.length + (before.value?.length ?? 0));
+  }
+
+  #resize(sizeBytes: number): void {
     if (sizeBytes > this.#maxBytes) {
       const text = `a transaction of more than ${this.#maxBytes} bytes`;
       throw new TxnTooLargeError(text, { sizeBytes, limit: this.#maxBytes });
     }
     this.#sizeBytes = sizeBytes;
+  }
+
+  #store(name: string, write: BufferedWrite): void {
+    const { size } = this.#writes;
     this.#writes.set(name, write);
-    if (before === undefined) this.#unsorted.push(name);
+    if (this.#writes.size > size) this.#unsorted.push(name);
+  }
+
+  /** The current writes in `range`, in key order. Later writes do not change the result. */
+  within(range: StoreRange): BufferedWrite[] {
+    return this.#writes.size === 0 ? [] : this.#slice(range).map((name) => this.#writes.get(name) as BufferedWrite);
   }
 
   /** Whether anything in the range was written. */
@@ -108,7 +143,7 @@ export class WriteBuffer {
         const own = written[next] as string;
         if (name !== undefined && (reverse ? own < name : own > name)) return;
         const { key, value } = this.#writes.get(own) as BufferedWrite;
-        if (value !== undefined) merged.push({ key: userKey(key), value });
+        if (value !== undefined) merged.push({ key: detached(userKey(key)), value: detached(value) });
       }
     };
     for (const pair of pairs) {

@@ -1,0 +1,16 @@
+/** Copies of structured arguments that the client reads after a method has returned. */
+// biome-ignore-all lint/style/noRestrictedGlobals: a Date is an argument here, not the clock
+import { copyBytes } from '@tessera/base';
+
+/** Copies arrays, plain objects, bytes and dates recursively. Any other value is returned as it is. */
+export function copyArgument(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(copyArgument);
+  if (value instanceof Uint8Array) return copyBytes(value);
+  if (value instanceof Date) return new Date(value);
+  if (!isPlain(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, copyArgument(member)]));
+}
+
+export function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+}
