@@ -8,6 +8,7 @@ import { Checkers } from './checkers.ts';
 import { FEED_MUTANTS } from './feed-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { alterSome, completeAnyhow, holdGathered, leaseOf, onPeers, writeApart } from './mutant-tools.ts';
+import { TABLE_MUTANTS } from './tables/table-mutants.ts';
 import { TXN_MUTANTS } from './txn/txn-mutants.ts';
 
 export const MUTANTS: readonly Mutant[] = [
@@ -257,4 +258,5 @@ export const MUTANTS: readonly Mutant[] = [
   },
   ...TXN_MUTANTS,
   ...FEED_MUTANTS,
+  ...TABLE_MUTANTS,
 ];

@@ -85,7 +85,7 @@ export class ProductCluster extends Simulation<ProductStore> {
     const leaders = new LeaderChecks(this.trace, (failure) => this.fail(failure));
     this.pds = pdMachines(scenario.pds).map((id) => {
       const changes = {
-        'replication.max-replicas': REPLICAS,
+        'replication.max-replicas': replicasOf(scenario),
         'schedule.patrol-region-interval': 10,
         'schedule.max-store-down-time': 600_000,
         ...(scenario.merges ? { 'schedule.merge-schedule-limit': 8, 'schedule.split-merge-interval': 1000 } : {}),
@@ -295,7 +295,7 @@ export class ProductCluster extends Simulation<ProductStore> {
     );
     checkCover(regions);
     for (const region of regions) {
-      if (isJoint(region) || region.peers.length !== REPLICAS) {
+      if (isJoint(region) || region.peers.length !== replicasOf(this.scenario)) {
         return `region ${region.id} has ${region.peers.length} peers`;
       }
     }
@@ -316,6 +316,10 @@ export class ProductCluster extends Simulation<ProductStore> {
   protected override describeMore(): object {
     return this.#fleet === undefined ? this.#counts : { ...this.#counts, deaths: this.#fleet.deaths };
   }
+}
+
+function replicasOf({ stores }: Scenario): number {
+  return Math.min(REPLICAS, stores[0]);
 }
 
 /** Machines besides the stores' that can be cut off. */

@@ -15,6 +15,7 @@ export type LoadName =
   | 'modes'
   | 'feeds'
   | 'logs'
+  | 'tables'
   /** Copies of raw pairs that watches keep fresh: no transactions. */
   | 'caches'
   /** What the members of PD answer, each asked by itself: no transactions. */

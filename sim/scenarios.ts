@@ -2,6 +2,7 @@
 import { MERGE_SCENARIOS } from './merge-scenarios.ts';
 import { PD_SCENARIOS } from './pd/pd-scenarios.ts';
 import { BASE, LAGGING, type Scenario, STALLS, SWAPPING, TXN } from './scenario.ts';
+import { TABLE_SCENARIOS } from './tables/table-scenarios.ts';
 
 export const SCENARIOS = {
   mix: {
@@ -255,6 +256,7 @@ export const SCENARIOS = {
     orderEveryMs: 400,
     callEveryMs: 10,
   },
+  ...TABLE_SCENARIOS,
   modes: { ...TXN, load: 'modes', about: 'one history of transactions through every way to run them' },
   versions: {
     ...BASE,

@@ -3,6 +3,7 @@ import { must } from '@tessera/base';
 import type { StoreConfig } from '@tessera/store';
 import type { LoadName } from '../scenario.ts';
 import type { SharedPlace } from '../shared-place.ts';
+import { Tables } from '../tables/tables.ts';
 import { Bank } from './bank.ts';
 import { Collector } from './collector.ts';
 import { Counters } from './counters.ts';
@@ -44,6 +45,8 @@ export function createLoad(name: LoadName, { fleet, calm, config, seed, place }:
       return new Logs(options, must(place, 'a log backup has a place'));
     case 'ledger':
       return new Ledger(options);
+    case 'tables':
+      return new Tables(options, seed);
     case 'modes':
       return new Modes(options, seed);
     default:

@@ -1,0 +1,149 @@
+/** Random calls on a table, and how a client executes them. */
+import type { Prng } from '@tessera/base';
+import { ClientError, type Columns, DuplicateRowError, InvalidArgumentError, type Table } from '@tessera/client';
+import { CORRUPTED, lend, overwrite, type PlainRow, type Schema } from './schema.ts';
+
+export type AnyTable = Table<Columns, string>;
+export type Key = readonly unknown[];
+
+export type Write =
+  | { readonly kind: 'insert' | 'upsert'; readonly rows: readonly PlainRow[] }
+  | { readonly kind: 'update'; readonly key: Key; readonly changes: PlainRow }
+  | { readonly kind: 'delete'; readonly key: Key };
+
+export interface Select {
+  readonly kind: 'select';
+  readonly where: PlainRow;
+  /** A total order, or empty for any order. */
+  readonly order: readonly (readonly [column: string, direction: 'ascending' | 'descending'])[];
+  readonly limit: number | undefined;
+}
+
+export type Read =
+  | Select
+  | { readonly kind: 'count'; readonly where: PlainRow }
+  | { readonly kind: 'get'; readonly key: Key };
+export type Call = Write | Read;
+
+export type Outcome =
+  | { readonly kind: 'returned'; readonly value: unknown }
+  | { readonly kind: 'duplicate'; readonly columns: readonly string[] }
+  /** A timeout, a lock or the network: the call must have had no effect. */
+  | { readonly kind: 'failed' };
+
+export function isWrite(call: Call): call is Write {
+  return call.kind !== 'select' && call.kind !== 'count' && call.kind !== 'get';
+}
+
+export class CallGenerator {
+  readonly #prng: Prng;
+  readonly #schema: Schema;
+  readonly #columns: readonly string[];
+  /** Most calls of one transaction use this key, so that they interfere with each other. */
+  readonly #hotKey: Key;
+
+  constructor(prng: Prng, schema: Schema, version: number) {
+    this.#prng = prng;
+    this.#schema = schema;
+    this.#columns = schema.columns(version);
+    this.#hotKey = prng.pick(schema.keys);
+  }
+
+  write(): Write {
+    const prng = this.#prng;
+    const kind = prng.pick(['insert', 'insert', 'upsert', 'upsert', 'update', 'update', 'update', 'delete'] as const);
+    if (kind === 'delete') return { kind, key: this.#key() };
+    if (kind !== 'update') return { kind, rows: Array.from({ length: prng.pick([1, 1, 2, 3]) }, () => this.#row()) };
+    const names = this.#columns.filter((name) => !this.#schema.primaryKey.includes(name) && prng.chance(0.3));
+    const changes = names.map((name) => [name, prng.chance(0.2) ? undefined : this.#valueOrNull(name)]);
+    return { kind, key: this.#key(), changes: Object.fromEntries(changes) };
+  }
+
+  read(): Read {
+    const prng = this.#prng;
+    if (prng.chance(0.15)) return { kind: 'get', key: this.#key() };
+    const where = this.#condition(2);
+    if (prng.chance(0.25)) return { kind: 'count', where };
+    if (prng.chance(0.6)) return { kind: 'select', where, order: [], limit: undefined };
+    const direction = prng.pick(['ascending', 'descending'] as const);
+    const names = new Set([...(prng.chance(0.5) ? [prng.pick(this.#columns)] : []), ...this.#schema.primaryKey]);
+    const order = [...names].map((name) => [name, direction] as const);
+    return { kind: 'select', where, order, limit: prng.chance(0.3) ? undefined : prng.pick([1, 3]) };
+  }
+
+  #key(): Key {
+    return this.#prng.chance(0.4) ? this.#hotKey : this.#prng.pick(this.#schema.keys);
+  }
+
+  #value(column: string): unknown {
+    return this.#prng.pick(this.#schema.kind(column).values);
+  }
+
+  #valueOrNull(column: string): unknown {
+    const nullChance = column === 'u' || column === 'v' ? 0.6 : 0.2;
+    return this.#schema.isNullable(column) && this.#prng.chance(nullChance) ? null : this.#value(column);
+  }
+
+  #row(): PlainRow {
+    const key = this.#key();
+    const entries = this.#columns.map((name, i) => [name, i < key.length ? key[i] : this.#valueOrNull(name)]);
+    return Object.fromEntries(entries.filter(([, value]) => value !== null || this.#prng.chance(0.5)));
+  }
+
+  #condition(depth: number): PlainRow {
+    const prng = this.#prng;
+    if (depth > 0 && prng.chance(0.2)) {
+      const connective = prng.pick(['and', 'or', 'not']);
+      const parts = [this.#condition(depth - 1), this.#condition(depth - 1)];
+      return { [connective]: connective === 'not' ? parts[0] : parts };
+    }
+    const queried = this.#columns.filter((name) => name !== CORRUPTED.column);
+    const names = Array.from({ length: prng.pick([0, 1, 1, 1, 1, 2]) }, () => prng.pick(queried));
+    return Object.fromEntries(names.map((name) => [name, this.#test(name)]));
+  }
+
+  #test(column: string): unknown {
+    const prng = this.#prng;
+    const operator = prng.pick(['value', '=', '<>', '<', '<=', '<=', '>', '>=', '>=', 'between', 'in', 'like']);
+    if (operator === 'value') return prng.chance(0.1) ? null : this.#value(column);
+    if (operator === 'between') return { between: [this.#value(column), this.#value(column)] };
+    if (operator === 'in') return { in: Array.from({ length: prng.int(0, 5) }, () => this.#value(column)) };
+    if (operator !== 'like') return { [operator]: this.#value(column) };
+    if (this.#schema.kind(column).type !== 'text') return { '<>': null };
+    return { like: prng.pick(['%', '', 'a%', 'a_', 'a\\%', 'abcdefgh%', '_', '\u{10ffff}%', '%i']) };
+  }
+}
+
+/** Starts the call, and overwrites its arguments before it has finished. */
+export async function execute(table: AnyTable, call: Call): Promise<Outcome> {
+  const lent = lend(call);
+  const result = start(table, lent);
+  overwrite(lent);
+  try {
+    return { kind: 'returned', value: await result };
+  } catch (error) {
+    if (error instanceof DuplicateRowError) return { kind: 'duplicate', columns: Object.keys(error.values) };
+    if (error instanceof ClientError && !(error instanceof InvalidArgumentError)) return { kind: 'failed' };
+    throw error;
+  }
+}
+
+function start(table: AnyTable, call: Call): Promise<unknown> {
+  switch (call.kind) {
+    case 'insert':
+    case 'upsert':
+      return table[call.kind](call.rows as never);
+    case 'update':
+      return table.update(call.key as never, call.changes as never);
+    case 'delete':
+    case 'get':
+      return table[call.kind](call.key as never);
+    case 'count':
+      return table.where(call.where as never).count();
+    case 'select': {
+      let query = table.where(call.where as never);
+      for (const [column, direction] of call.order) query = query.orderBy(column, direction);
+      return (call.limit === undefined ? query : query.limit(call.limit)).all();
+    }
+  }
+}

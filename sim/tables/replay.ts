@@ -1,0 +1,129 @@
+/**
+ * Replays the transactions of a run in SQLite and compares every result.
+ *
+ * The first pass applies the writes of committed transactions in commit timestamp order. A write must have the same
+ * result there as the client reported, because conflict detection or locks protect what it read. The second pass
+ * executes each transaction at its start timestamp, where reads must see the snapshot plus the transaction's own
+ * writes. Calls that overlap must behave as if they had run one after the other, in the order in which they were made.
+ */
+import { toHex } from '@tessera/base';
+import { CheckFailure } from '../check-failure.ts';
+import { type Call, isWrite, type Outcome, type Read, type Write } from './calls.ts';
+import type { PlainRow, Schema } from './schema.ts';
+import { type RowImage, SqliteTable } from './sqlite-table.ts';
+
+export interface Step {
+  readonly call: Call;
+  /** Undefined if the client died before the call ended. */
+  outcome?: Outcome;
+}
+
+export interface TableTxn {
+  readonly startTs: bigint;
+  readonly isPessimistic: boolean;
+  /** The version of the definition that the client used. */
+  readonly version: number;
+  readonly steps: Step[];
+  /** Undefined if it did not commit. */
+  commitTs?: bigint | undefined;
+}
+
+/** `uniqueSinceTs`: from this timestamp on, the unique index on `v` is known to be complete. */
+export function replay(schema: Schema, txns: readonly TableTxn[], uniqueSinceTs: bigint): void {
+  const committed = txns.filter(({ commitTs }) => commitTs !== undefined);
+  committed.sort((a, b) => Number((a.commitTs as bigint) - (b.commitTs as bigint)));
+  const images = replayCommits(schema, committed, uniqueSinceTs);
+  using table = new SqliteTable(schema);
+  let next = 0;
+  for (const txn of txns.toSorted((a, b) => Number(a.startTs - b.startTs))) {
+    for (; (committed[next]?.commitTs ?? txn.startTs + 1n) <= txn.startTs; next++) {
+      for (const step of committed[next]?.steps ?? []) table.apply(images.get(step) ?? []);
+    }
+    if (txn.startTs >= uniqueSinceTs && table.hasDuplicates('v')) fail(txn, 'the unique index byV has duplicates');
+    table.tentatively(() => replayAtStart(table, schema.columns(txn.version), txn, images));
+  }
+}
+
+function replayCommits(
+  schema: Schema,
+  committed: readonly TableTxn[],
+  uniqueSinceTs: bigint,
+): Map<Step, readonly RowImage[]> {
+  using table = new SqliteTable(schema);
+  const images = new Map<Step, readonly RowImage[]>();
+  for (const txn of committed) {
+    for (const step of txn.steps) {
+      const { call, outcome } = step;
+      if (!isWrite(call) || outcome === undefined || outcome.kind === 'failed') continue;
+      // An optimistic transaction found the duplicate in its snapshot, which the second pass checks.
+      if (outcome.kind === 'duplicate' && !txn.isPessimistic) continue;
+      images.set(step, checkWrite(table, schema.columns(txn.version), txn, call, outcome));
+    }
+    if ((txn.commitTs as bigint) >= uniqueSinceTs && table.hasDuplicates('v')) {
+      fail(txn, 'it committed a duplicate in the unique index byV');
+    }
+  }
+  return images;
+}
+
+function replayAtStart(
+  table: SqliteTable,
+  columns: readonly string[],
+  txn: TableTxn,
+  images: ReadonlyMap<Step, readonly RowImage[]>,
+): void {
+  for (const step of txn.steps) {
+    const { call, outcome } = step;
+    if (outcome === undefined) return;
+    if (outcome.kind === 'failed') continue;
+    if (!isWrite(call)) checkRead(table, columns, txn, call, outcome);
+    else if (!txn.isPessimistic) checkWrite(table, columns, txn, call, outcome);
+    // A pessimistic write changes the newest version of a row, which is known only if the transaction committed.
+    else if (txn.commitTs === undefined) return;
+    else table.apply(images.get(step) ?? []);
+  }
+}
+
+/** Applies the write if it succeeded, and returns the rows that it changed. */
+function checkWrite(
+  table: SqliteTable,
+  columns: readonly string[],
+  txn: TableTxn,
+  write: Write,
+  outcome: Exclude<Outcome, { kind: 'failed' }>,
+): readonly RowImage[] {
+  const { value, images, violations } = table.evaluate(write, columns);
+  if (outcome.kind === 'duplicate') {
+    if (violations.has(outcome.columns[0] as string)) return [];
+    fail(txn, `${show(write)} was rejected as a duplicate in ${outcome.columns}, but SQLite has none`);
+  }
+  if (violations.has('id') || violations.has('u')) fail(txn, `${show(write)} wrote a duplicate in ${[...violations]}`);
+  if (outcome.value !== value) fail(txn, `${show(write)} returned ${outcome.value}`);
+  table.apply(images);
+  return images;
+}
+
+function checkRead(table: SqliteTable, columns: readonly string[], txn: TableTxn, read: Read, outcome: Outcome): void {
+  const value = outcome.kind === 'returned' ? outcome.value : undefined;
+  const describe = (result: number | readonly object[]): string => {
+    if (typeof result === 'number') return String(result);
+    const rows = result.map(show);
+    return `[${read.kind === 'select' && read.order.length === 0 ? rows.sort() : rows}]`;
+  };
+  const rows = (read.kind === 'get' ? [value].filter((row) => row !== undefined) : value) as PlainRow[] | number;
+  const actual = describe(typeof rows === 'number' ? rows : rows.map((row) => table.toSql(row, columns)));
+  const expected = describe(table.read(read, columns));
+  if (actual !== expected) fail(txn, `${show(read)} returned\n  ${actual}\nbut SQLite returns\n  ${expected}`);
+}
+
+function fail({ startTs, isPessimistic, version }: TableTxn, text: string): never {
+  const mode = isPessimistic ? 'pessimistic' : 'optimistic';
+  throw new CheckFailure('tables', `${mode} transaction ${startTs} with definition ${version}: ${text}`);
+}
+
+export function show(value: unknown): string {
+  return JSON.stringify(value, (_, member: unknown) => {
+    if (member instanceof Uint8Array) return `0x${toHex(member)}`;
+    return typeof member === 'bigint' || member === undefined ? String(member) : member;
+  });
+}
