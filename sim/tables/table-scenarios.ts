@@ -21,5 +21,9 @@ export const TABLE_SCENARIOS = {
     loss: [0],
     memtableKib: [128, 512],
   },
-  'tables-cluster': { ...TABLES, about: 'tables on three stores, with partitions and leader changes, compared with SQLite', stores: [3, 3] },
+  'tables-cluster': {
+    ...TABLES,
+    about: 'tables on three stores, with partitions and leader changes, compared with SQLite',
+    stores: [3, 3],
+  },
 } as const satisfies Record<string, Scenario>;

@@ -90,4 +90,3 @@ function testOf(column: Column, operator: Operator, value: unknown): Term {
   });
   return { kind: 'test', column, operator, values };
 }
-

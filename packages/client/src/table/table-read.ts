@@ -46,10 +46,7 @@ export async function* readTable(
   }
 }
 
-async function* rangesToRead(
-  source: RowSource,
-  { index, ranges }: Access,
-): AsyncGenerator<readonly StoreRange[]> {
+async function* rangesToRead(source: RowSource, { index, ranges }: Access): AsyncGenerator<readonly StoreRange[]> {
   if (index === undefined) {
     yield ranges;
     return;
