@@ -159,7 +159,7 @@ export class Tables extends TxnLoad {
   /** Deletes a current entry of one index, and restores an earlier one that may be stale or dangling by now. */
   async #corrupt(prng: Prng, client: Client): Promise<void> {
     await using txn = await client.begin();
-    const entries = await Array.fromAsync(txn.scan(rangeOfPrefix(indexPrefix(TABLE_ID, CORRUPTED.id))));
+    const entries = await collect(txn.scan(rangeOfPrefix(indexPrefix(TABLE_ID, CORRUPTED.id))));
     if (entries.length > 0) await txn.delete(prng.pick(entries).key);
     const old = this.#oldEntries.length > 0 ? prng.pick(this.#oldEntries) : undefined;
     if (old !== undefined) await txn.put(old.key, old.value);
@@ -169,7 +169,7 @@ export class Tables extends TxnLoad {
 
   /** Splits a region at a row or an index entry. */
   async #split(prng: Prng, client: Client): Promise<void> {
-    const pairs = await Array.fromAsync((await client.snapshot()).scan({ start: 't', end: 'u', keyOnly: true }));
+    const pairs = await collect((await client.snapshot()).scan({ start: 't', end: 'u', keyOnly: true }));
     const splitKeys = [encodeBytes(prng.pick(pairs).key)];
     client.pd.call(pdpb.PD.SplitRegions, { splitKeys, retryLimit: 1 }).catch(() => {});
   }
@@ -224,6 +224,12 @@ export class Tables extends TxnLoad {
     if (this.#failure !== undefined) throw new CheckFailure('tables', this.#failure);
     super.judge();
   }
+}
+
+async function collect(scan: AsyncIterable<KvPair>): Promise<KvPair[]> {
+  const pairs: KvPair[] = [];
+  for await (const pair of scan) pairs.push(pair);
+  return pairs;
 }
 
 function markerOf({ startTs }: TableTxn): string {

@@ -14,7 +14,9 @@ function reusing<T>(use: (buffer: (text: string) => Uint8Array) => T): T {
 }
 
 async function shown(pairs: AsyncIterable<KvPair> | Iterable<KvPair>): Promise<string> {
-  return (await Array.fromAsync(pairs, ({ key, value }) => `${fromUtf8(key)}=${fromUtf8(value)}`)).join(' ');
+  const texts: string[] = [];
+  for await (const { key, value } of pairs) texts.push(`${fromUtf8(key)}=${fromUtf8(value)}`);
+  return texts.join(' ');
 }
 
 test('raw API: every call copies its keys and values', async () => {

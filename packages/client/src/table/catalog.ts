@@ -49,8 +49,11 @@ export async function readStored(
 /** The names of all tables, in order. */
 export async function tableNames(client: TableClient): Promise<string[]> {
   const snapshot = await client.snapshot();
-  const stored = await Array.fromAsync(snapshot.scan(rangeOfPrefix(keyOf(''))));
-  return stored.map(({ value }) => (JSON.parse(fromUtf8(value)) as StoredTable).name);
+  const names: string[] = [];
+  for await (const { value } of snapshot.scan(rangeOfPrefix(keyOf('')))) {
+    names.push((JSON.parse(fromUtf8(value)) as StoredTable).name);
+  }
+  return names;
 }
 
 /** Removes the definition and returns it. The rows remain, but no client can find them. */

@@ -46,7 +46,8 @@ export interface Batch {
 export async function* batchesOf(client: TableClient, { start, end }: StoreRange): AsyncGenerator<Batch> {
   for (let limit = FIRST_BATCH_KEYS; ; limit = Math.min(2 * limit, BATCH_KEYS_MAX)) {
     const snapshot = await client.snapshot();
-    const pairs = await Array.fromAsync(snapshot.scan({ start, end, limit }));
+    const pairs: KvPair[] = [];
+    for await (const pair of snapshot.scan({ start, end, limit })) pairs.push(pair);
     if (pairs.length > 0) yield { snapshot, pairs };
     if (pairs.length < limit) return;
     start = concatBytes((pairs.at(-1) as KvPair).key, Uint8Array.of(0));
