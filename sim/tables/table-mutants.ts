@@ -1,7 +1,5 @@
 /** Deliberate bugs in tables, which the comparison with SQLite must detect. See `mutants.ts`. */
-import { Layout } from '../../packages/client/src/table/layout.ts';
-import { LiveTable } from '../../packages/client/src/table/live-table.ts';
-import { Transaction } from '../../packages/client/src/txn/transaction.ts';
+import { Layout, LiveTable, Transaction } from '@tessera/client/testing/tables';
 import type { Mutant } from '../mutant.ts';
 
 /** Replaces a method, and returns a function that restores it. */

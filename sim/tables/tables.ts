@@ -5,14 +5,11 @@
  */
 import { Prng } from '@tessera/base';
 import { type Client, DuplicateRowError, type KvPair } from '@tessera/client';
+import { indexPrefix, rangeOfPrefix } from '@tessera/client/testing/tables';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
 import { loadPushDown } from '@tessera/store';
-// These modules would otherwise be loaded on first use, at a virtual time that differs from run to run.
-import '../../packages/client/src/table/local-plan.ts';
-import '../../packages/client/src/table/table.ts';
-import { indexPrefix, rangeOfPrefix } from '../../packages/client/src/table/table-keys.ts';
 import { CheckFailure } from '../check-failure.ts';
 import type { Session } from '../txn/fleet.ts';
 import type { MvccDump } from '../txn/mvcc-dump.ts';
