@@ -1,6 +1,7 @@
 /**
- * Loads many pairs by tables: sorted and made into tables here, once, brought to all members of a region (`ImportSST/Upload`), ingested by region.
- * Costs a fraction of puts. Others must not write the same keys meanwhile: a load asks for no locks.
+ * Bulk-loads key-value pairs by SST ingestion, at a fraction of the cost of puts. The pairs are sorted and encoded as SST
+ * files once, uploaded to every replica of a region, and ingested. A load takes no locks, so no other client may write the
+ * same keys at the same time.
  */
 import { compareBytes, latin1, PieceMemory } from '@tessera/base';
 import type { Client } from '@tessera/client';
@@ -9,28 +10,28 @@ import type { ClientStream, GrpcClient } from '@tessera/grpc';
 import { ImportSST, type SSTMeta } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
-import { BulkError } from './bulk-error.ts';
+import { BackupError } from './bulk-error.ts';
 import { type FinishedTable, type Pair, type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-tables.ts';
-import { rawApiOf } from './raw-api.ts';
+import { readRawApi } from './raw-api.ts';
 import { metaOf, TableLoader } from './table-loader.ts';
 
 export type { Pair };
 
-/** With its head a message fits one frame of HTTP/2: longer ones are copied while they are put together at the other end. */
+/** A message of this size fits in one HTTP/2 frame with its header. The store would have to reassemble a longer one. */
 const MESSAGE_BYTES = 16 * 1024 - 64;
-/** A timestamp counts milliseconds above these bits. */
+/** The physical part of a timestamp, in milliseconds, is stored above this many bits. */
 const LOGICAL_BITS = 18n;
 const API_VERSIONS: Readonly<Record<RawApi, number>> = { V1: 0, V1ttl: 1, V2: 2 };
 
 export interface LoadOptions {
   readonly raw?: boolean | undefined;
   readonly ttlSeconds?: number | undefined;
-  /** For so long members of a region that are away are waited for: all of them need the tables. Default: three minutes. */
+  /** How long to wait for an unavailable replica, because every replica needs the files. The default is three minutes. */
   readonly patienceMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Keep one for a whole load: it keeps its connections. */
+/** Use one loader for a whole import, because it reuses its connections. */
 export class PairLoader {
   readonly #cluster: BulkCluster;
   readonly #options: LoadOptions;
@@ -45,7 +46,7 @@ export class PairLoader {
     this.#loader = new TableLoader(this.#cluster, options.raw === true);
   }
 
-  /** In any order; of pairs with the same key the last one counts. They can be read when it resolves. One call at a time. */
+  /** Loads pairs in any order. The last pair of a key wins. Calls must not overlap. */
   async load(pairs: readonly Pair[]): Promise<void> {
     const { client } = this.#cluster;
     const isRaw = this.#options.raw === true;
@@ -56,12 +57,12 @@ export class PairLoader {
       : own;
     const [first, last] = [sorted[0], sorted.at(-1)];
     if (first === undefined || last === undefined) return;
-    const form = await this.#form((own[0] as Pair).key);
+    const form = await this.#form();
     const range = { startKey: first.key, endKey: Buffer.concat([last.key, Buffer.alloc(1)]) };
     const prepare = async (region: Region, uuid: Uint8Array): Promise<readonly BuiltTable[]> =>
       await this.#build(region, uuid, sorted, form);
     const bring = async (store: GrpcClient, built: readonly BuiltTable[]): Promise<readonly SSTMeta[]> => {
-      // The store looks through one while it gets the next.
+      // The store validates one file while it receives the next.
       let last: Promise<void> = Promise.resolve();
       for (const table of built) {
         const { ended } = await upload(store, table);
@@ -74,19 +75,20 @@ export class PairLoader {
     await this.#loader.load(range, { prepare, bring }, this.#options.signal);
   }
 
-  async #form(someKey: Uint8Array): Promise<PairForm> {
+  async #form(): Promise<PairForm> {
     const { client } = this.#cluster;
     const { raw = false, ttlSeconds = 0 } = this.#options;
     const ts = await client.pd.getTimestamp();
     if (!raw) return { kind: 'txn', commitTs: ts };
-    this.#api ??= await rawApiOf(client, someKey);
-    if (ttlSeconds > 0 && this.#api === 'V1') throw new BulkError('Backup:Refused', 'ttl is not enabled');
-    // The same on all members, whatever their clocks say.
+    this.#api ??= await readRawApi(this.#cluster);
+    if (ttlSeconds > 0 && this.#api === 'V1')
+      throw new BackupError('Backup:Refused', 'ttl is not enabled: the stores run without storage.enable-ttl');
+    // The expiry is based on PD's time, so it does not depend on the clock of any store.
     const expirySeconds = ttlSeconds === 0 ? 0 : Math.floor(Number(ts >> LOGICAL_BITS) / 1000) + ttlSeconds;
     return { kind: 'raw', api: this.#api, ts, expirySeconds };
   }
 
-  /** The part of `sorted` in the region. */
+  /** Builds the SST files for the part of `sorted` that belongs to the region. */
   async #build(region: Region, uuid: Uint8Array, sorted: readonly Pair[], form: PairForm): Promise<BuiltTable[]> {
     const isRaw = form.kind === 'raw';
     const { world } = this.#cluster.client;
@@ -115,10 +117,10 @@ interface BuiltTable extends Pick<FinishedTable, 'pieces'> {
   readonly meta: SSTMeta;
 }
 
-/** One table to one store, as fast as the store takes it: resolves when all of it is on its way, `ended` when the store has it on disk. */
+/** Uploads one file, with backpressure. Resolves when it has been sent; `ended` resolves when the store has synced it. */
 async function upload(store: GrpcClient, { meta, pieces }: BuiltTable): Promise<{ readonly ended: Promise<void> }> {
   const { promise: ended, resolve, reject } = Promise.withResolvers<void>();
-  // It may fail before anybody waits for it.
+  // The upload may fail before the caller awaits `ended`.
   ended.catch(() => {});
   let wake = (): void => {};
   const stream: ClientStream<object> = store.stream(ImportSST.Upload, {
@@ -145,10 +147,10 @@ async function upload(store: GrpcClient, { meta, pieces }: BuiltTable): Promise<
   return { ended };
 }
 
-/** Ascending, each key once. */
+/** Sorts the pairs by key, and keeps only the last pair of each key. */
 function sortedPairs(pairs: readonly Pair[]): readonly Pair[] {
   if (isAscending(pairs)) return pairs;
-  // Strings of single bytes compare several times as quickly as arrays of them.
+  // Latin-1 strings compare several times faster than byte arrays.
   const indexed = pairs.map((pair, index) => ({ pair, index, text: latin1(pair.key) }));
   indexed.sort((a, b) => (a.text < b.text ? -1 : a.text > b.text ? 1 : a.index - b.index));
   const sorted: Pair[] = [];
@@ -161,7 +163,7 @@ function sortedPairs(pairs: readonly Pair[]): readonly Pair[] {
   return sorted;
 }
 
-/** As exports are. */
+/** An export is sorted already, so this check usually saves the sort. */
 function isAscending(pairs: readonly Pair[]): boolean {
   for (let i = 1; i < pairs.length; i++) {
     if (compareBytes((pairs[i - 1] as Pair).key, (pairs[i] as Pair).key) >= 0) return false;

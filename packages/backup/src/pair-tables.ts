@@ -1,6 +1,7 @@
 /**
- * Sorted pairs as the tables of one region, in the form in which stores keep them: transactional pairs as records in the write family with their
- * long values in the default family, raw pairs by the API of the stores. Built once, here, for all members of the region; RocksDB takes them too.
+ * Encodes sorted key-value pairs as the SST files of one region. A transactional pair becomes a record in the write CF,
+ * with a long value in the default CF. A raw pair is encoded for the stores' API version. The files are built once for all
+ * replicas, in a format that RocksDB can ingest too.
  */
 import { crc32, EMPTY_BYTES, keepCompiled, type PieceMemory } from '@tessera/base';
 import {
@@ -14,7 +15,7 @@ import {
 import { CF, type ColumnFamily, TableBuilder } from '@tessera/engine';
 import type { Tasks } from '@tessera/env';
 
-/** As the engine's own deep tables, but not packed: compactions do that, on threads of their own. */
+/** The settings of the engine's lower levels, without compression. Compactions compress the data later, in the background. */
 const TABLE = {
   blockBytes: 16 * 1024,
   restartInterval: 16,
@@ -24,15 +25,15 @@ const TABLE = {
   sampleEveryBytes: Number.MAX_SAFE_INTEGER,
 } as const;
 /**
- * A table ends when it has so much: stores check one of this size in memory, without reading it again, and their own compactions make
- * tables of it, too.
+ * The target size of a file. A store validates a file of this size in memory, and its compactions produce files of the
+ * same size.
  */
 const TABLE_BYTES = 8 * 1024 * 1024;
-/** Pieces in which tables travel, and between which others run: a fraction of a millisecond. */
+/** Files are built in chunks of this size, which take a fraction of a millisecond. The event loop runs between them. */
 const PIECE_BYTES = 256 * 1024;
-/** A piece ends with a whole block. */
+/** A chunk ends at a block boundary, so it can exceed its target size. */
 export const PIECE_BYTES_MAX: number = PIECE_BYTES + 64 * 1024;
-/** Longer values go to the default family. */
+/** Longer values are stored in the default CF. */
 const SHORT_VALUE_BYTES = 255;
 const TIMESTAMP_BYTES = 8;
 const DATA_PREFIX = 0x7a;
@@ -51,7 +52,7 @@ export interface FinishedTable {
   readonly pairBytes: number;
 }
 
-/** The tables of a family, one after the other. */
+/** The consecutive SST files of one column family. */
 class FamilyTables {
   readonly #cf: ColumnFamily;
   readonly #cfName: string;
@@ -118,7 +119,7 @@ class GrowingTable {
     this.isFull = this.#builder.sizeBytes >= TABLE_BYTES;
   }
 
-  /** Undefined: it has no rows. */
+  /** Returns undefined if the file would be empty. */
   finish(): FinishedTable | undefined {
     if (this.#builder.empty) {
       this.#memory.free([this.#builder.take(EMPTY_BYTES)]);
@@ -127,13 +128,12 @@ class GrowingTable {
     this.#builder.finish();
     this.#cut(EMPTY_BYTES);
     return {
-      ...{
-        cfName: this.#cfName,
-        pieces: this.#pieces.splice(0),
-        crc32: this.#crc32,
-        sizeBytes: this.#builder.sizeBytes,
-      },
-      ...{ pairs: this.#pairs, pairBytes: this.#pairBytes },
+      cfName: this.#cfName,
+      pieces: this.#pieces.splice(0),
+      crc32: this.#crc32,
+      sizeBytes: this.#builder.sizeBytes,
+      pairs: this.#pairs,
+      pairBytes: this.#pairBytes,
     };
   }
 }
@@ -145,10 +145,10 @@ interface RawForm {
   readonly expirySeconds: number;
 }
 
-/** What the stores want of pairs. */
+/** How the stores encode key-value pairs. */
 export type PairForm = { readonly kind: 'txn'; readonly commitTs: bigint } | RawForm;
 
-/** `sorted[from, to)`, each key once, as the stores know them. */
+/** Encodes `sorted[from, to)`, whose keys must be unique and include the keyspace prefix. */
 export async function tablesOf(
   sorted: readonly Pair[],
   from: number,
@@ -171,7 +171,7 @@ export async function tablesOf(
   return finished;
 }
 
-/** HOT: a data key, written anew for each row: the builder reads quickly from a buffer that it knows. */
+/** HOT: a data key in a reused buffer. The builder reads faster from a buffer that it has seen before. */
 class RowKey {
   bytes = new Uint8Array(1024).fill(DATA_PREFIX, 0, 1);
   length = 0;

@@ -1,31 +1,90 @@
-/** The stored format of raw values. In API V1 with `storage.enable-ttl`, each value ends with a hidden expiry time. */
-import { utf8 } from '@tessera/base';
+/**
+ * Determines how the stores encode raw values. In API V1 with `storage.enable-ttl`, every value ends with an expiry time
+ * that clients never see.
+ *
+ * The setting is read from a store's configuration. It must not be probed with RawGetKeyTTL, because a TiKV without TTL
+ * panics on that request.
+ */
+import { fromUtf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { RawApi } from '@tessera/codec';
+import { Debug, type GetStoreInfoResponse } from '@tessera/proto/debugpb';
+import type { Store } from '@tessera/proto/metapb';
+import { BulkCluster, Retry } from './bulk-cluster.ts';
 import { BackupError } from './bulk-error.ts';
 
-/** In the order of `kvrpcpb.APIVersion`. */
+/** Indexed by `kvrpcpb.APIVersion`. */
 const RAW_APIS: readonly RawApi[] = ['V1', 'V1ttl', 'V2'];
-const ANY_KEY = utf8('0');
+const TIMEOUT_MS = 5000;
 
-export async function rawApiOf(client: Client, someKey: Uint8Array = ANY_KEY): Promise<RawApi> {
-  if (client.world.apiVersion === 2) return 'V2';
+/** The part of the response to `GET /config` that is used here. */
+interface StoreConfig {
+  readonly server?: { readonly addr?: string; readonly 'advertise-addr'?: string };
+  readonly storage?: { readonly 'api-version'?: number; readonly 'enable-ttl'?: boolean };
+}
+
+export async function rawApiOf(client: Client): Promise<RawApi> {
+  const cluster = new BulkCluster(client);
+  return await readRawApi(cluster).finally(() => cluster.close());
+}
+
+/** Like {@link rawApiOf}, with the connections of an existing `cluster`. */
+export async function readRawApi(cluster: BulkCluster): Promise<RawApi> {
+  if (cluster.client.world.apiVersion === 2) return 'V2';
+  return await cluster.retrying('failed to read the storage.enable-ttl setting of the stores', async () => {
+    // A store that leads a region is running, and is not a TiFlash node.
+    const storeId = (await cluster.regionAt(new Uint8Array(0)))?.leader.storeId;
+    if (storeId === undefined) throw new Retry('PD knows no leader of the first region');
+    const { store } = await cluster.client.pd.getStore(storeId);
+    return (await fromConfig(cluster.client, store)) ?? (await fromStoreInfo(cluster, storeId));
+  });
+}
+
+/** Returns undefined if the store has no status port, or if that port is not reachable from here. */
+async function fromConfig({ world }: Client, store: Store): Promise<RawApi | undefined> {
+  if (store.statusAddress === '') return undefined;
+  const { tls } = world.credentials;
+  const url = `${tls === undefined ? 'http' : 'https'}://${store.statusAddress}/config?full=true`;
   try {
-    await client.raw.getTtl(someKey);
-    return 'V1ttl';
-  } catch (error) {
-    if (error instanceof Error && /ttl is not enabled/i.test(error.message)) return 'V1';
-    throw error;
+    const { body } = await world.env.network.request(url, { timeoutMs: TIMEOUT_MS, ...(tls && { tls }) });
+    const { server, storage }: StoreConfig = JSON.parse(fromUtf8(body));
+    // The default status address is a loopback address, at which another store may be listening on this machine.
+    if ((server?.['advertise-addr'] || server?.addr || store.address) !== store.address) return undefined;
+    if (storage?.['enable-ttl'] === undefined) return undefined;
+    if (storage['api-version'] === 2) return 'V2';
+    return storage['enable-ttl'] ? 'V1ttl' : 'V1';
+  } catch {
+    return undefined;
   }
 }
 
-/** Rejects if the formats differ, because the restored values would be read with bytes added or missing. */
+/** The second choice, because TiKV returns the version that is recorded in its data, not its configuration. */
+async function fromStoreInfo(cluster: BulkCluster, storeId: number): Promise<RawApi> {
+  try {
+    const store = await cluster.store(storeId);
+    const info: GetStoreInfoResponse = await store.unary(Debug.GetStoreInfo, {}, { timeoutMs: TIMEOUT_MS });
+    const api = RAW_APIS[info.apiVersion];
+    if (api === undefined || info.storeId !== storeId)
+      throw new Error(`store ${storeId} did not report its API version`);
+    return api;
+  } catch (error) {
+    cluster.doubt(storeId);
+    throw new Retry(error);
+  }
+}
+
+/** Rejects a raw backup whose values are encoded differently from the cluster's. They would gain or lose eight bytes. */
 export async function checkRawApi(client: Client, apiVersion: number): Promise<void> {
-  const [there, here] = [RAW_APIS[apiVersion], await rawApiOf(client)];
-  if (there === here) return;
-  const which =
-    there === 'V1ttl'
-      ? 'with storage.enable-ttl, and the cluster runs without it'
-      : 'without storage.enable-ttl, and the cluster runs with it';
-  throw new BackupError('Backup:Refused', `the backup was taken ${which}: use export and import to move these keys`);
+  const [source, target] = [RAW_APIS[apiVersion], await rawApiOf(client)];
+  if (source === target) return;
+  const difference =
+    source === 'V2' || target === 'V2'
+      ? `in API ${source}, and the cluster runs in API ${target}`
+      : source === 'V1ttl'
+        ? 'with storage.enable-ttl, and the cluster runs without it'
+        : 'without storage.enable-ttl, and the cluster runs with it';
+  throw new BackupError(
+    'Backup:Refused',
+    `the backup was taken ${difference}: copy the data with export and import instead`,
+  );
 }

@@ -73,3 +73,27 @@ test('loading tables: another leader ingests what all members have already', asy
 test('loading tables: a region that was split meanwhile gets tables of its own', async () => {
   assert.deepEqual(await callsOf([1, 2, 2], [5, 6, 6]), [...BROUGHT, 'ingest 1', ...BROUGHT, 'ingest 2']);
 });
+
+/** Loads a region whose store 3 fails with each of `failures` in turn, and returns the calls that were made. */
+async function callsWithFailures(failures: string[]): Promise<string> {
+  const { calls, cluster } = clusterOf([1, 1, 1], [5, 5, 5]);
+  const bring = async (store: GrpcClient): Promise<readonly object[]> => {
+    const { storeId } = store as unknown as { storeId: number };
+    calls.push(String(storeId));
+    if (storeId === 3 && failures.length > 0) throw new Retry(failures.shift());
+    return [{}];
+  };
+  const all = { startKey: new Uint8Array(0), endKey: new Uint8Array(0) };
+  await new TableLoader(cluster, true).load(all, { prepare: async () => calls.push('prepare'), bring });
+  return calls.join(' ');
+}
+
+test('loading tables: a retry sends the files only to the replicas that lack them', async () => {
+  assert.equal(await callsWithFailures(['unavailable', 'unavailable']), 'prepare 1 2 3 3 3 ingest 1');
+  const exists = 'File "x" exists, cannot create SST upload cache';
+  assert.equal(await callsWithFailures([exists]), 'prepare 1 2 3 prepare 1 2 3 ingest 1');
+});
+
+test('loading tables: a full store ends the load without a retry', async () => {
+  await assert.rejects(callsWithFailures(['DiskSpaceNotEnough']), /store 3 is out of disk space/);
+});

@@ -1,6 +1,6 @@
 /**
- * Brings tables to every member of a region and has its leader ingest them. What both a restore and a load of sorted pairs need; only where
- * the tables come from differs.
+ * Delivers SST files to every replica of a region and has its leader ingest them. A restore and a bulk load share this
+ * procedure, and differ only in where the files come from.
  */
 import type { GrpcClient } from '@tessera/grpc';
 import { ImportSST, type IngestResponse, SSTMeta, type SSTMetaInit, SwitchMode } from '@tessera/proto/import_sstpb';
@@ -8,20 +8,31 @@ import { SplitRegionRequest, type SplitRegionResponse } from '@tessera/proto/kvr
 import type { Region } from '@tessera/proto/metapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { type BulkCluster, type LedRegion, Retry, type UserRange } from './bulk-cluster.ts';
-import { BulkError } from './bulk-error.ts';
+import { BackupError } from './bulk-error.ts';
 
 const UUID_BYTES = 16;
-/** Import mode ends by itself after ten minutes. */
+/** Import mode is renewed at this interval, because it expires after ten minutes. */
 const MODE_MS = 180_000;
 const SPLIT_TIMEOUT_MS = 30_000;
 const MODE_TIMEOUT_MS = 10_000;
-/** Many tables at a busy store take seconds. A region that has lost most of its members never answers. */
+/** A large ingestion on a busy store takes seconds, and a region without a quorum never responds. */
 const INGEST_TIMEOUT_MS = 180_000;
 
+const NO_LEADER = 'PD knows no leader of a region';
+const NOT_INGESTED = 'failed to ingest SST files';
+const FILE_EXISTS = /exists, cannot create|FileExists/;
+
+/** The files that were prepared for one epoch of a region, and the stores that have received them. */
+interface Delivery<T> {
+  readonly region: Region;
+  readonly prepared: T;
+  readonly received: Map<number, readonly SSTMetaInit[]>;
+}
+
 export interface TableSource<T> {
-  /** What all members of the region need, under these names. */
+  /** Prepares the files that every replica of the region needs. `uuid` names them. */
   prepare(region: Region, uuid: Uint8Array): Promise<T>;
-  /** A store gets its tables; the metas that can be ingested, none when nothing lies in the region. */
+  /** Delivers the files to one store. Returns those that can be ingested, or none if no key belongs to the region. */
   bring(store: GrpcClient, prepared: T): Promise<readonly SSTMetaInit[]>;
 }
 
@@ -34,13 +45,13 @@ export class TableLoader {
     this.#isRaw = isRaw;
   }
 
-  /** Cuts regions at `keys`, so that they need not be split under load. Best effort: a region that is cut elsewhere is as good. */
+  /** Splits regions at `keys` in advance, so that they need not be split during the load. */
   async split(keys: readonly Uint8Array[]): Promise<void> {
     for (const key of keys) {
       const border = this.#cluster.border(key, this.#isRaw);
-      await this.#cluster.retrying('a region was not split', async () => {
+      await this.#cluster.retrying('failed to split a region', async () => {
         const found = await this.#cluster.regionAt(border);
-        if (found === undefined) throw new Retry('PD knows no leader of a region');
+        if (found === undefined) throw new Retry(NO_LEADER);
         if (Buffer.compare(found.region.startKey, border) === 0) return;
         const answer = await this.#call<SplitRegionResponse>(found.leader.storeId, (store) =>
           store.unary(
@@ -60,50 +71,59 @@ export class TableLoader {
     try {
       return await call(await this.#cluster.store(storeId));
     } catch (error) {
-      if (error instanceof BulkError || error instanceof Retry) throw error;
+      if (error instanceof BackupError) throw error;
+      if (String(error).includes('DiskSpaceNotEnough')) throw diskFull([storeId], 'DiskSpaceNotEnough');
+      if (error instanceof Retry) throw error;
       this.#cluster.doubt(storeId);
       throw new Retry(error);
     }
   }
 
-  /** All regions of the range get their part; again, as regions change, until each has it. */
+  /** Loads every region of the range in turn, and retries when a region changes. */
   async load<T>(range: UserRange, source: TableSource<T>, signal?: AbortSignal): Promise<void> {
     const end = this.#cluster.border(range.endKey, this.#isRaw);
     let at: Uint8Array | undefined = this.#cluster.border(range.startKey, this.#isRaw);
     while (at !== undefined) {
-      const border: Uint8Array = at;
-      const region = await this.#cluster.retrying(
-        'tables were not ingested',
-        () => this.#loadRegion(border, source, signal),
-        signal,
-      );
+      const region: Region = await this.#loadRegion(at, source, signal);
       const isLast = region.endKey.length === 0 || (end.length > 0 && Buffer.compare(region.endKey, end) >= 0);
       at = isLast ? undefined : region.endKey;
     }
   }
 
+  /** Loads the region that contains `border`, and returns it. */
   async #loadRegion<T>(border: Uint8Array, source: TableSource<T>, signal?: AbortSignal): Promise<Region> {
-    const found = await this.#cluster.regionAt(border);
-    if (found === undefined) throw new Retry('PD knows no leader of a region');
-    const { region, leader } = found;
-    const { random } = this.#cluster.client.world.env;
-    const uuid = random.fill(new Uint8Array(UUID_BYTES));
-    const prepared = await source.prepare(region, uuid);
-    // All end before the region is tried again, which needs the memory of what they bring.
-    const brought = await Promise.allSettled(
-      region.peers.map(({ storeId }) => this.#call(storeId, (store) => source.bring(store, prepared))),
-    );
-    let metas: readonly SSTMetaInit[] = [];
-    for (const [i, outcome] of brought.entries()) {
-      if (outcome.status === 'rejected') throw outcome.reason;
-      if (region.peers[i]?.storeId === leader.storeId) metas = outcome.value;
-    }
-    if (metas.length === 0) return region;
-    await this.#ingest(border, found, metas, signal);
-    return region;
+    // While a replica is down, retries keep what the other replicas have received instead of sending it again.
+    let delivery: Delivery<T> | undefined;
+    const attempt = async (): Promise<Region> => {
+      const found = await this.#cluster.regionAt(border);
+      if (found === undefined) throw new Retry(NO_LEADER);
+      const { region, leader } = found;
+      if (delivery === undefined || !isSameRegion(delivery.region, region)) {
+        delivery = undefined;
+        const uuid = this.#cluster.client.world.env.random.fill(new Uint8Array(UUID_BYTES));
+        delivery = { region, prepared: await source.prepare(region, uuid), received: new Map() };
+      }
+      const { prepared, received } = delivery;
+      // Every transfer must end before a retry, because preparing again reuses the memory of the files.
+      const outcomes = await Promise.allSettled(
+        region.peers
+          .filter(({ storeId }) => !received.has(storeId))
+          .map(async ({ storeId }) => {
+            received.set(storeId, await this.#call(storeId, (store) => source.bring(store, prepared)));
+          }),
+      );
+      const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
+      // A store that has received only some of the files rejects their names, so the next attempt needs new ones.
+      if (errors.length === 0 || errors.some((error) => FILE_EXISTS.test(String(error)))) delivery = undefined;
+      if (errors.length > 0) throw errors.find((error) => !(error instanceof Retry)) ?? errors[0];
+      const metas = received.get(leader.storeId) ?? [];
+      if (metas.length > 0) await this.#ingest(border, found, metas, signal);
+      return region;
+    };
+    return await this.#cluster.retrying(NOT_INGESTED, attempt, signal);
   }
 
-  /** All members have the tables: when another one leads meanwhile, it is asked, and nothing is brought again while the region is the same. */
+  /** Every replica has the files, so a change of leader only repeats the request. A new epoch needs new files. */
   async #ingest(
     border: Uint8Array,
     first: LedRegion,
@@ -112,11 +132,11 @@ export class TableLoader {
   ): Promise<void> {
     let isFirst = true;
     const refusal = await this.#cluster.retrying(
-      'tables were not ingested',
+      NOT_INGESTED,
       async () => {
         const found = isFirst ? first : await this.#cluster.regionAt(border);
         isFirst = false;
-        if (found === undefined) throw new Retry('PD knows no leader of a region');
+        if (found === undefined) throw new Retry(NO_LEADER);
         if (!isSameRegion(found.region, first.region)) return 'the region has changed';
         const { error } = await this.#call<IngestResponse>(found.leader.storeId, (store) =>
           store.unary(
@@ -125,17 +145,18 @@ export class TableLoader {
             { timeoutMs: INGEST_TIMEOUT_MS, signal },
           ),
         );
+        if (error?.diskFull !== undefined) throw diskFull(error.diskFull.storeId, error.message);
         if (error?.notLeader !== undefined || error?.serverIsBusy !== undefined) throw new Retry(error.message);
         return error?.message;
       },
       signal,
     );
     if (refusal === undefined) return;
-    if (/log backup|api version/.test(refusal)) throw new BulkError('Backup:Refused', refusal);
+    if (/log backup|api version/.test(refusal)) throw new BackupError('Backup:Refused', refusal);
     throw new Retry(refusal);
   }
 
-  /** While it lasts stores do not slow writes down for compactions. */
+  /** Runs `work` with the stores in import mode, in which pending compactions do not throttle writes. */
   async importing<T>(work: () => Promise<T>): Promise<T> {
     const { clock, client } = this.#cluster;
     const switchTo = async (mode: number): Promise<void> => {
@@ -159,6 +180,12 @@ export class TableLoader {
       await switchTo(SwitchMode.Normal).catch(() => {});
     }
   }
+}
+
+/** Retrying does not free any space, so this error is final. */
+function diskFull(storeIds: readonly number[], reason: string): BackupError {
+  const text = `store ${storeIds.join(', ')} is out of disk space (${reason}): free space or add a store, then try again`;
+  return new BackupError('Backup:Failed', `${NOT_INGESTED}: ${text}`);
 }
 
 function isSameRegion(a: Region, b: Region): boolean {
