@@ -33,3 +33,10 @@ test('TOML: a fault has its line and what to write instead', () => {
 test('TOML: what is in quotes or a comment may be anything', () => {
   assert.deepEqual({ ...readToml('a = "\u201cx\u00a0y\u201d" # \u2018\u00a0\u2019') }, { a: '\u201cx\u00a0y\u201d' });
 });
+
+test('TOML: deep nesting is reported with its line instead of overflowing the stack', () => {
+  const path = `${'a.'.repeat(20_000)}a`;
+  for (const line of [`${path} = 1`, `[${path}]`, `a = ${'['.repeat(20_000)}`, `a = ${'{a='.repeat(20_000)}`]) {
+    assert.throws(() => readToml(`b = 1\n${line}\n`), { name: 'TomlFault', line: 2, message: /nested/ });
+  }
+});

@@ -13,8 +13,24 @@ export class TomlFault extends Error {
   }
 }
 
+/** No setting is nested more than five levels deep, and the code that reads a document is recursive. */
+const DEPTH_MAX = 32;
+/** The number of characters that {@link lineWhere} may parse in total. A long multi-line value makes it quadratic. */
+const SEARCH_LENGTH_MAX = 16 * 1024 * 1024;
+
 /** Throws {@link TomlFault}. */
 export function readToml(text: string): TomlTable {
+  const document = parseToml(text);
+  if (!isTooDeep(document)) return document;
+  throw new TomlFault(lineWhere(text, isTooDeep) ?? 1, `keys or values are nested more than ${DEPTH_MAX} levels deep`);
+}
+
+function isTooDeep(value: unknown, depth = 0): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return depth > DEPTH_MAX || Object.values(value).some((child) => isTooDeep(child, depth + 1));
+}
+
+function parseToml(text: string): TomlTable {
   try {
     return parse(text);
   } catch (error) {
@@ -22,7 +38,8 @@ export function readToml(text: string): TomlTable {
     const line = text.split('\n')[error.line - 1] ?? '';
     // The library's message goes on with a picture of the place.
     const [said = ''] = error.message.replace('Invalid TOML document: ', '').split('\n');
-    throw new TomlFault(error.line, hintFor(line) ?? said);
+    // The patterns of the hints are not linear, so a very long line gets the library's message.
+    throw new TomlFault(error.line, (line.length <= 1000 ? hintFor(line) : undefined) ?? said);
   }
 }
 
@@ -63,11 +80,14 @@ function hintFor(line: string): string | undefined {
  */
 export function lineWhere(text: string, holds: (document: TomlTable) => boolean): number | undefined {
   const lines = text.split('\n');
+  let budget = SEARCH_LENGTH_MAX;
   const holdsAfter = (count: number): boolean => {
     // A value over several lines is readable only at its end.
-    for (let end = count; end <= lines.length; end++) {
+    for (let end = count; end <= lines.length && budget > 0; end++) {
+      const beginning = lines.slice(0, end).join('\n');
+      budget -= beginning.length;
       try {
-        return holds(parse(lines.slice(0, end).join('\n')));
+        return holds(parse(beginning));
       } catch {}
     }
     return false;
@@ -79,5 +99,5 @@ export function lineWhere(text: string, holds: (document: TomlTable) => boolean)
     if (holdsAfter(middle)) after = middle;
     else before = middle;
   }
-  return after;
+  return budget > 0 ? after : undefined;
 }
