@@ -8,19 +8,19 @@ import { OutputFile } from './output-file.ts';
 const root = mkdtempSync(join(tmpdir(), 'tessera-output-'));
 after(() => rmSync(root, { recursive: true, force: true }));
 
-test("export: a file is there when it is whole, and what was broken off is in nobody's way", async () => {
+test('export: a file appears only when it is complete, and a leftover of an interrupted export is overwritten', async () => {
   const path = join(root, 'all.pairs');
   const broken = new OutputFile(path);
   await broken.write('half');
   broken.discard();
   assert.deepEqual(readdirSync(root), []);
-  // As an export leaves it that was killed.
+  // A killed export leaves this file behind.
   writeFileSync(`${path}.part`, 'much more than half');
   const file = new OutputFile(path);
   await file.write('whole');
   await file.finish();
   file.discard();
   assert.deepEqual([readdirSync(root), readFileSync(path, 'utf8')], [['all.pairs'], 'whole']);
-  assert.throws(() => new OutputFile(path), /exists already: name a new file/);
-  await assert.rejects(new OutputFile(join(root, 'no', 'x')).finish(), /cannot write .*ENOENT/);
+  assert.throws(() => new OutputFile(path), /already exists: specify a new file/);
+  assert.throws(() => new OutputFile(join(root, 'no', 'x')), /cannot write .*ENOENT/);
 });

@@ -1,21 +1,23 @@
-/** Where pairs of an import go: many by tables, few by ordinary writes. */
+/** Writes the key-value pairs of an import: large batches by SST ingestion, and a small import by ordinary writes. */
 import type { LoadOptions, Pair, PairLoader } from '@tessera/backup';
 import { latin1, TesseraError } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { Clock } from '@tessera/env';
 
-/** Pairs that go in together: below it ordinary writes are as quick. */
+/** The size of a batch. Below it, ordinary writes are as fast as SST ingestion. */
 const LOAD_BYTES = 32 * 1024 * 1024;
+/** Bounds the memory of a batch of tiny pairs, each of which costs a few hundred bytes as objects. */
+const LOAD_PAIRS = 1_000_000;
 const TXN_PAIRS = 500;
-/** Each waits for disks most of the time. */
+/** Transactions run concurrently, because each spends most of its time waiting for disks. */
 const TXNS_AT_ONCE = 8;
-/** All members of a region need its tables. A store that restarts is back by then; without one that is gone a majority takes ordinary writes. */
+/** Ingestion needs every replica. A restarting store is back within this time, and ordinary writes need only a quorum. */
 const PATIENCE_MS = 30_000;
-/** Then tables are tried again. */
+/** After a failure, SST ingestion is tried again when this time has passed. */
 const WITHOUT_TABLES_MS = 120_000;
 
 export interface PairWriterOptions extends Pick<LoadOptions, 'raw' | 'ttlSeconds' | 'signal'> {
-  /** Hears why it takes longer now. */
+  /** Called with the reason when the writer falls back to ordinary writes. */
   readonly slower: (why: string) => void;
 }
 
@@ -42,11 +44,11 @@ export class PairWriter {
     return new PairWriter(client, options, new PairLoader(client, { ...options, patienceMs: PATIENCE_MS }));
   }
 
-  /** True: there is enough to {@link load}. */
+  /** Returns true when the batch is full and {@link load} must be called. */
   add(pair: Pair): boolean {
     this.#waiting.push(pair);
     this.#waitingBytes += pair.key.length + pair.value.length;
-    return this.#waitingBytes >= LOAD_BYTES;
+    return this.#waitingBytes >= LOAD_BYTES || this.#waiting.length >= LOAD_PAIRS;
   }
 
   async load(): Promise<void> {
@@ -59,9 +61,9 @@ export class PairWriter {
         const code = error instanceof TesseraError ? error.code : undefined;
         if (code !== 'Backup:Failed' && code !== 'Backup:Refused') throw error;
         this.#options.slower((error as TesseraError).message);
-        // Refused: this user may write, but not load tables.
-        const isForGood = code === 'Backup:Refused';
-        this.#tablesFromMs = isForGood ? Number.POSITIVE_INFINITY : this.#clock.monotonicMs() + WITHOUT_TABLES_MS;
+        // A rejection is permanent: for example, the user may write but not ingest SST files.
+        const isPermanent = code === 'Backup:Refused';
+        this.#tablesFromMs = isPermanent ? Number.POSITIVE_INFINITY : this.#clock.monotonicMs() + WITHOUT_TABLES_MS;
       }
     }
     await this.#write(pairs);
@@ -83,7 +85,7 @@ export class PairWriter {
 
   async #write(all: readonly Pair[]): Promise<void> {
     const { raw = false, ttlSeconds, signal } = this.#options;
-    // Of two with one key the last one counts: what is written at a time has no order.
+    // Concurrent writes have no order, so only the last pair of each key is written.
     const pairs = [...new Map(all.map((pair) => [latin1(pair.key), pair])).values()];
     if (raw) {
       const ttl = ttlSeconds === undefined ? {} : { ttlSeconds };

@@ -1,4 +1,4 @@
-/** How far a long command is: a bar for people who look at a terminal, nothing for programs and logs. */
+/** The progress bar of a long command. It is shown only if standard error is a terminal. */
 import { formatSize } from '@tessera/base';
 import { SingleBar } from 'cli-progress';
 

@@ -1,51 +1,46 @@
-/** How a record becomes a key or a value: text with the names of columns in braces, such as `user/{id}`. `{{` is a brace. */
+/** A template for keys or values: text with column names in braces, such as `user/{id}`. `{{` is a literal brace. */
 import { UsageError } from '../failure.ts';
-
-export type Fields = ReadonlyMap<string, string>;
+import type { SourceRecord } from './records.ts';
 
 export class Template {
   readonly columns: readonly string[];
-  readonly #parts: readonly { readonly text?: string; readonly column?: string }[];
+  /** The text before each column, and after the last one. */
+  readonly #literals: readonly string[];
 
   constructor(text: string) {
-    const parts: { text?: string; column?: string }[] = [];
+    const columns: string[] = [];
+    const literals = [''];
     for (const [all, column, brace] of text.matchAll(/\{([^{}]+)\}|(\{\{|\}\})|[^{}]+|[{}]/g)) {
-      if (column !== undefined) parts.push({ column: tidy(column) });
-      else if (brace !== undefined) parts.push({ text: brace.slice(1) });
-      else if (all === '{' || all === '}')
-        throw new UsageError(`"${text}" has a brace without its other one; write {{ for a brace`);
-      else parts.push({ text: all });
+      if (all === '{' || all === '}') {
+        throw new UsageError(`the template "${text}" has an unmatched brace: write {{ or }} for a literal brace`);
+      }
+      if (column === undefined) literals[columns.length] += brace?.slice(1) ?? all;
+      else literals[columns.push(tidy(column))] = '';
     }
-    this.#parts = parts;
-    this.columns = parts.flatMap(({ column }) => (column === undefined ? [] : [column]));
+    this.columns = columns;
+    this.#literals = literals;
   }
 
-  fill(fields: Fields, where: string): string {
-    let filled = '';
-    for (const { text, column } of this.#parts) {
-      const value = column === undefined ? text : (fields.get(column) ?? fieldLike(fields, column));
-      if (value === undefined)
-        throw new UsageError(`${where} has no "${column}"; it has ${[...fields.keys()].join(', ')}`);
-      filled += value;
-    }
+  /** `values` has one entry for each of {@link columns}. */
+  fill(values: readonly string[]): string {
+    let filled = this.#literals[0] as string;
+    for (const [i, value] of values.entries()) filled += value + (this.#literals[i + 1] as string);
     return filled;
   }
 }
 
-/** In another case than it was asked for. */
-function fieldLike(fields: Fields, column: string): string | undefined {
-  const found = [...fields].filter(([name]) => isSameName(name, column));
-  return found.length === 1 ? found[0]?.[1] : undefined;
+/** Returns the name under which the record has `column`. Case is ignored if that leaves a single match. */
+export function fieldName({ fields }: SourceRecord, column: string): string | undefined {
+  if (fields.has(column)) return column;
+  const found = [...fields.keys()].filter((name) => isSameName(name, column));
+  return found.length === 1 ? found[0] : undefined;
 }
 
 export function isSameName(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase();
 }
 
-/** Names of columns, however they were typed: blanks of any kind around them, accents in one piece or two. */
+/** Normalizes the whitespace and the Unicode composition of a column name. */
 export function tidy(name: string): string {
-  return name
-    .normalize('NFC')
-    .replace(/[\s\u00a0]+/g, ' ')
-    .trim();
+  return name.normalize('NFC').replace(/\s+/g, ' ').trim();
 }

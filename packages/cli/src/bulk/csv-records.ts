@@ -1,0 +1,209 @@
+/**
+ * Reads the records of a CSV file. The header is the first row that has the columns that the templates use. It determines
+ * the separator and whether cells are padded with spaces. Titles above it and blank rows are skipped.
+ */
+import { UsageError } from '../failure.ts';
+import { type CsvRow, CsvRowParser } from './csv-rows.ts';
+import { unescapeFormula } from './formats.ts';
+import { type SourceRecord, shown, shownNames, type Warnings } from './records.ts';
+import { SummaryRows } from './summary-rows.ts';
+import { isSameName, tidy } from './template.ts';
+import type { TextFile } from './text-file.ts';
+
+/** The header must be among this many non-blank rows at the top of the file. */
+const HEADER_ROWS_MAX = 20;
+const SEPARATORS = [',', ';', '\t', '|'];
+
+export interface CsvOptions {
+  /** The columns that the header must have. */
+  readonly columns: readonly string[];
+  /** Whether columns without a name would have been part of the value. */
+  readonly usesAllColumns: boolean;
+  readonly warnings: Warnings;
+  readonly isSkipped: (line: number) => boolean;
+  /** The remaining options are detected from the header if they are undefined. */
+  readonly separator?: string | undefined;
+  readonly trim?: boolean | undefined;
+  readonly escapeFormulas?: boolean | undefined;
+}
+
+export async function* csvRecords(file: TextFile, options: CsvOptions): AsyncGenerator<readonly SourceRecord[]> {
+  const head = await file.head();
+  if (head === '') return;
+  // Excel's convention: a first line such as `sep=;` specifies the separator.
+  const declared = /^sep=(.)[\r\n]/i.exec(head)?.[1];
+  const separator = options.separator ?? declared ?? detectSeparator(file.name, head, options.columns);
+  let table: CsvTable | undefined;
+  const above: CsvRow[] = [];
+  for await (const rows of file.records(new CsvRowParser(file.name, separator, options.trim !== false))) {
+    const records: SourceRecord[] = [];
+    for (const row of rows) {
+      if (isBlank(row) || options.isSkipped(row.line) || (declared !== undefined && row.line === 1)) continue;
+      if (table !== undefined) table.add(row, records);
+      else if (hasColumns(row, options.columns)) table = new CsvTable(file, row, above, options);
+      else if (above.push(row) === HEADER_ROWS_MAX) throw noHeader(file.name, options.columns, above);
+    }
+    yield records;
+  }
+  if (table === undefined) throw noHeader(file.name, options.columns, above);
+  table.finish();
+}
+
+/** Turns the rows below a header into records. */
+class CsvTable {
+  readonly #file: TextFile;
+  readonly #options: CsvOptions;
+  readonly #header: CsvRow;
+  readonly #names: readonly string[];
+  readonly #trims: boolean;
+  readonly #unescapes: boolean;
+  readonly #summaryRows: SummaryRows | undefined;
+  /** The kinds of warning that are reported only once per file. */
+  readonly #warned = new Set<'spaces' | 'unnamed' | 'formula'>();
+
+  constructor(file: TextFile, header: CsvRow, above: readonly CsvRow[], options: CsvOptions) {
+    const names = header.cells.map(tidy);
+    while (names.length > 1 && names.at(-1) === '') names.pop();
+    this.#file = file;
+    this.#options = options;
+    this.#header = header;
+    this.#names = names;
+    this.#trims = options.trim ?? (header.spacedCells > 0 && header.spacedCells >= names.length - 1);
+    // `tessera export` names its first column "key".
+    this.#unescapes = options.escapeFormulas ?? header.cells[0] === 'key';
+    const seen = new Set<string>();
+    for (const name of names) {
+      if (seen.has(name)) throw file.error(header.line, `two columns are named ${shown(name)}: rename one of them`);
+      if (name !== '') seen.add(name);
+    }
+    const warnOfRow = (line: number, kind: string): void =>
+      this.#warn(line, `this looks like a row of ${kind}. Use --skip-lines ${line} if it is not a record`);
+    // In a file of keys and values, any text is plausible in any row.
+    this.#summaryRows = names.join() === 'key,value' ? undefined : new SummaryRows(warnOfRow);
+    for (const { line, cells } of above) {
+      if (names.length > 1 && cells.filter((cell) => cell !== '').length === names.length) {
+        this.#warn(line, `this row is above the header (line ${header.line}) and is not imported`);
+      }
+    }
+  }
+
+  add(row: CsvRow, records: SourceRecord[]): void {
+    const { cells, line } = row;
+    if (this.#repeatsHeader(row)) {
+      this.#warn(line, 'this row repeats the header and is not imported');
+      return;
+    }
+    this.#check(row);
+    const fields = new Map<string, string>();
+    for (let i = 0; i < cells.length; i++) {
+      const name = this.#names[i] ?? '';
+      if (name !== '') fields.set(name, this.#cell(row, i));
+      else if (this.#options.usesAllColumns && cells[i]?.trim() !== '') {
+        this.#warnOnce('unnamed', line, `column ${i + 1} has no name in the header, so it is not imported`);
+      }
+    }
+    this.#summaryRows?.add(line, cells);
+    records.push({ fields, line });
+  }
+
+  finish(): void {
+    this.#summaryRows?.finish();
+  }
+
+  /** Quoting is compared too, so that `tessera export` can write a record that equals the header. */
+  #repeatsHeader({ cells, isQuoted }: CsvRow): boolean {
+    const header = this.#header;
+    if (cells.length !== header.cells.length || cells.length === 1) return false;
+    // A concatenated file may repeat the byte order mark.
+    return cells.every((cell, i) => cell.trim() === header.cells[i]?.trim() && isQuoted[i] === header.isQuoted[i]);
+  }
+
+  #check({ cells, line, isMalformed, hasSpacedQuote }: CsvRow): void {
+    const fail = (problem: string): never => {
+      throw this.#file.error(line, problem);
+    };
+    if (isMalformed) fail('a quote is not closed, or a quote inside a quoted field is not doubled');
+    if (hasSpacedQuote && !this.#trims) {
+      fail('a space precedes a quote. Use --trim if the field is quoted, or --no-trim if the quote is data');
+    }
+    const width = this.#header.cells.length;
+    if (cells.length < this.#names.length || (cells.length > width && cells.slice(width).join('').trim() !== '')) {
+      fail(`the row has ${cells.length} fields, but the header has ${width}. Correct it, or use --skip-lines ${line}`);
+    }
+  }
+
+  #cell({ cells, isQuoted, line }: CsvRow, i: number): string {
+    let cell = cells[i] as string;
+    if (isQuoted[i] !== true && this.#options.trim !== false) {
+      const trimmed = cell.trim();
+      if (this.#trims) cell = trimmed;
+      else if (trimmed !== cell) {
+        this.#warnOnce('spaces', line, `the spaces around ${shown(cell)} are kept. Use --trim or --no-trim to decide`);
+      }
+    }
+    if (!this.#unescapes) return cell;
+    const unescaped = unescapeFormula(cell);
+    if (unescaped !== cell && this.#options.escapeFormulas === undefined) {
+      const problem = `the apostrophe of ${shown(cell)} is read as the formula escape that tessera export writes`;
+      this.#warnOnce(
+        'formula',
+        line,
+        `${problem}. Use --escape-formulas to confirm, or --no-escape-formulas to keep it`,
+      );
+    }
+    return unescaped;
+  }
+
+  #warn(line: number, problem: string): void {
+    this.#options.warnings.add(`${this.#file.where(line)}: ${problem}`);
+  }
+
+  #warnOnce(kind: 'spaces' | 'unnamed' | 'formula', line: number, problem: string): void {
+    if (this.#warned.has(kind)) return;
+    this.#warned.add(kind);
+    this.#warn(line, problem);
+  }
+}
+
+/** Quoted whitespace is data. Ctrl-Z marks the end of some DOS files. */
+function isBlank({ cells, isQuoted }: CsvRow): boolean {
+  return cells.every((cell, i) => cell === '' || (isQuoted[i] !== true && (cell.trim() === '' || cell === '\x1a')));
+}
+
+function hasColumns({ cells, isMalformed }: CsvRow, columns: readonly string[]): boolean {
+  const names = cells.map(tidy);
+  return !isMalformed && columns.every((column) => names.some((name) => isSameName(name, column)));
+}
+
+function noHeader(file: string, columns: readonly string[], [first]: readonly CsvRow[]): UsageError {
+  const found = first === undefined ? '' : ` (line ${first.line} has ${shownNames(first.cells)})`;
+  return new UsageError(
+    `${file} has no header with ${shownNames(columns)}${found}. Use its column names in --key and --value, or set --separator`,
+  );
+}
+
+/** Returns the separator that yields the earliest header. A file with a single column has none, so any will do. */
+function detectSeparator(file: string, head: string, columns: readonly string[]): string {
+  const lines = SEPARATORS.map((separator) => headerLine(new CsvRowParser(file, separator, true), head, columns));
+  const earliest = Math.min(...lines);
+  if (earliest === Number.POSITIVE_INFINITY) return ',';
+  const fitting = SEPARATORS.filter((_, i) => lines[i] === earliest);
+  if (fitting.length === 1) return fitting[0] as string;
+  const choices = fitting.map((separator) => JSON.stringify(separator)).join(' or ');
+  throw new UsageError(`${file}, line ${earliest}: the separator could be ${choices}. Specify it with --separator`);
+}
+
+/** Returns Infinity if `parser` finds no header with at least two columns. */
+function headerLine(parser: CsvRowParser, head: string, columns: readonly string[]): number {
+  const text = `${head}\n`;
+  let at: number | undefined = 0;
+  for (let seen = 0; at !== undefined && at < text.length && seen <= HEADER_ROWS_MAX; ) {
+    const rows: CsvRow[] = [];
+    at = parser.parseRow(text, at, false, rows);
+    const [row] = rows;
+    if (row === undefined || isBlank(row)) continue;
+    if (row.cells.length > 1 && hasColumns(row, columns)) return row.line;
+    seen++;
+  }
+  return Number.POSITIVE_INFINITY;
+}

@@ -1,0 +1,29 @@
+/** The file formats of `tessera import` and `tessera export`, and how a file name selects one. */
+
+export const FORMATS = ['csv', 'tsv', 'jsonl', 'json', 'pairs'] as const;
+export type Format = (typeof FORMATS)[number];
+
+const EXTENSIONS: ReadonlyMap<string, Format> = new Map([
+  ...FORMATS.map((format) => [format, format] as const),
+  ['tab', 'tsv'],
+  ['ndjson', 'jsonl'],
+]);
+
+/** Returns undefined if the extension names no format. A trailing `.gz` or `.zst` is ignored. */
+export function formatOfName(path: string): Format | undefined {
+  return EXTENSIONS.get(/\.(\w+?)(?:\.gz|\.zst)?$/.exec(path.toLowerCase())?.[1] ?? '');
+}
+
+/**
+ * A spreadsheet evaluates a cell that starts with one of these characters, unless an apostrophe precedes it. Cells that
+ * already have such apostrophes get one more, which makes the escape reversible.
+ */
+const FORMULA = /^'*[=+\-@\t\r]/;
+
+export function escapeFormula(cell: string): string {
+  return FORMULA.test(cell) ? `'${cell}` : cell;
+}
+
+export function unescapeFormula(cell: string): string {
+  return cell.startsWith("'") && FORMULA.test(cell) ? cell.slice(1) : cell;
+}
