@@ -51,7 +51,7 @@ export class Simulation {
     return sleep(this.clock, ms);
   }
 
-  newLocation(name: string, cipher: Place['cipher']): Place {
+  newLocation(name: string, cipher?: Place['cipher']): Place {
     const place = storageOf(`${STORAGE_ROOT}${name}-${this.#locations++}`);
     const storage = openStorage({ disk: this.storageDisk, clock: this.clock }, place);
     return { place, storage, cipher, random: new Prng(this.prng.u32()) };
@@ -76,10 +76,10 @@ export class ModelCluster {
     return this.#clients[keyspace] as Client;
   }
 
-  async open(): Promise<void> {
+  async open(config: Readonly<Record<string, unknown>> = {}): Promise<void> {
     const { clock, prng } = this.#simulation;
     const env = { ...createMemoryEnv({ clock, seed: prng.u32() }), disk: this.#diskWithStorage() };
-    const storeConfig = { 'log-backup.max-flush-interval': `${LOG_FLUSH_MS}ms` };
+    const storeConfig = { ...config, 'log-backup.max-flush-interval': `${LOG_FLUSH_MS}ms` };
     if (this.api !== 'V2') {
       this.#clients = [await openEmbedded('/data', { env, storeConfig, enableTtl: this.api === 'V1ttl' })];
       return;

@@ -16,6 +16,8 @@ export interface FetchOptions extends Omit<FetchWorld, 'throttle'> {
   readonly throttle: () => FetchWorld['throttle'];
   /** Removes the files of a download that the client has repeated. */
   readonly removeReplaced: (files: readonly sst.SSTMeta[]) => Promise<void>;
+  /** Called after a part of a log has been written. The response waits for it. */
+  readonly applied?: () => Promise<unknown>;
   /** Called when a request has completed, for metrics. */
   readonly ended: (call: ServerCall, isOk: boolean) => void;
 }
@@ -68,7 +70,11 @@ export function registerFetches(server: GrpcServerFace, options: FetchOptions): 
   }
   server.unary(ImportSST.Apply, (call, bytes) => {
     const request = sst.ApplyRequest.decode(bytes.slice());
-    begin(call, (world) => applyLog(world, request)).then(
+    begin(call, async (world) => {
+      const range = await applyLog(world, request);
+      await options.applied?.();
+      return range;
+    }).then(
       (range) => done(call, sst.ApplyResponse, { range }),
       (error) => {
         const storeError = error instanceof RegionRefused ? error.error : undefined;

@@ -45,6 +45,9 @@ function openImports(
   const flush = (): Promise<void> => engine.flush({ inBackground: true });
   const buffers = new SstBufferPool(disk);
   const rules = { api: apiOf(online.current), keyBytesMax: engineKeyBytesMax(online.current) };
+  // Raw writes in API V2 use prefetched timestamps. Those may be older than an imported version, which would then hide
+  // every write to its key that follows the import.
+  const flushCausalTs = async (): Promise<unknown> => rules.api === 'V2' && (await storages.timestamp());
   const cleanUp = new CleanUp(
     { clock, log, files: imports, buffers, replicaOf, isDiskFull, flush },
     online.current['raftstore.cleanup-import-sst-interval'],
@@ -73,7 +76,11 @@ function openImports(
     },
     removeReplaced: (files) => cleanUp.removeReplaced(files),
     refusalOf: (regionId) => logBackup?.refusalOfTables(regionId),
-    ingested: async (regionId, metas) => await logBackup?.takeTables(regionId, metas),
+    ingested: async (regionId, metas) => {
+      await flushCausalTs();
+      return await logBackup?.takeTables(regionId, metas);
+    },
+    applied: flushCausalTs,
     modeTimeoutMs: online.current['import.import-mode-timeout'],
     level0FilesMax: () => online.current['storage.flow-control.l0-files-threshold'],
     modeChanged: (isImporting) => {
