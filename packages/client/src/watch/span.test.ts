@@ -119,3 +119,25 @@ test('span: loaded tables that name no end are a gap up to the end of the span',
     assert.deepEqual(gaps, [`b..${end}`]);
   }
 });
+
+test('span: previous values that TiKV sends unrequested are dropped', () => {
+  for (const previous of [false, true]) {
+    const span = new Span(Object.assign(new Host(), { previous }), '', '', 10n);
+    const withOld = (one: cdcpb.Event_Row): cdcpb.Event_Row => Object.assign(one, { oldValue: utf8('old') });
+    const changes = [row(COMMITTED, 'a', 11n, 12n), row(PREWRITE, 'b', 13n, 0n, 'new'), row(COMMIT, 'b', 13n, 14n, '')];
+    span.rows([INITIALIZED_ROW, ...changes.map(withOld)]);
+    assert.deepEqual(
+      span.takeUpTo(99n).map(({ change }) => 'previous' in change),
+      [previous, previous],
+    );
+  }
+});
+
+test('span: the gap of a range deletion waits for its own timestamp, and keeps it', () => {
+  const span = new Span(new Host(), '', '', 10n);
+  span.rows([INITIALIZED_ROW, row(cdcpb.Event_LogType.UNKNOWN, 'a', 0n, 30n, 'b')]);
+  span.settled(20n);
+  assert.deepEqual(taken(span, 99n), []);
+  span.settled(50n);
+  assert.deepEqual([taken(span, 29n), taken(span, 30n)], [[], ['gap']]);
+});

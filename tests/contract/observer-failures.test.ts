@@ -1,0 +1,110 @@
+/** Change feeds, the log backup and resolved timestamps under raw keys, malformed data and their own exceptions. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { flushLog, logTasks, pauseLog, readLog, resumeLog, startLog } from '@tessera/backup';
+import { fromUtf8, must, Prng, utf8 } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import { decodeBytes, encodeBytes, LogEventCursor, LogEvents, txnDataKey, versionedKey } from '@tessera/codec';
+import { type ExternalStorage, readLogPart } from '@tessera/external-storage';
+import { PD } from '@tessera/proto/pdpb';
+import { SafeTsTable } from '@tessera/storage';
+import { LockTable } from '@tessera/store/feed';
+import { nextChanges, VirtualWorld } from '../support/virtual-database.ts';
+
+const put = (db: Client, key: string, value = 'v'): Promise<unknown> => db.transaction((txn) => txn.put(key, value));
+
+function fail(): never {
+  throw new Error('injected');
+}
+
+async function loggedKeys(storage: ExternalStorage): Promise<string[]> {
+  const keys = new Set<string>();
+  for (const part of (await readLog(storage)).flushes.flatMap(({ parts }) => parts)) {
+    if (part.info.cf !== 'write') continue;
+    const cursor = new LogEventCursor(await readLogPart(storage, part, undefined));
+    while (cursor.next()) keys.add(fromUtf8(decodeBytes(cursor.key)));
+  }
+  return [...keys].sort();
+}
+
+test('observers: raw keys of API V1 in any column family disturb none of them, before or after a restart', () =>
+  VirtualWorld.run(async (world) => {
+    const random = new Prng(3);
+    let db = await world.open('db');
+    const log = world.storage('log');
+    const { startTs } = await startLog(db, { ...log, name: 'all' });
+    await flushLog(db);
+    const watch = db.watch();
+    await put(db, 'a');
+    assert.deepEqual(await nextChanges(watch, 1), ['a=v']);
+    const bytes = (): Uint8Array => random.fill(new Uint8Array(random.int(1, 30)));
+    for (const cf of ['default', 'lock', 'write']) {
+      const keys = [utf8('r'), utf8('row1'), ...Array.from({ length: 60 }, bytes)];
+      await db.raw.batchPut(keys.map((key) => [key, bytes()] as const), { cf });
+    }
+    await put(db, 'b');
+    assert.deepEqual(await nextChanges(watch, 1), ['b=v']);
+    await db.close();
+    db = await world.open('db');
+    await put(db, 'c');
+    assert.deepEqual(await nextChanges(db.watch({ from: startTs }), 3), ['a=v', 'b=v', 'c=v']);
+    await flushLog(db);
+    assert.deepEqual(await loggedKeys(log.storage), ['a', 'b', 'c']);
+    assert.deepEqual(world.failures, []);
+  }));
+
+test('observers: an exception is logged once, and the observer recovers without losing a change', (t) =>
+  VirtualWorld.run(async (world) => {
+    const db = await world.open('db');
+    const log = world.storage('log');
+    await startLog(db, { ...log, name: 'all' });
+    await flushLog(db);
+    const watch = db.watch();
+    await put(db, 'a');
+    assert.deepEqual(await nextChanges(watch, 1), ['a=v']);
+    world.warnings.length = 0;
+    t.mock.method(LogEvents.prototype, 'add', fail, { times: 1 });
+    t.mock.method(LockTable.prototype, 'get', fail, { times: 1 });
+    t.mock.method(SafeTsTable.prototype, 'split', fail, { times: 1 });
+    await put(db, 'b');
+    assert.deepEqual(await nextChanges(watch, 1), ['b=v']);
+    await flushLog(db);
+    assert.deepEqual(await loggedKeys(log.storage), ['a', 'b']);
+    await db.pd.call(PD.SplitRegions, { splitKeys: [encodeBytes(utf8('m'))], retryLimit: 3 });
+    await put(db, 'z');
+    assert.deepEqual(await nextChanges(watch, 1), ['z=v']);
+    assert.deepEqual(world.warnings.toSorted(), [
+      'resolved timestamp tracking failed and was reset',
+      'the change feed of a region failed',
+      'the log backup failed and will be retried from its checkpoint',
+    ]);
+    assert.deepEqual(world.failures, []);
+  }));
+
+test('observers: a version that cannot be read fails the watch and holds the log checkpoint until it is repaired', () =>
+  VirtualWorld.run(async (world) => {
+    const db = await world.open('db');
+    const log = world.storage('log');
+    const { startTs } = await startLog(db, { ...log, name: 'all' });
+    await pauseLog(db);
+    await world.sleep(500);
+    const txn = await db.begin();
+    const long = 'x'.repeat(1000);
+    await txn.put('long', long);
+    await txn.commit();
+    // In API V1, a raw request can reach the value of a transaction.
+    const valueKey = versionedKey(txnDataKey(utf8('long')), txn.startTs).subarray(1);
+    await db.raw.delete(valueKey);
+    world.warnings.length = 0;
+    await resumeLog(db);
+    await assert.rejects(db.watch({ from: startTs }).next(), /watch: malformed data in region \d+/);
+    await world.sleep(12_000);
+    const { checkpoint, errors } = must((await logTasks(db))[0], 'the task');
+    assert.equal(checkpoint, startTs);
+    assert.match(errors[0]?.message ?? '', /^region \d+: /);
+    assert.equal(world.warnings.length, 2, world.warnings.join('\n'));
+    await db.raw.put(valueKey, long);
+    await flushLog(db);
+    assert.deepEqual(await loggedKeys(log.storage), ['long']);
+    assert.deepEqual(world.failures, []);
+  }));
