@@ -1,9 +1,12 @@
 /**
- * Takes a running cluster, or a range of it, back to an older moment, in place (`KvPrepareFlashbackToVersion`, `KvFlashbackToVersion`):
+ * Returns a key range of a running cluster to an earlier timestamp, in place (`KvPrepareFlashbackToVersion`,
+ * `KvFlashbackToVersion`):
  *
- *   all regions refuse everybody else -> a commit timestamp above whatever was read -> each region writes its old versions and serves again
+ *   1. Every region is prepared, after which it rejects all other requests.
+ *   2. A commit timestamp is taken, which is above every earlier read.
+ *   3. Each region writes its old values as new versions, and resumes serving.
  *
- * What was done until a crash stays done: the same call goes on. Until it has, regions that were prepared refuse reads and writes.
+ * The same call resumes an interrupted flashback. Until then, the prepared regions reject reads and writes.
  */
 
 import type { Client } from '@tessera/client';
@@ -22,21 +25,21 @@ import { later, least } from './ranges.ts';
 import { SafePoint } from './safe-point.ts';
 
 const REGIONS_AT_ONCE = 8;
-/** A region of 100 MiB whose every value changed takes some seconds. */
+/** A region of 100 MiB in which every value has changed takes several seconds. */
 const CALL_TIMEOUT_MS = 600_000;
 
 export interface FlashbackOptions {
-  /** The moment to go back to. */
+  /** The timestamp to return to. */
   readonly version: bigint;
   readonly range?: UserRange | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Regions, each counted twice: when it is prepared, and when it is done. */
+  /** Reports progress in regions. Each region is counted twice: when it is prepared, and when it is finished. */
   readonly progress?: ((done: Progress) => void) | undefined;
 }
 
 export interface FlashbackResult {
   readonly regions: number;
-  /** From which on the old values are seen. */
+  /** The timestamp from which the old values are visible. */
   readonly commitTs: bigint;
 }
 
@@ -52,7 +55,10 @@ export async function flashback(client: Client, options: FlashbackOptions): Prom
 type Outcome = { readonly regionError: { readonly message: string } | undefined; readonly error: string };
 type Step = (found: LedRegion, range: UserRange) => Promise<Outcome>;
 
-/** Several ranges lead to one region when it was merged since they were cut. They share one call, until that fails. */
+/**
+ * Several ranges map to one region if regions have merged since the ranges were computed. These ranges share one call,
+ * unless that call fails.
+ */
 function oncePerRegion(step: Step): Step {
   const calls = new Map<string, Promise<Outcome>>();
   return (found, range) => {
@@ -84,7 +90,9 @@ class Flashback {
     const { pd } = this.#cluster.client;
     const { version } = this.#options;
     const startTs = await pd.getTimestamp();
-    if (version >= startTs) throw new BulkError('Backup:Refused', 'the moment to go back to has not been yet');
+    if (version >= startTs) {
+throw new BulkError('Backup:Refused', `flashback timestamp ${version} is in the future (the cluster is at ${startTs})`);
+}
     await using safePoint = await SafePoint.hold(this.#cluster.client, version);
     await checkNotDeletedAfter(this.#cluster.client, this.#range, version, {
       what: 'cannot flash back to',
@@ -96,7 +104,7 @@ class Flashback {
     const ranges = await this.#cluster.partsOf(this.#range, false);
     this.#total = ranges.length * 2;
     await this.#all(ranges, (found, range) => this.#prepare(found, range, startTs));
-    // Whoever reads from now on is refused, so it is above all reads.
+    // Reads are rejected from now on, so this timestamp is above all of them.
     const commitTs = await pd.getTimestamp();
     await this.#all(ranges, (found, range) => this.#finish(found, range, startTs, commitTs));
     // A deletion may have reached a region between the first check and the region's preparation.
@@ -127,17 +135,20 @@ class Flashback {
     failed.signal.throwIfAborted();
   }
 
-  /** All regions that the range has by now, each with all that goes back of it: it serves others as soon as one call has ended. */
+  /**
+   * Runs the step on every region that now overlaps the range. Each call covers the region's whole share of the
+   * flashback, because the region resumes serving as soon as one call has finished.
+   */
   async #one({ startKey, endKey }: UserRange, step: Step): Promise<void> {
     const { client } = this.#cluster;
     let at: Uint8Array | undefined = startKey;
     while (at !== undefined) {
       const from: Uint8Array = at;
       at = await this.#cluster.retrying(
-        'a region was not taken back',
+        'failed to flash back a region',
         async () => {
           const found = await this.#cluster.regionOf(from, false);
-          if (found === undefined) throw new Retry('PD knows no leader of a region');
+          if (found === undefined) throw new Retry('PD reports no leader for the region');
           const keyOf = (border: Uint8Array): Uint8Array => client.world.keyOfBorder(border, false);
           const end = least(keyOf(found.region.endKey), this.#range.endKey);
           const start = later(keyOf(found.region.startKey), this.#range.startKey);

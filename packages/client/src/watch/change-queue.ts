@@ -1,4 +1,4 @@
-/** Changes between the watch and whoever reads it, with marks that say how far all of it is told. */
+/** Buffers changes between a watch and its reader, with marks that record up to which timestamp they are complete. */
 import type { Found, RawChange } from './change.ts';
 import type { Place } from './token.ts';
 
@@ -11,9 +11,9 @@ export class ChangeQueue {
   #bytes = 0;
   readonly #waiting: Waiting[] = [];
   #end: { readonly error: unknown } | 'closed' | undefined;
-  /** Where the reader has come to. */
+  /** The position of the reader. */
   place: Place;
-  /** Changes come in the order of commits, so that each is a place. */
+  /** Whether changes arrive in commit order, so that each one defines a position. */
   readonly #isOrdered: boolean;
   readonly #drained: () => void;
 
@@ -35,13 +35,13 @@ export class ChangeQueue {
     this.#serve();
   }
 
-  /** Everything up to `ts` is in the queue, or was. */
+  /** Records that every change up to `ts` has been queued. */
   mark(ts: bigint): void {
     this.#items.push({ upTo: ts });
     this.#serve();
   }
 
-  /** What is in the queue can still be read; then the error is thrown. */
+  /** The error is thrown after the queued changes have been read. */
   fail(error: unknown): void {
     this.#end ??= { error };
     this.#serve();
@@ -63,7 +63,7 @@ export class ChangeQueue {
   }
 
   #serve(): void {
-    // Marks behind everything that was read need no reader.
+    // The position advances over leading marks even if no reader is waiting.
     this.#skipMarks();
     for (let reader = this.#waiting[0]; reader !== undefined; reader = this.#waiting[0]) {
       const value = this.#take();
@@ -93,7 +93,7 @@ export class ChangeQueue {
   #skipMarks(): void {
     for (let item = this.#items[this.#at]; item !== undefined && 'upTo' in item; item = this.#items[this.#at]) {
       this.#at++;
-      // One that began nowhere in time has no past to go back to.
+      // A watch without a start timestamp cannot be resumed, so it has no position.
       if (this.place.ts > 0n) this.place = { ts: item.upTo };
     }
     if (this.#at === this.#items.length || this.#at > 4096) {

@@ -1,13 +1,13 @@
-/** What a watch tells of. */
+/** The changes that a watch delivers. */
 
-/** A value was written. */
+/** A key was written. */
 export interface PutChange {
   readonly kind: 'put';
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** What it replaced, with `previous: true`; absent: nothing, or an empty value. */
+  /** The replaced value, if the watch has `previous: true`. It is absent if there was no value or an empty one. */
   readonly previous?: Uint8Array;
-  /** When it was committed; 0 for pairs of API V1. Changes of one transaction share it. */
+  /** The commit timestamp, which all changes of a transaction share. It is 0 for raw keys of API V1. */
   readonly commitTs: bigint;
 }
 
@@ -15,14 +15,15 @@ export interface PutChange {
 export interface DeleteChange {
   readonly kind: 'delete';
   readonly key: Uint8Array;
-  /** As of a put. */
+  /** The deleted value, if the watch has `previous: true`. It is absent if there was no value or an empty one. */
   readonly previous?: Uint8Array;
   readonly commitTs: bigint;
 }
 
 /**
- * Changes in `[start, end)` were not told, an empty end being open: tables were loaded there, by an import or a restore, or it is of raw pairs in
- * API V1, which keeps no past, and a store was away. What is read from now on is followed by all later changes.
+ * Keys in `[start, end)` may have changed without being reported individually, so read the range again. An empty end is
+ * unbounded. The cause is a range deletion, an SST ingestion (import or restore), or an interruption of a raw watch in
+ * API V1, which keeps no history. The watch reports every change that follows such a read.
  */
 export interface GapChange {
   readonly kind: 'gap';
@@ -30,27 +31,30 @@ export interface GapChange {
   readonly end: Uint8Array;
 }
 
-/** Of {@link Client.watch}. */
+/** A change that {@link Client.watch} delivers. */
 export type Change = PutChange | DeleteChange | GapChange;
 
-/** Only of raw pairs in API V1: everything in `[start, end)` was deleted, an empty end being open. */
+/**
+ * All raw keys in `[start, end)` were deleted. An empty end is unbounded. This occurs only in API V1; other watches
+ * report a range deletion as a {@link GapChange}.
+ */
 export interface DeleteRangeChange {
   readonly kind: 'deleteRange';
   readonly start: Uint8Array;
   readonly end: Uint8Array;
 }
 
-/** Of {@link RawClient.watch}. */
+/** A change that {@link RawClient.watch} delivers. */
 export type RawChange = Change | DeleteRangeChange;
 
-/** A change with what the watch needs to know of it. */
+/** A change with the information that the watch needs to order and buffer it. */
 export interface Found {
   readonly change: RawChange;
   readonly commitTs: bigint;
-  /** The store key, as a latin1 string: orders changes with the same timestamp. */
+  /** The store key as a latin1 string. It orders changes that have the same timestamp. */
   readonly key: string;
   readonly sizeBytes: number;
 }
 
-/** Beside keys and values: two objects and their arrays. */
+/** The memory that a change needs in addition to its keys and values: two objects and their arrays. */
 export const CHANGE_BYTES = 200;

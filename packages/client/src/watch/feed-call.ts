@@ -1,6 +1,7 @@
 /**
- * One EventFeed call to a store, for many spans of one watch, each in a region of its own: a region that is needed twice gets a second call.
- * Then the id of a region tells whom an event is for, also with stores that do not know request ids (`EventFeed` before TiKV 8).
+ * One EventFeed stream to a store. It carries many spans of one watch, each in a different region; a region that is
+ * needed twice gets a second stream. The region id therefore identifies the span of an event, even with stores that do
+ * not support request ids (`EventFeed` before TiKV 8).
  */
 import { type ClientStream, GrpcError, Status } from '@tessera/grpc';
 import * as cdcpb from '@tessera/proto/cdcpb';
@@ -9,28 +10,28 @@ import type { StoreConnection } from '../store-connection.ts';
 import type { Span } from './span.ts';
 
 export interface FeedCallOwner {
-  /** The region does not serve the span any more. */
+  /** Called when the region no longer serves the span. */
   lost(span: Span, error: cdcpb.Error): void;
-  /** The user may not watch this. */
+  /** Called when the user is not authorized to watch the range. */
   fail(error: RefusedError): void;
-  /** The store does not serve any of them. */
+  /** Called when the stream has ended, with the spans that it carried. */
   broken(call: FeedCall, error: GrpcError, spans: readonly Span[]): void;
-  /** Something came; `settled`: also a resolved timestamp. */
+  /** Called after each message. `settled` is true if a resolved timestamp has advanced. */
   received(settled: boolean): void;
 }
 
-/** Asked of `EventFeedV2`. */
+/** Features that the client requests from `EventFeedV2`. */
 export const MULTIPLEXING = 'stream-multiplexing';
 export const LIVE_RAW = 'live-raw';
 
 export class FeedCall {
   readonly storeId: number;
-  /** By region. */
+  /** The spans by region id. */
   readonly #spans = new Map<number, Span>();
   readonly #stream: ClientStream<cdcpb.ChangeDataRequestInit>;
   #ended = false;
 
-  /** `features` undefined: the store knows only `EventFeed`. */
+  /** `features` is undefined if the store supports only `EventFeed`. */
   constructor(storeId: number, connection: StoreConnection, features: string | undefined, owner: FeedCallOwner) {
     this.storeId = storeId;
     const receiver = {
@@ -46,7 +47,7 @@ export class FeedCall {
         if (error?.status === Status.UNAUTHENTICATED || error?.status === Status.PERMISSION_DENIED) {
           owner.fail(new RefusedError(`watch: ${error.message}`, { cause: error }));
         }
-        owner.broken(this, error ?? new GrpcError(Status.UNAVAILABLE, 'the store hung up'), spans);
+        owner.broken(this, error ?? new GrpcError(Status.UNAVAILABLE, 'the store closed the stream'), spans);
       },
     };
     const metadata = features === undefined ? undefined : new Map([['features', features]]);

@@ -1,4 +1,4 @@
-/** From what a program asks for to a running watcher. */
+/** Validates the options of a watch and starts its watcher. */
 import { prefixEnd } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import type { Env } from '@tessera/env';
@@ -13,23 +13,23 @@ import { type Place, placeOf } from './token.ts';
 import { Watch, type WatchOptions, type WatchRange } from './watch.ts';
 import { Watcher, type WatcherOptions } from './watcher.ts';
 
-/** Programs begin at their own clock's time. */
+/** A start time may be this far ahead of the cluster's clock, because applications take it from their own clock. */
 const CLOCK_SKEW_MS = 10_000;
 const DEFAULT_BUFFER_BYTES = 256 * 1024 * 1024;
 /**
- * Stores take timestamps for raw writes of API V2 ahead of need (`causal-ts.alloc-ahead-buffer`, 3 s): one that is written now may have one that
- * is so much older. In units of the oracle.
+ * Stores allocate timestamps for raw writes of API V2 in advance (`causal-ts.alloc-ahead-buffer`, 3 s), so a new write
+ * can have a timestamp that is this old. The unit is that of timestamps.
  */
 const RAW_AHEAD = 3000n << 18n;
 
-/** What watches need of a client. */
+/** The parts of a client that watches use. */
 export interface WatchWorld {
   readonly env: Pick<Env, 'clock' | 'random' | 'tasks' | 'log'>;
   readonly router: Router;
   readonly txn: TxnWorld;
 }
 
-/** Of transactions. */
+/** Watches transactional keys. */
 export function watchTxn(world: WatchWorld, options: WatchOptions): Watch<Change> {
   const { txn } = world;
   const resolve: WatcherOptions['resolveLocks'] = async ({ start, end }, ts) => {
@@ -41,11 +41,11 @@ export function watchTxn(world: WatchWorld, options: WatchOptions): Watch<Change
   return open(world, txn.keys, 'txn', resolve, options);
 }
 
-/** Of raw pairs. */
+/** Watches raw keys. */
 export function watchRaw(world: WatchWorld, keys: KeySpace, options: WatchOptions): Watch<RawChange> {
   const kind = keys.apiVersion === 0 ? 'live-raw' : 'raw';
   if (kind === 'live-raw' && options.from !== undefined) {
-    throw new InvalidArgumentError('raw pairs of API V1 have no past: a watch of them begins now');
+    throw new InvalidArgumentError('raw keys of API V1 have no history: omit "from" to watch from now on');
   }
   return open(world, keys, kind, async () => {}, options);
 }
@@ -73,7 +73,7 @@ function open<C extends RawChange>(
           if (kind !== 'live-raw' && txn.safePoints.needsCheck(ts)) await txn.safePoints.check(ts);
         },
         resolveLocks: resolve,
-        // One signal may be given to many watches, and outlive them.
+        // A signal may be shared by many watches, and outlive them.
         ended: () => signal?.removeEventListener('abort', abort),
       },
       place,
@@ -91,16 +91,18 @@ async function now(txn: TxnWorld, kind: WatcherOptions['kind']): Promise<Place> 
   return { ts: kind === 'txn' ? ts : ts - RAW_AHEAD };
 }
 
-/** Whoever names a moment that is still to come, as by a token of another cluster, would wait for it without a word. */
+/**
+ * Rejects a start timestamp in the future, such as a token of another cluster. The watch would silently wait for it.
+ */
 async function checkPast(txn: TxnWorld, ts: bigint): Promise<void> {
   const aheadMs = physicalMsOf(ts) - physicalMsOf(await txn.timestamp(txn.operation('watch', {})));
   if (aheadMs <= CLOCK_SKEW_MS) return;
   throw new InvalidArgumentError(
-    `the moment to begin a watch at lies ${Math.ceil(aheadMs / 1000)} s ahead of the cluster's clock`,
+    `watch start timestamp ${ts} is ${Math.ceil(aheadMs / 1000)} s ahead of the cluster's clock`,
   );
 }
 
-/** As region keys. */
+/** Returns the watched range in region keys. */
 function rangeOf(keys: KeySpace, { prefix, start, end }: WatchRange): { readonly start: string; readonly end: string } {
   if (prefix !== undefined && (start !== undefined || end !== undefined)) {
     throw new InvalidArgumentError('a watch takes a prefix, or start and end, not both');

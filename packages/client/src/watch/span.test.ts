@@ -45,7 +45,7 @@ const INITIALIZED_ROW = Object.assign(new cdcpb.Event_Row(), { type: INITIALIZED
 const border = (key: string): string => latin1(encodeBytes(utf8(key)));
 const taken = (span: Span, ts: bigint): string[] => span.takeUpTo(ts).map(words).sort();
 
-test('span: while a region is scanned a commit may come before its prewrite, and one without any was told already', () => {
+test('span: during the initial scan a commit may precede its prewrite, or duplicate a scanned row', () => {
   const host = new Host();
   const span = new Span(host, '', '', 10n);
   span.rows([row(COMMIT, 'a', 5n, 12n, ''), row(COMMIT, 'b', 6n, 13n, ''), row(COMMITTED, 'b', 6n, 13n, 'two')]);
@@ -56,7 +56,7 @@ test('span: while a region is scanned a commit may come before its prewrite, and
   assert.deepEqual([taken(span, 99n), host.waitingBytes], [[], 0]);
 });
 
-test('span: what is settled survives the loss of its region, and nothing comes twice when spans are joined or cut', () => {
+test('span: resolved changes survive a lost subscription, and joining or splitting spans repeats none', () => {
   const host = new Host();
   const left = new Span(host, '', border('m'), 10n);
   const right = new Span(host, border('m'), '', 10n);
@@ -72,7 +72,7 @@ test('span: what is settled survives the loss of its region, and nothing comes t
   assert.equal(host.waitingBytes, 0);
 });
 
-test('span: in the order of keys a change leaves at once, and not again when its region is found anew', () => {
+test('span: in key order a change is delivered immediately, and not again after resubscribing', () => {
   const host = new Host(true);
   const span = new Span(host, '', '', 10n);
   span.rows([row(COMMITTED, 'a', 2n, 14n, 'new'), row(COMMITTED, 'a', 1n, 12n, 'old')]);
@@ -84,7 +84,7 @@ test('span: in the order of keys a change leaves at once, and not again when its
   assert.deepEqual(host.left, ['a=@15']);
 });
 
-test('span: in the order of keys nothing leaves twice when regions merge that have come differently far', () => {
+test('span: in key order nothing is repeated when regions with different resolved timestamps merge', () => {
   for (const [aheadTo, behindTo] of [
     [30n, 15n],
     [15n, 30n],
@@ -105,7 +105,7 @@ test('span: in the order of keys nothing leaves twice when regions merge that ha
   }
 });
 
-test('span: loaded tables that name no end are a gap up to the end of the span', () => {
+test('span: an SST ingestion without an end key is a gap up to the end of the span', () => {
   for (const end of ['', 'm']) {
     const host = new Host(true);
     const gaps: string[] = [];

@@ -1,11 +1,11 @@
 /**
- * A part of a watched range that lies in one region: puts changes together from what the region's leader sends.
+ * The part of a watched range that is located in one region. It assembles changes from the rows that the leader sends:
  *
- *   before INITIALIZED   what was there, and what happens meanwhile, in any order: a COMMIT waits for the PREWRITE that has its value
- *   after it             prewrites, then their commits, in the order of each key
- *   resolved ts          everything up to it has come
+ *   before INITIALIZED   scanned and live rows in any order; a COMMIT waits for the PREWRITE that has its value
+ *   after INITIALIZED    prewrites followed by their commits, in order for each key
+ *   resolved timestamp   every change up to it has arrived
  *
- * When the region is lost, the next one is asked from the last resolved timestamp on, and sends again what came after that.
+ * When the subscription is lost, the next one starts at the last resolved timestamp and receives later changes again.
  */
 import { compareBytes, EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
 import * as cdcpb from '@tessera/proto/cdcpb';
@@ -16,18 +16,20 @@ import { CHANGE_BYTES, type Found, type RawChange } from './change.ts';
 const { UNKNOWN, PREWRITE, COMMIT, ROLLBACK, COMMITTED, INITIALIZED } = cdcpb.Event_LogType;
 const { PUT, DELETE } = cdcpb.Event_Row_OpType;
 
-/** What all spans of a watch share. */
+/** The state that all spans of a watch share. */
 export interface SpanHost {
   readonly keys: KeySpace;
   readonly slab: ValueSlab;
-  /** Changes leave as soon as they are certain, in the order of each key; else the watch takes them in the order of commits. */
+  /**
+   * If true, changes are delivered immediately, in order for each key. Otherwise the watch takes them in commit order.
+   */
   readonly atOnce: boolean;
   /** Whether the application asked for previous values. TiKV sends them regardless of the request. */
   readonly previous: boolean;
-  /** Bytes that wait in spans. */
+  /** The number of bytes buffered in all spans. */
   waitingBytes: number;
   found(changes: readonly Found[]): void;
-  /** All that was there has come. */
+  /** Called when the initial scan of the span is complete. */
   initialized(span: Span): void;
 }
 
@@ -39,21 +41,21 @@ interface Prewrite {
 
 export class Span {
   readonly start: string;
-  /** Region keys; empty: open. */
+  /** The exclusive end as a region key. An empty end is unbounded. */
   end: string;
-  /** Everything up to here has come, or was told before. */
+  /** Every change up to this timestamp has arrived, or was delivered earlier. */
   resolvedTs: bigint;
   initialized = false;
   readonly #host: SpanHost;
   #changes: Found[] = [];
   #prewrites = new Map<string, Prewrite>();
   #early: cdcpb.Event_Row[] = [];
-  /** By key: the newest change that has left although its time is not settled. */
+  /** For each key, the newest change that was delivered ahead of the resolved timestamp. */
   #left = new Map<string, bigint>();
-  /** Parts that had come further than the span has since it took in others: their changes have left up to there. */
+  /** Ranges whose changes had been delivered up to a later timestamp than the span's when spans were joined. */
   #ahead: { readonly start: string; readonly end: string; readonly ts: bigint }[] = [];
   #bytes = 0;
-  /** Where tables were loaded: told when a timestamp behind them is settled, so that no older change follows. */
+  /** Gaps wait for a resolved timestamp, so that no older change can follow them. */
   #gaps: { readonly start: Uint8Array; readonly end: Uint8Array; readonly ts: bigint }[] = [];
 
   constructor(host: SpanHost, start: string, end: string, resolvedTs: bigint) {
@@ -63,7 +65,7 @@ export class Span {
     this.resolvedTs = resolvedTs;
   }
 
-  /** The region is lost: what is not settled will come again, and nothing else will. */
+  /** Discards the unresolved changes after the subscription was lost. The next subscription receives them again. */
   reset(): void {
     this.initialized = false;
     this.#prewrites.clear();
@@ -76,7 +78,7 @@ export class Span {
     this.#take(changes.reduce((sum, { sizeBytes }) => sum + sizeBytes, -this.#bytes));
   }
 
-  /** `next` becomes a part of this one; both are lost. */
+  /** Joins the adjacent span `next` to this one. Neither has a subscription. */
   absorb(next: Span): void {
     if (this.#host.atOnce) {
       const { start, end, resolvedTs: ts } = this.resolvedTs > next.resolvedTs ? this : next;
@@ -91,7 +93,7 @@ export class Span {
     this.#gaps.push(...next.#gaps);
   }
 
-  /** The rest from `border` on, lost like this one. */
+  /** Splits off and returns the part from `border` on. Neither part has a subscription. */
   cut(border: string): Span {
     const rest = new Span(this.#host, border, this.end, this.resolvedTs);
     for (const [key, ts] of this.#left) rest.#left.set(key, ts);
@@ -133,7 +135,7 @@ export class Span {
     if (this.#host.atOnce && this.initialized) this.#leave();
   }
 
-  /** Returns whether it has moved on. */
+  /** Applies a resolved timestamp, and returns whether the span has advanced. */
   settled(ts: bigint): boolean {
     if (!this.initialized || ts <= this.resolvedTs) return false;
     const before = this.resolvedTs;
@@ -157,7 +159,7 @@ export class Span {
       const first = keys.regionKey(start) < this.start ? keys.startOf(this.start) : start;
       const isBeyond = end.length === 0 || (this.end !== '' && keys.regionKey(end) > this.end);
       const last = isBeyond ? keys.endOf(this.end) : end;
-      // A neighbour's: spans are cut while gaps wait.
+      // The gap belongs to a neighbour, because spans can be split while gaps wait.
       if (last.length > 0 && compareBytes(first, last) >= 0) continue;
       const change = { kind: 'gap', start: keys.userKey(first), end: keys.userKey(last) } as const;
       // A range deletion keeps its own timestamp, so that a watch that resumes from an earlier token receives it again.
@@ -172,7 +174,7 @@ export class Span {
     }
   }
 
-  /** Changes up to `ts`, in no order. */
+  /** Removes and returns the changes up to `ts`, unsorted. */
   takeUpTo(ts: bigint): Found[] {
     const taken = this.#changes.filter(({ commitTs }) => commitTs <= ts);
     if (taken.length === 0) return taken;
@@ -189,7 +191,7 @@ export class Span {
   #prewrite(row: cdcpb.Event_Row): void {
     const id = idOf(row);
     const known = this.#prewrites.get(id);
-    // One that only renews the lock has no value.
+    // A PREWRITE that only renews the lock has no value.
     if (known !== undefined && (row.value.length === 0 || row.generation < known.generation)) return;
     this.#forget(id);
     const { slab } = this.#host;
@@ -216,7 +218,7 @@ export class Span {
   #commit(row: cdcpb.Event_Row): void {
     const id = idOf(row);
     const prewrite = this.#prewrites.get(id);
-    // A later PREWRITE may be the one with the value, as long as they come in any order.
+    // During the initial scan rows arrive in any order, so a later PREWRITE may still bring the value.
     if (prewrite === undefined || (!this.initialized && (prewrite.value.length === 0 || prewrite.generation > 0))) {
       if (!this.initialized) this.#keep(row);
       return;
@@ -225,7 +227,7 @@ export class Span {
     this.#forget(id);
   }
 
-  /** Until it can be told what it means. */
+  /** Keeps a row until the initial scan is complete. */
   #keep(row: cdcpb.Event_Row): void {
     this.#early.push(row);
     this.#take(row.key.length + CHANGE_BYTES);
@@ -235,7 +237,7 @@ export class Span {
     this.initialized = true;
     const early = this.#early;
     this.#early = [];
-    // Without a PREWRITE it came as COMMITTED too.
+    // A COMMIT that still has no PREWRITE was also sent as COMMITTED by the scan.
     for (const row of early) {
       this.#take(-row.key.length - CHANGE_BYTES);
       if (row.type === COMMIT) this.#commit(row);
@@ -272,7 +274,7 @@ export class Span {
     if (changes.length === 0) return;
     this.#changes = [];
     this.#take(-changes.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0));
-    // Sorting is stable: pairs without timestamps stay as they came.
+    // The sort is stable, so changes without timestamps keep their order of arrival.
     changes.sort((a, b) => (a.commitTs < b.commitTs ? -1 : a.commitTs > b.commitTs ? 1 : 0));
     for (const { key, commitTs } of changes) if (commitTs !== 0n) this.#left.set(key, commitTs);
     this.#host.found(changes);

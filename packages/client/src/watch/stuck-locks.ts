@@ -1,8 +1,8 @@
-/** Spans that stand still: a transaction whose client has gone holds their timestamps back, until somebody ends it. */
+/** Resolves the locks of spans that have stalled. The locks of a crashed client hold the resolved timestamp back. */
 import type { Clock, Timer } from '@tessera/env';
 import type { Span } from './span.ts';
 
-/** A living transaction ends sooner, or renews its locks; it is looked at again after as long. */
+/** A live transaction finishes sooner or renews its locks. It is then checked again after the same interval. */
 const STUCK_MS = 10_000;
 
 interface Sight {

@@ -1,9 +1,9 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /**
- * Where a watch has come to, as text that a program can keep:
+ * The position of a watch, as a string that an application can store:
  *
- *   '450829217890435072'             all changes up to this timestamp were taken
- *   '450829217890435072/757365722F31'   those before it, and of those with it the ones up to this store key
+ *   '450829217890435072'                all changes up to this timestamp have been read
+ *   '450829217890435072/757365722F31'   all earlier changes, and those at this timestamp up to this store key
  */
 import { fromHex, fromLatin1, latin1, toHex } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec';
@@ -11,7 +11,7 @@ import { InvalidArgumentError } from '../errors.ts';
 
 export interface Place {
   readonly ts: bigint;
-  /** Latin1. Undefined: all with `ts`. */
+  /** A store key as a latin1 string. If it is undefined, the position is after all changes at `ts`. */
   readonly key?: string;
 }
 
@@ -19,19 +19,19 @@ export function tokenOf({ ts, key }: Place): string {
   return key === undefined ? `${ts}` : `${ts}/${toHex(fromLatin1(key))}`;
 }
 
-/** A timestamp of the oracle, a time, or a token. */
+/** Converts a timestamp, a date or a token to a position. */
 export function placeOf(from: bigint | Date | string): Place {
   if (typeof from === 'bigint') return { ts: from };
   if (typeof from !== 'string') {
     const ms = from instanceof Date ? from.getTime() : Number.NaN;
     if (Number.isNaN(ms))
-      throw new InvalidArgumentError(`${from} is no timestamp (a bigint), Date or token of a watch`);
+      throw new InvalidArgumentError(`${from} is not a timestamp (bigint), a Date or a watch token`);
     return { ts: composeTimestamp(ms, 0) };
   }
   const [, ts, hex] = /^(\d{1,20})(?:\/([0-9A-F]*))?$/.exec(from) ?? [];
   const key = hex === undefined ? undefined : fromHex(hex);
   if (ts === undefined || (hex !== undefined && key === undefined)) {
-    throw new InvalidArgumentError(`"${from}" is no token of a watch`);
+    throw new InvalidArgumentError(`"${from}" is not a valid watch token`);
   }
   return key === undefined ? { ts: BigInt(ts) } : { ts: BigInt(ts), key: latin1(key) };
 }

@@ -1,45 +1,47 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
-/** A watch as programs hold it: an iterator of changes that never ends by itself. */
+/** The public interface of a watch: an iterator of changes that continues until it is closed or fails. */
 import type { RawChange } from './change.ts';
 import { tokenOf } from './token.ts';
 import type { Watcher } from './watcher.ts';
 
-/** All keys, unless it says otherwise. */
+/** The keys to watch. The default is all keys. */
 export interface WatchRange {
-  /** Only keys that begin with it. */
+  /** Watch only the keys with this prefix. */
   readonly prefix?: string | Uint8Array;
-  /** Inclusive; instead of `prefix`. Default: the first key. */
+  /** The inclusive start key, as an alternative to `prefix`. The default is the first key. */
   readonly start?: string | Uint8Array;
-  /** Exclusive. Default: after the last key. */
+  /** The exclusive end key. By default the range is unbounded. */
   readonly end?: string | Uint8Array;
 }
 
-/** Of {@link Client.watch} and {@link RawClient.watch}. */
+/** Options for {@link Client.watch} and {@link RawClient.watch}. */
 export interface WatchOptions extends WatchRange {
   /**
-   * Changes after this moment: a timestamp (`Snapshot.ts`, `commitTs`), a time, or the `token` of an earlier watch. Default: from now on. It must
-   * not be older than what garbage collection keeps (10 minutes by default). API V1 keeps no past of raw pairs.
+   * Deliver the changes after this timestamp (`Snapshot.ts`, `commitTs`), date, or `token` of an earlier watch. The
+   * default is the current time. It must not be older than the GC safe point (10 minutes by default). Raw keys of API
+   * V1 have no history and do not support this option.
    */
   readonly from?: bigint | Date | string;
   /**
-   * `commit`: as they were committed, over all regions; a change is told when every region has come so far, a moment later. `key`: at once,
-   * in the order of each key; a program that starts again from a token may hear of some a second time. Default `commit`; raw pairs of API V1 have
-   * only `key`.
+   * With `commit` (the default), changes are delivered in commit order across all regions, after a short delay until
+   * every region has reached their timestamp. With `key`, they are delivered immediately and are ordered only for each
+   * key; a watch that resumes from a token may then repeat changes. Raw keys of API V1 always use `key`.
    */
   readonly order?: 'commit' | 'key';
-  /** Changes say what they replaced. Costs the stores a read for each. Not for raw pairs. */
+  /** Include the replaced value in each change, which costs the store one read. Raw watches ignore this option. */
   readonly previous?: boolean;
-  /** Memory for changes that are not read, and for those that wait for the slowest region. Default 256 MiB. */
+  /** The memory limit for changes that are unread or wait for the slowest region. The default is 256 MiB. */
   readonly maxBufferBytes?: number;
-  /** Ends the watch. */
+  /** Aborts the watch. */
   readonly signal?: AbortSignal;
 }
 
-/** Changes as they happen; made by {@link Client.watch}. One reader at a time. */
+/** A stream of changes, created by {@link Client.watch}. It supports one reader at a time. */
 export class Watch<C extends RawChange> implements AsyncIterableIterator<C, undefined>, AsyncDisposable {
   /**
-   * Resolves with the timestamp after which changes are told: a snapshot of that timestamp and the watch together miss nothing. For pairs of API V1
-   * with 0, when the watch has begun everywhere: what is read from then on and the watch together miss nothing.
+   * Resolves with the timestamp after which changes are delivered. A snapshot at this timestamp and the watch together
+   * miss nothing. For raw keys of API V1 it resolves with 0 once all regions are subscribed, and any read from then on
+   * can take the place of the snapshot.
    */
   readonly startTs: Promise<bigint>;
   /** @deprecated Use {@link Watch.startTs}, which is the same promise. */
@@ -54,33 +56,33 @@ export class Watch<C extends RawChange> implements AsyncIterableIterator<C, unde
       await open.covered;
       return open.beganAt;
     });
-    // Whoever reads hears of it.
+    // The reader receives the same error from `next`.
     this.startTs.catch(() => {});
     this.begun = this.startTs;
   }
 
   /**
-   * Everything up to the change that was taken last, for `from` of a later watch. Undefined before the watch has begun, and for pairs of API V1,
-   * of which there is no past.
+   * The position after the last change that was read. Pass it as `from` to resume in a later watch. It is undefined
+   * before the watch has started, and for raw keys of API V1, which have no history.
    */
   get token(): string | undefined {
     const place = this.#open?.queue.place;
     return place === undefined || place.ts === 0n ? undefined : tokenOf(place);
   }
 
-  /** Waits for the next change. Rejects with a ClientError when the watch cannot go on, and ends then. */
+  /** Waits for the next change. If the watch cannot continue, this rejects with a ClientError and the watch ends. */
   async next(): Promise<IteratorResult<C, undefined>> {
     const { queue } = this.#open ?? (await this.#watcher);
     return (await queue.next()) as IteratorResult<C, undefined>;
   }
 
-  /** Ends the watch, also by leaving a loop. */
+  /** Closes the watch. Leaving a `for await` loop calls this method. */
   async return(): Promise<IteratorResult<C, undefined>> {
     await this.close();
     return { done: true, value: undefined };
   }
 
-  /** Whoever waits for a change hears that there is none. Idempotent. */
+  /** Closes the watch, and completes pending calls of `next` with `done`. This method is idempotent. */
   async close(): Promise<void> {
     const watcher = await this.#watcher.catch(() => undefined);
     watcher?.close();

@@ -1,14 +1,15 @@
 /**
- * Watches a range of keys over all its regions:
+ * Watches a key range across all its regions:
  *
- *   range -> spans, one for each region -> EventFeed calls, one or more for each store -> changes of each span
- *         -> the lowest resolved timestamp of all spans has passed a change: it is told, in the order of commits
+ *   range -> one span for each region -> one or more EventFeed streams for each store -> the changes of each span
+ *         -> a change is delivered, in commit order, when the lowest resolved timestamp of all spans has passed it
  *
- * A span whose region has split, moved or gone, or whose store has, is placed anew and goes on from its own resolved timestamp. Spans are
- * ordered and cover the range without gaps, always.
+ * If the region of a span splits or moves, or its store fails, the span subscribes again from its own resolved
+ * timestamp. The spans are always sorted and cover the range completely.
  *
- * Memory: changes that nobody reads stop the calls, and the stores keep a little for us, then end the feeds as congested; after that they are
- * asked again. Changes that wait for the slowest region have a limit, behind which the watch fails.
+ * Unread changes pause the streams. The stores buffer a limited amount and then end the subscriptions as congested,
+ * after which the spans subscribe again. The watch fails if the changes that wait for the slowest region exceed their
+ * limit.
  */
 import { describeError, fromLatin1 } from '@tessera/base';
 import type { Env, Timer } from '@tessera/env';
@@ -37,31 +38,31 @@ export interface WatcherOptions {
   readonly router: Router;
   readonly clusterId: bigint;
   readonly keys: KeySpace;
-  /** Region keys. */
+  /** The watched range, in region keys. */
   readonly start: string;
   readonly end: string;
   readonly kind: 'txn' | 'raw' | 'live-raw';
   readonly order: 'commit' | 'key';
   readonly previous: boolean;
   readonly maxBufferBytes: number;
-  /** Rejects when changes since `ts` may be gone already. */
+  /** Rejects if changes since `ts` may have been garbage collected. */
   check(ts: bigint): Promise<void>;
-  /** It is over, for whatever reason. */
+  /** Called when the watch has ended, for any reason. */
   ended(): void;
-  /** Ends transactions whose clients have gone: their locks hold timestamps back. */
+  /** Resolves the locks of crashed clients, which hold the resolved timestamp back. */
   resolveLocks(span: { readonly start: string; readonly end: string }, ts: bigint): Promise<void>;
 }
 
-/** What stores of TiKV look at to know what this client understands; ours tell it of loaded tables too. */
+/** TiKV derives the client's capabilities from this version. The suffix makes Tessera stores also send gaps. */
 const TICDC_VERSION = '8.5.0+tessera';
 
 interface Follower {
   region: CachedRegion | undefined;
   peer: metapb.Peer | undefined;
-  /** Pauses between attempts grow, until the region has sent all that was there. */
+  /** The backoff between attempts. It is reset when an initial scan completes. */
   budget: Budget;
   timer: Timer | undefined;
-  /** It was followed before: API V1 cannot send what was missed. */
+  /** Whether the span was subscribed before. In API V1, raw changes between two subscriptions are lost. */
   again: boolean;
 }
 
@@ -72,7 +73,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
   readonly atOnce: boolean;
   readonly previous: boolean;
   waitingBytes = 0;
-  /** Changes after this timestamp are told. */
+  /** The watch delivers the changes after this timestamp. */
   readonly beganAt: bigint;
   /** Resolves when no later change can be missed. */
   readonly covered: Promise<void>;
@@ -81,9 +82,9 @@ export class Watcher implements FeedCallOwner, SpanHost {
   #spans: Span[] = [];
   readonly #followers = new Map<Span, Follower>();
   readonly #calls = new Set<FeedCall>();
-  /** Stores that know only `EventFeed`. */
+  /** The stores that support only `EventFeed`. */
   readonly #oldStores = new Set<number>();
-  /** Everything up to here was told. */
+  /** Every change up to this timestamp has been queued. */
   #told: bigint;
   #from: Place;
   #releaseDue = false;
@@ -100,7 +101,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     this.beganAt = from.ts;
     this.covered = this.#covers.promise;
     this.covered.catch(() => {});
-    // Where there is a past, nothing is missed.
+    // The initial scan finds the changes that precede a subscription, except for raw keys of API V1.
     if (options.kind !== 'live-raw') this.#covers.resolve();
     this.#told = from.key === undefined ? from.ts : from.ts - 1n;
     this.queue = new ChangeQueue(from, !this.atOnce, () => this.#flow());
@@ -138,7 +139,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     this.#calls.clear();
   }
 
-  // ---- finding regions
+  // ---- locating regions
 
   #follow(span: Span, again = false): Follower {
     const follower: Follower = {
@@ -149,7 +150,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     return follower;
   }
 
-  /** Asks the store that leads the span's region; cuts the span where the region ends. Never rejects. */
+  /** Subscribes at the leader of the span's region, and splits the span at the region's end. Never rejects. */
   async #place(first: Span): Promise<void> {
     const { router, end } = this.#options;
     let span: Span | undefined = first;
@@ -167,7 +168,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
         Object.assign(follower, { region, peer });
         if (connection === undefined) {
           map.apply(region, peer, { kind: 'next-peer' });
-          this.#later(span, 'regionMiss', `store ${peer.storeId} is gone`);
+          this.#later(span, 'regionMiss', `store ${peer.storeId} has been removed`);
           return;
         }
         const rest = this.#fit(span, region);
@@ -182,7 +183,10 @@ export class Watcher implements FeedCallOwner, SpanHost {
     }
   }
 
-  /** Makes the span end where its region does, or take in lost neighbours up to there. Returns a rest that has no place yet. */
+  /**
+   * Fits the span to its region, by splitting it or by absorbing neighbours that have no subscription. Returns the part
+   * that was split off, if any.
+   */
   #fit(span: Span, region: CachedRegion): Span | undefined {
     const at = this.#spans.indexOf(span);
     if (region.end !== '' && (span.end === '' || span.end > region.end)) {
@@ -234,12 +238,12 @@ export class Watcher implements FeedCallOwner, SpanHost {
     });
   }
 
-  /** Places a lost span after a pause. */
+  /** Subscribes the span again after a backoff. */
   #later(span: Span, backoff: BackoffClass, reason: string): void {
     const follower = this.#followers.get(span);
     if (follower === undefined || this.#ended) return;
     const { clock, random, log } = this.#options.env;
-    log.debug?.('a watch looks for its region', { reason });
+    log.debug?.('a watch is locating its region again', { reason });
     const pauseMs = follower.budget.pauseMs(backoff, reason, undefined, random);
     follower.timer?.cancel();
     follower.timer = clock.setTimer(Math.max(1, pauseMs), () => {
@@ -248,7 +252,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     });
   }
 
-  // ---- what calls say
+  // ---- events of the streams
 
   lost(span: Span, error: cdcpb.Error): void {
     const { region, peer } = this.#followers.get(span) ?? {};
@@ -261,7 +265,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
         : text;
       this.fail(new RefusedError(`watch: ${reason}`));
     } else if (error.clusterIdMismatch !== undefined)
-      this.fail(new RefusedError('watch: the store is of another cluster'));
+      this.fail(new RefusedError('watch: the store belongs to another cluster'));
     else if (error.congested !== undefined) this.#later(span, 'regionScheduling', 'Congested');
     else if (region !== undefined && peer !== undefined) {
       const { notLeader, epochNotMatch, regionNotFound, serverIsBusy } = error;
@@ -280,7 +284,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     if (error.status === Status.UNIMPLEMENTED) {
       if (kind === 'live-raw' || this.#oldStores.has(call.storeId)) {
         const what =
-          kind === 'live-raw' ? 'raw pairs of API V1 can only be watched in stores of Tessera' : error.message;
+          kind === 'live-raw' ? 'watching raw keys of API V1 requires Tessera stores' : error.message;
         this.fail(new RefusedError(`watch: ${what}`, { cause: error }));
         return;
       }
@@ -311,7 +315,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     const follower = this.#followers.get(span);
     if (follower === undefined) return;
     follower.budget = new Budget(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
-    // The scan may have begun too late, after the check before it.
+    // GC may have advanced between the earlier check and the scan.
     this.#options.check(span.resolvedTs).catch((error: unknown) => this.fail(error));
     if (this.#options.kind !== 'live-raw') return;
     if (this.#spans.every((one) => one.initialized)) this.#covers.resolve();
@@ -322,14 +326,14 @@ export class Watcher implements FeedCallOwner, SpanHost {
     follower.again = true;
   }
 
-  // ---- what goes out
+  // ---- delivery
 
   found(changes: readonly Found[]): void {
     this.queue.push(changes);
     this.#flow();
   }
 
-  /** Tells what every span has passed. */
+  /** Queues the changes up to the lowest resolved timestamp of all spans. */
   #release(): void {
     let least: bigint | undefined;
     for (const { resolvedTs } of this.#spans) if (least === undefined || resolvedTs < least) least = resolvedTs;
@@ -345,7 +349,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     this.queue.mark(least);
   }
 
-  /** Calls stand still while nobody reads. */
+  /** Pauses the streams while the reader is behind, and resumes them when it has caught up. */
   #flow(): void {
     const { bytes } = this.queue;
     const { maxBufferBytes } = this.#options;
@@ -358,7 +362,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
   }
 }
 
-/** By commit, then by key. */
+/** Orders changes by commit timestamp, then by key. */
 function inOrder(a: Found, b: Found): number {
   if (a.commitTs !== b.commitTs) return a.commitTs < b.commitTs ? -1 : 1;
   return a.key < b.key ? -1 : a.key > b.key ? 1 : 0;

@@ -1,4 +1,4 @@
-/** EventFeed at one store in memory: what subscribers see of transactions and raw pairs, in which order, and why they are sent away. */
+/** EventFeed at one in-memory store: the rows that subscribers receive, their order, and the errors. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { utf8 } from '@tessera/base';
@@ -60,7 +60,7 @@ async function write(...changes: Change[]): Promise<bigint> {
   return startTs + 5n;
 }
 
-test('feed: what was there comes first, then prewrites and commits with what they replaced', async () => {
+test('feed: the initial scan comes first, then prewrites and commits with previous values', async () => {
   const first = await write({ key: 'a', value: '1' });
   const second = await write({ key: 'a', value: '2' });
   const third = await write({ key: 'a' });
@@ -96,7 +96,7 @@ test('feed: what was there comes first, then prewrites and commits with what the
   assert.deepEqual([feed.ended, feed.status], [true, undefined]);
 });
 
-test('feed: rollbacks, and transactions of one phase', async () => {
+test('feed: rollbacks and one-phase commits are reported', async () => {
   const feed = feedOf();
   await feed.send(region(), { checkpointTs: now });
   feed.take();
@@ -113,7 +113,7 @@ test('feed: rollbacks, and transactions of one phase', async () => {
   feed.stream.cancel();
 });
 
-test('feed: timestamps are settled below the oldest lock, and go on without it', async () => {
+test('feed: the resolved timestamp stays below the oldest lock, and advances when it is released', async () => {
   const feed = feedOf();
   await feed.send(region(), { checkpointTs: now });
   await cluster.advance(2000);
@@ -129,7 +129,7 @@ test('feed: timestamps are settled below the oldest lock, and go on without it',
   feed.stream.cancel();
 });
 
-test('feed: a part of a region, without what TiCDC wrote', async () => {
+test('feed: a subscription can cover part of a region and filter the writes of TiCDC', async () => {
   const feed = feedOf();
   const range = { startKey: regionKey('f'), endKey: regionKey('h'), checkpointTs: now };
   await feed.send(region(), { ...range, filterLoop: true });
@@ -147,7 +147,7 @@ test('feed: a part of a region, without what TiCDC wrote', async () => {
   late.stream.cancel();
 });
 
-test('feed: several requests of one call, each ended by itself', async () => {
+test('feed: the requests of one stream are deregistered independently', async () => {
   const feed = feedOf();
   await feed.send(region(), { requestId: 7, checkpointTs: now });
   await feed.send(region(), { requestId: 8, checkpointTs: now });
@@ -167,7 +167,7 @@ test('feed: several requests of one call, each ended by itself', async () => {
   feed.stream.cancel();
 });
 
-test('feed: who cannot be served hears why, as from TiKV', async () => {
+test('feed: rejected subscriptions receive the same errors as from TiKV', async () => {
   const feed = feedOf();
   const refusal = async (changes: cdcpb.ChangeDataRequestInit): Promise<cdcpb.Error> => {
     await feed.send(region(), changes);
@@ -193,7 +193,7 @@ test('feed: who cannot be served hears why, as from TiKV', async () => {
   old.stream.cancel();
 });
 
-test('feed: pairs of API V1 are followed from now on, ranges that are deleted included', async () => {
+test('feed: raw keys of API V1 are reported live, including range deletions', async () => {
   const feed = feedOf('live-raw');
   await client.unary(Tikv.RawPut, { context: context(), key: utf8('raw/0'), value: utf8('before') });
   const kvApi = cdcpb.ChangeDataRequest_KvAPI.RawKV;
@@ -212,7 +212,7 @@ test('feed: pairs of API V1 are followed from now on, ranges that are deleted in
   feed.stream.cancel();
 });
 
-test('feed: a subscriber that takes nothing is sent away; nobody else is, and nothing piles up', async () => {
+test('feed: only a stalled subscriber is ended as congested, and memory stays bounded', async () => {
   const quick = feedOf();
   const slow = feedOf();
   for (const feed of [quick, slow]) await feed.send(region(), { checkpointTs: now });
@@ -231,7 +231,7 @@ test('feed: a subscriber that takes nothing is sent away; nobody else is, and no
   slow.stream.cancel();
 });
 
-test('feed: a split ends it with both regions, from which subscribers go on', async () => {
+test('feed: a split ends the subscription with both regions, from which it can resume', async () => {
   const feed = feedOf();
   await feed.send(region(), { checkpointTs: now });
   feed.take();
@@ -252,7 +252,7 @@ test('feed: a split ends it with both regions, from which subscribers go on', as
   feed.stream.cancel();
 });
 
-test('feed: whoever follows pairs of API V1 stays with all parts of a region that is split', async () => {
+test('feed: a raw subscription of API V1 extends to all regions of a split', async () => {
   const own = new TestCluster();
   try {
     await own.startPd();

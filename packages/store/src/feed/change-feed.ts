@@ -1,12 +1,13 @@
 /**
- * The change feed of a store, `cdcpb.ChangeData`: who follows which region, whose turn it is to scan, and up to when everything is told.
+ * The change feed service of a store (`cdcpb.ChangeData`). It manages subscriptions, schedules their initial scans, and
+ * advances their resolved timestamps.
  *
- *   request -> checks -> its turn to scan -> the leader's snapshot, and the region's changes from there on (region-feed.ts)
- *   every `cdc.min-ts-interval`, sooner while there are changes: a timestamp -> a quorum confirms that this store still leads
- *                                                                -> no later change lies below it
+ *   request -> validation -> scan queue -> a snapshot at the leader, then the region's entries (region-feed.ts)
+ *   each round (settle-rounds.ts): take a timestamp -> a quorum confirms the leadership -> send resolved timestamps
  *
- * A region that splits, is merged, or gets another leader ends its feed; subscribers hear why, find the region again and go on from the last
- * timestamp that was settled. Order of checks and errors are TiKV's (`endpoint.rs` of its cdc).
+ * The feed of a region ends when the region splits, merges or changes its leader. Subscribers receive the reason,
+ * locate the region again, and continue from their last resolved timestamp. The errors and the order of the checks are
+ * TiKV's (`endpoint.rs` of its cdc component).
  */
 import { compareBytes, type Logger, must } from '@tessera/base';
 import { dataEndKey, dataKey, type RawApi } from '@tessera/codec';
@@ -34,9 +35,9 @@ import { type FeedKind, Subscription } from './subscription.ts';
 
 export interface ChangeFeedConfig extends ScanConfig {
   minTsIntervalMs: number;
-  /** Subscriptions whose scan has not ended. */
+  /** The maximum number of subscriptions whose initial scan is waiting or running. */
   pendingScansMax: number;
-  /** Events that clients have not taken, all together. */
+  /** The maximum size of unsent events, for all streams together. */
   bufferBytesMax: number;
 }
 
@@ -50,9 +51,9 @@ export interface ChangeFeedOptions {
   readonly txn: TxnStorage;
   readonly ranges: RangeDeleter;
   readonly resolvedTs: ResolvedTs;
-  /** Below all that is written from now on. */
+  /** Returns a timestamp below all later writes. */
   readonly timestamp: () => Promise<bigint>;
-  /** Bytes of raw writes that are held back, whose timestamps are given already. */
+  /** Returns the size of the writes that flow control is holding back. They already have their timestamps. */
   readonly heldBytes: () => number;
   readonly config: Readonly<ChangeFeedConfig>;
   readonly streams: Set<{ stop(): void }>;
@@ -60,11 +61,11 @@ export interface ChangeFeedOptions {
   defer(task: () => void): void;
 }
 
-/** Of a quorum: a store that does not answer must not hold up the others for longer. */
+/** An unresponsive store must not delay the resolved timestamps of other regions for longer than this. */
 const CONFIRM_TIMEOUT_MS = 1000;
-/** Below the milliseconds of a timestamp. */
+/** The number of bits below the milliseconds of a timestamp. */
 const LOGICAL_BITS = 18n;
-/** Our own client's version ends so. */
+/** The suffix of the version that Tessera's client sends. */
 const OWN_CLIENT = '+tessera';
 const SILENT: StreamReceiver = { message: () => {}, halfClosed: () => {} };
 
@@ -77,7 +78,7 @@ export class ChangeFeed implements Observer, Isolated {
   readonly #rounds: SettleRounds;
   readonly #failures: FailureLog;
   #closed = false;
-  /** The least that was settled in the last round, for metrics. */
+  /** The timestamp of the last round, for metrics. */
   resolvedTs = 0n;
 
   constructor(options: ChangeFeedOptions) {
@@ -165,7 +166,7 @@ export class ChangeFeed implements Observer, Isolated {
     this.#feeds.get(subscription.options.regionId)?.remove(subscription);
   }
 
-  // ---- a request
+  // ---- subscribing
 
   #subscribe(stream: FeedStream, request: cdcpb.ChangeDataRequest): void {
     const { regionId, requestId, kvApi, checkpointTs, startKey, endKey, filterLoop, extraOp, regionEpoch } = request;
@@ -211,7 +212,7 @@ export class ChangeFeed implements Observer, Isolated {
     this.#tellOfLoads(subscription);
   }
 
-  /** Those that happened behind its checkpoint, while it was between two leaders perhaps. */
+  /** Reports the SST ingestions since the subscriber's checkpoint, which it may have missed between two leaders. */
   #tellOfLoads(subscription: Subscription): void {
     const { kind, checkpointTs, output } = subscription.options;
     if (kind === 'live-raw') return;
@@ -264,7 +265,7 @@ export class ChangeFeed implements Observer, Isolated {
     }
   }
 
-  // ---- up to when everything is told
+  // ---- resolved timestamps
 
   async #settle(): Promise<void> {
     try {
@@ -289,14 +290,14 @@ export class ChangeFeed implements Observer, Isolated {
     this.resolvedTs = ts;
   }
 
-  // ---- events of regions
+  // ---- region events
 
   regionChanged(region: Region): void {
     const feed = this.#feeds.get(region.id);
     if (feed === undefined || feed.region.regionEpoch?.version === region.regionEpoch?.version) return;
     const { store, kv } = this.#options;
     if (feed.followsOnlyRaw && isWithin(region, feed.region)) {
-      // What it lost is a region of its own in a moment: `split`.
+      // The remaining keys are about to become new regions: see `split`.
       feed.region = region;
       return;
     }
@@ -306,7 +307,7 @@ export class ChangeFeed implements Observer, Isolated {
     });
   }
 
-  /** Pairs of API V1 have no past to go back to, so whoever follows them stays with all parts of the region. */
+  /** Raw keys of API V1 have no history to resume from, so their subscriptions extend to all regions of a split. */
   split(derived: Region, created: readonly Region[]): void {
     const parent = this.#feeds.get(derived.id);
     if (parent?.followsOnlyRaw !== true) return;
@@ -319,7 +320,7 @@ export class ChangeFeed implements Observer, Isolated {
       const feed = this.#newFeed(region);
       feed.begin(undefined);
       for (const subscription of parent.subscriptions) {
-        // Numbers of entries are those of another log now.
+        // The new region has its own raft log, with unrelated indexes.
         subscription.fromIndex = 0;
         feed.subscriptions.add(subscription);
       }
@@ -328,7 +329,9 @@ export class ChangeFeed implements Observer, Isolated {
     }
   }
 
-  /** Their versions may be older than what is settled, so that no scan would find them: subscribers read the range again. */
+  /**
+   * Ingested versions can be older than the resolved timestamp, so subscribers receive a gap and read the range again.
+   */
   ingested({ id }: Region, tables: readonly SSTMeta[]): void {
     const ranges = tables.map(rangeOfTable);
     this.#loaded.add(this.#options.clock.wallMs(), ranges);
@@ -338,7 +341,7 @@ export class ChangeFeed implements Observer, Isolated {
 
   leaderChanged(region: Region, peerId: number, leader: number): void {
     if (leader === peerId) return;
-    // The parts of a split elect theirs: this store's, as a rule.
+    // The regions of a split first elect a leader, which is usually on this store.
     if (leader === 0 && this.#feeds.get(region.id)?.knowsLocks === false) return;
     const known = region.peers.find(({ id }) => id === leader);
     this.#feeds.get(region.id)?.end(feedError(region.id, notLeader(region.id, known)));
@@ -361,7 +364,7 @@ function isWithin(inner: Region, outer: Region): boolean {
   return startsWithin && endsWithin;
 }
 
-/** Undefined: this store does not serve it, as TiKV does not. */
+/** Returns undefined for a kind of feed that the store does not support. TiKV rejects the same requests. */
 function kindOf(kvApi: number, api: RawApi, stream: FeedStream): FeedKind | undefined {
   if (kvApi === cdcpb.ChangeDataRequest_KvAPI.TiDB) return 'txn';
   if (kvApi !== cdcpb.ChangeDataRequest_KvAPI.RawKV) return undefined;

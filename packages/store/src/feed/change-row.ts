@@ -1,4 +1,4 @@
-/** A row of an event as it is put together: `cdcpb.Event.Row`, filled in by steps. */
+/** A `cdcpb.Event.Row` that is filled in step by step. */
 import * as cdcpb from '@tessera/proto/cdcpb';
 
 export const { PREWRITE, COMMIT, ROLLBACK, COMMITTED, INITIALIZED } = cdcpb.Event_LogType;
@@ -7,7 +7,7 @@ export const { PUT, DELETE } = cdcpb.Event_Row_OpType;
 export class ChangeRow implements cdcpb.Event_RowInit {
   readonly type: cdcpb.Event_LogType;
   readonly opType: cdcpb.Event_Row_OpType;
-  /** As the client knows it. */
+  /** The user key. */
   readonly key: Uint8Array;
   readonly startTs: bigint;
   readonly commitTs: bigint;
@@ -42,7 +42,10 @@ export class ChangeRow implements cdcpb.Event_RowInit {
   }
 }
 
-/** Of this database alone: what happened in `[key, value)` was not told, because tables were loaded into it. TiCDC hears nothing of them. */
+/**
+ * A row type that only Tessera has. Keys in `[key, value)` may have changed without individual rows, because of an SST
+ * ingestion or a range deletion. TiCDC does not receive these rows.
+ */
 export const GAP = cdcpb.Event_LogType.UNKNOWN;
 
 /** `ts` is the position of the gap in commit order. With 0, the client uses the next resolved timestamp. */
@@ -50,10 +53,12 @@ export function gapRow(start: Uint8Array, end: Uint8Array, ts = 0n): ChangeRow {
   return new ChangeRow(GAP, 0, start, 0n, ts, end);
 }
 
-/** The lowest byte of a transaction's source says that TiCDC wrote it; what lies above, that it is no change of a user's data. */
+/**
+ * The lowest byte of a transaction's source marks writes of TiCDC. Higher bits mark writes that are not user changes.
+ */
 const SOURCE_BYTE = 256;
 
-/** Whether a subscriber hears of a change from this source (`txn_source.rs` of TiKV's cdc). */
+/** Whether a subscriber receives changes from this source (`txn_source.rs` of TiKV's cdc component). */
 export function isWantedSource(txnSource: number, filterLoop: boolean): boolean {
   return txnSource === 0 || (txnSource < SOURCE_BYTE && !filterLoop);
 }

@@ -1,11 +1,12 @@
 /**
- * One EventFeed call: its requests come in, the events of all its regions go out. Events are encoded as they come and leave together at the end
- * of the turn:
+ * One EventFeed stream. It receives requests and sends the events of all its regions. Events are encoded as they occur,
+ * and are sent together at the end of the event-loop iteration:
  *
- *   ChangeDataEvent   events (1, repeated)     changes and errors
- *   ChangeDataEvent   resolved_ts (2)          behind all changes that it speaks of
+ *   ChangeDataEvent   events (1, repeated)   changes and errors
+ *   ChangeDataEvent   resolved_ts (2)        sent after all changes that it covers
  *
- * `EventFeed` learns what the client understands from its version, `EventFeedV2` from the header `features` (`service.rs` of TiKV's cdc).
+ * `EventFeed` derives the client's capabilities from its version, and `EventFeedV2` from the `features` header
+ * (`service.rs` of TiKV's cdc component).
  */
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { Writer } from '@tessera/proto';
@@ -14,14 +15,14 @@ import { type ChangeRow, INITIALIZED } from './change-row.ts';
 import type { FeedOutput, Subscription } from './subscription.ts';
 
 const EVENTS_TAG = (1 << 3) | 2;
-/** A message ends at so many bytes: the client can begin with it. TiKV's limit is 6 MiB. */
+/** A message is sent when it reaches this size, so that the client can start processing. TiKV's limit is 6 MiB. */
 const MESSAGE_BYTES = 1024 * 1024;
-/** Rows of one event together, as in TiKV. */
+/** The size at which the rows of one event are cut off, as in TiKV. */
 const EVENT_BYTES = 32 * 1024;
 const KEPT_WRITER_BYTES = 64 * 1024;
 
 const MULTIPLEXING = 'stream-multiplexing';
-/** Of this database alone: pairs of API V1 can be followed, which have no past. TiKV answers UNIMPLEMENTED. */
+/** A Tessera feature: live changes of raw keys in API V1, which have no history. TiKV responds with UNIMPLEMENTED. */
 const LIVE_RAW = 'live-raw';
 const FEATURES: readonly string[] = [MULTIPLEXING, LIVE_RAW];
 
@@ -29,7 +30,7 @@ export interface FeedRequests {
   register(stream: FeedStream, request: cdcpb.ChangeDataRequest): void;
   deregister(stream: FeedStream, requestId: number, regionId: number): void;
   closed(stream: FeedStream): void;
-  /** What may wait in memory for this stream. */
+  /** Returns the maximum number of bytes that this stream may buffer. */
   bufferBytesMax(): number;
   defer(task: () => void): void;
 }
@@ -45,12 +46,12 @@ export class FeedStream implements StreamReceiver, FeedOutput {
   readonly #call: ServerCall;
   readonly #requests: FeedRequests;
   readonly #features: ReadonlySet<string>;
-  /** By request id, or 0 for all. */
+  /** Unsent resolved timestamps by request id. Without multiplexing, the id is 0. */
   readonly #resolved = new Map<number, Resolved[]>();
   #writer = new Writer(1024);
   #flushDue = false;
   #closed = false;
-  /** From the first request of an `EventFeed` call. */
+  /** The client's version, taken from its first request. */
   #version: number | undefined;
   #waiting: (() => void)[] = [];
 
@@ -64,7 +65,7 @@ export class FeedStream implements StreamReceiver, FeedOutput {
     return this.#writer.position + this.#call.bufferedBytes;
   }
 
-  /** Whether the client names the cluster that it means. */
+  /** Whether the client is recent enough to send the cluster id. */
   get namesCluster(): boolean {
     return (this.#version ?? 0) >= VERSION_5_3_0;
   }
@@ -78,7 +79,7 @@ export class FeedStream implements StreamReceiver, FeedOutput {
   }
 
   message(bytes: Uint8Array): void {
-    // Kept for long, and the bytes are a view of a chunk.
+    // The request is retained, so it must not refer to the receive buffer.
     const request = cdcpb.ChangeDataRequest.decode(bytes.slice());
     this.#version ??= versionOf(request.header?.ticdcVersion ?? '');
     const kind = request.request?.kind ?? 'register';
@@ -100,7 +101,7 @@ export class FeedStream implements StreamReceiver, FeedOutput {
     for (const go of waiting) go();
   }
 
-  /** The store stops. */
+  /** Called when the store is stopping. */
   stop(): void {
     this.close(Status.UNAVAILABLE, 'the store is stopping');
   }
@@ -117,7 +118,7 @@ export class FeedStream implements StreamReceiver, FeedOutput {
     this.drained();
   }
 
-  // ---- what goes out
+  // ---- output
 
   rows(subscription: Subscription, index: number, rows: readonly ChangeRow[]): boolean {
     if (this.bufferedBytes > this.#requests.bufferBytesMax()) return false;
@@ -164,7 +165,7 @@ export class FeedStream implements StreamReceiver, FeedOutput {
     this.subscriptions.delete(FeedStream.key(requestId, regionId));
   }
 
-  /** Resolves when the client has taken enough; at once where it has. */
+  /** Resolves when the stream is writable again. Returns undefined if it is writable now. */
   room(): Promise<void> | undefined {
     this.#send();
     if (this.#closed || this.#call.writable) return undefined;
@@ -209,7 +210,10 @@ export class FeedStream implements StreamReceiver, FeedOutput {
   }
 }
 
-/** The regions that lag come first and in small groups, so that they hold up few others (`ResolvedRegionHeap` of TiKV's cdc). */
+/**
+ * Groups regions by resolved timestamp. The lagging regions come first and in small groups, so that they delay few
+ * other regions (`ResolvedRegionHeap` of TiKV's cdc component).
+ */
 function* batched(list: Resolved[]): Generator<{ readonly ts: bigint; readonly regions: readonly number[] }> {
   list.sort((a, b) => (a.ts < b.ts ? -1 : a.ts > b.ts ? 1 : a.regionId - b.regionId));
   for (let from = 0, count = 8; from < list.length; count *= 4) {
@@ -224,7 +228,7 @@ function* batched(list: Resolved[]): Generator<{ readonly ts: bigint; readonly r
 const VERSION_4_0_8 = 4_000_008;
 const VERSION_5_3_0 = 5_003_000;
 
-/** 0 for what is no version; a version before a release counts as less than that. */
+/** Returns 0 for an invalid version. A pre-release sorts before its release. */
 function versionOf(text: string): number {
   const parts = /^(\d+)\.(\d+)\.(\d+)(-.+)?/.exec(text);
   if (parts === null) return 0;
@@ -232,7 +236,7 @@ function versionOf(text: string): number {
   return Number(major) * 1_000_000 + Number(minor) * 1000 + Number(patch) - (before === undefined ? 0 : 0.5);
 }
 
-/** Undefined with the names of those that are not known here. */
+/** Parses the `features` header. `unknown` lists the unsupported features, separated by commas. */
 export function featuresOf(call: ServerCall): { readonly features: ReadonlySet<string>; readonly unknown: string } {
   const header = call.metadata.get('features');
   const names = typeof header === 'string' ? header.split(',').map((name) => name.trim()) : [];

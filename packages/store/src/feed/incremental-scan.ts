@@ -1,8 +1,8 @@
 /**
- * Everything that changed in a range since a timestamp, as of one snapshot, a page at a time: first the locks, as PREWRITE, then the versions,
- * as COMMITTED, the newest of a key first.
+ * Reads all changes of a range since a timestamp from one snapshot, in pages. The locks come first, as PREWRITE rows.
+ * The versions follow as COMMITTED rows, newest first for each key.
  *
- * A page runs again from its start when data must be read from disk; so its place moves only when it is complete.
+ * A page is restarted when it has to read from disk, so the position advances only when a page is complete.
  */
 import { compareBytes, copyBytes, must } from '@tessera/base';
 import {
@@ -20,23 +20,23 @@ import { ChangeRow, COMMITTED, DELETE, PREWRITE, PUT } from './change-row.ts';
 import { rawVersion } from './raw-changes.ts';
 import { isTxnKey, LockTable, lockedSince } from './txn-changes.ts';
 
-/** A page ends when it has so many bytes, or has looked at so many versions: about a millisecond. */
+/** A page ends at this size or after this many versions, which takes about a millisecond. */
 const PAGE_BYTES = 128 * 1024;
 const PAGE_VERSIONS = 4096;
 
 export interface ScanRange {
-  /** Data keys, the upper one exclusive. */
+  /** The range is half open and consists of data keys. */
   readonly lower: Uint8Array;
   readonly upper: Uint8Array;
 }
 
 interface Page {
   readonly rows: readonly ChangeRow[];
-  /** Undefined: the end. */
+  /** The key at which the next page starts, or undefined after the last page. */
   readonly next: Uint8Array | undefined;
 }
 
-/** All locks of the range that will write data. */
+/** Returns the locks in the range that will write data. */
 export async function scanLocks(region: RegionSnapshot, { lower, upper }: ScanRange): Promise<LockTable> {
   const table = new LockTable();
   for (let from: Uint8Array | undefined = lower; from !== undefined; ) {
@@ -64,14 +64,14 @@ export async function scanLocks(region: RegionSnapshot, { lower, upper }: ScanRa
 export interface ScanOptions extends ScanRange {
   readonly since: bigint;
   readonly oldValues: boolean;
-  /** Versions of raw pairs (API V2) in place of transactions. */
+  /** Scan the versions of raw keys (API V2) instead of transactions. */
   readonly raw: boolean;
 }
 
 export class IncrementalScan {
   readonly #region: RegionSnapshot;
   readonly #options: ScanOptions;
-  /** `since` as keys end with it: versions compare as bytes. */
+  /** `since`, encoded like the suffix of a key, so that versions can be compared as bytes. */
   readonly #since = new Uint8Array(TIMESTAMP_BYTES);
   #phase: 'locks' | 'versions' | 'done';
   #from: Uint8Array;
@@ -88,7 +88,7 @@ export class IncrementalScan {
     return this.#phase === 'done';
   }
 
-  /** The next rows, perhaps none. Values live as long as the snapshot. */
+  /** Returns the next rows, possibly none. Their values are valid as long as the snapshot. */
   async next(): Promise<readonly ChangeRow[]> {
     const { engine, data } = this.#region;
     const page = await runRead(engine, data, () => {
@@ -134,7 +134,7 @@ export class IncrementalScan {
     using walk = new mvcc.RowWalk(this.#region.data.iterator(CF.write, { lower: this.#from, upper }));
     const rows: ChangeRow[] = [];
     let userKey: Uint8Array | undefined;
-    /** The last row, and where it lies, while the value that it replaced has not been met. */
+    /** The last row and its key, while its previous value has not been found. */
     let open: { readonly row: ChangeRow; readonly at: Uint8Array } | undefined;
     let bytes = 0;
     let seen = 0;
@@ -147,7 +147,7 @@ export class IncrementalScan {
       }
       if (bytes >= PAGE_BYTES || seen++ >= PAGE_VERSIONS) {
         if (open === undefined) return { rows, next: keyBytes.slice(keyStart, keyEnd) };
-        // The row is made again by the next page, which then meets what it replaced.
+        // The next page produces this row again, and then finds its previous value.
         if (rows.length > 1) return { rows: rows.slice(0, -1), next: open.at };
       }
       if (userKey === undefined) continue;
@@ -184,7 +184,7 @@ export class IncrementalScan {
       const key = cursor.key();
       if (bytes >= PAGE_BYTES || seen++ >= PAGE_VERSIONS) return { rows, next: copyBytes(key) };
       if (!this.#isNew(key, key.length)) continue;
-      const row = must(rawVersion(0, key, cursor.value()), 'the range holds versions of raw pairs');
+      const row = must(rawVersion(0, key, cursor.value()), 'the scanned range contains only versions of raw keys');
       rows.push(row);
       bytes += row.sizeBytes;
     }

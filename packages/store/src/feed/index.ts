@@ -1,4 +1,4 @@
-/** The path of a change through a store, for benches. */
+/** The classes that a change passes through, exported for benchmarks and the simulator. */
 export { FeedStream } from './feed-stream.ts';
 export { RegionFeed } from './region-feed.ts';
 export { Subscription } from './subscription.ts';

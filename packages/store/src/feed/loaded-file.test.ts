@@ -7,7 +7,7 @@ import * as cdcpb from '@tessera/proto/cdcpb';
 import { BulkClient } from '../testing/bulk-client.ts';
 import { settle } from '../testing/test-cluster.ts';
 
-test('feed: who comes back after a restart of the store still hears where tables were loaded', async () => {
+test('feed: an SST ingestion is reported as a gap even after the store has restarted', async () => {
   const bulk = await BulkClient.open({}, { disk: new MemoryDisk() });
   try {
     const { clock } = bulk.cluster.env;

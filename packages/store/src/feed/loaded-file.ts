@@ -1,10 +1,10 @@
-/** `{data-dir}/loaded-ranges.json`: where tables were loaded lately, so that subscribers are told also after a restart of the store. */
+/** Persists the ranges of recent SST ingestions in `{data-dir}/loaded-ranges.json`, so that they survive a restart. */
 import { describeError, fromHex, fromUtf8, type Logger, toHex, utf8 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import { replaceFile } from '../config/config-file.ts';
 import type { Loaded } from './loaded-ranges.ts';
 
-/** Keys in hex, as the console and PD show them. */
+/** Keys are in hex, as the console and PD display them. */
 interface Line {
   readonly ms: number;
   readonly start: string;
@@ -24,7 +24,7 @@ export class LoadedFile {
     this.#log = log;
   }
 
-  /** Never rejects: without the file, or with a damaged one, nothing is known. */
+  /** Never rejects. A missing or corrupt file yields no ranges. */
   async read(): Promise<Loaded[]> {
     try {
       if ((await this.#disk.stat(this.#path)) === undefined) return [];
@@ -34,12 +34,12 @@ export class LoadedFile {
         return from === undefined || to === undefined ? [] : [{ ms, start: from, end: to }];
       });
     } catch (error) {
-      this.#log.warn?.('it is not known where tables were loaded before the start', { error: describeError(error) });
+      this.#log.warn?.('failed to read the ranges of earlier SST ingestions', { error: describeError(error) });
       return [];
     }
   }
 
-  /** What comes while it writes is written next, once. */
+  /** Calls that arrive during a write are combined into one following write. */
   write(ranges: readonly Loaded[]): void {
     this.#next = ranges;
     this.#writing ??= this.#write().finally(() => {
@@ -47,7 +47,7 @@ export class LoadedFile {
     });
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when no write is in progress. */
   async finished(): Promise<void> {
     await this.#writing;
   }
@@ -59,7 +59,7 @@ export class LoadedFile {
       try {
         await replaceFile(this.#disk, this.#path, utf8(JSON.stringify(lines)));
       } catch (error) {
-        this.#log.warn?.('where tables were loaded can not be written down', { error: describeError(error) });
+        this.#log.warn?.('failed to save the ranges of SST ingestions', { error: describeError(error) });
       }
     }
   }

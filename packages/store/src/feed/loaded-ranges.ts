@@ -1,19 +1,19 @@
 /**
- * Where tables were loaded lately, by every member of a region: a subscriber that was between two leaders at that moment is told when it comes
- * back. `loaded-file.ts` keeps them over a restart.
+ * The ranges of recent SST ingestions. Every replica tracks them, so that a subscriber that was between two leaders at
+ * the time receives a gap when it reconnects. `loaded-file.ts` persists them.
  */
 import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
 import { CodecError, decodeBytes } from '@tessera/codec';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 
-/** Whoever comes back later than that finds its past collected. */
+/** A subscriber that reconnects later than this is behind the default GC safe point. */
 const KEPT_MS = 600_000;
-/** Beyond it the two oldest become one range. */
+/** Beyond this number, the two oldest ranges are merged. */
 const RANGES_MAX = 1000;
-/** Clocks of stores and of the oracle differ. */
+/** The allowance for clock skew between stores and PD. */
 const CLOCKS_MS = 5000;
 
-/** User keys, the end exclusive; an empty one is open. */
+/** A half-open range of user keys. An empty end is unbounded. */
 export interface KeyRange {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
@@ -23,7 +23,7 @@ export interface Loaded extends KeyRange {
   readonly ms: number;
 }
 
-/** Loaders need not say where a table begins and ends. */
+/** Importers need not specify the range of an SST file. It is then unbounded. */
 export function rangeOfTable({ range }: SSTMeta): KeyRange {
   const { start = EMPTY_BYTES, end = EMPTY_BYTES } = range ?? {};
   const userKey = (key: Uint8Array): Uint8Array => {
@@ -31,7 +31,7 @@ export function rangeOfTable({ range }: SSTMeta): KeyRange {
       return decodeBytes(key);
     } catch (error) {
       if (!(error instanceof CodecError)) throw error;
-      // Raw pairs of API V1.
+      // Raw keys of API V1 are not encoded.
       return key;
     }
   };
@@ -49,7 +49,7 @@ export class LoadedRanges {
     return this.#ranges;
   }
 
-  /** Of before the start of the store; what is older than it keeps goes with the next load. */
+  /** Adds the ranges from before the restart. Expired ones are removed by the next `add`. */
   restore(ranges: readonly Loaded[]): void {
     this.#ranges.unshift(...ranges);
   }
@@ -65,7 +65,7 @@ export class LoadedRanges {
     }
   }
 
-  /** Loaded at `sinceMs` or later. */
+  /** Returns the ranges that were ingested at `sinceMs` or later. */
   since(sinceMs: number): readonly KeyRange[] {
     return this.#ranges.filter(({ ms }) => ms + CLOCKS_MS >= sinceMs);
   }

@@ -1,4 +1,4 @@
-/** Puts the change feed of a store together. */
+/** Assembles the change feed of a store. */
 import type { Logger } from '@tessera/base';
 import type { Disk, Env } from '@tessera/env';
 import type { GrpcServerFace } from '@tessera/grpc';
@@ -28,7 +28,7 @@ export interface ChangeFeedSurroundings {
   readonly streams: Set<{ stop(): void }>;
 }
 
-/** What it started ends with `parts`. */
+/** Disposing of `parts` closes the change feed. */
 export function openChangeFeed(
   { env, online, log: parent, observers, ident, encryption }: ChangeFeedParts,
   { store, kv }: Replication,

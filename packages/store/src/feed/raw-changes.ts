@@ -1,8 +1,8 @@
 /**
- * What the writes of an entry mean to those who follow raw pairs.
+ * Converts the writes of a raft entry to rows for subscribers of raw keys.
  *
- * API V2 keeps versions, each with its timestamp. API V1 and V1ttl keep none, so their rows have the timestamp 0; that a range was deleted
- * is told as a row of no kind, whose key is the start of the range and whose value is its end.
+ * API V2 stores versions, each with its timestamp. API V1 and V1ttl do not, so their rows have the timestamp 0. They
+ * report a range deletion as a row without an operation type, whose key and value are the start and end of the range.
  */
 import { EMPTY_BYTES, equalBytes } from '@tessera/base';
 import {
@@ -17,7 +17,7 @@ import {
 import { BATCH_DELETE, BATCH_PUT, BatchCursor, CF } from '@tessera/engine';
 import { ChangeRow, COMMITTED, DELETE, PUT } from './change-row.ts';
 
-/** Adds the rows of an entry, whose bytes are views of `operations`; returns the newest timestamp among them, or 0. */
+/** Adds the rows of an entry, which are views of `operations`. Returns their newest timestamp, or 0. */
 export function readRawChanges(operations: Uint8Array, api: RawApi, rows: ChangeRow[]): bigint {
   const cursor = new BatchCursor(operations);
   let newest = 0n;
@@ -38,7 +38,7 @@ export function readRawChanges(operations: Uint8Array, api: RawApi, rows: Change
   return newest;
 }
 
-/** Undefined when it is none. Throws {@link CodecError}. */
+/** Returns undefined unless the operation writes a version of a raw key. Throws {@link CodecError}. */
 export function rawVersion(kind: number, dataKey: Uint8Array, stored: Uint8Array): ChangeRow | undefined {
   if (kind !== BATCH_PUT || keyModeOf(dataKey.subarray(1)) !== 'raw') return undefined;
   const ts = timestampOfKey(dataKey);

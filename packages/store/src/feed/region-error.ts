@@ -1,4 +1,7 @@
-/** Errors of a region as `cdcpb.Error` has them: what it has no field for is RegionNotFound, as in TiKV, and the client asks PD again. */
+/**
+ * Converts errors to `cdcpb.Error`. As in TiKV, a region error without a matching field becomes RegionNotFound, which
+ * makes the client query PD again.
+ */
 import { AssertionError, describeError } from '@tessera/base';
 import { CodecError } from '@tessera/codec';
 import type { ErrorInit } from '@tessera/proto/cdcpb';

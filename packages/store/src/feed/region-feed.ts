@@ -1,17 +1,20 @@
 /**
- * What is written to one region, on its way to those who follow it. The difficulty is the hand-over from what was there to what comes:
+ * Delivers the writes of one region to its subscribers. The difficult part is the handover from the scan to live
+ * entries:
  *
  *   log     ... 41   42   43   44   45   46 ...
  *                    |snapshot
  *   scan    [ all up to 42, in key order ........................ ] INITIALIZED
  *   live         -   -    43   44   45   46 ...
  *
- * In one turn of the store the region is asked for a snapshot and this listener is attached, so that every entry is on exactly one side: in
- * the snapshot, or behind `Subscription.fromIndex`. Both go out side by side, nothing is kept back: a COMMIT may arrive before the scan tells
- * of its PREWRITE, and subscribers match the two when INITIALIZED has come. Timestamps are settled only after that.
+ * The snapshot is taken and this listener is attached in one event-loop iteration, so every entry is either in the
+ * snapshot or after `Subscription.fromIndex`. Scanned and live rows are sent concurrently. A COMMIT may therefore
+ * arrive before the scan sends its PREWRITE, and subscribers match the two after INITIALIZED. Resolved timestamps start
+ * only then.
  *
- * Entries wait here while something must be read first: the locks that the region had (once), and values that were replaced. Their order, and
- * that of timestamps between them, is kept. When more than `queueBytesMax` waits, the feed ends as congested, and subscribers come back.
+ * Entries are queued while data must be read first: the region's existing locks (once), and previous values. The queue
+ * preserves the order of entries and resolved timestamps. If it exceeds `queueBytesMax`, the feed ends as congested and
+ * the subscribers register again.
  */
 import { must } from '@tessera/base';
 import type { RawApi } from '@tessera/codec';
@@ -31,13 +34,13 @@ export interface RegionFeedOptions {
   readonly region: Region;
   readonly api: RawApi;
   readonly queueBytesMax: number;
-  /** Runs later, outside of the turn in which the store applies. */
+  /** Runs the task later, outside the event-loop iteration that applies entries. */
   defer(task: () => void): void;
-  /** What the region holds now. */
+  /** Returns a snapshot of the region's current data. */
   snapshot(): RegionSnapshot | RegionRefusal;
-  /** Subscribers have got changes, and wait for a timestamp behind them. */
+  /** Called when subscribers have received changes and are waiting for a resolved timestamp. */
   told(): void;
-  /** Nobody follows it any more, or it cannot go on: it hears nothing from now on. */
+  /** Called when the feed has no subscribers or cannot continue. It must receive no further entries. */
   ended(feed: RegionFeed): void;
   /** Called with the exception that ends the feed. */
   failed(error: unknown): void;
@@ -49,17 +52,17 @@ type Item =
   | { readonly kind: 'destroyed'; readonly range: DataRange }
   | { readonly kind: 'settled'; readonly ts: bigint; readonly rawTs: bigint | undefined };
 
-/** Rows whose replaced values are read in one go. */
+/** The number of previous values that are read without yielding. */
 const LOOKUPS_A_PAGE = 64;
 const ITEM_BYTES = 64;
 
 export class RegionFeed implements ChangeListener {
   readonly options: RegionFeedOptions;
   readonly regionId: number;
-  /** As it is followed. */
+  /** The region that the feed currently covers. */
   region: Region;
   readonly subscriptions = new Set<Subscription>();
-  /** It can be followed by transactions too. */
+  /** Whether the feed tracks locks, which transactional subscriptions require. */
   knowsLocks = true;
   #changes: TxnChanges | undefined;
   #queue: Item[] = [];
@@ -75,24 +78,27 @@ export class RegionFeed implements ChangeListener {
     this.regionId = options.region.id;
   }
 
-  /** Bytes of entries that wait, and of known locks. */
+  /** The size of the queued entries and the tracked locks. */
   get pendingBytes(): number {
     return this.#queueBytes + (this.#changes?.locks.sizeBytes ?? 0);
   }
 
-  /** It knows the region's locks, so that timestamps can be settled. */
+  /** Whether the region's locks have been loaded, so that timestamps can be resolved. */
   get ready(): boolean {
     return this.#changes !== undefined;
   }
 
-  /** Nothing waits for a read, so that what other regions tell can not overtake it; and nobody needs the locks. */
+  /**
+   * Whether the feed can continue across a split. No subscriber may need the locks, and no read may be pending, which
+   * rows of the new regions could overtake.
+   */
   get followsOnlyRaw(): boolean {
     if (!this.ready || this.#reading) return false;
     for (const { options } of this.subscriptions) if (options.kind !== 'live-raw') return false;
     return true;
   }
 
-  // HOT: every entry of the region.
+  // HOT: every entry of the region passes here.
   applied(index: number, operations: Uint8Array): void {
     if (this.#ended) return;
     this.#queueBytes += operations.length + ITEM_BYTES;
@@ -104,17 +110,18 @@ export class RegionFeed implements ChangeListener {
   }
 
   /**
-   * No change that is applied from now on has a timestamp at or below `ts`, but for those of transactions that hold locks; and no raw version
-   * one at or below `rawTs`. Undefined: writes are under way, whose timestamps follow that of the newest version.
+   * Advances the resolved timestamps. No later change has a timestamp at or below `ts`, except for transactions that
+   * hold locks, and no later raw version has one at or below `rawTs`. `rawTs` is undefined while writes are in flight;
+   * their timestamps are above that of the newest applied version.
    */
   settle(ts: bigint, rawTs: bigint | undefined): void {
     if (!this.ready || this.#ended) return;
-    // Nothing is before it, in most regions.
+    // In most regions, nothing is queued.
     if (this.#queue.length === 0 && !this.#reading) isolate(this, () => this.#settled(ts, rawTs ?? this.#newestRaw));
     else this.#add({ kind: 'settled', ts, rawTs });
   }
 
-  /** Tables were loaded into a range of user keys. */
+  /** Reports an SST ingestion into a range of user keys. */
   missed(start: Uint8Array, end: Uint8Array): void {
     if (!this.#ended) this.#add({ kind: 'gap', start, end });
   }
@@ -137,7 +144,9 @@ export class RegionFeed implements ChangeListener {
     this.end({ regionNotFound: { regionId: this.regionId } });
   }
 
-  /** The locks of the snapshot from which the first subscription begins; undefined: nobody will follow transactions. */
+  /**
+   * Starts with the locks of the first subscription's snapshot, or with undefined if there are only raw subscriptions.
+   */
   begin(locks: LockTable | undefined): void {
     if (this.#ended) return;
     this.knowsLocks = locks !== undefined;
@@ -145,7 +154,7 @@ export class RegionFeed implements ChangeListener {
     this.#run();
   }
 
-  /** Whoever follows the region hears `error`, later when the store is at work. */
+  /** Ends all subscriptions with `error`. This is deferred, because raftstore may be in the middle of an event. */
   end(error: ErrorInit | (() => ErrorInit)): void {
     if (this.#ended) return;
     this.#ended = true;
@@ -154,7 +163,7 @@ export class RegionFeed implements ChangeListener {
     this.options.ended(this);
     this.options.defer(() => {
       const told = typeof error === 'function' ? error() : error;
-      // Those that came with a split know another region.
+      // Subscriptions that were inherited in a split know the region by another id.
       const moved = { epochNotMatch: {} };
       for (const one of [...this.subscriptions]) one.end(one.options.regionId === this.regionId ? told : moved);
     });
@@ -201,7 +210,7 @@ export class RegionFeed implements ChangeListener {
     if (!this.#ended) queue.splice(0, done);
   }
 
-  /** False: something must be read first, and the entry goes out when that is there. */
+  /** Returns false if data must be read from disk first. The entry is then delivered when the read completes. */
   #entry(index: number, operations: Uint8Array, changes: TxnChanges): boolean {
     const txnRows: ChangeRow[] = [];
     const lookups: Lookup[] = [];
@@ -240,12 +249,15 @@ export class RegionFeed implements ChangeListener {
     return lookups.filter(({ needsValue }) => needsValue);
   }
 
-  /** Fills in what the rows miss, then runs `deliver` while that is valid. Undefined: all of it was in memory, and that is done. */
+  /**
+   * Reads the values that the rows lack, and calls `deliver` while they are valid. Returns undefined if everything was
+   * in memory and the rows have been delivered.
+   */
   #look(lookups: readonly Lookup[], deliver: () => void): Promise<void> | undefined {
     const view = this.options.snapshot();
     if (view.kind === 'refused') return Promise.reject(new Error(view.error.message));
     let at = 0;
-    /** Goes on where it was when it runs again. True: there is more. */
+    /** Continues at the same lookup if it is restarted. Returns true if lookups remain. */
     const page = (): boolean => {
       using reader = new mvcc.MvccReader(view.data);
       for (const end = Math.min(lookups.length, at + LOOKUPS_A_PAGE); at < end; at++) {

@@ -1,6 +1,7 @@
 /**
- * New subscriptions, a few at a time: each gets a snapshot of its region, joins the region's feed in the same turn, and is sent what changed
- * before. A subscriber that takes nothing holds up its own scan.
+ * Runs the initial scans of new subscriptions, a few at a time. Each subscription takes a snapshot of its region, joins
+ * the region's feed in the same event-loop iteration, and receives the earlier changes. A slow subscriber delays only
+ * its own scan.
  */
 import { dataEndKey, dataKey, RAW_KEY_BYTE } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
@@ -16,7 +17,7 @@ import type { Subscription } from './subscription.ts';
 
 export interface ScanConfig {
   scansMax: number;
-  /** Changes that are found. */
+  /** The rate limit for the changes that scans find. */
   scanBytesPerSecond: number;
 }
 
@@ -27,27 +28,27 @@ export interface ScanQueueOptions {
   readonly kv: RegionKv;
   readonly config: Readonly<ScanConfig>;
   defer(task: () => void): void;
-  /** From here on the subscription hears what is written behind the snapshot. */
+  /** From this call on, the subscription receives the writes that follow the snapshot. */
   join(subscription: Subscription, snapshot: RegionSnapshot): void;
   leave(subscription: Subscription, error: ErrorInit): void;
   /** Passes the range deletions since its checkpoint to a subscription that has joined. */
   loadDeletions(subscription: Subscription): Promise<void>;
 }
 
-/** Of scans in a row, while requests wait. */
+/** Scans yield to other requests after running this long. */
 const TURN_MS = 2;
-/** Keys of raw pairs in API V2. */
+/** The range of raw keys in API V2. */
 const RAW_FROM = Uint8Array.of(RAW_KEY_BYTE);
 const RAW_TO = Uint8Array.of(0x73);
 
 export class ScanQueue {
   readonly #options: ScanQueueOptions;
-  /** In the order of their requests. */
+  /** Subscriptions wait in FIFO order. */
   #waiting: Subscription[] = [];
   #limiter: RateLimiter;
   #limiterRate: number;
   #closed = false;
-  /** When others last had their turn. */
+  /** When the scans last yielded. */
   #restedMs = 0;
   running = 0;
 
@@ -100,7 +101,10 @@ export class ScanQueue {
     }
   }
 
-  /** Asks the leader's region for a snapshot and joins its feed in the same turn. Undefined: the subscription has ended. */
+  /**
+   * Takes a snapshot at the leader and joins the region's feed in the same event-loop iteration. Resolves with
+   * undefined if the subscription has ended.
+   */
   #begin(subscription: Subscription): Promise<RegionSnapshot | undefined> {
     const { kv, store } = this.#options;
     const { regionId, regionVersion } = subscription.options;
@@ -128,7 +132,7 @@ export class ScanQueue {
     });
   }
 
-  /** What was there before, and INITIALIZED. */
+  /** Sends the changes up to the snapshot, followed by INITIALIZED. */
   async #send(subscription: Subscription, region: RegionSnapshot): Promise<void> {
     const { options } = subscription;
     const stream = options.output as FeedStream;
@@ -154,7 +158,10 @@ export class ScanQueue {
     subscription.state = 'live';
   }
 
-  /** Also lets others run, now and then: a subscriber may want a thousand regions in which little has changed. */
+  /**
+   * Applies the rate limit. It also yields regularly, because a subscriber may scan a thousand regions with few
+   * changes.
+   */
   async #pace(bytes: number): Promise<void> {
     const { scanBytesPerSecond } = this.#options.config;
     if (scanBytesPerSecond !== this.#limiterRate) {
@@ -170,7 +177,7 @@ export class ScanQueue {
   }
 }
 
-/** What both the region and the subscriber have. */
+/** Returns the intersection of the region and the subscribed range. */
 function rangeOf({ options }: Subscription, { region }: RegionSnapshot) {
   let lower = later(options.startKey, region.startKey);
   let upper = earlier(options.endKey, region.endKey);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ManualClock } from '@tessera/env/memory';
 import { SettleRounds } from './settle-rounds.ts';
 
-test('feed: regions are settled every interval, and sooner behind changes unless there are very many', async () => {
+test('feed: rounds run every interval, and sooner after changes unless there are very many regions', async () => {
   const clock = new ManualClock();
   let rounds = 0;
   let regions = 1;

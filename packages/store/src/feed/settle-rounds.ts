@@ -1,22 +1,26 @@
 /**
- * When the regions that somebody follows are settled: every `cdc.min-ts-interval`, and sooner while there are changes, which their subscribers can use only
- * when a round has settled them.
+ * Schedules the rounds that advance the resolved timestamps of subscribed regions. A round runs every
+ * `cdc.min-ts-interval`, and sooner while there are changes, because subscribers can use changes only once they are
+ * resolved.
  */
 import type { Clock, Timer } from '@tessera/env';
 
-/** Between rounds that take as long as their interval. */
+/** The minimum pause between rounds that take longer than their interval. */
 const PAUSE_MIN_MS = 10;
-/** From round to round while there are changes. */
+/** The interval between rounds while there are changes. */
 const BUSY_INTERVAL_MS = 200;
-/** For each region, which costs 2 us a round: so rounds take up to 4 % of the store's time. Their real time says little where processors are busy. */
+/**
+ * The minimum interval per region. A region costs 2 us in each round, so rounds use at most 4 % of the store's time.
+ * The measured duration of a round would be misleading on a busy machine.
+ */
 const REGION_INTERVAL_MS = 0.05;
 
 export interface SettleRoundsOptions {
   readonly clock: Clock;
   intervalMs(): number;
-  /** That somebody follows. */
+  /** Returns the number of subscribed regions. */
   regions(): number;
-  /** Never rejects. */
+  /** Runs one round. Never rejects. */
   settle(): Promise<void>;
 }
 
@@ -25,9 +29,9 @@ export class SettleRounds {
   #timer: Timer | undefined;
   #closed = false;
   #isSettling = false;
-  /** The last round. */
+  /** When the last round started. */
   #beganMs = 0;
-  /** Somebody has got changes since that began. */
+  /** Whether a subscriber has received changes since the last round started. */
   #hasNews = false;
 
   constructor(options: SettleRoundsOptions) {
@@ -39,7 +43,7 @@ export class SettleRounds {
     this.#timer?.cancel();
   }
 
-  // HOT: every entry that is told.
+  // HOT: called for every delivered entry.
   readonly told = (): void => {
     if (this.#hasNews) return;
     this.#hasNews = true;

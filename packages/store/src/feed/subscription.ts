@@ -1,20 +1,20 @@
-/** One region that one subscriber follows: which rows it wants, and how far it has come. */
+/** One subscriber's subscription to one region: which rows it wants, and how far it has advanced. */
 import { compareBytes, EMPTY_BYTES } from '@tessera/base';
 import { CodecError, decodeBytes } from '@tessera/codec';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import type { Region } from '@tessera/proto/metapb';
 import { type ChangeRow, GAP, gapRow, isWantedSource } from './change-row.ts';
 
-/** `live-raw`: pairs of API V1, of which there is no past. */
+/** `live-raw` is for raw keys of API V1, which have no history. */
 export type FeedKind = 'txn' | 'raw' | 'live-raw';
 
-/** Where events of a subscription go. */
+/** The destination of a subscription's events. */
 export interface FeedOutput {
-  /** False: too much waits there already, and this was not taken. */
+  /** Returns false, and drops the rows, if the buffer is full. */
   rows(subscription: Subscription, index: number, rows: readonly ChangeRow[]): boolean;
   resolved(subscription: Subscription, ts: bigint): void;
   error(subscription: Subscription, error: ErrorInit): void;
-  /** The subscription has ended. */
+  /** Called when the subscription has ended. */
   forget(subscription: Subscription): void;
 }
 
@@ -25,30 +25,32 @@ export interface SubscriptionOptions {
   readonly kind: FeedKind;
   readonly checkpointTs: bigint;
   readonly regionVersion: number;
-  /** Region keys; empty: open. */
+  /** The subscribed range, in region keys. An empty bound is unbounded. */
   readonly startKey: Uint8Array;
   readonly endKey: Uint8Array;
   readonly filterLoop: boolean;
   readonly oldValues: boolean;
-  /** The subscriber understands {@link gapRow}. */
+  /** Whether the subscriber understands {@link gapRow}. */
   readonly hearsOfGaps: boolean;
 }
 
 export class Subscription {
   readonly options: SubscriptionOptions;
   /**
-   *   waiting    for its turn to scan; hears nothing
-   *   scanning   gets what is applied behind `fromIndex`, and what its scan finds up to there
-   *   live       has the scan behind it: timestamps may be settled
+   * The lifecycle of the subscription:
+   *
+   *   waiting    is queued for its initial scan, and receives nothing
+   *   scanning   receives the entries after `fromIndex`, and the scanned changes up to it
+   *   live       has completed its scan, and also receives resolved timestamps
    */
   state: 'waiting' | 'scanning' | 'live' | 'ended' = 'waiting';
-  /** Entries up to this one are in the snapshot that it scans. */
+  /** The entries up to this index are in the snapshot of the initial scan. */
   fromIndex = 0;
   resolvedTs = 0n;
-  /** As rows have them. */
+  /** The subscribed range, in the form of the rows' keys. */
   readonly #start: Uint8Array;
   readonly #end: Uint8Array;
-  /** The subscriber wants all of the region. */
+  /** Whether the subscribed range covers the whole region. */
   #isWhole = false;
   /** Gap rows for range deletions. Each waits until the resolved timestamp reaches its `commitTs`. */
   #deletions: ChangeRow[] = [];
@@ -111,7 +113,7 @@ export class Subscription {
     );
   }
 
-  /** Tells the subscriber why, when there is a reason, and frees its place. */
+  /** Releases the subscription, and sends `error` to the subscriber if there is one. */
   end(error?: ErrorInit): void {
     if (this.state === 'ended') return;
     this.state = 'ended';
@@ -121,7 +123,7 @@ export class Subscription {
   }
 }
 
-/** TiKV takes a bound that is no region key for an open one. */
+/** As in TiKV, a bound that is not a valid region key is treated as unbounded. */
 function userKeyOf(regionKey: Uint8Array): Uint8Array {
   try {
     return regionKey.length === 0 ? EMPTY_BYTES : decodeBytes(regionKey);

@@ -1,13 +1,13 @@
 /**
- * What the writes of an entry mean to those who follow transactions:
+ * Converts the writes of a raft entry to rows for subscribers of transactions:
  *
- *   lock family     put or delete lock        PREWRITE with the value; the lock is remembered
- *   write family    put or delete, locked     COMMIT; its value came with the PREWRITE
- *                   put or delete, no lock    COMMITTED with the value: a transaction that committed in one phase
- *                   rollback                  ROLLBACK
- *   default family  long values               belong to a lock or a record of the same entry
+ *   lock CF      put or delete lock        PREWRITE with the value; the lock is tracked
+ *   write CF     put or delete, locked     COMMIT; its value was sent with the PREWRITE
+ *                put or delete, no lock    COMMITTED with the value, for a one-phase commit
+ *                rollback                  ROLLBACK
+ *   default CF   long values               attached to a lock or a write record of the same entry
  *
- * The locks that are remembered are all of the region: none that is missing here can still commit.
+ * All locks of the region are tracked, so a lock that is missing here can no longer commit.
  */
 import { EMPTY_BYTES, latin1 } from '@tessera/base';
 import {
@@ -40,30 +40,30 @@ export function isTxnKey(bytes: Uint8Array, start: number, end: number): boolean
   return true;
 }
 
-/** From this moment on until its end nobody else commits to the key of a lock. */
+/** Returns the timestamp from which no other transaction can commit to the locked key. */
 export function lockedSince({ startTs, forUpdateTs }: LockRecord): bigint {
   return forUpdateTs === 0n ? startTs : forUpdateTs;
 }
 
-/** What is still to be read for a row, when the entry is in the engine. */
+/** The values that must be read for a row once its entry is in the engine. */
 export interface Lookup {
   readonly row: ChangeRow;
   readonly dataKey: Uint8Array;
-  /** The value at this timestamp is the one that was replaced. */
+  /** The timestamp at which the previous value is read. */
   readonly oldValueTs: bigint;
-  /** The row's own value is missing. */
+  /** Whether the row's own value must be read too. */
   readonly needsValue: boolean;
 }
 
-/** Beside its key: the entry of the map, a string and a bigint. */
+/** The memory that a lock needs in addition to its key: a map entry, a string and a bigint. */
 const LOCK_BYTES = 120;
 
-/** Locks of a region that will write data, by data key. */
+/** The locks of a region that will write data, by data key. */
 export class LockTable {
   readonly #locks = new Map<string, bigint>();
   sizeBytes = 0;
 
-  /** The lock's start timestamp. */
+  /** Returns the start timestamp of the lock. */
   get(key: string): bigint | undefined {
     return this.#locks.get(key);
   }
@@ -83,7 +83,7 @@ export class LockTable {
     for (const key of this.#locks.keys()) if (key >= start && key < end) this.delete(key);
   }
 
-  /** The oldest start; undefined: there is none. */
+  /** Returns the oldest start timestamp, or undefined if there are no locks. */
   oldest(): bigint | undefined {
     let oldest: bigint | undefined;
     for (const startTs of this.#locks.values()) if (oldest === undefined || startTs < oldest) oldest = startTs;
@@ -91,10 +91,10 @@ export class LockTable {
   }
 }
 
-// HOT: every write to a region that somebody follows passes here.
+// HOT: every write to a subscribed region passes here.
 export class TxnChanges {
   readonly locks: LockTable;
-  /** Of this entry: long values by versioned key, and locks that it took away. */
+  /** The long values of the current entry by versioned key, and the locks that it has released. */
   #values = new Map<string, Uint8Array>();
   #released = new Map<string, bigint>();
 
@@ -109,11 +109,11 @@ export class TxnChanges {
       try {
         this.#operation(cursor, rows, lookups);
       } catch (error) {
-        // Raw pairs of API V1 may lie in any family.
+        // A record that cannot be decoded is not a change. In API V1 it may be a raw key-value pair.
         if (!(error instanceof CodecError)) throw error;
       }
     }
-    // Not `clear`, which would keep alive what they hold: see `TransientMap`.
+    // `clear` would keep the contents reachable: see `TransientMap`.
     if (this.#values.size > 0) this.#values = new Map();
     if (this.#released.size > 0) this.#released = new Map();
   }
@@ -153,7 +153,7 @@ export class TxnChanges {
     this.locks.set(key, startTs);
     const dataKey = bytes.subarray(keyStart, keyEnd);
     const value = lock.shortValue ?? this.#longValue(dataKey, startTs);
-    // A lock that was only changed, by a heartbeat for example: the value came before.
+    // The lock was only updated, for example by a heartbeat. Its value was sent earlier.
     if (lock.kind === 'put' && value === undefined) return;
     const op = lock.kind === 'put' ? PUT : DELETE;
     const row = new ChangeRow(PREWRITE, op, userKeyOfDataKey(dataKey), startTs, 0n, value, txnSource, generation);
@@ -174,7 +174,7 @@ export class TxnChanges {
       return;
     }
     if (write.gcFence !== undefined) {
-      // An old record that was written anew, to say that the transaction that began at its commit timestamp is rolled back.
+      // An old record was rewritten to mark the rollback of the transaction that started at its commit timestamp.
       rows.push(new ChangeRow(ROLLBACK, 0, userKey, commitTs, 0n));
       return;
     }

@@ -9,10 +9,10 @@ import { Checkpoints, type CheckpointsOptions } from './checkpoints.ts';
 import type { LogTask } from './log-task.ts';
 
 const INTERVAL_MS = 10_000;
-/** The first one is led here, the other by a store that answers or not. */
+/** This store leads the first region. The store that leads the second may be unreachable. */
 const [HERE, ELSEWHERE] = [1, 2];
 
-test('log backup: the checkpoint moves on while in each round another region is new or a store does not answer', async () => {
+test('log backup: the checkpoint advances although every round has a new region or an unreachable store', async () => {
   const { clock, disk } = createMemoryEnv();
   const regions = [
     Region.decode(Region.encode({ id: 1, endKey: utf8('m'), regionEpoch: { version: 1 }, peers: [{ id: 1 }] })),
@@ -57,7 +57,7 @@ test('log backup: the checkpoint moves on while in each round another region is 
   assert.equal(await round(50n, 60n), 30n);
   isAway = false;
   assert.equal(await round(0n, 60n), 50n);
-  // The task is begun again, from the same moment, at another place: nothing is there yet.
+  // The task is restarted with the same timestamp in another storage, which is still empty.
   const elsewhere = Object.assign(new StreamBackupTaskInfo(), info, { storage: storageOf('/other') });
   backup.task = { ...backup.task, info: elsewhere, checkpoint: 10n };
   assert.equal(await round(0n, 0n), 10n);

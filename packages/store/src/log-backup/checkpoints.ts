@@ -1,9 +1,10 @@
 /**
- * Up to when a log backup is complete, over all regions. One store joins what the leaders say, that which leads the first region, and notes it in PD and
- * beside the files. What it has heard by key (covered.ts) is in memory only: a store that takes over begins at the checkpoint. Until there garbage
- * collection is held back.
+ * Advances the global checkpoint of a log backup, up to which the log is complete for all regions. The store that leads
+ * the first region collects the leaders' checkpoints, saves the result in PD and in the log storage, and holds the GC
+ * safe point at it. The progress by key (covered.ts) is only in memory, so a store that takes over starts at the
+ * checkpoint.
  *
- * TiDB does the same where there is one (its checkpoint advancer); both only ever move the checkpoint forward.
+ * TiDB's checkpoint advancer does the same. Both only ever move the checkpoint forward.
  */
 import { compareBytes, describeError, EMPTY_BYTES, equalBytes, type Logger, utf8 } from '@tessera/base';
 import type { Clock, Disk, Timer } from '@tessera/env';
@@ -22,10 +23,10 @@ import { checkpointKey, type LogTask, u64 } from './log-task.ts';
 
 const PAGE = 256;
 const CALL_TIMEOUT_MS = 10_000;
-/** As long as a task may stand still before versions that it needs can go (TiKV's for a task that is paused). */
+/** How long a task may stall before GC can remove versions that it needs. TiKV uses this value for a paused task. */
 const SAFE_POINT_SECONDS = 24 * 3600;
 const SAFE_POINT_MS = 600_000;
-/** After a flush here others may still be at theirs. */
+/** The delay after a local flush, during which other stores can finish theirs. */
 const SOON_MS = 500;
 
 export interface CheckpointsOptions {
@@ -45,13 +46,16 @@ export class Checkpoints {
   readonly #options: CheckpointsOptions;
   #timer: Timer | undefined;
   #closed = false;
-  /** Of the timer. */
+  /** When the timer is due. */
   #dueMs = Number.POSITIVE_INFINITY;
   #running = false;
-  /** The last safe point that was asked for, and when. */
+  /** The last safe point that was requested, and when. */
   #held: { readonly task: string; readonly ts: bigint; readonly atMs: number } | undefined;
 
-  /** What is known of the task with this encoded info. BR can begin one again with the same name and moment, at another place. */
+  /**
+   * The progress of the task with this encoded info. The name is not enough to identify a task, because BR can restart
+   * one with the same name and timestamp in another storage.
+   */
   #covered: { readonly info: Uint8Array; readonly steps: readonly Step[] } | undefined;
 
   /** The range deletions after the checkpoint that this store has already copied to the log of this task. */
@@ -68,7 +72,7 @@ export class Checkpoints {
     this.#timer?.cancel();
   }
 
-  /** There is a task, or something was flushed. */
+  /** Schedules a round shortly. Called when a task has started, and after each flush. */
   soon(): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (this.#dueMs - nowMs > SOON_MS) this.#arm(SOON_MS);
@@ -143,7 +147,7 @@ export class Checkpoints {
     return checkpoint;
   }
 
-  /** Of all keys of the task. */
+  /** Returns the minimum checkpoint over all keys of the task. */
   async #least(task: LogTask): Promise<bigint | undefined> {
     const { ranges, checkpoint } = task;
     const info = StreamBackupTaskInfo.encode(task.info);
@@ -158,7 +162,7 @@ export class Checkpoints {
     return leastStep(steps, ranges);
   }
 
-  /** What the leaders of a range say, in the order of keys. */
+  /** Queries the leaders of all regions in a range for their checkpoints. */
   async #askAll({ startKey, endKey }: KeyRange): Promise<readonly Told[]> {
     const told: Told[] = [];
     for (let from: Uint8Array | undefined = startKey; from !== undefined; ) {
@@ -175,7 +179,10 @@ export class Checkpoints {
     return told;
   }
 
-  /** Without regions that have none: they have changed, or their leader is new. A store that does not answer says nothing of its regions. */
+  /**
+   * Omits regions without a checkpoint, which have changed or have a new leader, and all regions of an unreachable
+   * store.
+   */
   async #ask(storeId: number, regions: readonly Region[]): Promise<readonly Told[]> {
     const { store, backup, clientOf, log } = this.#options;
     const versionOf = ({ regionEpoch }: Region): number => regionEpoch?.version ?? 0;
@@ -189,7 +196,7 @@ export class Checkpoints {
         const answer = await client.unary(Rpc.GetLastFlushTSOfRegion, { regions: wanted }, limit);
         checkpoints = answer.checkpoints.map(({ err, checkpoint }) => (err === undefined ? checkpoint : undefined));
       } catch (error) {
-        log.warn?.('a store does not say how far its log backup is', { store: storeId, error: describeError(error) });
+        log.warn?.('failed to get the log backup checkpoints of a store', { store: storeId, error: describeError(error) });
       }
     }
     return regions.flatMap(({ startKey, endKey }, i) => {

@@ -10,7 +10,7 @@ const shown = (steps: readonly Step[]): string =>
   steps.map(({ startKey, checkpoint }) => `${latin1(startKey)}:${checkpoint}`).join(' ');
 const everything = [region('', '', 0n)];
 
-test('log backup: what a region has brought counts when another one has its keys, so that one that is new holds nobody up', () => {
+test('log backup: progress is kept by key, so a new region does not block the checkpoint', () => {
   let steps = risen(evenSteps(5n), stepsOf([region('', 'k', 20n), region('k', '', 21n)]));
   assert.equal(shown(steps), ':20 k:21');
   // The first region was split, and its new half has not been written yet.
@@ -23,7 +23,7 @@ test('log backup: what a region has brought counts when another one has its keys
   assert.equal(leastStep(steps, [region('g', 'h', 0n)]), 40n);
 });
 
-test('log backup: the checkpoint of a key is the highest that any region told of it', () => {
+test('log backup: the checkpoint of a key is the highest that any region reported for it', () => {
   const random = new Prng(3);
   const keys = [...'abcdefgh'];
   const best = new Map(keys.map((key) => [key, 1n]));
@@ -47,7 +47,7 @@ test('log backup: the checkpoint of a key is the highest that any region told of
   }
 });
 
-test('log backup: regions that overlap, since one changed between two questions, do not disturb the order', () => {
+test('log backup: regions that overlap after a change between two queries keep the steps sorted', () => {
   const steps = stepsOf([region('b', 'd', 3n), region('c', 'e', 4n), region('c', 'd', 9n)]);
   assert.equal(shown(steps), ':0 b:3 d:4 e:0');
 });

@@ -1,31 +1,34 @@
 /**
- * Up to when a log backup has everything, by key: a function of steps. What a region has once brought to the place of the log stays there, whoever leads
- * the region later and however it is split, merged or moved. So steps only rise, and a region that has just changed holds nobody up: in a large
- * cluster there is always one.
+ * The progress of a log backup by key, as a step function. Changes that a region has written to the log remain there,
+ * regardless of later leader changes, splits and merges. The steps therefore only rise, and a region that has just
+ * changed does not block the checkpoint. A large cluster always has such a region.
  */
 import { compareBytes, EMPTY_BYTES } from '@tessera/base';
 
 export interface KeyRange {
   readonly startKey: Uint8Array;
-  /** Empty: the end of all keys. */
+  /** An empty end is unbounded. */
   readonly endKey: Uint8Array;
 }
 
-/** From its key on to the next step. The first of a list begins with the first key. */
+/** A step extends from its key to the next step. The first step of a list starts at the empty key. */
 export interface Step {
   readonly startKey: Uint8Array;
   readonly checkpoint: bigint;
 }
 
-/** Nothing is known, or nothing beyond `checkpoint`. */
+/** Returns a function that is `checkpoint` for all keys. */
 export function evenSteps(checkpoint: bigint): readonly Step[] {
   return [{ startKey: EMPTY_BYTES, checkpoint }];
 }
 
-/** Regions in the order of their keys; 0 between them. Of two that overlap, since one changed in between, the later one counts from the end of the first. */
+/**
+ * Converts regions, sorted by key, to steps that are 0 between the regions. If two regions overlap, because one changed
+ * between two queries, the second applies from the end of the first.
+ */
 export function stepsOf(regions: readonly (KeyRange & { readonly checkpoint: bigint })[]): readonly Step[] {
   const steps: Step[] = [];
-  /** Undefined: the end of all keys. */
+  /** Undefined once the end of the key space is reached. */
   let reached: Uint8Array | undefined = EMPTY_BYTES;
   for (const { startKey, endKey, checkpoint } of regions) {
     if (reached === undefined || (endKey.length > 0 && compareBytes(endKey, reached) <= 0)) continue;
@@ -38,7 +41,7 @@ export function stepsOf(regions: readonly (KeyRange & { readonly checkpoint: big
   return steps;
 }
 
-/** The higher of both at each key. */
+/** Returns the maximum of both functions at each key. */
 export function risen(a: readonly Step[], b: readonly Step[]): readonly Step[] {
   const steps: Step[] = [];
   let [i, j] = [0, 0];
@@ -55,7 +58,7 @@ export function risen(a: readonly Step[], b: readonly Step[]): readonly Step[] {
   return steps;
 }
 
-/** Of all keys in the ranges; undefined: there are none. */
+/** Returns the minimum over all keys in the ranges, or undefined if there are no ranges. */
 export function leastStep(steps: readonly Step[], ranges: readonly KeyRange[]): bigint | undefined {
   let least: bigint | undefined;
   for (const [i, { startKey, checkpoint }] of steps.entries()) {

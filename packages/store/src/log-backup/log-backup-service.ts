@@ -1,4 +1,7 @@
-/** logbackup.LogBackup: how far the regions are that this store leads. TiDB's checkpoint advancer and BR ask it, and so do other stores. */
+/**
+ * The `logbackup.LogBackup` service, which reports the checkpoints of the regions that this store leads. Its callers
+ * are other stores, BR, and TiDB's checkpoint advancer.
+ */
 import type { GrpcServerFace, ServerCall } from '@tessera/grpc';
 import {
   FlushNowResponse,
@@ -12,7 +15,7 @@ import type { FlushedRegion, LogBackup } from './log-backup.ts';
 
 export class LogBackupService {
   readonly #backup: LogBackup;
-  /** Calls that a stopping store does not wait for. */
+  /** The streams that a stopping store does not wait for. */
   readonly #streams: { add(call: ServerCall): void; delete(call: ServerCall): void };
   readonly #subscribers = new Set<ServerCall>();
 

@@ -1,12 +1,13 @@
 /**
- * The part of a store in a log backup: whatever is committed in the regions that it leads comes to the place of the task, within
+ * A store's part of a log backup. Every commit in the regions that it leads reaches the task's storage within
  * `log-backup.max-flush-interval`.
  *
- *   PD's keys -> task -> for each region that this store leads: scan since the checkpoint, and all entries from there on (region-log.ts)
- *   flush: a quorum confirms up to when each region is settled -> files, metadata (log-files.ts) -> the regions' checkpoints
+ *   task in PD -> for each led region: a scan from the checkpoint, then all applied entries (region-log.ts)
+ *   flush: a quorum confirms each resolved timestamp -> files and metadata (log-files.ts) -> region checkpoints
  *
- * Nothing of this is on the store's disk. What a crash, a new leader, a split or a failed write loses is behind the checkpoint of the task, and
- * found again by the scan of whoever leads then. Garbage collection is kept behind that checkpoint (checkpoints.ts).
+ * The store keeps none of this on disk. Changes that are lost in a crash, a leader change, a split or a failed write
+ * are after the task's checkpoint, so the next leader's scan finds them. GC does not pass the checkpoint
+ * (checkpoints.ts).
  */
 import { describeError, type Logger } from '@tessera/base';
 import { type Clock, type Disk, type Random, sleep, type Tasks, type Timer } from '@tessera/env';
@@ -32,7 +33,7 @@ export interface LogBackupConfig {
   enable: boolean;
   flushIntervalMs: number;
   checkpointIntervalMs: number;
-  /** Changes in memory after which they are written before their time. */
+  /** The size of buffered changes that triggers an early flush. */
   bufferBytes: number;
   scanBytesPerSecond: number;
 }
@@ -42,7 +43,7 @@ export interface LogBackupOptions {
   readonly tasks: Tasks;
   readonly random: Random;
   readonly log: Logger;
-  /** Where a place that is a directory lies. */
+  /** The disk for a log storage that is a local directory. */
   readonly disk: Disk;
   readonly pd: PdClient;
   readonly store: RaftStore;
@@ -50,7 +51,7 @@ export interface LogBackupOptions {
   readonly resolvedTs: ResolvedTs;
   readonly config: Readonly<LogBackupConfig>;
   readonly metrics: LogBackupMetrics;
-  /** Undefined: raw pairs have no versions here, and are not logged. */
+  /** Undefined in API V1, where raw keys have no versions and are not logged. */
   readonly rawClock: RawClock | undefined;
 }
 
@@ -62,7 +63,10 @@ export interface FlushedRegion {
 type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
 
 const SCANS_AT_ONCE = 2;
-/** As a multiple of `bufferBytes`: the place is too slow, or away. What is in memory goes, and is scanned for later. */
+/**
+ * The buffer limit as a multiple of `bufferBytes`. It is reached if the storage is slow or unavailable. The buffers are
+ * then discarded, and a later scan finds their changes.
+ */
 const BUFFERS_MAX = 4;
 const RETRY_MS = 5000;
 /** The longest time that a range deletion waits for the log. Client requests time out after about ten seconds. */
@@ -83,7 +87,7 @@ export class LogBackup implements Observer, Isolated {
   #closed = false;
   readonly #failures: FailureLog;
   task: LogTask | undefined;
-  /** After a flush, the regions whose checkpoints it moved. */
+  /** Called after a flush, with the regions whose checkpoints have advanced. */
   flushed: (regions: readonly FlushedRegion[]) => void = () => {};
 
   constructor(options: LogBackupOptions) {
@@ -101,33 +105,34 @@ export class LogBackup implements Observer, Isolated {
     return { task: this.task, failing: this.#failures.isFailing, regions, waitingScans, scans, bytes, least };
   }
 
-  /** 0: its leader here has not written it yet. Undefined: not led or not logged here. */
+  /** Returns 0 before the region's first flush, and undefined if this store is not logging the region. */
   checkpointOf(regionId: number, regionVersion: number): bigint | undefined {
     const log = this.#regions.get(regionId);
     return log?.region.regionEpoch?.version === regionVersion ? log.checkpoint : undefined;
   }
 
-  /** Why tables may not become a part of the region now: what they hold could not be written to the place. */
+  /** Returns the reason why SST files cannot be ingested into the region now, because they could not be logged. */
   refusalOfTables(regionId: number): string | undefined {
     const { task } = this;
     const region = this.#options.store.peers.get(regionId)?.region;
     if (task === undefined || region === undefined || this.#files !== undefined || !isWanted(task, region)) return;
-    const why = task.paused ? 'is paused: resume it first, or stop it' : 'can not be written';
-    return `no tables can be ingested, because the log backup "${task.name}" ${why}`;
+    const why = task.paused ? 'is paused: resume or stop it first' : 'cannot be written';
+    return `cannot ingest SST files because the log backup "${task.name}" ${why}`;
   }
 
-  /** Tables have become a part of a region that is led here. Resolves when the log has what they hold; the answer says why it has not. */
+  /** Logs SST files that were ingested into a region led here. Resolves with an error message if that failed. */
   async takeTables(regionId: number, tables: readonly SSTMeta[]): Promise<string | undefined> {
     const { task } = this;
     const peer = this.#options.store.peers.get(regionId);
     if (task === undefined || (peer !== undefined && !isWanted(task, peer.region))) return undefined;
     try {
       if (this.#files === undefined || peer === undefined)
-        throw new Error('the log or the region is not here any more');
+        throw new Error('the task has stopped, or the region has left this store');
       return await logTables(this.#options, this.#files, peer, tables, task.checkpoint);
     } catch (error) {
-      await this.#tellError(error);
-      return `tables were ingested, but the log backup "${task.name}" does not have them: ${describeError(error)}`;
+      // The new scan logs the ingested versions that are newer than the checkpoint, or holds the checkpoint back.
+      this.#abortRegion(regionId, error);
+      return `the SST files were ingested, but could not be added to the log backup "${task.name}": ${describeError(error)}`;
     }
   }
 
@@ -180,7 +185,7 @@ export class LogBackup implements Observer, Isolated {
     void this.#tellError(error);
   }
 
-  /** The task in PD has changed. */
+  /** Applies the current state of the task in PD. */
   obey(task: LogTask | undefined): void {
     const before = this.task;
     const isSame = before?.name === task?.name && before?.info.startTs === task?.info.startTs;
@@ -197,7 +202,7 @@ export class LogBackup implements Observer, Isolated {
       void this.#tellError(error);
       return;
     }
-    this.#options.log.info?.('a log backup begins here', { task: task.name, since: task.checkpoint });
+    this.#options.log.info?.('a log backup begins on this store', { task: task.name, since: task.checkpoint });
     this.#followAll();
     this.#arm();
   }
@@ -280,7 +285,7 @@ export class LogBackup implements Observer, Isolated {
         peer: region.peers.find(({ id }) => id === peer.peerId),
       },
     });
-    // In the turn in which the snapshot is granted, so that every entry is on one side of it.
+    // The listener is attached together with the snapshot, so that no entry is missed.
     const joined = (): void => {
       this.#regions.set(region.id, log);
       listenTo(peer, log);
@@ -331,7 +336,7 @@ export class LogBackup implements Observer, Isolated {
     });
   }
 
-  // ---- to the place
+  // ---- flushing
 
   #arm(): void {
     this.#timer?.cancel();
@@ -341,7 +346,7 @@ export class LogBackup implements Observer, Isolated {
     });
   }
 
-  /** Writes what there is. The answer says why that failed; never rejects. */
+  /** Writes the buffered changes. Resolves with an error message if that failed, and never rejects. */
   flush(): Promise<string | undefined> {
     this.#flushing ??= this.#flush().finally(() => {
       this.#flushing = undefined;
@@ -351,14 +356,14 @@ export class LogBackup implements Observer, Isolated {
 
   async #flush(): Promise<string | undefined> {
     const files = this.#files;
-    if (files === undefined) return 'no log backup runs here';
+    if (files === undefined) return 'no log backup is running on this store';
     try {
       const { pd, resolvedTs, clock, metrics, rawClock, store } = this.#options;
       const scanned = new Set([...this.#regions.values()].filter(({ isScanned }) => isScanned));
       const rawTs = await rawClock?.timestamp();
       const settled = await resolvedTs.settled([...scanned].map(({ region }) => region.id));
       const flushTs = await pd.getTimestamp();
-      // From here to the end of the turn: all that was applied is in the logs, so all that is settled is.
+      // The buffers hold everything that has been applied, and therefore everything up to the resolved timestamps.
       const changes: LoggedChanges[] = [];
       const moved: { readonly log: RegionLog; readonly checkpoint: bigint }[] = [];
       for (const [regionId, log] of this.#regions) {
@@ -386,7 +391,7 @@ export class LogBackup implements Observer, Isolated {
       this.flushed(told);
       return undefined;
     } catch (error) {
-      // What was taken is lost here, not in the regions.
+      // The buffers that were taken are lost, but a new scan finds their changes in the regions.
       this.#dropAll();
       this.#tryAgain();
       await this.#tellError(error);
@@ -403,7 +408,7 @@ export class LogBackup implements Observer, Isolated {
     await tellLogError(pd, this.task?.name ?? '', store.storeId, message, clock.wallMs());
   }
 
-  // ---- events of regions
+  // ---- region events
 
   leaderChanged(region: Region, peerId: number, leader: number): void {
     if (leader === peerId) this.#follow(region.id);

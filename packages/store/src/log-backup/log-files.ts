@@ -1,12 +1,14 @@
 /**
- * Writes what was logged to the place of a task, as TiKV does (`router.rs` of its backup-stream): the changes of all regions in one file, in parts by
- * region, table and column family; then the metadata that names the parts. Without metadata a file is nothing.
+ * Writes buffered changes to the storage of a task in TiKV's format (`router.rs` of its backup-stream component). One
+ * file holds the changes of all regions, in parts by region, TiDB table and column family. The metadata that lists the
+ * parts is written last, and a file without metadata is ignored.
  *
  *   v1/20260131/14/STORE/MIN_TS-UUID.log
- *   v1/backupmeta/FLUSH_TS STORE -d MIN_START_TS l MIN_TS u MAX_TS p FLAGS .meta      numbers in 16 hex digits, without the blanks
- *   v1/heads/STORE                                                                    our own: the last metadata of the store
+ *   v1/backupmeta/FLUSH_TS STORE -d MIN_START_TS l MIN_TS u MAX_TS p FLAGS .meta   16 hex digits each, no blanks
+ *   v1/heads/STORE                                     Tessera only: the name of the store's last metadata file
  *
- * Metadata also has the name of the one before it (`tesserapb.LogChain`), so that a lost file is missed. BR passes over what it does not know.
+ * Each metadata file names its predecessor (`tesserapb.LogChain`), so that a lost file is detected. It can also hold
+ * range deletions (`tesserapb.LogRangeDeletions`). BR ignores these fields.
  */
 import { createHash } from 'node:crypto';
 import { concatBytes, toHex, utf8 } from '@tessera/base';
@@ -39,7 +41,7 @@ import type { Region } from '@tessera/proto/metapb';
 import { LogChain, LogRangeDeletions, LogTables } from '@tessera/proto/tesserapb';
 import type { LoggedChanges } from './region-log.ts';
 
-/** Of a part: a few milliseconds to pack, between which others run. */
+/** A part of this size is compressed in a few milliseconds. The store yields between parts. */
 const PART_BYTES = 1024 * 1024;
 const IV_BYTES = 16;
 const LOGICAL_BITS = 18n;
@@ -61,10 +63,10 @@ export interface LogFilesWorld {
 
 export interface LogFlush {
   readonly changes: readonly LoggedChanges[];
-  /** Of the oracle, now. */
+  /** A current timestamp from PD. */
   readonly flushTs: bigint;
   readonly resolvedTs: bigint;
-  /** These are the contents of tables, which became data at this moment; absent: changes as they were made. */
+  /** If present, the changes are the contents of SST files that were ingested at this timestamp. */
   readonly ingestedTs?: bigint;
   /** Records from the journal of range deletions. They are stored in the metadata. */
   readonly deletions?: readonly RangeDeletion[];
@@ -90,13 +92,13 @@ interface LogFilesParts extends Omit<LogFilesWorld, 'storeId'> {
   readonly store: { readonly storeId: number };
 }
 
-/** Throws when the task wants what is not known here. */
+/** Throws if the task has settings that are not supported. */
 export function openLogFiles(
   { disk, clock, random, tasks, store }: LogFilesParts,
   { securityConfig, storage, compressionType }: StreamBackupTaskInfo,
 ): LogFiles {
   const security = securityConfig?.encryption;
-  if (security?.kind === 'masterKeyConfig') throw new Error('keys that a master key encrypts are not supported');
+  if (security?.kind === 'masterKeyConfig') throw new Error('log backup encryption with a master key is not supported: use a data key');
   const place = { storage: openStorage({ disk, clock }, storage), compressionType, cipher: security?.value };
   return new LogFiles({ storeId: store.storeId, random, tasks }, place);
 }
@@ -104,7 +106,7 @@ export function openLogFiles(
 export class LogFiles {
   readonly #world: LogFilesWorld;
   readonly #place: LogPlace;
-  /** The last metadata of this store; undefined: not known yet. */
+  /** The name of this store's last metadata file, or undefined if it has not been looked up yet. */
   #last: string | undefined;
   #lastFlushTs = 0n;
   #writing: Promise<unknown> = Promise.resolve();
@@ -114,7 +116,7 @@ export class LogFiles {
     this.#place = place;
   }
 
-  /** Durable when it resolves. One after the other: each names the one before it. */
+  /** The flush is durable when this resolves. Flushes are serialized, because each names its predecessor. */
   write(flush: LogFlush): Promise<void> {
     const written = this.#writing.then(() => this.#write(flush));
     this.#writing = written.catch(() => {});
@@ -122,7 +124,7 @@ export class LogFiles {
   }
 
   async #write({ changes, resolvedTs, ingestedTs = 0n, deletions = [], ...flush }: LogFlush): Promise<void> {
-    // Names are in the order in which they were written.
+    // The names must sort in the order in which they were written.
     const flushTs = flush.flushTs > this.#lastFlushTs ? flush.flushTs : this.#lastFlushTs + 1n;
     this.#lastFlushTs = flushTs;
     const parts: Part[] = [];
@@ -154,7 +156,7 @@ export class LogFiles {
     this.#last = name;
   }
 
-  /** As an earlier process left it; empty: this store has written nothing here. */
+  /** Finds the last metadata file that an earlier process of this store wrote. Returns '' if there is none. */
   async #lastWritten(): Promise<string> {
     const id = hex(this.#world.storeId);
     const found = await this.#place.storage.list('v1/backupmeta/');
@@ -187,7 +189,7 @@ export class LogFiles {
     }
     const minTs = leastTs(parts.map((part) => part.minTs));
     const maxTs = greatestTs([ingestedTs, ...parts.map((part) => part.maxTs)]);
-    // Files go by days: the newest change decides, so that none goes too early.
+    // Files are grouped by the day of their newest change, so that none is expired too early.
     // biome-ignore lint/style/noRestrictedGlobals: formats a time that is given, reads no clock
     const time = new Date(Number(maxTs >> LOGICAL_BITS)).toISOString();
     const folder = `v1/${time.slice(0, 10).replaceAll('-', '')}/${time.slice(11, 13)}/${storeId}`;
@@ -201,7 +203,7 @@ export class LogFiles {
   }
 }
 
-/** By table, and none too large. What belongs to no transaction, or only to one that was rolled back, is left out. */
+/** Divides events into parts by TiDB table and size. Rollbacks and entries that are not versions are omitted. */
 function partsOf(region: Region, cf: Part['cf'], events: Uint8Array): Part[] {
   const done: Part[] = [];
   const open = new Map<number, Part>();
@@ -256,14 +258,14 @@ interface Event {
 function readEvent(cf: Part['cf'], key: Uint8Array, value: Uint8Array): Event | undefined {
   try {
     const userKey = decodeBytes(key);
-    // Raw pairs lie in the same family.
+    // Raw keys of API V1 are stored in the same column families.
     if (encodedBytesLength(userKey.length) + TIMESTAMP_BYTES !== key.length) return undefined;
     const ts = timestampOfKey(key);
     const tableId = tableOf(userKey);
     if (cf === 'default') return { tableId, ts, startTs: ts, value };
     const write = decodeWriteRecord(value);
     if (write.kind !== 'put' && write.kind !== 'delete') return undefined;
-    // A fence speaks of versions that a restored cluster may not have.
+    // A GC fence refers to versions that a restored cluster may not have.
     const isPlain = !write.hasOverlappedRollback && write.gcFence === undefined;
     const plain = isPlain ? value : encodeWriteRecord({ ...write, hasOverlappedRollback: false, gcFence: undefined });
     return { tableId, ts, startTs: write.startTs, value: plain };
@@ -273,14 +275,14 @@ function readEvent(cf: Part['cf'], key: Uint8Array, value: Uint8Array): Event | 
   }
 }
 
-/** Of TiDB's keys: `t` and the id, its highest bit turned. 0 for others. */
+/** Returns the table id of a TiDB key (`t`, then the id with its sign bit flipped), and 0 for other keys. */
 function tableOf(userKey: Uint8Array): number {
   if (userKey[0] !== TABLE_PREFIX || userKey.length < 9) return 0;
   const id = new DataView(userKey.buffer, userKey.byteOffset).getBigUint64(1) ^ (1n << 63n);
   return id <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(id) : 0;
 }
 
-/** Of some. */
+/** Returns the minimum, or 0 for an empty list. */
 export function leastTs(all: readonly bigint[]): bigint {
   let least = all[0] ?? 0n;
   for (const ts of all) if (ts < least) least = ts;

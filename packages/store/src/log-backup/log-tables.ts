@@ -1,7 +1,7 @@
 /**
- * What tables hold that were ingested, for the log backup: BR leaves this to whoever loads them, and refuses where a log runs. Here the leader reads the range
- * of the tables from the region, with versions of any age, and writes them as one unit that carries the moment of the ingestion. Whoever loads them is
- * told of success only when the log has them; until then a crash leaves tables that nobody was promised.
+ * Adds the contents of ingested SST files to the log backup. (BR instead rejects ingestion while a log is running.) The
+ * leader reads the files' range from the region, with versions of any age, and writes it as a unit that carries the
+ * ingestion timestamp. The ingestion is acknowledged only after that, so a crash can lose only unacknowledged files.
  */
 import { compareBytes } from '@tessera/base';
 import { DATA_END_KEY, txnDataKey } from '@tessera/codec';
@@ -15,7 +15,7 @@ import type { RawClock } from './raw-clock.ts';
 import { RegionLog } from './region-log.ts';
 import { scanRegion } from './region-scan.ts';
 
-/** In memory at a time, packed beside it. */
+/** The maximum size of buffered changes. Their compressed copy needs additional memory. */
 const FLUSH_BYTES = 16 * 1024 * 1024;
 
 export interface TableWorld {
@@ -25,7 +25,7 @@ export interface TableWorld {
   readonly rawClock: RawClock | undefined;
 }
 
-/** Rejects when the place can not be written. `resolvedTs`: everything up to it is in the log already. */
+/** Rejects if the log storage cannot be written. The log already holds every change up to `resolvedTs`. */
 export async function logTables(
   { tasks, pd, kv, rawClock }: TableWorld,
   files: LogFiles,
@@ -54,7 +54,7 @@ export async function logTables(
   }
 }
 
-/** Those of different column families are the same. */
+/** Merges overlapping ranges. The files of different column families have the same range. */
 function joined(ranges: readonly KeyRange[]): KeyRange[] {
   const all: KeyRange[] = [];
   for (const range of ranges.toSorted((a, b) => compareBytes(a.start, b.start))) {

@@ -1,10 +1,11 @@
 /**
- * Log backups as they are kept in PD, where BR, TiKV and TiDB look for them (`metadata/keys.rs` of TiKV's backup-stream):
+ * Log backup tasks as they are stored in PD, where BR, TiKV and TiDB expect them (`metadata/keys.rs` of TiKV's
+ * backup-stream component):
  *
  *   /tidb/br-stream/info/TASK                        backup.StreamBackupTaskInfo
- *   /tidb/br-stream/ranges/TASK/START                end of a range; both are encoded keys
- *   /tidb/br-stream/pause/TASK                       while it is there nothing is logged
- *   /tidb/br-stream/checkpoint/TASK/central_global   u64, big-endian: up to there nothing is missing
+ *   /tidb/br-stream/ranges/TASK/START                the end of a range; both are encoded keys
+ *   /tidb/br-stream/pause/TASK                       nothing is logged while this key exists
+ *   /tidb/br-stream/checkpoint/TASK/central_global   u64, big-endian: the log is complete up to this timestamp
  *   /tidb/br-stream/last-error/TASK/STORE            backup.StreamBackupError
  */
 import { fromLatin1, latin1, utf8 } from '@tessera/base';
@@ -20,7 +21,7 @@ export interface LogTask {
   readonly info: StreamBackupTaskInfo;
   readonly ranges: readonly { readonly startKey: Uint8Array; readonly endKey: Uint8Array }[];
   readonly paused: boolean;
-  /** Everything that was committed up to here is in the place of the task. */
+  /** Every commit up to this timestamp is in the task's storage. */
   readonly checkpoint: bigint;
 }
 
@@ -29,7 +30,7 @@ interface Pair {
   readonly value: Uint8Array;
 }
 
-/** In the order of their names. `pairs`: all with the prefix. */
+/** Parses all entries under the prefix, and returns the tasks sorted by name. */
 export function tasksOf(pairs: readonly Pair[]): LogTask[] {
   const byKey = new Map(pairs.map(({ key, value }) => [latin1(key).slice(LOG_TASKS_PREFIX.length), value.slice()]));
   const tasks: LogTask[] = [];
@@ -66,7 +67,7 @@ export function u64(value: bigint, littleEndian = false): Uint8Array {
   return bytes;
 }
 
-/** Whether the task logs something of the region. */
+/** Whether a range of the task overlaps the region. */
 export function isWanted({ ranges }: LogTask, region: Region): boolean {
   return ranges.some(
     ({ startKey, endKey }) =>
@@ -75,7 +76,7 @@ export function isWanted({ ranges }: LogTask, region: Region): boolean {
   );
 }
 
-/** As BR shows it. Never rejects. */
+/** Stores an error in PD, where BR and `backup log status` read it. Never rejects. */
 export async function tellLogError(
   pd: PdClient,
   task: string,

@@ -1,4 +1,4 @@
-/** Puts a store's part in log backups together. */
+/** Assembles the log backup of a store. */
 import type { GrpcServerFace } from '@tessera/grpc';
 import type { Building } from '../building.ts';
 import { LogBackupMetrics } from '../metrics/log-backup-metrics.ts';
@@ -20,7 +20,7 @@ export interface LogBackupParts {
   readonly storages: OpenedStorages & { readonly ranges: RangeDeleter };
 }
 
-/** What it started ends with the parts of the store. Undefined: `log-backup.enable` is off. */
+/** Returns undefined if `log-backup.enable` is off. The log backup is closed with the store's parts. */
 export function openLogBackup(
   { env, online, log: parent, pd, observers, parts, background }: Building,
   { store, kv, clientOf }: Replicated,
@@ -70,7 +70,7 @@ export function openLogBackup(
   void pd.follow(
     LOG_TASKS_PREFIX,
     (pairs) => {
-      // BR runs one at a time, and so does this.
+      // As with BR, only one task runs at a time.
       const before = backup.task;
       isolate(backup, () => backup.obey(tasksOf(pairs)[0]));
       if (before === undefined) checkpoints.soon();

@@ -1,18 +1,21 @@
 /**
- * Up to when the raw pairs of a region are in its log (API V2). A store gives raw writes timestamps of its own supply, ahead of need: one that is on its way
- * may be older than what the oracle gives now, so the region's locks do not tell.
+ * Determines up to which timestamp a region's raw keys are in the log (API V2). A store allocates timestamps for raw
+ * writes in advance, so a write in flight can be older than PD's current timestamp, and no lock reveals it.
  */
 import type { RaftStore } from '@tessera/raftstore';
 import type { RegionLog } from './region-log.ts';
 
 export interface RawClock {
-  /** Below all that is written from now on. */
+  /** Returns a timestamp below all later writes. */
   timestamp(): Promise<bigint>;
-  /** Bytes of raw writes that are held back, whose timestamps are given already. */
+  /** Returns the size of the writes that flow control is holding back. They already have their timestamps. */
   heldBytes(): number;
 }
 
-/** `settledTs` is that of transactions, `rawTs` what the clock gave before. Undefined: it can not be told yet. */
+/**
+ * `settledTs` is the resolved timestamp of transactions, and `rawTs` is an earlier result of the clock. Returns
+ * undefined if no bound is known yet.
+ */
 export function settledWithRaw(
   clock: RawClock,
   peer: ReturnType<RaftStore['peers']['get']>,
@@ -22,7 +25,7 @@ export function settledWithRaw(
 ): bigint | undefined {
   const isQuiet =
     peer !== undefined && peer.waitingWrites === 0 && peer.raft.lastIndex === peer.applied && clock.heldBytes() === 0;
-  // Timestamps of a region's writes follow each other.
+  // The timestamps of a region's raw writes increase.
   const bound = isQuiet ? rawTs : log.newestRaw;
   if (bound === 0n) return undefined;
   return bound < settledTs ? bound : settledTs;

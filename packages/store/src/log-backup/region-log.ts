@@ -1,9 +1,9 @@
 /**
- * What is written to one region, for the log backup, while this store leads it. As with a change feed, a snapshot and the entries behind it meet
- * without a gap: versions since the task's checkpoint come from a scan, everything later as it is applied. The same change may be logged twice, by
- * the scan of a new leader for example; it is the same version of the same key.
+ * Buffers the writes of one region for the log backup while this store leads it. As in a change feed, a scan provides
+ * the versions since the task's checkpoint, and applied entries provide all later ones. A change may be logged twice,
+ * for example by the scan of a new leader, which is harmless because it is the same version of the same key.
  *
- * Only what a read can find is kept: versions, and long values. So a restored cluster has no trace of rollbacks.
+ * Only versions and long values reach the log, so a restored cluster has no rollback records.
  */
 import {
   encodeWriteRecord,
@@ -22,7 +22,7 @@ import type { ChangeListener } from '@tessera/raftstore';
 import { type ChangeRow, COMMITTED, PUT } from '../feed/change-row.ts';
 import { isTxnKey } from '../feed/txn-changes.ts';
 
-/** Changes of one region since they were last taken. */
+/** The changes of one region since the last `take`. */
 export interface LoggedChanges {
   readonly region: Region;
   readonly writes: LogEvents;
@@ -40,14 +40,14 @@ export interface RegionLogOwner {
 
 export class RegionLog implements ChangeListener {
   readonly region: Region;
-  /** Everything since the checkpoint of the task has been seen. */
+  /** Whether the scan from the task's checkpoint is complete. */
   isScanned = false;
   isOver = false;
-  /** Everything that was committed up to here is in the place of the task; 0: this leader has written nothing yet. */
+  /** Every commit up to this timestamp is in the task's storage. It is 0 before this leader's first flush. */
   checkpoint = 0n;
-  /** What scans have put into it. */
+  /** The number of bytes that scans have added. */
   scannedBytes = 0;
-  /** Timestamp of the newest version of a raw pair (API V2) that was applied since it began; 0: none. */
+  /** The timestamp of the newest applied version of a raw key (API V2), or 0 if there is none. */
   newestRaw = 0n;
   #writes = new LogEvents();
   #values = new LogEvents();
@@ -62,7 +62,7 @@ export class RegionLog implements ChangeListener {
     this.#owner.failed?.(error);
   }
 
-  // HOT: every entry of the region.
+  // HOT: every entry of the region passes here.
   applied(_index: number, operations: Uint8Array): void {
     const before = this.sizeBytes;
     const cursor = new BatchCursor(operations);
@@ -84,7 +84,7 @@ export class RegionLog implements ChangeListener {
     return this.#writes.length + this.#values.length;
   }
 
-  /** A row of a scan, of a transaction that is committed or may still be. */
+  /** Adds a scanned row of a transaction that has committed or may still commit. */
   add({ type, opType, key, startTs, commitTs, value, txnSource }: ChangeRow): void {
     const before = this.sizeBytes;
     const dataKey = txnDataKey(key);
@@ -99,7 +99,7 @@ export class RegionLog implements ChangeListener {
     this.#scanned(this.sizeBytes - before);
   }
 
-  /** A long value, or a version of a raw pair: whatever the default family holds. */
+  /** Adds an entry of the default CF: a long value, or a version of a raw key. */
   addValue(dataKey: Uint8Array, value: Uint8Array): void {
     const before = this.sizeBytes;
     this.#values.push(dataKey.subarray(1), value);

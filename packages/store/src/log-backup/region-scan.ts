@@ -1,4 +1,4 @@
-/** What changed in a region before its entries are followed: put into its log a page at a time, so that whoever asks can rest in between. */
+/** Adds a region's earlier changes to its log, one page at a time, so that the caller can yield between pages. */
 import { copyBytes } from '@tessera/base';
 import { dataEndKey, dataKey, RAW_KEY_BYTE, timestampOfKey } from '@tessera/codec';
 import { CF, runRead } from '@tessera/engine';
@@ -8,20 +8,20 @@ import type { RegionLog } from './region-log.ts';
 
 const PAGE_BYTES = 128 * 1024;
 const PAGE_VERSIONS = 4096;
-/** Between these lie raw pairs of API V2. */
+/** The range of raw keys in API V2. */
 const RAW_FROM = dataKey(Uint8Array.of(RAW_KEY_BYTE));
 const RAW_TO = dataKey(Uint8Array.of(0x73));
 
 export interface RegionScan {
-  /** Versions after it. */
+  /** Only versions after this timestamp are added. */
   readonly since: bigint;
-  /** Raw pairs too, which have versions in API V2 alone. */
+  /** Also scan raw keys, which have versions only in API V2. */
   readonly raw: boolean;
-  /** Default: all of the region. */
+  /** The default is the whole region. */
   readonly range?: ScanRange;
 }
 
-/** Ends early when the log is over. Yields after each page. */
+/** Yields after each page, and returns early if the region's log has been dropped. */
 export async function* scanRegion(
   snapshot: RegionSnapshot,
   log: RegionLog,

@@ -1,10 +1,14 @@
 /**
- * Keeps the timestamps up to which stale reads may go. Every `resolved-ts.advance-ts-interval`, for the regions led here:
+ * Tracks the timestamps up to which stale reads are safe. Every `resolved-ts.advance-ts-interval`, a round runs for the
+ * regions that this store leads:
  *
- *   a timestamp of the oracle -> CheckLeader to the stores of the members: a quorum that agrees confirms that nobody led after it
- *   -> the oldest lock of each region -> CheckLeader again, now with what is settled and the index up to which that must be applied
+ *   1. Take a timestamp from PD.
+ *   2. Send CheckLeader to the other replicas' stores. A quorum confirms that no other peer has led since then.
+ *   3. Find the oldest lock of each region.
+ *   4. Send CheckLeader again, with the resolved timestamp and the index that a replica must have applied for it.
  *
- * Two calls to each store a round, whatever the number of regions; no raft traffic, so that idle regions sleep on.
+ * A round makes two calls to each store, regardless of the number of regions. It causes no raft traffic, so idle
+ * regions remain hibernated.
  */
 import { compareBytes, describeError, type Logger } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
@@ -32,7 +36,7 @@ export interface ResolvedTsOptions {
   readonly kv: RegionKv;
   readonly txn: TxnStorage;
   clientOf(storeId: number): Promise<GrpcClient>;
-  /** `resolved-ts.enable` and `resolved-ts.advance-ts-interval`; changeable while running. */
+  /** `resolved-ts.enable` and `resolved-ts.advance-ts-interval`. Both can be changed online. */
   readonly config: Readonly<ResolvedTsConfig>;
 }
 
@@ -41,7 +45,7 @@ export interface ResolvedTsConfig {
   intervalMs: number;
 }
 
-/** Voters after and before a change of members; the same but in a joint configuration. */
+/** The voters after and before a membership change. They differ only in a joint configuration. */
 const INCOMING: readonly PeerRole[] = [PeerRole.Voter, PeerRole.IncomingVoter];
 const OUTGOING: readonly PeerRole[] = [PeerRole.Voter, PeerRole.DemotingVoter];
 
@@ -63,7 +67,7 @@ export class ResolvedTs implements Observer, Isolated {
     this.#timer = this.#options.clock.setTimer(this.#options.config.intervalMs, () => void this.#round());
   }
 
-  /** After a change of the interval: the round that waits for the old one comes after the new one. */
+  /** Reschedules the next round after the interval has changed. */
   restart(): void {
     if (this.#timer === undefined) return;
     this.#timer.cancel();
@@ -91,10 +95,10 @@ export class ResolvedTs implements Observer, Isolated {
     this.#table.split(derived, created);
   }
 
-  /** What a leader has settled stays settled, also under the next leader of its range. */
+  /** A resolved timestamp remains valid under the next leader of its range. */
   merged(merged: Region, source: Region): void {
     const { peers } = this.#options.store;
-    // Words about the source are of the version before it was prepared, the last step that raised it: its range has been the same.
+    // The source's safe timestamp is recorded for its version before PrepareMerge, which did not change its range.
     const settled = (source.regionEpoch?.version ?? 0) - 1;
     const known = this.#table.safeTs(source.id, settled, peers.get(source.id)?.applied ?? 0);
     this.#table.merged(merged, this.safeTs(merged.id), known);
@@ -104,14 +108,14 @@ export class ResolvedTs implements Observer, Isolated {
     this.#table.forget(regionId);
   }
 
-  /** 0 where nothing is known. */
+  /** Returns 0 if no safe timestamp is known. */
   safeTs(regionId: number): bigint {
     const peer = this.#options.store.peers.get(regionId);
     if (peer === undefined || !peer.initialized) return 0n;
     return this.#table.safeTs(regionId, peer.region.regionEpoch?.version ?? 0, peer.applied);
   }
 
-  /** The least of the regions that meet `[start, end)` of encoded keys; an empty bound is open. */
+  /** Returns the minimum over the regions that overlap `[start, end)` of encoded keys. An empty bound is unbounded. */
   safeTsOfRange(start: Uint8Array, end: Uint8Array): bigint {
     let least: bigint | undefined;
     for (const { region } of this.#options.store.peers.values()) {
@@ -123,7 +127,7 @@ export class ResolvedTs implements Observer, Isolated {
     return least ?? 0n;
   }
 
-  /** Another store asks whether it leads, as far as the peers here know, and tells what is settled. */
+  /** Confirms another store's leadership as far as the local peers know it, and learns its resolved timestamps. */
   checkLeader({ regions, ts }: kvrpcpb.CheckLeaderRequest): kvrpcpb.CheckLeaderResponseInit {
     const agreed: number[] = [];
     for (const { regionId, peerId, term, regionEpoch, readState } of regions) {
@@ -153,8 +157,8 @@ export class ResolvedTs implements Observer, Isolated {
   }
 
   /**
-   * Of these regions, those that this store leads, and led after the oracle gave `ts`, as a quorum of their voters confirms. It has applied all
-   * that leaders before it wrote.
+   * Returns those of the regions for which a quorum of voters confirms that this store was still the leader after PD
+   * issued `ts`. This store has applied everything that earlier leaders wrote to them.
    */
   async confirm(
     ts: bigint,
@@ -166,7 +170,7 @@ export class ResolvedTs implements Observer, Isolated {
     return confirmed.map(({ regionId, term = 0 }) => ({ regionId, term }));
   }
 
-  /** By region that this store leads: up to when all that will ever be committed there has been applied here. */
+  /** For each of the regions that this store leads, returns the timestamp up to which all commits have been applied. */
   async settled(regionIds: Iterable<number>): Promise<ReadonlyMap<number, bigint>> {
     const ts = await this.#options.pd.getTimestamp();
     const led = this.#led(regionIds);
@@ -183,8 +187,9 @@ export class ResolvedTs implements Observer, Isolated {
     for (const id of regionIds) {
       const peer = this.#options.store.peers.get(id);
       if (peer === undefined) continue;
-      // Before it has applied an entry of its own it does not know all locks; one that is merged away does not know when its range takes newer
-      // writes elsewhere. Asked after the timestamp was given: nobody knew of the merge then.
+      // A leader does not know all locks until it has applied an entry of its own term. A region that is being merged
+      // away does not know when its range accepts writes elsewhere. This check follows the timestamp request, so a
+      // merge that starts later cannot affect that timestamp.
       if (!peer.isLeader || peer.appliedTerm !== peer.term || peer.merging) continue;
       led.push({
         regionId: peer.region.id,
@@ -212,7 +217,7 @@ export class ResolvedTs implements Observer, Isolated {
     await this.#report();
   }
 
-  /** Those whose leadership a quorum of voters agrees to; of both sets of voters while members change. */
+  /** Returns the regions whose leadership a quorum confirms. A joint configuration needs both of its quorums. */
   async #confirm(led: readonly LeaderInfo[], ts: bigint, timeoutMs: number): Promise<LeaderInfo[]> {
     const votes = new Map<number, Set<number>>();
     const answered = (storeId: number, { regions }: kvrpcpb.CheckLeaderResponse): void => {
@@ -235,7 +240,7 @@ export class ResolvedTs implements Observer, Isolated {
     const peer = store.peers.get(info.regionId);
     if (peer === undefined || !peer.isLeader || peer.term !== info.term || peer.merging) return undefined;
     if (peer.region.regionEpoch?.version !== info.regionEpoch?.version) return undefined;
-    // First the locks in memory, then the snapshot: what leaves memory meanwhile has been applied.
+    // The in-memory locks are checked before the snapshot is taken. A lock that leaves memory has been applied.
     const bound = txn.settle(peer.region, ts);
     const appliedIndex = peer.applied;
     const snapshot = kv.localSnapshot(peer);
@@ -252,7 +257,7 @@ export class ResolvedTs implements Observer, Isolated {
     await this.#callAll(settled, ts, CALL_TIMEOUT_MS, () => {});
   }
 
-  /** One call to each store that has a member of them. */
+  /** Makes one call to each store that has a replica of any of the regions. */
   async #callAll(
     infos: readonly LeaderInfo[],
     ts: bigint,
@@ -278,7 +283,7 @@ export class ResolvedTs implements Observer, Isolated {
           const sizeBytes = regions.length * kvrpcpb.LeaderInfo.encode(regions[0] ?? {}).length;
           background.leadersChecked(regions.length, sizeBytes, clock.monotonicMs() - startMs);
         } catch (error) {
-          log.debug?.('a store does not check leaders', { store: storeId, error: describeError(error) });
+          log.debug?.('a CheckLeader request failed', { store: storeId, error: describeError(error) });
         }
       }),
     );
@@ -305,7 +310,7 @@ export interface ResolvedTsParts {
   readonly observers: Observers;
 }
 
-/** Stale reads go as far as it knows. What it started ends with `parts`. */
+/** Provides the safe timestamps for stale reads. Disposing of `parts` stops the rounds. */
 export function openResolvedTs(
   { env, online, pd, log, observers, background }: ResolvedTsParts,
   { store, kv }: { readonly store: RaftStore; readonly kv: RegionKv },
