@@ -19,7 +19,7 @@ export async function main(pdEndpoints: readonly string[]): Promise<void> {
     for await (const { key, value } of users) cache.set(text(key), text(value));
   };
   const watch = client.watch({ prefix: 'user/' });
-  await fill(await client.snapshot(await watch.begun));
+  await fill(await client.snapshot(await watch.startTs));
 
   await client.transaction(async (txn) => {
     await txn.put('user/grace', 'New York');
@@ -41,7 +41,7 @@ export async function main(pdEndpoints: readonly string[]): Promise<void> {
 
 async function next(client: Client, lastToken: string): Promise<string | undefined> {
   for await (const change of client.watch({ prefix: 'user/', from: lastToken })) {
-    // Keep `watch.token` beside what you made of the change.
+    // Store `watch.token` together with the result of the change.
     if (change.kind !== 'gap') return text(change.key);
   }
   return undefined;

@@ -61,7 +61,7 @@ export async function run(): Promise<Row[]> {
       }
     })();
     // Until all regions are followed.
-    const began = await watch.begun;
+    const began = await watch.startTs;
     while (BigInt(watch.token ?? 0) <= began) await new Promise((resolve) => setTimeout(resolve, 50));
     const done = await write(WINDOW_MS);
     followed.push(done.cpuUs / done.keys);

@@ -51,7 +51,7 @@ for (const apiVersion of [1, 2] as const) {
       await using db = await openEmbedded(directory, { apiVersion, storeConfig });
       await write(db, { 'user/0': 'before' });
       const watch = db.watch({ prefix: 'user/', previous: true });
-      await watch.begun;
+      await watch.startTs;
       await write(db, { 'user/2': 'b', 'user/1': 'a', other: 'no' });
       await write(db, { 'user/1': 'A', 'user/0': undefined, 'user/3': 'x'.repeat(300) });
       assert.deepEqual(await take(watch, 4), ['user/1=a', 'user/2=b', '-user/0 was before', 'user/1=A was a']);
@@ -75,7 +75,7 @@ test('watch: in the order of each key, without waiting', async () => {
   const slow = { 'cdc.min-ts-interval': '1h' };
   await using db = await openEmbedded(join(ROOT, 'key-order'), { storeConfig: slow });
   const watch = db.watch({ order: 'key' });
-  await watch.begun;
+  await watch.startTs;
   const taken = take(watch, 3);
   await write(db, { a: '1' });
   await write(db, { a: '2' });
@@ -87,12 +87,12 @@ test('watch: in the order of each key, without waiting', async () => {
 
 test('watch: raw pairs of API V1 from now on, ranges that are deleted included', async () => {
   await using db = await openEmbedded(join(ROOT, 'raw1'), { storeConfig });
-  assert.throws(() => db.raw.watch({ from: 1n }), /have no past/);
+  assert.throws(() => db.raw.watch({ from: 1n }), /have no history/);
   // A new database has its regions split, and what is written at that moment is a gap. The end is written until it is heard of.
   let seen: string[] = ['gap'];
   for (let attempt = 0; attempt < 20 && seen.some((one) => one.startsWith('gap')); attempt++) {
     await using watch = db.raw.watch({ prefix: 'k' });
-    await watch.begun;
+    await watch.startTs;
     await db.raw.put('k1', 'one');
     await db.raw.delete('k1');
     await db.raw.deleteRange('a', 'm');
@@ -113,7 +113,7 @@ test('watch: raw pairs of API V2 have versions: also from before', async () => {
   await db.raw.put('k1', 'one');
   await db.raw.put('k1', 'two');
   await using watch = db.raw.watch({ prefix: 'k', from: before - (3000n << 18n) });
-  await watch.begun;
+  await watch.startTs;
   await db.raw.put('k2', 'three');
   await db.raw.delete('k1');
   assert.deepEqual(await take(watch, 4), ['k1=one', 'k1=two', 'k2=three', '-k1']);
@@ -128,7 +128,7 @@ test('watch: ends with its signal, with its client, and when it asks for what is
   await assert.rejects(waiting, { name: 'AbortedError' });
   const { signal } = new AbortController();
   const left = db.watch({ signal });
-  await left.begun;
+  await left.startTs;
   assert.equal(getEventListeners(signal, 'abort').length, 1);
   await left.close();
   assert.equal(getEventListeners(signal, 'abort').length, 0, 'a signal outlives its watches');

@@ -116,7 +116,7 @@ export class LogBackup implements Observer, Isolated {
     const { task } = this;
     const region = this.#options.store.peers.get(regionId)?.region;
     if (task === undefined || region === undefined || this.#files !== undefined || !isWanted(task, region)) return;
-    const why = task.paused ? 'is paused: resume or stop it first' : 'cannot be written';
+    const why = task.paused ? 'is paused: resume it first, or stop it' : 'cannot be written';
     return `cannot ingest SST files because the log backup "${task.name}" ${why}`;
   }
 
