@@ -91,8 +91,11 @@ class Flashback {
     const { version } = this.#options;
     const startTs = await pd.getTimestamp();
     if (version >= startTs) {
-throw new BulkError('Backup:Refused', `flashback timestamp ${version} is in the future (the cluster is at ${startTs})`);
-}
+      throw new BulkError(
+        'Backup:Refused',
+        `flashback timestamp ${version} is in the future (the cluster is at ${startTs})`,
+      );
+    }
     await using safePoint = await SafePoint.hold(this.#cluster.client, version);
     await checkNotDeletedAfter(this.#cluster.client, this.#range, version, {
       what: 'cannot flash back to',

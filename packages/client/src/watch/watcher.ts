@@ -283,8 +283,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     const { router, kind } = this.#options;
     if (error.status === Status.UNIMPLEMENTED) {
       if (kind === 'live-raw' || this.#oldStores.has(call.storeId)) {
-        const what =
-          kind === 'live-raw' ? 'watching raw keys of API V1 requires Tessera stores' : error.message;
+        const what = kind === 'live-raw' ? 'watching raw keys of API V1 requires Tessera stores' : error.message;
         this.fail(new RefusedError(`watch: ${what}`, { cause: error }));
         return;
       }

@@ -196,7 +196,10 @@ export class Checkpoints {
         const answer = await client.unary(Rpc.GetLastFlushTSOfRegion, { regions: wanted }, limit);
         checkpoints = answer.checkpoints.map(({ err, checkpoint }) => (err === undefined ? checkpoint : undefined));
       } catch (error) {
-        log.warn?.('failed to get the log backup checkpoints of a store', { store: storeId, error: describeError(error) });
+        log.warn?.('failed to get the log backup checkpoints of a store', {
+          store: storeId,
+          error: describeError(error),
+        });
       }
     }
     return regions.flatMap(({ startKey, endKey }, i) => {

@@ -98,7 +98,8 @@ export function openLogFiles(
   { securityConfig, storage, compressionType }: StreamBackupTaskInfo,
 ): LogFiles {
   const security = securityConfig?.encryption;
-  if (security?.kind === 'masterKeyConfig') throw new Error('log backup encryption with a master key is not supported: use a data key');
+  if (security?.kind === 'masterKeyConfig')
+    throw new Error('log backup encryption with a master key is not supported: use a data key');
   const place = { storage: openStorage({ disk, clock }, storage), compressionType, cipher: security?.value };
   return new LogFiles({ storeId: store.storeId, random, tasks }, place);
 }

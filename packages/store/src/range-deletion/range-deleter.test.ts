@@ -25,7 +25,8 @@ const range = (start: string, end: string) => ({
   endKey: utf8(end),
 });
 
-const records = (): RangeDeletion[] => cluster.pd.metadata.map(({ value }) => RangeDeletion.decode(must(value, 'a value')));
+const records = (): RangeDeletion[] =>
+  cluster.pd.metadata.map(({ value }) => RangeDeletion.decode(must(value, 'a value')));
 
 /** Returns the records and empties the journal. */
 function takeRecords(): string[] {
@@ -51,7 +52,10 @@ test('range deletion: only deletions that take effect remain in the journal', as
   await client.unary(Tikv.UnsafeDestroyRange, range('c', 'd'));
   await client.unary(Tikv.KvDeleteRange, { ...range('e', 'f'), notifyOnly: true });
   await client.unary(Tikv.RawDeleteRange, range('g', 'h'));
-  const wrongApi = await client.unary(Tikv.KvDeleteRange, { ...range('i', 'j'), context: cluster.context({ apiVersion: 2 }) });
+  const wrongApi = await client.unary(Tikv.KvDeleteRange, {
+    ...range('i', 'j'),
+    context: cluster.context({ apiVersion: 2 }),
+  });
   assert.notEqual(wrongApi.error, '');
   const wrongRegion = await client.unary(Tikv.KvDeleteRange, { ...range('k', 'l'), context: { regionId: 999 } });
   assert.ok(wrongRegion.regionError?.regionNotFound !== undefined);
