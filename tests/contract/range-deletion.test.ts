@@ -84,7 +84,8 @@ test('range deletion: raw keys of API V2 stay deleted in a log restore, and a wa
     await flushLog(db);
     const target = await world.open('target', { apiVersion: 2 });
     await restoreChain(target, { backups: [full], log });
-    const keys = await Array.fromAsync(target.raw.scan({}), ({ key }) => fromUtf8(key));
+    const keys: string[] = [];
+    for await (const { key } of target.raw.scan({})) keys.push(fromUtf8(key));
     assert.deepEqual(keys, ['b3', 'c1']);
   }));
 
@@ -127,7 +128,7 @@ test('range deletion: with concurrent writers, the log restores exactly the vers
     let isDeleting = true;
     const write = async (writer: number): Promise<void> => {
       for (let i = 0; isDeleting; i++) {
-        const txn = await db.begin(writer % 2 === 0 ? {} : { asyncCommit: false, onePhaseCommit: false });
+        const txn = await db.begin({ asyncCommit: writer > 1, onePc: writer === 3 });
         await txn.put(`k${writer}/${i}`, LONG);
         // The deletion may destroy the lock of a transaction, which then fails.
         await txn.commit().catch(() => {});

@@ -23,11 +23,13 @@ import {
 } from './manifest.ts';
 import { findOmittedKeys, type KeyKind } from './omitted-keys.ts';
 import { RangeBackup, type RangeListener } from './range-backup.ts';
+import { checkNotDeletedAfter, rangesDeletedSince } from './range-deletions.ts';
 import { gapsOf } from './ranges.ts';
 import { RestoreRecords } from './restore-record.ts';
 import { SafePoint } from './safe-point.ts';
 
 const VERSION_NAME = 'tessera';
+const NEW_BACKUP = 'Start a new backup in another destination.';
 
 export interface BackUpOptions {
   /** The destination as the stores address it. */
@@ -76,6 +78,8 @@ class BackUp {
   readonly #options: BackUpOptions;
   readonly #done: Checkpoints;
   #ts = 0n;
+  /** The ranges that an incremental backup contains in full, because they were deleted after its start. */
+  #deletedRanges: readonly UserRange[] = [];
   /** The format of the keys in the files, as the stores report it. */
   #apiVersion: number;
 
@@ -92,6 +96,9 @@ class BackUp {
     const resumed = await this.#begin();
     await this.#checkNoRestoreSince();
     await using safePoint = raw ? undefined : await this.#holdSafePoint();
+    await this.#checkNotDeleted(safePoint, resumed ? NEW_BACKUP : 'Use a later timestamp.');
+    const { since = 0n } = this.#options;
+    if (!resumed && since > 0n) this.#deletedRanges = await rangesDeletedSince(client, this.#range(), since);
     // The destination is locked only now, so that a rejected backup leaves it free.
     if (!resumed) {
       await storage.write(LOCK_FILE, LOCK_TEXT);
@@ -105,6 +112,7 @@ class BackUp {
     }
     // The safe point expires if PD is unreachable for long, and GC may then have run while the stores were reading.
     await safePoint?.renew();
+    await this.#checkNotDeleted(safePoint, NEW_BACKUP);
     await this.#checkNoRestoreSince();
     const files = this.#done.parts.flatMap((part) => part.files);
     const missing = await findMissingFiles(storage, files);
@@ -139,6 +147,7 @@ class BackUp {
     if (first !== undefined) {
       this.#ts = first.endVersion;
       this.#checkSameBackup(first);
+      this.#deletedRanges = first.deletedRanges;
       this.#done.resume(found);
       this.#apiVersion = found.at(-1)?.apiVersion ?? this.#apiVersion;
       return true;
@@ -197,6 +206,16 @@ class BackUp {
     throw new BackupError('Backup:Refused', `${text}. An incremental backup would omit those keys: take a full backup`);
   }
 
+  /** A backup that fails this check can never be resumed, so its safe point is released. Raw backups have none. */
+  async #checkNotDeleted(safePoint: SafePoint | undefined, advice: string): Promise<void> {
+    if (safePoint === undefined) return;
+    const texts = { what: 'cannot back up the snapshot at', advice };
+    await checkNotDeletedAfter(this.#cluster.client, this.#range(), this.#ts, texts).catch(async (error: unknown) => {
+      if (error instanceof BackupError) await safePoint.end(false);
+      throw error;
+    });
+  }
+
   async #backUpRanges(safePoint: SafePoint | undefined): Promise<void> {
     const { raw = false, since = 0n, progress } = this.#options;
     const { parts } = this.#done;
@@ -215,7 +234,7 @@ class BackUp {
         progress?.({ ...state });
       },
     };
-    const request = { ...this.#options, raw, since, ts: this.#ts };
+    const request = { ...this.#options, raw, since, ts: this.#ts, fullRanges: this.#deletedRanges };
     await new RangeBackup(this.#cluster, request, listener).run(gapsOf(this.#range(), parts));
   }
 
@@ -231,6 +250,7 @@ class BackUp {
       rawRanges: [{ ...this.#range(), cf: 'default' }],
       startVersion: since,
       endVersion: this.#ts,
+      deletedRanges: this.#deletedRanges,
     };
   }
 }

@@ -15,6 +15,7 @@ import { checkFiles, type FileFlaw, findMissingFiles, type Progress } from './fi
 import { checkLogParts } from './log/check-log.ts';
 import { isLog, type LogManifest, type LogSpan, readLog, spanWithin } from './log/log-manifest.ts';
 import { isLogManifest, type Manifest, readMeta } from './manifest.ts';
+import { planLogDeletions } from './range-deletions.ts';
 import { gapsOf, overlapOf } from './ranges.ts';
 
 export interface Location {
@@ -84,6 +85,7 @@ export async function readChain(options: ChainOptions): Promise<Chain> {
     const text = `the target timestamp ${timestampText(ts)} is before the end of the raw backup ${last.storage.url}`;
     reject(`${text}, which may contain later writes: choose ${finishedTs} or later, or an earlier backup`);
   }
+  for (const range of last.meta.rawRanges) planLogDeletions(span.deletions, range, endVersion, ts);
   return { backups, first, last, log: { place, storage, cipher, span }, ts };
 }
 

@@ -19,7 +19,7 @@ import {
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { Progress } from './back-up.ts';
 import { BulkCluster, type LedRegion, Retry, type UserRange } from './bulk-cluster.ts';
-import { BulkError } from './bulk-error.ts';
+import { BackupError } from './bulk-error.ts';
 import { checkNotDeletedAfter } from './range-deletions.ts';
 import { later, least } from './ranges.ts';
 import { SafePoint } from './safe-point.ts';
@@ -91,7 +91,7 @@ class Flashback {
     const { version } = this.#options;
     const startTs = await pd.getTimestamp();
     if (version >= startTs) {
-      throw new BulkError(
+      throw new BackupError(
         'Backup:Refused',
         `flashback timestamp ${version} is in the future (the cluster is at ${startTs})`,
       );
@@ -157,7 +157,7 @@ class Flashback {
           const start = later(keyOf(found.region.startKey), this.#range.startKey);
           const { regionError, error } = await step(found, { startKey: start, endKey: end });
           if (regionError !== undefined) throw new Retry(regionError.message);
-          if (error !== '') throw new BulkError('Backup:Failed', `region ${found.region.id}: ${error}`);
+          if (error !== '') throw new BackupError('Backup:Failed', `region ${found.region.id}: ${error}`);
           const isLast = end.length === 0 || (endKey.length > 0 && Buffer.compare(end, endKey) >= 0);
           return isLast ? undefined : end;
         },
@@ -188,7 +188,7 @@ class Flashback {
       const store = await this.#cluster.store(leader.storeId);
       return (await store.unary(method as never, request as never, { timeoutMs: CALL_TIMEOUT_MS })) as R;
     } catch (error) {
-      if (error instanceof BulkError) throw error;
+      if (error instanceof BackupError) throw error;
       this.#cluster.doubt(leader.storeId);
       throw new Retry(error);
     }

@@ -15,6 +15,7 @@ import { type ExternalStorage, StorageError } from '@tessera/external-storage';
 import { BackupMeta, type BackupMetaInit, type CipherInfoInit, type File, MetaFile } from '@tessera/proto/backup';
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
 import { ManifestChecksum, ManifestExtras } from '@tessera/proto/tesserapb';
+import type { UserRange } from './bulk-cluster.ts';
 import { BackupError } from './bulk-error.ts';
 
 export const META_FILE = 'backupmeta';
@@ -24,9 +25,15 @@ const CHECKPOINTS = 'checkpoint/';
 const IV_BYTES = 16;
 const CHECKSUM_FIELD_BYTES = ManifestChecksum.encode({ sha256: new Uint8Array(32) }).length;
 
-export type ManifestInit = BackupMetaInit & { readonly finishedTs?: bigint };
+/** See `tesserapb.ManifestExtras`. */
+interface Extras {
+  readonly finishedTs: bigint;
+  readonly deletedRanges: readonly UserRange[];
+}
+
+export type ManifestInit = BackupMetaInit & Partial<Extras>;
 /** `finishedTs` is 0 in manifests of BR and of Tessera before 0.3.0. */
-export type Manifest = BackupMeta & { readonly finishedTs: bigint };
+export type Manifest = BackupMeta & Extras;
 
 const METHODS: Readonly<Record<number, string>> = {
   [EncryptionMethod.AES128_CTR]: 'aes-128-ctr',
@@ -102,7 +109,8 @@ function decode(bytes: Uint8Array): Manifest | undefined {
     const meta = BackupMeta.decode(bytes);
     // Random bytes occasionally decode, but not to a manifest with a cluster id or files.
     if (meta.clusterId === 0n && meta.files.length === 0) return undefined;
-    return Object.assign(meta, { finishedTs: ManifestExtras.decode(bytes).finishedTs });
+    const { finishedTs, deletedRanges } = ManifestExtras.decode(bytes);
+    return Object.assign(meta, { finishedTs, deletedRanges });
   } catch {
     return undefined;
   }
@@ -135,7 +143,7 @@ async function walk(
 export async function readCheckpoints(
   storage: ExternalStorage,
   cipher: CipherInfoInit | undefined,
-): Promise<BackupMeta[]> {
+): Promise<Manifest[]> {
   const found = await storage.list(CHECKPOINTS);
   return await Promise.all(found.map(({ name }) => readMeta(storage, cipher, name)));
 }

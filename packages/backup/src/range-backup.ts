@@ -18,7 +18,7 @@ import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import { BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
 import { BackupError } from './bulk-error.ts';
 import type { Part } from './checkpoints.ts';
-import { least } from './ranges.ts';
+import { gapsOf, least, overlapOf } from './ranges.ts';
 import { runConcurrently } from './run-concurrently.ts';
 
 /** The number of regions that one store backs up concurrently. */
@@ -31,6 +31,8 @@ export interface RangeRequest {
   readonly ts: bigint;
   /** If not zero, only the changes after this timestamp are included, deletions too. */
   readonly since: bigint;
+  /** Disjoint ranges that are backed up in full, regardless of `since`. */
+  readonly fullRanges?: readonly UserRange[] | undefined;
   /** The API version that raw keys are written in. The default is that of the cluster. */
   readonly apiVersion?: number | undefined;
   readonly cipher?: CipherInfoInit | undefined;
@@ -60,6 +62,12 @@ export async function dryRun(client: Client, range: UserRange, request: Omit<Ran
   }
 }
 
+/** Divides `range` so that each part is either inside or outside of `inner`. */
+function splitAt(range: UserRange, inner: readonly UserRange[]): UserRange[] {
+  const inside = inner.flatMap((one) => overlapOf(one, range) ?? []);
+  return [...inside, ...gapsOf(range, inside)];
+}
+
 export class RangeBackup {
   readonly #cluster: BulkCluster;
   readonly #request: RangeRequest;
@@ -73,7 +81,8 @@ export class RangeBackup {
 
   async run(ranges: readonly UserRange[]): Promise<void> {
     const tasks: UserRange[] = [];
-    for (const range of ranges) {
+    const { fullRanges = [] } = this.#request;
+    for (const range of ranges.flatMap((whole) => splitAt(whole, fullRanges))) {
       for (const task of await this.#cluster.partsOf(range, this.#request.raw)) tasks.push(task);
     }
     let done = 0;
@@ -109,6 +118,7 @@ export class RangeBackup {
 
   async #send(storeId: number, range: UserRange, concurrency: number): Promise<BackupResponse[]> {
     const { place, raw, ts, since, cipher, compress = true, bytesPerSec = 0, apiVersion, signal } = this.#request;
+    const { fullRanges = [] } = this.#request;
     const { client } = this.#cluster;
     const responses: BackupResponse[] = [];
     const store = await this.#cluster.store(storeId).catch((error) => {
@@ -129,7 +139,7 @@ export class RangeBackup {
         storageBackend: place,
         isRawKv: raw,
         cf: 'default',
-        startVersion: since,
+        startVersion: fullRanges.some((full) => overlapOf(full, range) !== undefined) ? 0n : since,
         endVersion: raw ? 0n : ts,
         cipherInfo: cipher,
         compressionType: compress ? CompressionType.ZSTD : CompressionType.UNKNOWN,

@@ -8,11 +8,11 @@
  */
 import { compareBytes } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { physicalMsOf } from '@tessera/codec';
 import { isSuperseded, type RangeDeletion, RangeDeletionJournal } from '@tessera/pd-client';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { type BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
-import { BulkError } from './bulk-error.ts';
+import { BackupError } from './bulk-error.ts';
+import { timestampText } from './describe.ts';
 import { gapsOf, least, overlapOf } from './ranges.ts';
 
 const DELETE_TIMEOUT_MS = 60_000;
@@ -30,7 +30,7 @@ export async function checkNotDeletedAfter(
   const verb = last.completed ? 'destroyed' : 'may have destroyed';
   const more = deletions.length > 1 ? ` (${deletions.length} range deletions in total)` : '';
   const cause = `the ${describe(last)} ${verb} all earlier versions of these keys${more}`;
-  throw new BulkError('Backup:Refused', `${what} timestamp ${ts}: ${cause}. ${advice}`);
+  throw new BackupError('Backup:Refused', `${what} timestamp ${ts}: ${cause}. ${advice}`);
 }
 
 /** Returns the parts of `range` that may have been deleted after `since`, sorted and disjoint. */
@@ -70,7 +70,7 @@ export function planLogDeletions(
     const problem = completed
       ? `destroyed changes that the log had not stored yet. Restore to ${before} or earlier, or to ${ts} or later`
       : `has an unknown outcome. Restore to ${before} or earlier, or from a full backup taken after ${endTs}`;
-    throw new BulkError('Backup:Refused', `cannot restore to timestamp ${to}: the ${describe(deletion)} ${problem}.`);
+    throw new BackupError('Backup:Refused', `cannot restore to timestamp ${to}: the ${describe(deletion)} ${problem}.`);
   }
   // Deletions before `from` count too: raw keys are applied from slightly before the backup timestamp.
   const destroyed: DestroyedChanges[] = [];
@@ -109,7 +109,7 @@ export async function deleteRanges(
 async function deleteInFirstRegion(cluster: BulkCluster, range: UserRange, isRaw: boolean): Promise<Uint8Array> {
   const { world } = cluster.client;
   const found = await cluster.regionOf(range.startKey, isRaw);
-  if (found === undefined) throw new Retry('PD does not know the leader of a region');
+  if (found === undefined) throw new Retry('PD reports no leader for the region');
   const { region, leader } = found;
   const endKey = least(world.keyOfBorder(region.endKey, isRaw), range.endKey);
   const context = { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader, apiVersion: world.apiVersion };
@@ -126,7 +126,7 @@ async function deleteInFirstRegion(cluster: BulkCluster, range: UserRange, isRaw
     throw new Retry(cause);
   });
   if (regionError !== undefined) throw new Retry(regionError.message);
-  if (error !== '') throw new BulkError('Backup:Failed', `failed to delete a range in region ${region.id}: ${error}`);
+  if (error !== '') throw new BackupError('Backup:Failed', `failed to delete a range in region ${region.id}: ${error}`);
   return endKey;
 }
 
@@ -144,9 +144,7 @@ function union(ranges: readonly UserRange[]): UserRange[] {
 }
 
 function describe({ startKey, endKey, ts }: RangeDeletion): string {
-  // biome-ignore lint/style/noRestrictedGlobals: formats a given time and does not read the clock
-  const time = new Date(physicalMsOf(ts)).toISOString();
-  return `range deletion of [${quote(startKey)}, ${endKey.length === 0 ? 'end' : quote(endKey)}) at ${time} (${ts})`;
+  return `range deletion of [${quote(startKey)}, ${endKey.length === 0 ? 'end' : quote(endKey)}) at ${timestampText(ts)}`;
 }
 
 function quote(key: Uint8Array): string {

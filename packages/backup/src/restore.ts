@@ -21,6 +21,7 @@ import type { ChainBackup, CheckOptions } from './chain.ts';
 import { totalsOf } from './files.ts';
 import { importErrorOf } from './import-error.ts';
 import { KeyspaceMove } from './keyspace-move.ts';
+import { deleteRanges } from './range-deletions.ts';
 import { overlapOf } from './ranges.ts';
 import { checkRestored } from './restore-checksum.ts';
 import { runConcurrently } from './run-concurrently.ts';
@@ -95,6 +96,8 @@ export class BackupRestore {
     try {
       // The limit is set even if it is zero, because a restore that was killed has left its own limit behind.
       await this.#limitSpeed(bytesPerSec);
+      // Once the checkpoint lists a file, the deletions have been applied and must not be repeated.
+      if (this.#done.size === 0) await this.#deleteRanges();
       await this.#loader.importing(() => this.#load());
     } finally {
       if (bytesPerSec > 0) await this.#limitSpeed(0);
@@ -104,6 +107,14 @@ export class BackupRestore {
     if (checked) await checkRestored(this.#cluster.client, this.#backup, this.ranges, this.#move !== undefined);
     await storage.remove(this.#checkpointName).catch(() => {});
     return { resumed, checked };
+  }
+
+  async #deleteRanges(): Promise<void> {
+    const { deletedRanges, isRawKv } = this.#backup.meta;
+    const { range: wanted, signal } = this.#options;
+    const ranges = deletedRanges.map((range) => this.#inTarget(range));
+    const limited = wanted === undefined ? ranges : ranges.flatMap((range) => overlapOf(range, wanted) ?? []);
+    await deleteRanges(this.#cluster, limited, isRawKv, signal);
   }
 
   #inTarget(range: UserRange): UserRange {

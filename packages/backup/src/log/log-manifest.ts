@@ -5,8 +5,9 @@
 import { createHash } from 'node:crypto';
 import { equalBytes, fromUtf8 } from '@tessera/base';
 import type { ExternalStorage, LogPart } from '@tessera/external-storage';
+import type { RangeDeletion } from '@tessera/pd-client';
 import { type DataFileInfo, FileType, Metadata } from '@tessera/proto/backup';
-import { LogChain, LogTables } from '@tessera/proto/tesserapb';
+import { LogChain, LogRangeDeletions, LogTables } from '@tessera/proto/tesserapb';
 import type { UserRange } from '../bulk-cluster.ts';
 import { BackupError } from '../bulk-error.ts';
 import { timestampText } from '../describe.ts';
@@ -35,6 +36,7 @@ export interface LogFlush {
   readonly previous: string;
   readonly files: readonly { readonly path: string; readonly length: number }[];
   readonly parts: readonly LogFilePart[];
+  readonly deletions: readonly RangeDeletion[];
 }
 
 export interface LogManifest {
@@ -112,6 +114,8 @@ function readFlush(name: string, bytes: Uint8Array): LogFlush | undefined {
   const metadata = attempt(() => Metadata.decode(bytes));
   const chain = attempt(() => LogChain.decode(bytes));
   const tables = attempt(() => LogTables.decode(bytes));
+  const deletions = attempt(() => LogRangeDeletions.decode(bytes).deletions);
+  if (deletions === undefined) return undefined;
   if (metadata === undefined || chain === undefined || tables === undefined) return undefined;
   if (chain.checksum.length > 0) {
     const body = bytes.subarray(0, bytes.length - LogChain.encode(chain).length);
@@ -125,6 +129,7 @@ function readFlush(name: string, bytes: Uint8Array): LogFlush | undefined {
     flushTs: flushTsOf(name),
     previous: chain.previous,
     files: groups,
+    deletions,
     parts: groups.flatMap(({ path, infos }) =>
       infos.map((info) => ({ ...partOf(path, info), info, ingestedTs: tables.ingestedTs })),
     ),
@@ -152,6 +157,8 @@ export interface LogSpan {
   readonly parts: readonly LogFilePart[];
   /** The oldest start timestamp of a long value that is committed in the time span. */
   readonly valuesFrom: bigint;
+  /** All range deletions of the log. One outside of the time span can also affect the restore. */
+  readonly deletions: readonly RangeDeletion[];
 }
 
 /** Stores prefetch timestamps for raw writes (`causal-ts.alloc-ahead-buffer`, 3 s), so these may be this much too old. */
@@ -199,5 +206,9 @@ export function spanOf({ flushes }: Pick<LogManifest, 'flushes'>, from: bigint, 
     if (info.minBeginTsInDefaultCf < valuesFrom) valuesFrom = info.minBeginTsInDefaultCf;
   }
   const values = all.filter(({ info }) => info.cf !== 'write' && info.maxTs >= valuesFrom);
-  return { parts: [...tables, ...values, ...writes], valuesFrom };
+  return {
+    parts: [...tables, ...values, ...writes],
+    valuesFrom,
+    deletions: flushes.flatMap((flush) => flush.deletions),
+  };
 }

@@ -3,7 +3,7 @@
  * regions that have its keys now (`ImportSST/Apply`). The order does not matter, because versions keep their
  * timestamps, and applying a part twice changes nothing.
  */
-import { prefixEnd } from '@tessera/base';
+import { concatBytes, prefixEnd } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { ApplyRequest, type ApplyResponse, ImportSST, type KVMetaInit } from '@tessera/proto/import_sstpb';
 import { awaitClock } from '../await-clock.ts';
@@ -13,6 +13,7 @@ import type { Location } from '../chain.ts';
 import type { Progress } from '../files.ts';
 import { importErrorOf } from '../import-error.ts';
 import type { KeyspaceMove } from '../keyspace-move.ts';
+import { type DestroyedChanges, deleteRanges, planLogDeletions, splitByDeletions } from '../range-deletions.ts';
 import { later, least } from '../ranges.ts';
 import { runConcurrently } from '../run-concurrently.ts';
 import { SafePoint } from '../safe-point.ts';
@@ -69,6 +70,8 @@ class RestoreLog {
   /** The bounds of the client's keys, encoded like region boundaries. An empty end is unbounded. */
   readonly #start: Uint8Array;
   readonly #end: Uint8Array;
+  /** The ranges of the target in which older changes are skipped, encoded like region boundaries. */
+  #destroyed: readonly DestroyedChanges[] = [];
   #done = 0;
   #bytes = 0;
 
@@ -84,6 +87,7 @@ class RestoreLog {
 
   async run(): Promise<void> {
     const { parts } = this.#span;
+    await this.#applyDeletions();
     await runConcurrently(parts, PARTS_AT_ONCE, async (part) => {
       this.#options.signal?.throwIfAborted();
       await this.#apply(part);
@@ -91,6 +95,20 @@ class RestoreLog {
       this.#bytes += part.length;
       this.#options.progress?.({ done: this.#done, total: parts.length, bytes: this.#bytes });
     });
+  }
+
+  /** Repeating this is harmless, because a resumed restore applies the whole log again. */
+  async #applyDeletions(): Promise<void> {
+    const { from, to, raw = false, move, signal } = this.#options;
+    const cluster = this.#cluster;
+    const source = move ? { startKey: move.from, endKey: prefixEnd(move.from) } : cluster.client.world.range(raw);
+    const { toDelete, destroyed } = planLogDeletions(this.#span.deletions, source, from, to);
+    const inTarget = (range: UserRange): UserRange => move?.range(range) ?? range;
+    this.#destroyed = destroyed.map((range) => {
+      const { startKey, endKey } = inTarget(range);
+      return { startKey: cluster.border(startKey, raw), endKey: cluster.border(endKey, raw), ts: range.ts };
+    });
+    await deleteRanges(cluster, toDelete.map(inTarget), raw, signal);
   }
 
   /** The first and last key of the part in the target, or undefined if all its keys belong to other keyspaces. */
@@ -116,8 +134,12 @@ class RestoreLog {
         async () => {
           const found = await this.#cluster.regionAt(from);
           if (found === undefined) throw new Retry('PD reports no leader for the region');
-          await this.#send(found, part);
-          const next = found.region.endKey;
+          const { region } = found;
+          const end = least(least(region.endKey, this.#end), concatBytes(endKey, new Uint8Array(1)));
+          for (const piece of splitByDeletions({ startKey: from, endKey: end }, this.#destroyed)) {
+            await this.#send(found, part, piece);
+          }
+          const next = region.endKey;
           const isBeyond = this.#end.length > 0 && Buffer.compare(next, this.#end) >= 0;
           return next.length === 0 || isBeyond || Buffer.compare(next, endKey) > 0 ? undefined : next;
         },
@@ -126,16 +148,19 @@ class RestoreLog {
     }
   }
 
-  async #send({ region, leader }: LedRegion, part: LogFilePart): Promise<void> {
-    const { place, cipher, from, to, move } = this.#options;
+  async #send({ region, leader }: LedRegion, part: LogFilePart, piece: DestroyedChanges): Promise<void> {
+    const { place, cipher, from, to, move, raw = false } = this.#options;
     const { info, ingestedTs, ...file } = part;
-    const since = info.cf === 'write' ? from + 1n : this.#span.valuesFrom;
+    if (ingestedTs !== 0n && ingestedTs <= piece.ts) return;
+    let since = info.cf === 'write' ? from + 1n : this.#span.valuesFrom;
+    // A long value carries the start timestamp of its transaction, which may have committed after the deletion.
+    if ((info.cf === 'write' || raw) && piece.ts >= since) since = piece.ts + 1n;
     const meta: KVMetaInit = {
       ...file,
       cf: info.cf,
       restoreTs: to,
-      startKey: later(region.startKey, this.#start),
-      endKey: least(region.endKey, this.#end),
+      startKey: piece.startKey,
+      endKey: piece.endKey,
       startTs: ingestedTs === 0n ? since : 0n,
     };
     const context = { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader };

@@ -2,6 +2,7 @@
 import { utf8 } from '@tessera/base';
 import { RAW_KEY_BYTE } from '@tessera/codec';
 import type { ExternalStorage } from '@tessera/external-storage';
+import { RANGE_DELETION_WINDOW } from '@tessera/pd-client';
 import { BackupError } from '../bulk-error.ts';
 import { timestampText } from '../describe.ts';
 import { checkMetadata, type LogFilePart, type LogFlush, readLog, spanOf, TRUNCATED_FILE } from './log-manifest.ts';
@@ -40,6 +41,8 @@ export async function truncateLog(
   let bytes = 0;
   for (const flush of log.flushes) {
     if (flush.parts.some((part) => isNeeded(flush, part))) continue;
+    // A deletion shortly before `until` can still supersede an unknown outcome, or apply to older raw versions.
+    if (flush.deletions.some(({ endTs }) => endTs + RANGE_DELETION_WINDOW > until)) continue;
     // The metadata goes first: a crash then leaves an unused file behind instead of a reference to a missing one.
     await storage.remove(flush.name);
     for (const { path, length } of flush.files) {

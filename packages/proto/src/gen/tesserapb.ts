@@ -404,14 +404,17 @@ export class ManifestChecksum {
 
 export interface ManifestExtrasInit {
   readonly finishedTs?: bigint | undefined;
+  readonly deletedRanges?: readonly DeletedRangeInit[] | undefined;
 }
 
 export class ManifestExtras {
   static readonly typeName = 'tesserapb.ManifestExtras';
   declare finishedTs: bigint;
+  declare deletedRanges: readonly DeletedRange[];
 
   constructor() {
     this.finishedTs = 0n;
+    this.deletedRanges = EMPTY_LIST;
   }
 
   static merge(m: ManifestExtras, r: Reader): ManifestExtras {
@@ -419,6 +422,7 @@ export class ManifestExtras {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1011: { if (tag !== 8088) break; m.finishedTs = r.uint64Big(); continue; }
+        case 1012: { if (tag !== 8098) break; const outer = r.enter(); if (m.deletedRanges === EMPTY_LIST) m.deletedRanges = []; (m.deletedRanges as DeletedRange[]).push(DeletedRange.merge(new DeletedRange(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
     }
@@ -427,9 +431,15 @@ export class ManifestExtras {
 
   static write(m: ManifestExtrasInit, w: Writer): void {
     { const v = m.finishedTs; if (v !== undefined && v !== 0n) { w.tag(8088); w.big(v); } }
+    { const v = m.deletedRanges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(8098); const at = w.begin(); DeletedRange.write(v[i] as DeletedRangeInit, w); w.end(at); } } }
   }
 
-  static shapeOf(): FieldShape { return undefined; }
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1012: return DeletedRange;
+      default: return undefined;
+    }
+  }
 
   static read(r: Reader): ManifestExtras {
     return ManifestExtras.merge(new ManifestExtras(), r);
@@ -441,6 +451,53 @@ export class ManifestExtras {
 
   static encode(m: ManifestExtrasInit): Uint8Array {
     return encodeWith(ManifestExtras.write, m);
+  }
+}
+
+export interface DeletedRangeInit {
+  readonly startKey?: Uint8Array | undefined;
+  readonly endKey?: Uint8Array | undefined;
+}
+
+export class DeletedRange {
+  static readonly typeName = 'tesserapb.DeletedRange';
+  declare startKey: Uint8Array;
+  declare endKey: Uint8Array;
+
+  constructor() {
+    this.startKey = EMPTY_BYTES;
+    this.endKey = EMPTY_BYTES;
+  }
+
+  static merge(m: DeletedRange, r: Reader): DeletedRange {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; m.startKey = r.bytes(); continue; }
+        case 2: { if (tag !== 18) break; m.endKey = r.bytes(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: DeletedRangeInit, w: Writer): void {
+    { const v = m.startKey; if (v !== undefined && v.length > 0) { w.tag(10); w.bytes(v); } }
+    { const v = m.endKey; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): DeletedRange {
+    return DeletedRange.merge(new DeletedRange(), r);
+  }
+
+  static decode(bytes: Uint8Array): DeletedRange {
+    return DeletedRange.merge(new DeletedRange(), new Reader(bytes));
+  }
+
+  static encode(m: DeletedRangeInit): Uint8Array {
+    return encodeWith(DeletedRange.write, m);
   }
 }
 
