@@ -217,6 +217,24 @@ test('users: what is taken away is gone within seconds, also from open streams',
   await assert.rejects(connectAs(token), refused(/removed/));
 });
 
+test('isAlone does not roll back the live transactions of a cluster that is reached over a network', async () => {
+  await using owner = await connectAs(admin);
+  const txn = await owner.begin({ pessimistic: true });
+  await txn.lockKeys(['alone']);
+  await txn.put('alone', 'kept');
+  const network: Env['network'] = {
+    listen: (options) => env.network.listen(options),
+    connect: (options) => env.network.connect(options),
+    request: (url, init) => env.network.request(url, init),
+  };
+  await using other = await connect({ pdEndpoints: [PD], env: { ...env, network }, token: admin, isAlone: true });
+  await other.drain();
+  await assert.rejects(
+    other.transaction((rival) => rival.lockKeys(['alone'], { lockWaitMs: 50 }), { pessimistic: true, maxAttempts: 1 }),
+  );
+  await txn.commit();
+});
+
 test('users: no log line and no answer has a secret', async () => {
   const { text } = await http('/pd/api/v1/users', admin);
   const shown = [...logged, text, (await http('/pd/api/v1/config', admin)).text];

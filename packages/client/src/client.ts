@@ -45,7 +45,10 @@ export interface ConnectOptions {
   readonly pdEndpoints: readonly string[];
   /** Present: every connection is TLS. */
   readonly tls?: TlsOptions;
-  /** Of a user, where the cluster has some (`security.users`). A wrong one is refused at once. */
+  /**
+   * Authentication token for a cluster with `security.users` enabled. An invalid token fails immediately with
+   * {@link RequestRejectedError} and is not retried.
+   */
   readonly token?: string;
   /** The API version of the stores (`storage.api-version`): 1, also with `enable-ttl`, or 2. Default 1. */
   readonly apiVersion?: 1 | 2;
@@ -60,18 +63,24 @@ export interface ConnectOptions {
   /** The resource group that requests count for. The client does not wait for the group's request units. */
   readonly resourceGroup?: string;
   /**
-   * Hears how each request of this client spent its time in its store: for finding out, not for production, as it makes
-   * requests dearer. TiKV's stores tell nothing.
+   * Called with the server-side latency breakdown of each request. Tracing adds overhead, so use it for debugging only.
+   * TiKV stores return no traces.
    */
   readonly onTrace?: (trace: RequestTrace) => void;
   /**
-   * Nobody else works with this cluster: what transactions from before `connect` have left is ended at once, instead of when their time is
-   * over. Of an embedded database.
+   * Set by the embedded database, whose only client this is: transactions that began before `connect` are resolved
+   * without waiting for their TTL. The option has no effect on a cluster that is reached over a network.
+   *
+   * @internal
    */
   readonly isAlone?: boolean;
   /** Stops connecting. */
   readonly signal?: AbortSignal;
-  /** Runs when the client closes, before `close` resolves: for what was started with it. */
+  /**
+   * Set by the embedded database. Called when the client closes, before `close` resolves.
+   *
+   * @internal
+   */
   readonly onClose?: () => Promise<void>;
   /** Time, randomness and the network; tests and the simulator bring their own. Default: Node's, without logs. */
   readonly env?: ClientEnv;
@@ -97,12 +106,18 @@ export async function connect(options: ConnectOptions): Promise<Client> {
   const pd = await connectPd(env, { ...options, name, timeoutMs });
   try {
     const keySpaces = apiVersion === 2 ? await loadKeySpaces(pd, keyspace) : V1_KEY_SPACES;
-    const aloneSince = options.isAlone === true ? await pd.getTimestamp() : 0n;
+    const aloneSince = options.isAlone === true && (await isInProcess(env)) ? await pd.getTimestamp() : 0n;
     return new Client(env, pd, keySpaces, { ...options, timeoutMs, name, aloneSince });
   } catch (error) {
     pd.close();
     throw connectError(error);
   }
+}
+
+/** Whether the cluster runs inside this process, where no other process can reach it. */
+async function isInProcess({ network }: ClientEnv): Promise<boolean> {
+  const { MemoryNetwork } = await import('@tessera/env/memory');
+  return network instanceof MemoryNetwork;
 }
 
 interface KeySpaces {

@@ -98,10 +98,11 @@ export class WatchTooFarBehindError extends ClientError {
   }
 }
 
-/** Keys of one atomic batch lie in several regions, so that they cannot be written together. Nothing was sent. */
-export class KeysApartError extends ClientError {
+/** The keys of an atomic batch are in different regions, so they cannot be written together. Nothing was sent. */
+export class CrossRegionError extends ClientError {
+  // Released applications compare `name`, so it keeps the original name of the class.
   override name = 'KeysApartError';
-  /** Two keys of different regions. */
+  /** Two keys that are in different regions. */
   readonly keys: readonly [Uint8Array, Uint8Array];
   constructor(one: Uint8Array, other: Uint8Array) {
     const names = [one, other].map((key) => JSON.stringify(fromUtf8(key)));
@@ -110,10 +111,21 @@ export class KeysApartError extends ClientError {
   }
 }
 
-/** The store understood the call and refused it; trying again as is will not help. The message is the store's. */
-export class RefusedError extends ClientError {
+/** The server rejected the request, and retrying it unchanged will not help. The message is the server's. */
+export class RequestRejectedError extends ClientError {
+  // Released applications compare `name`, so it keeps the original name of the class.
   override name = 'RefusedError';
   constructor(message: string, options?: ClientErrorOptions) {
     super('Client:Refused', message, options);
   }
 }
+
+/** @deprecated Use {@link CrossRegionError}, which is the same class. */
+export const KeysApartError: typeof CrossRegionError = CrossRegionError;
+/** @deprecated Use {@link CrossRegionError}. */
+export type KeysApartError = CrossRegionError;
+
+/** @deprecated Use {@link RequestRejectedError}, which is the same class. */
+export const RefusedError: typeof RequestRejectedError = RequestRejectedError;
+/** @deprecated Use {@link RequestRejectedError}. */
+export type RefusedError = RequestRejectedError;
