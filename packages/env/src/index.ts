@@ -5,7 +5,7 @@ export * from './disk-space.ts';
 export { makeDurableDirectory } from './durable-directory.ts';
 export * from './env.ts';
 export * from './faults.ts';
-export { isForeignChange } from './foreign-page.ts';
+export { isForeignChange, isFromBrowser, unknownHost } from './foreign-page.ts';
 export * from './helpers.ts';
 export * from './machine.ts';
 export * from './network.ts';

@@ -7,6 +7,7 @@ import type { HttpResponse } from '@tessera/env';
 import { type MethodEntry, type ServerCall, Status } from '@tessera/grpc';
 import type { MemberContext } from './context.ts';
 import { createMemberApi } from './http/api.ts';
+import { rejectForeignPage } from './http/browser-check.ts';
 import type { Router, UserRequest } from './http/router.ts';
 import { type Leading, type MemberParts, startLeading } from './leading.ts';
 import type { Forwarding } from './members/forwarding.ts';
@@ -124,6 +125,9 @@ export class Leadership {
     if (leads) return await leading.http(request);
     const { group } = this.#parts;
     const isOwn = this.#ownHttp?.serves(request, group.leader !== undefined) === true;
-    return await (isOwn ? must(this.#ownHttp, 'it serves the request') : this.#forwarding).handle(request);
+    if (!isOwn) return await this.#forwarding.handle(request);
+    // Only the leader knows the settings that were changed online.
+    const rejection = rejectForeignPage(request, group, this.#parts.config['dashboard.allowed-hosts']);
+    return rejection ?? (await must(this.#ownHttp, 'it serves the request').handle(request));
   }
 }

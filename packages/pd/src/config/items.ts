@@ -302,7 +302,7 @@ export const ITEMS = {
   'dashboard.allow-writes': flag(false, { about: 'keys can be changed and deleted in the console', ...ONLINE }),
   'dashboard.allowed-hosts': list([], {
     about:
-      'names by which browsers may open the console without TLS, beside IP addresses, localhost and those of client-urls',
+      'Host names under which browsers may use the console and the HTTP API without TLS, in addition to IP addresses, localhost and the names in client-urls.',
     ...ONLINE,
   }),
   'dashboard.tidb-cacert-path': text('', INERT),

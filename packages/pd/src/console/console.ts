@@ -1,16 +1,14 @@
 /**
- * The console under `/dashboard`: its files, and what they ask for under `/dashboard/api`.
+ * The console under `/dashboard`: its static files, and its API under `/dashboard/api`.
  *
- * It is as open as the port itself. Beyond that, browsers are kept from lending it to pages of others: changes need a header that such
- * a page cannot send, the policy lets only our own files run and be asked, and without TLS the address must be one that PD knows,
- * since a foreign name can be made to point here.
+ * The console is as accessible as the port itself. In addition to the checks of `http/browser-check.ts`, changes need a
+ * header that a page of another origin cannot send, and the content security policy allows only our own files.
  */
 import type { ConsoleFile } from '@tessera/dashboard';
 import { CHANGE_HEADER } from '@tessera/dashboard/api';
 import type { HttpRequest, HttpResponse } from '@tessera/env';
 import type { PdContext } from '../context.ts';
 import { Router, type UserRequest } from '../http/router.ts';
-import { REDIRECTOR } from '../members/forwarding.ts';
 import { registerBusyRanges } from './busy-page.ts';
 import { registerFlamePage } from './flame-page.ts';
 import { registerKeyPages } from './key-pages.ts';
@@ -56,7 +54,7 @@ export function createConsole(pd: PdContext, reach: StoreReach): (request: UserR
   return async (request) => {
     const path = request.target.replace(/\?.*$/s, '');
     if (!path.startsWith(`${API}/`)) return await serveFile(request, path);
-    const refusal = refuse(pd, request);
+    const refusal = refuse(request);
     const answer =
       refusal === undefined
         ? await router.handle(request)
@@ -65,21 +63,10 @@ export function createConsole(pd: PdContext, reach: StoreReach): (request: UserR
   };
 }
 
-/** Why the request is not answered: it may come from the page of somebody else. */
-function refuse(pd: PdContext, { method, headers }: HttpRequest): string | undefined {
-  if (method !== 'GET' && method !== 'HEAD' && headers[CHANGE_HEADER] === undefined) {
-    return `changes need the header ${CHANGE_HEADER}`;
-  }
-  const urls = pd.group.members.flatMap(({ clientUrls }) => clientUrls);
-  if (urls.some((url) => url.startsWith('https:'))) return undefined;
-  // A member that does not lead passes requests on, and says by which name they came in.
-  const hosts = [headers['host'], ...(headers[REDIRECTOR] === undefined ? [] : [headers['x-forwarded-host']])];
-  const known = [...urls.map((url) => new URL(url).hostname), ...pd.settings.current['dashboard.allowed-hosts']];
-  const stranger = hosts
-    .map((host = '') => host.replace(/:\d+$/, '').toLowerCase())
-    .find((host) => !/^(localhost|\[[0-9a-f:.]+\]|[\d.]+|)$/.test(host) && !known.includes(host));
-  if (stranger === undefined) return undefined;
-  return `the console is not served as ${stranger}: open it by its IP address, or add the name to dashboard.allowed-hosts`;
+/** Returns why the request is rejected: a page of another origin may have sent it. */
+function refuse({ method, headers }: HttpRequest): string | undefined {
+  const isAllowed = method === 'GET' || method === 'HEAD' || headers[CHANGE_HEADER] !== undefined;
+  return isAllowed ? undefined : `changes need the header ${CHANGE_HEADER}`;
 }
 
 async function serveFile(request: HttpRequest, path: string): Promise<HttpResponse> {

@@ -1,5 +1,5 @@
 /** PD's HTTP API, on the same port as gRPC. */
-import { type HttpResponse, isForeignChange } from '@tessera/env';
+import type { HttpResponse } from '@tessera/env';
 import { createConsole, isForConsole } from '../console/console.ts';
 import type { StoreReach } from '../console/store-reach.ts';
 import type { MemberContext, PdContext } from '../context.ts';
@@ -7,6 +7,7 @@ import { registerAbsentApi } from './absent-api.ts';
 import { registerAdminApi } from './admin-api.ts';
 import { registerAffinityApi } from './affinity-api.ts';
 import { registerBalanceApi } from './balance-api.ts';
+import { rejectForeignPage } from './browser-check.ts';
 import { registerClusterApi } from './cluster-api.ts';
 import { registerConfigApi } from './config-api.ts';
 import { registerDiscoveryApi } from './discovery-api.ts';
@@ -80,7 +81,8 @@ export function createHttpApi(
   registerMiddlewareApi(router, pd, grpcNames);
   const console = createConsole(pd, reach);
   return async (request) => {
-    if (isForeignChange(request)) return { status: 403, body: 'pages of other origins may change nothing here\n' };
+    const rejection = rejectForeignPage(request, pd.group, pd.settings.current['dashboard.allowed-hosts']);
+    if (rejection !== undefined) return rejection;
     return isForConsole(request) ? console(request) : router.handle(request);
   };
 }

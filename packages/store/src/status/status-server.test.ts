@@ -45,6 +45,16 @@ test('changes for pages of other origins are refused', lsmOnly(), async () => {
 
 const fileText = async (): Promise<string> => fromUtf8(await cluster.env.disk.readFile(CONFIG));
 
+test('a browser is served only under a known host name, and programs under any name', async () => {
+  const statusOf = async (path: string, headers: Record<string, string>, method = 'GET'): Promise<number> =>
+    (await cluster.env.network.request(`${base}${path}`, { method, headers })).status;
+  const host = 'rebound.example:20180';
+  assert.equal(await statusOf('/config', { host, 'accept-language': 'en' }), 403);
+  assert.equal(await statusOf('/config', { host, origin: `http://${host}` }, 'POST'), 403);
+  assert.equal(await statusOf('/config', { host: 'localhost:20180', 'accept-language': 'en' }), 200);
+  assert.equal(await statusOf('/status', { host, 'user-agent': 'Prometheus/2.53.0' }), 200);
+});
+
 test('metrics: names of TiKV, with what was served', lsmOnly(), async () => {
   const context = cluster.context();
   const client = cluster.client();

@@ -4,7 +4,15 @@
  */
 import type { HttpGate } from '@tessera/access';
 import { describeError, parseJsonDocument } from '@tessera/base';
-import { type Clock, type Disk, type HttpRequest, type HttpResponse, isForeignChange } from '@tessera/env';
+import {
+  type Clock,
+  type Disk,
+  type HttpRequest,
+  type HttpResponse,
+  isForeignChange,
+  isFromBrowser,
+  unknownHost,
+} from '@tessera/env';
 import type { ProfilePages } from '@tessera/profiling';
 import type { ResourceControl } from '@tessera/storage';
 import type { BusyKeys } from '../busy-keys/busy-keys.ts';
@@ -93,12 +101,37 @@ export class StatusServer {
     if (!open && refuseCommonName(allowedCommonNames, request.peerCommonName) !== undefined) {
       return text(403, 'certificate role error');
     }
-    if (isForeignChange(request)) return text(403, 'pages of other origins may change nothing here');
+    if (isForeignChange(request))
+      return text(403, 'a web page of another origin cannot change anything on this server');
+    const host = this.#unknownHost(request);
+    if (host !== undefined) {
+      return text(
+        403,
+        `the store does not serve browsers under the name ${host}: use its IP address or server.advertise-status-addr`,
+      );
+    }
     const [pattern, name] = patternOf(`${method === 'HEAD' ? 'GET' : method} ${path}`);
     const refusal = gate?.refuse(await gate.userOf(request), pattern);
     if (refusal !== undefined) return { ...text(refusal.status, refusal.why), headers: CHALLENGE };
     const route = this.routes[pattern];
     return (await route?.({ request, path, query, name })) ?? text(404, 'path not found');
+  }
+
+  /** Protects against DNS rebinding. With TLS, the browser rejects a name that is not in the certificate. */
+  #unknownHost({ headers }: HttpRequest): string | undefined {
+    if (!isFromBrowser(headers)) return undefined;
+    const config = this.#parts.config.current;
+    if (config['security.cert-path'] !== '') return undefined;
+    const keys = [
+      'server.addr',
+      'server.advertise-addr',
+      'server.status-addr',
+      'server.advertise-status-addr',
+    ] as const;
+    return unknownHost(
+      [headers['host']],
+      keys.map((key) => config[key]),
+    );
   }
 
   /** By method and pattern, as the table of who may use them has them. */
