@@ -18,6 +18,18 @@ export async function readClusterToken(disk: Pick<Disk, 'readFile'>, path: strin
   );
 }
 
+const userCalls = new WeakSet<object>();
+
+/** Called by the gate for methods whose response depends on whether a user or a server is calling. */
+export function markUserCall(call: object): void {
+  userCalls.add(call);
+}
+
+/** False for calls of stores and PD members, and in a cluster without users. Known only for methods that need `admin`. */
+export function isUserCall(call: object): boolean {
+  return userCalls.has(call);
+}
+
 /** Names the user for whom a member of the cluster asks. */
 export const USER_HEADER = 'tessera-user';
 /** In its place: somebody who showed nothing. */

@@ -14,7 +14,7 @@ import {
 } from '@tessera/grpc';
 import { type Access, Refusal } from './access.ts';
 import type { Caller } from './caller.ts';
-import { onBehalfOf, USER_HEADER } from './cluster.ts';
+import { markUserCall, onBehalfOf, USER_HEADER } from './cluster.ts';
 import { decide } from './decision.ts';
 import type { GrpcRule, GrpcRules } from './grpc-rules.ts';
 import { HeldCall } from './held-call.ts';
@@ -77,6 +77,7 @@ export class GrpcGate {
     const decision = caller.decide(call.path, this.#rules);
     if (decision.kind === 'no') return refusing(Status.PERMISSION_DENIED, decision.why);
     if (entry.kind === 'stream') this.#note(call, caller);
+    if (!caller.isCluster && this.#rules.get(call.path)?.need === 'admin') markUserCall(call);
     return decision.kind === 'yes' && !this.#isScreened(caller, call.path) ? entry : this.#keyed(caller, entry);
   }
 

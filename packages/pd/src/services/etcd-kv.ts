@@ -1,10 +1,12 @@
 /** etcdserverpb.KV over PD's key-value store. Reads answer at once: what is applied is durable. */
+import { latin1 } from '@tessera/base';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import type { PdContext } from '../context.ts';
 import { REFUSALS } from '../state/refusal.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn, executeRange } from '../state/txn.ts';
 import { checkQuota, etcdHeader, proposeFor, refusedError } from './etcd-header.ts';
 import type { Rpc } from './rpc.ts';
+import { checkRangeAccess, checkTxnAccess, checkWrittenKey } from './secret-access.ts';
 
 export function registerEtcdKv(rpc: Rpc, pd: PdContext): void {
   const { kv } = pd.storage.log.state;
@@ -12,6 +14,7 @@ export function registerEtcdKv(rpc: Rpc, pd: PdContext): void {
   rpc.unary(etcd.KV.Range, (request) => {
     const refused = checkRange(request);
     if (refused !== undefined) throw refusedError(refused);
+    checkRangeAccess(request);
     const error = kv.checkRevision(request.revision);
     if (error !== undefined) throw refusedError(error === 'compacted' ? REFUSALS.compacted : REFUSALS.futureRevision);
     return { ...executeRange(kv, request), header: etcdHeader(pd) };
@@ -21,6 +24,7 @@ export function registerEtcdKv(rpc: Rpc, pd: PdContext): void {
     const request = etcd.PutRequest.decode(bytes);
     const refused = checkPut(request);
     if (refused !== undefined) throw refusedError(refused);
+    checkWrittenKey(call, latin1(request.key));
     checkQuota(pd, bytes.length);
     const op: etcd.RequestOpInit = { request: { kind: 'requestPut', value: request } };
     proposeFor(pd, call, { kind: 'txn', request: { success: [op] } }, (result) => {
@@ -46,6 +50,7 @@ export function registerEtcdKv(rpc: Rpc, pd: PdContext): void {
     const request = etcd.TxnRequest.decode(bytes);
     const refused = checkTxn(request);
     if (refused !== undefined) throw refusedError(refused);
+    checkTxnAccess(call, request);
     if (mayPut(request)) checkQuota(pd, bytes.length);
     proposeFor(pd, call, { kind: 'txn', request }, (result) => {
       if (result.kind !== 'txn') return;

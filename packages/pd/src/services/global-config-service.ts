@@ -5,9 +5,11 @@ import * as pdpb from '@tessera/proto/pdpb';
 import { GLOBAL_CONFIG_PATH } from '../cluster/keys.ts';
 import type { PdContext } from '../context.ts';
 import type { Write } from '../state/pd-storage.ts';
+import { redacted } from '../state/secrets.ts';
 import { keyRange } from '../state/txn.ts';
 import { checkQuota } from './etcd-header.ts';
 import type { Rpc } from './rpc.ts';
+import { checkWrittenKey } from './secret-access.ts';
 import { afterRequest, serveWatch } from './watch-stream.ts';
 
 const { PD } = pdpb;
@@ -22,9 +24,10 @@ function prefixOf(path: string): string {
 }
 
 export function registerGlobalConfigService(rpc: Rpc, pd: PdContext): void {
-  rpc.unary(PD.StoreGlobalConfig, async ({ changes, configPath }) => {
+  rpc.unary(PD.StoreGlobalConfig, async ({ changes, configPath }, call) => {
     const writes = changes.map(({ name, value, payload, kind }): Write => {
       if (name === '') throw new GrpcError(Status.INVALID_ARGUMENT, 'a global config item has no name');
+      checkWrittenKey(call, keyOf(configPath, name));
       const content = value === '' ? new Uint8Array(payload) : value;
       return { key: keyOf(configPath, name), value: kind === pdpb.EventType.DELETE ? undefined : content };
     });
@@ -43,12 +46,12 @@ export function registerGlobalConfigService(rpc: Rpc, pd: PdContext): void {
     const revision = pd.storage.log.state.kv.revision;
     if (names.length === 0) {
       const entries = pd.storage.list(latin1(utf8(prefixOf(configPath))));
-      return { revision, items: entries.map(({ key, value }) => itemOf(fromUtf8(fromLatin1(key)), value)) };
+      return { revision, items: entries.map(({ key, value }) => itemOf(fromUtf8(fromLatin1(key)), key, value)) };
     }
     const items = names.map((name): pdpb.GlobalConfigItemInit => {
       const key = keyOf(configPath, name);
       const value = pd.storage.get(key);
-      if (value !== undefined) return itemOf(name, value);
+      if (value !== undefined) return itemOf(name, key, value);
       const message = `key ${fromUtf8(fromLatin1(key))} not found`;
       return { name, error: { type: pdpb.ErrorType.GLOBAL_CONFIG_NOT_FOUND, message } };
     });
@@ -68,8 +71,8 @@ export function registerGlobalConfigService(rpc: Rpc, pd: PdContext): void {
         events: (target, events, revision) => {
           const changes = events.map(({ kv, previous }): pdpb.GlobalConfigItemInit => {
             const name = fromUtf8(fromLatin1(kv.key));
-            if (kv.version > 0) return { ...itemOf(name, kv.value), kind: pdpb.EventType.PUT };
-            return { ...itemOf(name, previous?.value ?? kv.value), kind: pdpb.EventType.DELETE };
+            if (kv.version > 0) return { ...itemOf(name, kv.key, kv.value), kind: pdpb.EventType.PUT };
+            return { ...itemOf(name, kv.key, previous?.value ?? kv.value), kind: pdpb.EventType.DELETE };
           });
           target.send(pdpb.WatchGlobalConfigResponse, { changes, revision, header: rpc.header });
         },
@@ -85,6 +88,8 @@ export function registerGlobalConfigService(rpc: Rpc, pd: PdContext): void {
   );
 }
 
-function itemOf(name: string, value: Uint8Array): pdpb.GlobalConfigItemInit {
-  return { name, payload: value, value: fromUtf8(value) };
+/** The caller chooses the path, so an item can be any of PD's keys. */
+function itemOf(name: string, key: string, stored: Uint8Array): pdpb.GlobalConfigItemInit {
+  const payload = redacted(key, stored);
+  return { name, payload, value: fromUtf8(payload) };
 }

@@ -1,16 +1,29 @@
-/** meta_storagepb.MetaStorage: the same keys as etcd's API, with PD's header. */
-import { GrpcError } from '@tessera/grpc';
+/**
+ * meta_storagepb.MetaStorage: the same keys as in the etcd API, with PD's header. Stores read their log backup tasks
+ * here, so this is the only key-value API that returns storage credentials, and only to servers.
+ */
+import { latin1 } from '@tessera/base';
+import { GrpcError, type ServerCall } from '@tessera/grpc';
 import type * as etcd from '@tessera/proto/etcdserverpb';
 import * as meta from '@tessera/proto/meta_storagepb';
+import type * as mvccpb from '@tessera/proto/mvccpb';
 import type { PdContext } from '../context.ts';
+import type { KeyVersion } from '../state/mvcc-kv.ts';
 import { REFUSALS } from '../state/refusal.ts';
+import { USERS_KEY } from '../state/secrets.ts';
 import { keyRange, toKeyValue } from '../state/txn.ts';
 import { checkQuota, proposeFor, refusedError } from './etcd-header.ts';
 import { toEvent } from './etcd-watch.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
+import { checkWrittenKey, isFromServer } from './secret-access.ts';
 import { afterRequest, serveWatch } from './watch-stream.ts';
 
 const { MetaStorage } = meta;
+
+function shownTo(call: ServerCall, version: KeyVersion): mvccpb.KeyValueInit {
+  const pair = toKeyValue(version);
+  return isFromServer(call) && version.key !== USERS_KEY ? { ...pair, value: version.value } : pair;
+}
 
 export function registerMetaStorageService(rpc: Rpc, pd: PdContext): void {
   const { kv } = pd.storage.log.state;
@@ -30,7 +43,7 @@ export function registerMetaStorageService(rpc: Rpc, pd: PdContext): void {
     if (request.key.length === 0) throw refusedError(REFUSALS.emptyKey);
   };
 
-  rpc.unary(MetaStorage.Get, (request) => {
+  rpc.unary(MetaStorage.Get, (request, call) => {
     check(request);
     const { limit } = request;
     const revision = Math.max(0, request.revision);
@@ -39,7 +52,7 @@ export function registerMetaStorageService(rpc: Rpc, pd: PdContext): void {
     if (result === 'compacted') return { header: header(undefined, compacted(revision)) };
     return {
       header: header(),
-      kvs: result.kvs.map((version) => toKeyValue(version)),
+      kvs: result.kvs.map((version) => shownTo(call, version)),
       count: result.count,
       more: result.more,
     };
@@ -48,6 +61,7 @@ export function registerMetaStorageService(rpc: Rpc, pd: PdContext): void {
   rpc.server.unary(MetaStorage.Put, (call, bytes) => {
     const request = meta.PutRequest.decode(bytes);
     check(request);
+    checkWrittenKey(call, latin1(request.key));
     checkQuota(pd, bytes.length);
     const { key, value, lease, prevKv } = request;
     const op: etcd.RequestOpInit = { request: { kind: 'requestPut', value: { key, value, lease, prevKv } } };
@@ -82,7 +96,8 @@ export function registerMetaStorageService(rpc: Rpc, pd: PdContext): void {
       };
       return serveWatch(pd.watches, call, options, {
         events: (target, events, revision) => {
-          target.send(meta.WatchResponse, { header: header(revision), events: events.map(toEvent) });
+          const shown = events.map((event) => ({ ...toEvent(event), kv: shownTo(call, event.kv) }));
+          target.send(meta.WatchResponse, { header: header(revision), events: shown });
         },
         compacted: (target, compactRevision) => {
           const error = compacted(request.startRevision);

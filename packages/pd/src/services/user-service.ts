@@ -2,7 +2,7 @@
 import { EMPTY_BYTES } from '@tessera/base';
 import { UserList } from '@tessera/proto/tesserapb';
 import type { PdContext } from '../context.ts';
-import { USERS_KEY } from '../users/users.ts';
+import { USERS_KEY } from '../state/secrets.ts';
 import type { Rpc } from './rpc.ts';
 
 export function registerUserService(rpc: Rpc, pd: PdContext): void {

@@ -11,6 +11,7 @@ import type * as mvccpb from '@tessera/proto/mvccpb';
 import type { Leases } from './leases.ts';
 import type { KeyVersion, MvccKv, RangeOptions, SortTarget } from './mvcc-kv.ts';
 import { REFUSALS, type Refusal } from './refusal.ts';
+import { redacted } from './secrets.ts';
 
 /** etcd's own default: TiCDC and others cut their batches by it. */
 const MAX_TXN_OPS = 128;
@@ -23,13 +24,14 @@ export function keyRange(key: Uint8Array, rangeEnd: Uint8Array): { from: string;
   return { from, to: latin1(rangeEnd) };
 }
 
+/** The version as the APIs return it, without secrets. */
 export function toKeyValue(version: KeyVersion, keysOnly = false): mvccpb.KeyValueInit {
   return {
     key: fromLatin1(version.key),
     createRevision: version.createRevision,
     modRevision: version.modRevision,
     version: version.version,
-    value: keysOnly ? undefined : version.value,
+    value: keysOnly ? undefined : redacted(version.key, version.value),
     lease: version.lease,
   };
 }

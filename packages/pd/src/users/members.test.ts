@@ -7,8 +7,8 @@ import { GrpcClient, type GrpcError, Status } from '@tessera/grpc';
 import { Cluster, KV } from '@tessera/proto/etcdserverpb';
 import * as pdpb from '@tessera/proto/pdpb';
 import { UserList } from '@tessera/proto/tesserapb';
+import { USERS_KEY } from '../state/secrets.ts';
 import { Trio } from '../testing/trio.ts';
-import { USERS_KEY } from './users.ts';
 
 const CLUSTER_TOKEN = 'c'.repeat(40);
 const V1 = '/pd/api/v1';

@@ -2,7 +2,7 @@
 import type { Grant, User } from '@tessera/access';
 import type { Clock, Random } from '@tessera/env';
 import type { PdStorage } from '../state/pd-storage.ts';
-import { USERS_KEY } from './users.ts';
+import { USERS_KEY } from '../state/secrets.ts';
 
 export interface NewToken {
   readonly id: string;

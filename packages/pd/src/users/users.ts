@@ -1,14 +1,12 @@
 /**
- * Users at a placement driver: what all members need to let somebody in. The list is one value among the replicated keys, so each member
- * has it at once, whoever leads.
+ * Authentication and authorization in a PD member. The user list is one replicated key, so every member has it and can
+ * check callers without the leader.
  */
 import type { Access, GrpcGate, HttpGate } from '@tessera/access';
 import type { Env } from '@tessera/env';
 import type { PdConfig } from '../config/items.ts';
 import type { MvccKv } from '../state/mvcc-kv.ts';
-
-/** Not below `/pd/CLUSTER-ID`: a member lets nobody in before it knows the list, and may not know the id yet. */
-export const USERS_KEY = '/tessera/users';
+import { USERS_KEY } from '../state/secrets.ts';
 
 export class Users {
   readonly grpc: GrpcGate;
