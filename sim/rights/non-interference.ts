@@ -14,7 +14,7 @@ import type { Grant } from '@tessera/access';
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { BeginOptions, Client } from '@tessera/client';
 import { Intruder, type Target } from './intruder.ts';
-import { PROTOCOLS, ScriptedTxn, storedValue } from './scripted-txn.ts';
+import { PREWRITE_ORDERS, PROTOCOLS, ScriptedTxn, storedValue } from './scripted-txn.ts';
 import { SecuredCluster } from './secured-cluster.ts';
 
 const grant = (role: Grant['role'], prefix: string): Grant => ({ role, prefix: utf8(prefix) });
@@ -30,11 +30,6 @@ const MODES: readonly BeginOptions[] = [
   { asyncCommit: true },
   { pessimistic: true, asyncCommit: false, onePc: false },
   { pessimistic: true, asyncCommit: true },
-];
-const PREWRITE_ORDERS = [
-  [0, 1, 2],
-  [1, 0, 2],
-  [2, 1, 0],
 ];
 const LIVE_TTL_MS = 600_000;
 const CRASHED_TTL_MS = 500;

@@ -3,12 +3,27 @@
  * would. It has one key in each of three regions, and its primary key is outside the prefix that readers may read.
  */
 import { utf8 } from '@tessera/base';
+import type { Client } from '@tessera/client';
+import type { GrpcClient } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import type { SecuredCluster } from './secured-cluster.ts';
+
+/** A cluster as a client with all rights reaches it. */
+export interface TxnCluster {
+  readonly client: Client;
+  contextOf(key: Uint8Array): Promise<kvrpcpb.ContextInit>;
+  storeChannel(context: kvrpcpb.ContextInit): GrpcClient;
+  sleep(ms: number): Promise<void>;
+}
 
 export const PROTOCOLS = ['two-phase', 'async', 'async with fallback', 'pessimistic', 'pessimistic async'] as const;
+/** Orders in which the keys are prewritten, by their indexes. The primary key has index 0. */
+export const PREWRITE_ORDERS = [
+  [0, 1, 2],
+  [1, 0, 2],
+  [2, 1, 0],
+];
 export type Protocol = (typeof PROTOCOLS)[number];
 
 interface Response {
@@ -31,14 +46,14 @@ export class ScriptedTxn {
   readonly steps: readonly (() => Promise<void>)[];
   /** Whether the steps so far have committed the transaction, even if no further step follows. */
   isCommitted = false;
-  readonly #cluster: SecuredCluster;
+  readonly #cluster: TxnCluster;
   readonly #ttlMs: number;
   #prewritten = 0;
   #commitTs = 0n;
 
   /** `order` is the order in which the keys are prewritten, by their indexes. */
   constructor(
-    cluster: SecuredCluster,
+    cluster: TxnCluster,
     name: string,
     protocol: Protocol,
     startTs: bigint,

@@ -18,11 +18,20 @@ import { OBJECT_STORAGE } from './object-storage.ts';
 import { PROMETHEUS } from './prometheus.ts';
 import { PUSH_DOWN } from './push-down.ts';
 import { RAFT_RS } from './raft-rs.ts';
+import { READ_ONLY_USERS } from './read-only-users.ts';
 import type { CaseResult, Mode, ScenarioSuite, Suite } from './suite.ts';
 import { UNDER_FAULTS } from './under-faults.ts';
 
 const SUITES: readonly Suite[] = [...CLIENT_SUITES, ...PUSH_DOWN, IMPORTER, GO_YCSB, DEMO_PACKAGES];
-const SCENARIOS: readonly ScenarioSuite[] = [RAFT_RS, ETCD, FULL_DISK, OBJECT_STORAGE, PROMETHEUS, ...UNDER_FAULTS];
+const SCENARIOS: readonly ScenarioSuite[] = [
+  RAFT_RS,
+  ETCD,
+  FULL_DISK,
+  OBJECT_STORAGE,
+  PROMETHEUS,
+  ...READ_ONLY_USERS,
+  ...UNDER_FAULTS,
+];
 /** Kills that a suite has to live through. */
 const KILLS_MIN = 3;
 
