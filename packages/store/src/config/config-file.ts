@@ -1,6 +1,6 @@
 /**
- * Changes a configuration file in place: the lines of the changed keys, nothing else, so that comments and order stay.
- * The result is parsed again and must say what it should; a file whose style we cannot edit is left alone.
+ * Edits a configuration file in place. Only the lines of the changed keys are touched, so comments and order are preserved.
+ * The result is parsed again and verified. If that fails, the file is left unchanged.
  */
 import { decodeTextFile, utf8 } from '@tessera/base';
 import { readToml } from '@tessera/base/config';
@@ -8,10 +8,10 @@ import type { Disk } from '@tessera/env';
 import { CONFIG, ConfigError, normalizeKey, parseStoreConfig } from './config.ts';
 import type { ConfigKey, StoreConfig } from './items.ts';
 
-/** The text with `key` set to `value`. */
+/** Returns `toml` with `key` set to `value`. */
 export function withConfigValue(toml: string, key: ConfigKey, value: unknown): string {
   const cut = key.lastIndexOf('.');
-  /** Empty for a key that stands before all sections. */
+  /** Empty for a top-level key. */
   const section = key.slice(0, Math.max(0, cut));
   const name = key.slice(cut + 1);
   const setting = `${name} = ${CONFIG.toml(key, value)}`;
@@ -59,7 +59,7 @@ export async function updateConfigFile(
   await replaceFile(disk, path, utf8(text));
 }
 
-/** Puts `bytes` at `path`, durably and all at once: a crash leaves the old file or the new one. */
+/** Replaces the file at `path` durably and atomically: a crash leaves the old file or the new one. */
 export async function replaceFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
   const temporary = `${path}.tmp`;
   const file = await disk.open(temporary, 'open-or-create');

@@ -83,7 +83,7 @@ test('config: a wrong value is refused with its path', () => {
     ['[storage]\nenable-ttl = 1', 'storage.enable-ttl: must be true or false, got 1'],
     [
       '[raftstore]\nconsistency-check-interval = "1h"',
-      'raftstore.consistency-check-interval: compares raw rows, and each replica collects garbage in its own time: set gc.enable-compaction-filter to false, too',
+      'raftstore.consistency-check-interval: requires gc.enable-compaction-filter = false, because replicas run compactions at different times',
     ],
     ['[storage]\nengine = "memory"', 'storage.engine: must be one of raft-kv, got "memory"'],
     [
@@ -95,7 +95,7 @@ test('config: a wrong value is refused with its path', () => {
     ['[server]\naddr = "nowhere"', 'server.addr: must be host:port, got "nowhere"'],
     ['[server]\naddr = ""', 'server.addr: must be host:port, got ""'],
     ['[server]\nadvertise-addr = "h:0"', 'server.advertise-addr: must be host:port, got "h:0"'],
-    ['[server.labels]\nzone = "two words"', 'server.labels.zone: "two words" is no value of a label'],
+    ['[server.labels]\nzone = "two words"', 'server.labels.zone: "two words" is not a valid label value'],
     ['[security]\nca-path = "ca.pem"', 'security.cert-path: ca, cert and private key should be all configured.'],
   ] as const) {
     assert.equal(problem(toml), text);

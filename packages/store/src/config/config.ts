@@ -1,6 +1,6 @@
 /**
- * Reading, checking and showing the configuration. Wrong input is a {@link ConfigError} whose message starts with the path
- * of the key; nothing is guessed.
+ * Parses, validates and prints the configuration. Invalid input causes a {@link ConfigError} whose message starts with the
+ * path of the key.
  */
 import { nearestKey, TesseraError } from '@tessera/base';
 import { ConfigTable, readToml, TomlFault, type TomlTable } from '@tessera/base/config';
@@ -24,7 +24,7 @@ export function normalizeKey(path: string): string {
 export const CONFIG = new ConfigTable(ITEMS, {
   fault: (path, problem) => new ConfigError(`${path}: ${problem}`),
   normalize: normalizeKey,
-  // Values that were converted already come this way too.
+  // Durations that have already been converted to milliseconds are read by the same code.
   bareDurations: true,
   aliases: {
     'log-level': 'log.level',
@@ -36,22 +36,22 @@ export const CONFIG = new ConfigTable(ITEMS, {
   },
 });
 
-/** Rows are taken to have a hundred bytes. */
+/** This assumes about 100 bytes per key-value pair. */
 const KEYS_PER_MIB = 10_000;
 
-/** The defaults with `changes` (by path, in the units of {@link StoreConfig}). Unchecked. */
+/** Returns the defaults with `changes` applied, in the units of {@link StoreConfig}. Nothing is validated. */
 export function defaultStoreConfig(changes: Partial<StoreConfig> = {}): StoreConfig {
   return { ...CONFIG.defaults(), ignoredKeys: [], configuredKeys: Object.keys(changes), ...changes };
 }
 
 export interface ConfigSource {
-  /** The file that the text is from: faults name it, with the line. */
+  /** The path of the file. Error messages name it, with the line. */
   readonly file?: string | undefined;
-  /** Memory of the machine, for sizes that are a share of it. Without it such a size is refused. */
+  /** The memory of the machine. Without it, a size that is given as a percentage is rejected. */
   readonly memoryBytes?: number | undefined;
 }
 
-/** Reads a config file. `changes` (from the command line, values as in the file or already converted) win over it. */
+/** Parses a config file. `changes` come from the command line, as text or already converted, and override the file. */
 export function parseStoreConfig(
   toml: string,
   changes: Readonly<Record<string, unknown>> = {},
@@ -83,7 +83,7 @@ function configOf(document: TomlTable, changes: Readonly<Record<string, unknown>
   return checkStoreConfig(defaultStoreConfig({ ...given, ignoredKeys: ignored, configuredKeys }));
 }
 
-/** Defaults that follow from others, as in TiKV: whoever sets only `region-split-size` means larger regions, too. */
+/** Derives the other region limits from `region-split-size` and `region-split-keys`, as TiKV does. */
 function regionLimits(values: Partial<StoreConfig>): Partial<StoreConfig> {
   const { 'coprocessor.region-split-size': bytes, 'coprocessor.region-split-keys': keys } = values;
   const splitKeys = keys ?? (bytes === undefined ? undefined : Math.max(2, Math.floor((bytes / MIB) * KEYS_PER_MIB)));
@@ -104,7 +104,7 @@ export function unknownKey(path: string): ConfigError {
 const LABEL_KEY = /^\$?[a-zA-Z0-9](?:[-a-zA-Z0-9_./]*[a-zA-Z0-9])?$/;
 const LABEL_VALUE = /^[a-zA-Z0-9](?:[-a-zA-Z0-9_./]*[a-zA-Z0-9])?$/;
 
-/** Raft refuses others: said at the start, with the name of the key. */
+/** Raft would reject these values too, but its error would not name the key. */
 function checkElections(config: StoreConfig): void {
   const ticks = config['raftstore.raft-election-timeout-ticks'];
   const min = config['raftstore.raft-min-election-timeout-ticks'] || ticks;
@@ -116,19 +116,19 @@ function checkElections(config: StoreConfig): void {
     throw new ConfigError('raftstore.raft-min-election-timeout-ticks: must not be below raft-election-timeout-ticks');
   }
   if (max <= min) {
-    throw new ConfigError('raftstore.raft-max-election-timeout-ticks: must be above the shortest wait');
+    throw new ConfigError('raftstore.raft-max-election-timeout-ticks: must be above the minimum election timeout');
   }
 }
 
-/** Rules about single values that a kind cannot say, and between keys. Returns its argument. */
+/** Validates the rules that the item table cannot express, including those between keys. Returns its argument. */
 export function checkStoreConfig(config: StoreConfig): StoreConfig {
   checkAddress(config, 'server.addr', true);
   checkAddress(config, 'server.status-addr', true);
   checkAddress(config, 'server.advertise-addr', false);
   checkAddress(config, 'server.advertise-status-addr', false);
   for (const [key, value] of Object.entries(config['server.labels'])) {
-    if (!LABEL_KEY.test(key)) throw new ConfigError(`server.labels: "${key}" is no name of a label`);
-    if (!LABEL_VALUE.test(value)) throw new ConfigError(`server.labels.${key}: "${value}" is no value of a label`);
+    if (!LABEL_KEY.test(key)) throw new ConfigError(`server.labels: "${key}" is not a valid label name`);
+    if (!LABEL_VALUE.test(value)) throw new ConfigError(`server.labels.${key}: "${value}" is not a valid label value`);
   }
   if (config['storage.api-version'] === 2 && !config['storage.enable-ttl']) {
     throw new ConfigError('storage.enable-ttl: must be true in API V2, where every value may have a time to live');
@@ -149,7 +149,7 @@ export function checkStoreConfig(config: StoreConfig): StoreConfig {
   }
   if (config['raftstore.consistency-check-interval'] > 0 && config['storage.enable-ttl']) {
     throw new ConfigError(
-      'raftstore.consistency-check-interval: compares raw rows, and each replica drops expired values in its own time: not with storage.enable-ttl',
+      'raftstore.consistency-check-interval: cannot be used with storage.enable-ttl, because replicas remove expired values at different times',
     );
   }
   const pending = 'pending-compaction-bytes-limit';
@@ -158,13 +158,15 @@ export function checkStoreConfig(config: StoreConfig): StoreConfig {
   }
   if (config['raftstore.consistency-check-interval'] > 0 && config['gc.enable-compaction-filter']) {
     throw new ConfigError(
-      'raftstore.consistency-check-interval: compares raw rows, and each replica collects garbage in its own time: set gc.enable-compaction-filter to false, too',
+      'raftstore.consistency-check-interval: requires gc.enable-compaction-filter = false, because replicas run compactions at different times',
     );
   }
   if (config['storage.data-dir'] === '') throw new ConfigError('storage.data-dir: must not be empty');
   if (config['pd.endpoints'].length === 0) throw new ConfigError('pd.endpoints: must name at least one member');
   if (config['storage.kv-engine'] === 'lmdb' && config['security.encryption.data-encryption-method'] !== 'plaintext') {
-    throw new ConfigError('storage.kv-engine: lmdb writes its files itself, it cannot be encrypted at rest');
+    throw new ConfigError(
+      'storage.kv-engine: lmdb does not support encryption at rest: use lsm, or disable encryption',
+    );
   }
   for (const key of ['master-key', 'previous-master-key'] as const) {
     const type = config[`security.encryption.${key}.type`];
@@ -186,7 +188,9 @@ export function checkStoreConfig(config: StoreConfig): StoreConfig {
     throw new ConfigError('security.cluster-cn: has no effect without ca-path, cert-path and key-path');
   }
   if (config['security.users'] && config['security.cluster-token-path'] === '' && !hasNames) {
-    throw new ConfigError('security.users: needs cluster-token-path or cluster-cn, by which servers know each other');
+    throw new ConfigError(
+      'security.users: needs cluster-token-path or cluster-cn, so that servers can authenticate each other',
+    );
   }
   return config;
 }
@@ -208,7 +212,7 @@ function checkAddress(config: StoreConfig, key: AddressKey, mayPickPort: boolean
   }
 }
 
-/** `host:port`, IPv6 in brackets; undefined when malformed. */
+/** Parses `host:port`, with an IPv6 host in brackets. Returns undefined if it is malformed. */
 export function parseAddress(text: string): { host: string; port: number } | undefined {
   const match = /^(\[[0-9a-fA-F:.]+\]|[^\s:/@[\]]+):(\d{1,5})$/.exec(text);
   const port = Number(match?.[2]);
@@ -217,17 +221,17 @@ export function parseAddress(text: string): { host: string; port: number } | und
 }
 
 /**
- * Nested JSON of GET /config, as TiKV's: clients and PD read there what they cannot ask by gRPC, `storage.api-version` first.
- * `full` false leaves out what cannot be changed while running.
+ * The nested JSON of GET /config, in TiKV's form. Clients and PD read settings such as `storage.api-version` from it.
+ * If `full` is false, only the keys that can be changed online are included.
  */
 export function configJson(config: StoreConfig, full = true): Record<string, unknown> {
   return CONFIG.json(config, ({ online }) => full || online === true);
 }
 
-/** A config file with every key at its default: what --print-sample-config prints. */
+/** Returns a config file with every key at its default, for `--print-sample-config`. */
 export function sampleStoreConfig(): string {
   return CONFIG.sample(
-    'Configuration of a Tessera store. Every key with its default; the names are those of TiKV.',
-    ({ about, online }) => `${about}${online === true ? ' (changeable while running)' : ''}`,
+    'Configuration of a Tessera store. Every key is shown with its default and has the same name as in TiKV.',
+    ({ about, online }) => `${about}${online === true ? ' Can be changed online.' : ''}`,
   );
 }

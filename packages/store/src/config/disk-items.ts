@@ -1,13 +1,17 @@
-/** Settings about full disks. How they are read: `reserveOf` of `env`. */
+/** Configuration keys for reserved disk space. `reserveOf` in `@tessera/env` interprets them. */
 import { MIB, size } from './item-kinds.ts';
 
 export const DISK_ITEMS = {
   'storage.reserve-space': size(
     5 * 1024 * MIB,
-    'kept free: writes are refused first. By default no more than 5 percent of the disk; when set, no less; 0: nothing',
+    'Free disk space to reserve. Writes are rejected before it is used. The default is capped at 5% of the disk, and an explicit value is raised to at least 5%. 0 disables the reserve.',
     { min: 0 },
   ),
-  'storage.reserve-raft-space': size(1024 * MIB, 'the same on the disk of the raft log, when it has its own', {
-    min: 0,
-  }),
+  'storage.reserve-raft-space': size(
+    1024 * MIB,
+    'Free disk space to reserve for the raft log, if it is on a separate disk. See also storage.reserve-space.',
+    {
+      min: 0,
+    },
+  ),
 } as const;

@@ -1,4 +1,4 @@
-/** What the store makes of settings that refer to one another. Each rule stands here once: parts of the store and GET /config use it. */
+/** Resolves settings that depend on other settings. Both the store and GET /config use these rules. */
 import { maxKeyBytes } from './engine-options.ts';
 import type { StoreConfig } from './items.ts';
 
@@ -6,7 +6,7 @@ export function raftEngineDirectory(config: StoreConfig): string {
   return config['raft-engine.dir'] || `${config['storage.data-dir']}/raft-engine`;
 }
 
-/** Of the time between two elections that a lease may take: the rest is for clocks that drift apart. */
+/** The fraction of the election timeout that a lease may last. The rest is a margin for clock drift. */
 const LEASE_SHARE_MAX = 0.9;
 
 export function leaderLeaseMs(config: StoreConfig): number {

@@ -1,11 +1,11 @@
-/** Settings of the engine under TiKV's keys. */
+/** Translates TiKV's configuration keys into engine options. */
 import type { BlobSettings } from '@tessera/engine';
 import type { BLOB_COMPRESSIONS, BLOB_RUN_MODES, StoreConfig } from './items.ts';
 
 /** `rocksdb.titan.*` and `rocksdb.defaultcf.titan.*`. */
 export function blobSettings(config: StoreConfig): Partial<BlobSettings> {
   const mode = config['rocksdb.defaultcf.titan.blob-run-mode'] as (typeof BLOB_RUN_MODES)[number];
-  // The filter of expired values looks into values, which it could not where they are separated.
+  // The TTL compaction filter must read values, which it cannot do if they are in blob files.
   const separates = config['rocksdb.titan.enabled'] && !config['storage.enable-ttl'];
   return {
     mode: separates || mode === 'fallback' ? mode : 'read-only',
@@ -16,16 +16,16 @@ export function blobSettings(config: StoreConfig): Partial<BlobSettings> {
   };
 }
 
-/** `rocksdb.max-open-files`, of which a negative one is RocksDB's for as many as there are. */
+/** `rocksdb.max-open-files`. As in RocksDB, a negative value means no limit. */
 export function openFilesMax(config: StoreConfig): number {
   const files = config['rocksdb.max-open-files'];
   return files < 0 ? Number.POSITIVE_INFINITY : files;
 }
 
-/** A user key that fits into LMDB's with the region prefix, the encoding of transactions and a timestamp. */
+/** The longest user key that fits in an LMDB key with the data prefix, the memcomparable encoding and a timestamp. */
 const LMDB_USER_KEY_BYTES_MAX = 1743;
 
-/** `storage.max-key-size`, as far as the engine goes. */
+/** `storage.max-key-size`, capped at what the engine supports. */
 export function maxKeyBytes(config: StoreConfig): number {
   const bytes = config['storage.max-key-size'];
   return config['storage.kv-engine'] === 'lmdb' ? Math.min(bytes, LMDB_USER_KEY_BYTES_MAX) : bytes;

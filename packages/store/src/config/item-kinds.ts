@@ -1,10 +1,10 @@
-/** Kinds of configuration values that each say what they are about, and the units they are written in. */
+/** Constructors for configuration items, which all require a description, and the units of their values. */
 import type { ConfigItem } from '@tessera/base/config';
 import * as items from '@tessera/base/config';
 
 type Extra = Pick<ConfigItem<never>, 'min' | 'max' | 'oneOf' | 'spellings' | 'ofMemory' | 'online' | 'bare'>;
 
-/** Here every key says what it is about. */
+/** Makes the description a required argument. */
 function described<T>(make: (value: T, extra: { about: string } & Extra) => ConfigItem<T>) {
   return (value: T, about: string, extra: Extra = {}): ConfigItem<T> => make(value, { about, ...extra });
 }

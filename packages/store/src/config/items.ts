@@ -1,6 +1,7 @@
 /**
- * Every key that this store obeys, by its dotted path: the one source for reading, checking, the sample file, GET and
- * POST /config and the command line. Names and defaults are TiKV's (`etc/config-template.toml`) unless the text says why not.
+ * Every configuration key that takes effect, by its dotted path. Parsing, validation, the sample file, GET and POST /config
+ * and the command line all use this table. Names and defaults are TiKV's (`etc/config-template.toml`) unless the
+ * description states otherwise.
  */
 
 import type { ConfigItem, ConfigOf } from '@tessera/base/config';
@@ -34,172 +35,290 @@ export const BLOB_COMPRESSIONS = ['none', 'zstd'] as const;
 export const ITEMS = {
   'memory-usage-limit': size(
     0,
-    'memory of the process, or a share such as "50%"; 0: three quarters of machine or cgroup',
+    'Memory limit of the process, as a size or a percentage such as "50%". 0 means 75% of the memory of the machine or cgroup.',
     {
       min: 0,
       ofMemory: true,
     },
   ),
-  'memory-usage-high-water': float(0.9, 'share of it where caches give way, then writes', { min: 0.1, max: 1 }),
+  'memory-usage-high-water': float(
+    0.9,
+    'Fraction of memory-usage-limit at which caches shrink. If that is not enough, writes are rejected.',
+    { min: 0.1, max: 1 },
+  ),
 
   ...LOG_ITEMS,
 
   ...SERVER_ITEMS,
 
-  'storage.data-dir': text('./tessera-store', 'directory of this store (TiKV: "./")'),
-  'storage.engine': text('raft-kv', 'every region is replicated by raft over the LSM engine', { oneOf: ['raft-kv'] }),
-  'storage.kv-engine': text('lsm', 'what keeps the data: lsm, or lmdb (optional npm package; not in TiKV)', {
-    oneOf: ['lsm', 'lmdb'],
-  }),
+  'storage.data-dir': text('./tessera-store', 'Data directory of this store. The default in TiKV is "./".'),
+  'storage.engine': text(
+    'raft-kv',
+    'Storage architecture. Only raft-kv is supported, in which raft replicates every region over one shared engine.',
+    { oneOf: ['raft-kv'] },
+  ),
+  'storage.kv-engine': text(
+    'lsm',
+    'Storage engine: lsm, or lmdb, which needs the optional npm package. TiKV has no such setting.',
+    {
+      oneOf: ['lsm', 'lmdb'],
+    },
+  ),
   'storage.api-version': integer(
     1,
-    'format of keys and values: 1, or 2 (keyspaces, raw versions); fixed once the store has data',
+    'Encoding of keys and values: 1, or 2 for keyspaces and versioned raw keys. It cannot be changed once the store has data.',
     {
       min: 1,
       max: 2,
     },
   ),
-  'storage.enable-ttl': flag(false, 'raw values may expire; fixed once the store has data, and must be true in API V2'),
-  'storage.max-key-size': size(8192, 'longest key of a write', { min: 1, max: MIB, bare: true, ...ONLINE }),
+  'storage.enable-ttl': flag(
+    false,
+    'Allow a time to live (TTL) on raw keys. It cannot be changed once the store has data, and must be true in API V2.',
+  ),
+  'storage.max-key-size': size(8192, 'Maximum size of a key in a write, in bytes.', {
+    min: 1,
+    max: MIB,
+    bare: true,
+    ...ONLINE,
+  }),
 
   ...DISK_ITEMS,
 
   'storage.flush-interval': duration(
     10 * MINUTE,
-    'what has been in memory for so long is flushed; 0s: never (not in TiKV)',
+    'Flush a memtable once it has held data for this long. 0s disables periodic flushes. TiKV has no such setting.',
     { max: 24 * HOUR, ...ONLINE },
   ),
   'storage.block-cache.capacity': size(
     256 * MIB,
-    'memory for blocks of tables that are being read, or a share such as "45%"; less, or more, where memory-usage-limit says so',
+    'Size of the cache for SST blocks, or a percentage of memory such as "45%". The store adjusts it to fit memory-usage-limit.',
     { min: 0, ofMemory: true, ...ONLINE },
   ),
 
-  'rocksdb.defaultcf.write-buffer-size': size(64 * MIB, 'one memtable, all column families together', {
+  'rocksdb.defaultcf.write-buffer-size': size(64 * MIB, 'Size of one memtable. All column families share it.', {
     min: MIB,
     max: 1024 * MIB,
   }),
-  'rocksdb.titan.enabled': flag(true, 'large values go to blob files; false: new ones do not'),
-  'rocksdb.titan.disable-gc': flag(false, 'garbage in blob files stays until compaction passes', ONLINE),
-  'rocksdb.defaultcf.titan.min-blob-size': size(32 * 1024, 'values from this size on go to blob files', {
+  'rocksdb.titan.enabled': flag(
+    true,
+    'Store large values in blob files. If false, existing blob files remain readable, but new values stay in SST files.',
+  ),
+  'rocksdb.titan.disable-gc': flag(
+    false,
+    'Disable garbage collection of blob files. Their space is then reclaimed only by ordinary compactions.',
+    ONLINE,
+  ),
+  'rocksdb.defaultcf.titan.min-blob-size': size(32 * 1024, 'Minimum size of a value that is stored in a blob file.', {
     min: 1,
     ...ONLINE,
   }),
   'rocksdb.defaultcf.titan.blob-file-compression': text(
     'zstd',
-    'of each value: none or zstd, which also stands in for the others of TiKV',
+    'Compression of each value in a blob file: none or zstd. The other algorithms of TiKV are accepted and treated as zstd.',
     {
       oneOf: BLOB_COMPRESSIONS,
       spellings: { no: 'none', snappy: 'zstd', zlib: 'zstd', bzip2: 'zstd', lz4: 'zstd', lz4hc: 'zstd' },
     },
   ),
-  'rocksdb.defaultcf.titan.discardable-ratio': float(0.5, 'share of garbage at which a blob file is emptied', {
-    max: 1,
-    ...ONLINE,
-  }),
+  'rocksdb.defaultcf.titan.discardable-ratio': float(
+    0.5,
+    'Fraction of garbage at which a blob file is garbage collected.',
+    {
+      max: 1,
+      ...ONLINE,
+    },
+  ),
   'rocksdb.defaultcf.titan.blob-run-mode': text(
     'normal',
-    'normal, read-only (no new blobs) or fallback (compaction brings values back into tables)',
+    'Mode of blob storage: normal, read-only (no new blobs are written) or fallback (compactions move values back into SST files).',
     { oneOf: BLOB_RUN_MODES, ...ONLINE },
   ),
-  'rocksdb.write-buffer-limit': size(0, 'all memtables together; 0: as many as flow control lets wait', { min: 0 }),
-  'rocksdb.max-open-files': integer(40_960, 'tables and blob files kept open for reading; -1: no limit', { min: -1 }),
+  'rocksdb.write-buffer-limit': size(
+    0,
+    'Maximum total size of all memtables. With 0, only flow control limits their number.',
+    { min: 0 },
+  ),
+  'rocksdb.max-open-files': integer(
+    40_960,
+    'Maximum number of SST and blob files that are kept open for reading. -1 means no limit.',
+    { min: -1 },
+  ),
   'rocksdb.rate-bytes-per-sec': size(
     10 * 1024 * MIB,
-    'what flushes and compactions write at most in a second; 0: no limit',
+    'Maximum write throughput of flushes and compactions, in bytes per second. 0 means no limit.',
     {
       min: 0,
       ...ONLINE,
     },
   ),
 
-  'storage.max-ts.max-drift': duration(60 * SECOND, "how far timestamps of requests may be above PD's", {
-    min: 1,
-    max: HOUR,
-    ...ONLINE,
-  }),
-  'storage.max-ts.cache-sync-interval': duration(15 * SECOND, 'how often PD is asked for that bound', {
-    min: 100,
-    max: HOUR,
-  }),
+  'storage.max-ts.max-drift': duration(
+    60 * SECOND,
+    'Maximum time by which the timestamp of a request may be ahead of the latest timestamp from PD.',
+    {
+      min: 1,
+      max: HOUR,
+      ...ONLINE,
+    },
+  ),
+  'storage.max-ts.cache-sync-interval': duration(
+    15 * SECOND,
+    'Interval at which the store fetches a timestamp from PD to enforce max-drift.',
+    {
+      min: 100,
+      max: HOUR,
+    },
+  ),
   'storage.max-ts.action-on-invalid-update': text(
     'error',
-    'what a timestamp above it meets: error (refused), log, or panic (taken for error: no client stops a store)',
+    'Action when a timestamp exceeds max-drift: error rejects the request, and log only logs it. panic is treated as error, so that no client can stop a store.',
     { oneOf: ['error', 'log', 'panic'], ...ONLINE },
   ),
 
-  'storage.flow-control.enable': flag(true, 'writes wait, then are refused, when the engine does not keep up', ONLINE),
-  'storage.flow-control.memtables-threshold': integer(5, 'memtables that wait for their flush, before writes wait', {
-    min: 1,
-    max: 15,
-    ...ONLINE,
-  }),
-  'storage.flow-control.l0-files-threshold': integer(20, 'tables in level 0 of a family, before writes wait', {
-    min: 1,
-    ...ONLINE,
-  }),
+  'storage.flow-control.enable': flag(
+    true,
+    'Throttle writes, and eventually reject them, when flushes and compactions fall behind.',
+    ONLINE,
+  ),
+  'storage.flow-control.memtables-threshold': integer(
+    5,
+    'Throttle writes when this many memtables are waiting to be flushed.',
+    {
+      min: 1,
+      max: 15,
+      ...ONLINE,
+    },
+  ),
+  'storage.flow-control.l0-files-threshold': integer(
+    20,
+    'Throttle writes when a column family has this many L0 files.',
+    {
+      min: 1,
+      ...ONLINE,
+    },
+  ),
   'storage.flow-control.soft-pending-compaction-bytes-limit': size(
     192 * 1024 * MIB,
-    'bytes that compactions must rewrite, before some writes are refused',
+    'Reject some writes when pending compaction bytes exceed this limit.',
     { min: MIB, ...ONLINE },
   ),
-  'storage.flow-control.hard-pending-compaction-bytes-limit': size(1024 * 1024 * MIB, 'and before all are', {
-    min: 2 * MIB,
-    ...ONLINE,
+  'storage.flow-control.hard-pending-compaction-bytes-limit': size(
+    1024 * 1024 * MIB,
+    'Reject all writes when pending compaction bytes exceed this limit.',
+    {
+      min: 2 * MIB,
+      ...ONLINE,
+    },
+  ),
+  'raft-engine.dir': text('', 'Directory of the raft log. If empty, raft-engine in storage.data-dir is used.'),
+  'raft-engine.target-file-size': size(64 * MIB, 'Size of one segment file of the raft log.', {
+    min: MIB,
+    max: 1024 * MIB,
   }),
-  'raft-engine.dir': text('', 'directory of the raft log; empty: raft-engine in storage.data-dir'),
-  'raft-engine.target-file-size': size(64 * MIB, 'one segment file of the raft log', { min: MIB, max: 1024 * MIB }),
-  'raft-engine.purge-threshold': size(1024 * MIB, 'files of the raft log above this are purged', { min: 2 * MIB }),
-  'raft-engine.memory-limit': size(64 * MIB, 'memory for entries of raft logs that need not be read from disk', {
+  'raft-engine.purge-threshold': size(1024 * MIB, 'Purge old segment files when the raft log exceeds this size.', {
+    min: 2 * MIB,
+  }),
+  'raft-engine.memory-limit': size(64 * MIB, 'Size of the cache for raft log entries.', {
     min: 0,
   }),
 
-  'causal-ts.renew-interval': duration(100, 'how often timestamps for raw writes of API V2 are renewed', {
+  'causal-ts.renew-interval': duration(
+    100,
+    'Interval at which the cached timestamps for raw writes in API V2 are renewed.',
+    {
+      min: 1,
+      max: MINUTE,
+    },
+  ),
+  'causal-ts.renew-batch-min-size': integer(100, 'Minimum number of timestamps that one renewal requests from PD.', {
     min: 1,
-    max: MINUTE,
+    max: 10_000,
   }),
-  'causal-ts.renew-batch-min-size': integer(100, 'timestamps asked for at a time, at least', { min: 1, max: 10_000 }),
-  'causal-ts.renew-batch-max-size': integer(8192, 'and at most', { min: 1, max: 10_000 }),
-  'causal-ts.alloc-ahead-buffer': duration(3 * SECOND, 'how long they are to last when PD is away', {
+  'causal-ts.renew-batch-max-size': integer(8192, 'Maximum number of timestamps that one renewal requests from PD.', {
     min: 1,
-    max: HOUR,
+    max: 10_000,
   }),
+  'causal-ts.alloc-ahead-buffer': duration(
+    3 * SECOND,
+    'Cache enough timestamps for raw writes to continue for this long while PD is unavailable.',
+    {
+      min: 1,
+      max: HOUR,
+    },
+  ),
 
-  'pessimistic-txn.wait-for-lock-timeout': duration(SECOND, 'how long a pessimistic lock request waits at most', {
-    min: 1,
-    max: HOUR,
-    ...ONLINE,
-  }),
+  'pessimistic-txn.wait-for-lock-timeout': duration(
+    SECOND,
+    'Maximum time that a pessimistic lock request waits for another transaction to release its lock.',
+    {
+      min: 1,
+      max: HOUR,
+      ...ONLINE,
+    },
+  ),
   'pessimistic-txn.wake-up-delay-duration': duration(
     20,
-    'how long a released key is kept for the one that waited longest',
+    'After a lock is released, the oldest waiter is woken first, and the other waiters after this delay.',
     {
       max: MINUTE,
       ...ONLINE,
     },
   ),
-  'pessimistic-txn.pipelined': flag(true, 'answer pessimistic locks when they are on their way through raft', ONLINE),
-  'pessimistic-txn.in-memory': flag(true, 'keep pessimistic locks in memory of the leader; needs pipelined', ONLINE),
-  'pessimistic-txn.in-memory-peer-size-limit': size(512 * KIB, 'memory for such locks of a region', {
-    min: 0,
-    ...ONLINE,
-  }),
-  'pessimistic-txn.in-memory-instance-size-limit': size(100 * MIB, 'memory for such locks of the store', {
-    min: 0,
-    ...ONLINE,
-  }),
+  'pessimistic-txn.pipelined': flag(
+    true,
+    'Acknowledge a pessimistic lock once it is proposed, without waiting for raft to commit it.',
+    ONLINE,
+  ),
+  'pessimistic-txn.in-memory': flag(
+    true,
+    'Keep pessimistic locks in the memory of the leader instead of replicating them. This requires pipelined.',
+    ONLINE,
+  ),
+  'pessimistic-txn.in-memory-peer-size-limit': size(
+    512 * KIB,
+    'Maximum memory for the in-memory pessimistic locks of one region.',
+    {
+      min: 0,
+      ...ONLINE,
+    },
+  ),
+  'pessimistic-txn.in-memory-instance-size-limit': size(
+    100 * MIB,
+    'Maximum memory for the in-memory pessimistic locks of the whole store.',
+    {
+      min: 0,
+      ...ONLINE,
+    },
+  ),
 
   'gc.ratio-threshold': float(
     1.1,
     'A negative value pauses all garbage collection, as BR requires during a point-in-time restore. Any other value enables it.',
     { min: -1_000_000, ...ONLINE },
   ),
-  'gc.batch-keys': integer(512, 'keys of one write of garbage collection', { min: 1, max: 65_536, ...ONLINE }),
-  'gc.enable-compaction-filter': flag(true, 'compactions drop versions below the GC safe point', ONLINE),
-  'gc.max-write-bytes-per-sec': size(0, 'limit of what garbage collection writes; 0: none', { min: 0, ...ONLINE }),
+  'gc.batch-keys': integer(512, 'Maximum number of keys that garbage collection processes in one write.', {
+    min: 1,
+    max: 65_536,
+    ...ONLINE,
+  }),
+  'gc.enable-compaction-filter': flag(
+    true,
+    'Remove MVCC versions below the GC safe point during compactions, instead of scanning regions for them.',
+    ONLINE,
+  ),
+  'gc.max-write-bytes-per-sec': size(
+    0,
+    'Maximum write throughput of garbage collection, in bytes per second. 0 means no limit.',
+    { min: 0, ...ONLINE },
+  ),
 
-  'resolved-ts.enable': flag(true, 'keep timestamps up to which replicas answer stale reads', ONLINE),
-  'resolved-ts.advance-ts-interval': duration(20 * SECOND, 'how often those timestamps move', {
+  'resolved-ts.enable': flag(
+    true,
+    'Maintain resolved timestamps, up to which any replica can serve stale reads.',
+    ONLINE,
+  ),
+  'resolved-ts.advance-ts-interval': duration(20 * SECOND, 'Interval at which resolved timestamps are advanced.', {
     min: 100,
     max: HOUR,
     ...ONLINE,
@@ -207,26 +326,41 @@ export const ITEMS = {
 
   ...FEED_ITEMS,
 
-  'pd.endpoints': list(['127.0.0.1:2379'], 'members of the placement driver'),
-  'pd.retry-interval': duration(300, 'pause between attempts to reach PD at start', { min: 10, max: HOUR }),
-  'pd.retry-max-count': integer(-1, 'attempts to reach PD at start; -1: without end', { min: -1 }),
-  'pd.retry-log-every': integer(10, 'every which failed attempt is logged', { min: 1 }),
+  'pd.endpoints': list(['127.0.0.1:2379'], 'Client addresses of the placement driver (PD) members.'),
+  'pd.retry-interval': duration(300, 'Delay between attempts to connect to PD at startup.', { min: 10, max: HOUR }),
+  'pd.retry-max-count': integer(-1, 'Maximum number of attempts to connect to PD at startup. -1 means no limit.', {
+    min: -1,
+  }),
+  'pd.retry-log-every': integer(10, 'Log every Nth failed attempt to connect to PD.', { min: 1 }),
 
   'readpool.unified.max-tasks-per-worker': integer(
     2000,
-    'scans and plans under way; further ones hear that the store is busy',
+    'Maximum number of scans and coprocessor requests in progress. Further requests fail with ServerIsBusy.',
     { min: 2, ...ONLINE },
   ),
 
-  'coprocessor.region-max-size': size(144 * MIB, 'a larger region is split (1.5 region-split-size)', { min: 4096 }),
-  'coprocessor.region-split-size': size(96 * MIB, 'what the pieces hold (TiKV: 256MB)', { min: 1024 }),
+  'coprocessor.region-max-size': size(
+    144 * MIB,
+    'Split a region when it exceeds this size. The default is 1.5 times region-split-size.',
+    { min: 4096 },
+  ),
+  'coprocessor.region-split-size': size(
+    96 * MIB,
+    'Target size of the regions that a split creates. The default in TiKV is 256MB.',
+    { min: 1024 },
+  ),
   'coprocessor.region-max-keys': integer(
     1_440_000,
-    'a region with more committed rows is split; raw pairs do not count',
+    'Split a region when it has more than this many transactional keys. Raw keys are not counted.',
     { min: 4 },
   ),
-  'coprocessor.region-split-keys': integer(960_000, 'rows of the pieces', { min: 2 }),
-  'coprocessor.batch-split-limit': integer(10, 'cuts of one split', { min: 1, max: 1024 }),
+  'coprocessor.region-split-keys': integer(960_000, 'Target number of keys in the regions that a split creates.', {
+    min: 2,
+  }),
+  'coprocessor.batch-split-limit': integer(10, 'Maximum number of split keys in one split of a region.', {
+    min: 1,
+    max: 1024,
+  }),
 
   ...SPLIT_ITEMS,
 
@@ -240,10 +374,10 @@ export const ITEMS = {
 export type ConfigKey = keyof typeof ITEMS;
 export const CONFIG_KEYS = Object.keys(ITEMS) as readonly ConfigKey[];
 
-/** All settings by path; durations in milliseconds, sizes in bytes. */
+/** All settings by path. Durations are in milliseconds and sizes in bytes. */
 export type StoreConfig = ConfigOf<typeof ITEMS> & {
-  /** Keys of TiKV's that were set and have no effect here: worth one warning. */
+  /** The TiKV keys that were set but have no effect. The store logs one warning for them. */
   readonly ignoredKeys: readonly string[];
-  /** Keys that somebody set; the others have their defaults. */
+  /** The keys that were set explicitly. All other keys have their defaults. */
   readonly configuredKeys: readonly string[];
 };

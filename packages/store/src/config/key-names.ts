@@ -1,9 +1,9 @@
-/** Names of keys: which of TiKV's are known without being obeyed. */
+/** Recognizes the configuration keys of TiKV, including those that have no effect on this store. */
 import { KNOWN_TIKV_KEYS } from './known-tikv-keys.ts';
 
 let known: Set<string> | undefined;
 
-/** Relative to their section for `*cf` and `*.titan`, by full path else. */
+/** The full paths of TiKV's keys. `*cf` and `*.titan` stand for several sections. */
 export function knownTikvKeys(): ReadonlySet<string> {
   known ??= new Set(
     Object.entries(KNOWN_TIKV_KEYS).flatMap(([section, names]) => {
@@ -17,7 +17,7 @@ export function knownTikvKeys(): ReadonlySet<string> {
   return known;
 }
 
-/** `path` belongs to TiKV's configuration. */
+/** Whether `path` is a key of TiKV's configuration. */
 export function isKnownTikvKey(path: string): boolean {
   const generic = path
     .replace(/^(?:rocksdb|raftdb)\.(?:default|write|lock|raft|ver-default)cf\./, 'rocksdb.*cf.')

@@ -1,24 +1,30 @@
-/** Keys of what a store tells of itself: logs, slow requests, profiles; as in `items.ts`. Those without a section come first. */
+/** Configuration keys for logging and profiling. Keys without a section come first. See `items.ts`. */
 import { duration, HOUR, MIB, ONLINE, SECOND, size, text } from './item-kinds.ts';
 
 export const LOG_ITEMS = {
-  'slow-log-threshold': duration(SECOND, 'requests that take longer are logged with what they cost; 0s: none', {
-    max: HOUR,
-    ...ONLINE,
-  }),
-  'slow-log-file': text('', 'file that gets those lines; empty: the log'),
+  'slow-log-threshold': duration(
+    SECOND,
+    'Log requests that take longer than this, with their cost. 0s disables the slow log.',
+    {
+      max: HOUR,
+      ...ONLINE,
+    },
+  ),
+  'slow-log-file': text('', 'File to which the slow log is written. If empty, slow requests go to the main log.'),
 
-  'log.level': text('info', 'debug, info, warn or error', {
+  'log.level': text('info', 'Minimum level of logged messages: debug, info, warn or error.', {
     oneOf: ['debug', 'info', 'warn', 'error'],
     spellings: { trace: 'debug', warning: 'warn', critical: 'error', fatal: 'error' },
     ...ONLINE,
   }),
-  'log.format': text('text', 'text (the unified format of TiKV) or json', { oneOf: ['text', 'json'] }),
-  'log.file.filename': text('', 'file that gets the log; empty: standard error'),
+  'log.format': text('text', 'Format of log lines: text (the unified log format of TiKV) or json.', {
+    oneOf: ['text', 'json'],
+  }),
+  'log.file.filename': text('', 'File to which the log is written. If empty, the log goes to standard error.'),
 
   'profiling.size-limit': size(
     64 * MIB,
-    'profiles of the last days, in the data directory; 0: none are taken (not in TiKV)',
+    'Maximum disk space for continuous profiles in the data directory. 0 disables continuous profiling. TiKV has no such setting.',
     {
       min: 0,
     },

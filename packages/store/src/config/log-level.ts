@@ -1,8 +1,8 @@
-/** `log.level`, changeable while running. */
+/** Applies online changes of `log.level`. */
 import type { Logger } from '@tessera/base';
 import type { OnlineConfig } from './online-config.ts';
 
-/** From the first change on: until then the logger has the level that its maker gave it. */
+/** Until the first change, the logger keeps the level that it was created with. */
 export function obeyLogLevel(online: OnlineConfig, log: Logger, setLevel = levelSetterOf(log)): void {
   let level = online.current['log.level'];
   online.obey((changed) => {
@@ -12,7 +12,7 @@ export function obeyLogLevel(online: OnlineConfig, log: Logger, setLevel = level
   });
 }
 
-/** The logger of `env/node` can change its level; others need not. */
+/** The logger of `env/node` can change its level. Other loggers need not support that. */
 function levelSetterOf(log: Logger): ((level: string) => void) | undefined {
   const { setLevel } = log as { setLevel?: (level: string) => void };
   return setLevel === undefined ? undefined : (level) => setLevel.call(log, level);

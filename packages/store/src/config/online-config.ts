@@ -1,6 +1,6 @@
 /**
- * The configuration in force. Changes come as a whole (POST /config): all are checked before any takes effect; then the parts of the store that
- * obey the keys are told.
+ * The configuration that is in effect. An online change (POST /config) is atomic: all keys are validated before any of them
+ * is applied, and the components that use them are then notified.
  */
 import type { Disk } from '@tessera/env';
 import { CONFIG, ConfigError, checkStoreConfig, normalizeKey, unknownKey } from './config.ts';
@@ -10,13 +10,13 @@ import type { ConfigKey, StoreConfig } from './items.ts';
 import { isKnownTikvKey } from './key-names.ts';
 
 export class OnlineConfig {
-  /** What became of settings that leave a choice to the store: ports that it picked, the memory of the machine. */
+  /** The values that the store chose for automatic settings, such as a free port or a memory limit. */
   readonly chosen: { -readonly [K in ConfigKey]?: StoreConfig[K] } = {};
   #config: StoreConfig;
   readonly #memoryBytes: number | undefined;
   readonly #appliers: ((config: StoreConfig) => void)[] = [];
 
-  /** `memoryBytes`: of the machine, for sizes that are a share of it. */
+  /** `memoryBytes` is the memory of the machine, for sizes that are given as a percentage. */
   constructor(config: StoreConfig, memoryBytes?: number) {
     this.#config = config;
     this.#memoryBytes = memoryBytes;
@@ -26,7 +26,7 @@ export class OnlineConfig {
     return this.#config;
   }
 
-  /** The values that the store works with, where `current` has "empty: as another key" or "0: by itself". */
+  /** Like `current`, but with automatic and inherited settings resolved to their actual values. */
   get effective(): StoreConfig {
     return effectiveConfig({ ...this.#config, ...this.chosen });
   }
@@ -55,7 +55,7 @@ export class OnlineConfig {
     return values;
   }
 
-  /** Keeps what {@link update} returned in the configuration file. Without one a change lasts until the store stops. */
+  /** Writes the result of {@link update} to the configuration file. Without a file, a change lasts until the store exits. */
   async persist(disk: Disk, path: string | undefined, values: ReadonlyMap<ConfigKey, unknown>): Promise<void> {
     if (path !== undefined) await updateConfigFile(disk, path, values, this.#memoryBytes);
   }

@@ -1,100 +1,190 @@
-/** The keys of the section `raftstore`: a part of `items.ts`. */
+/** Configuration keys of the `raftstore` section. See `items.ts`. */
 import { IMPORT_RAFTSTORE_ITEMS } from './import-items.ts';
 import { duration, flag, float, HOUR, integer, MIB, MINUTE, ONLINE, SECOND, size } from './item-kinds.ts';
 
 export const RAFTSTORE_ITEMS = {
-  'raftstore.capacity': size(0, 'bytes this store may hold, as told to PD; 0: those of the disk'),
-  'raftstore.pd-heartbeat-tick-interval': duration(MINUTE, 'how often each region is reported to PD', {
-    min: 100,
-    max: HOUR,
-    ...ONLINE,
-  }),
-  'raftstore.pd-store-heartbeat-tick-interval': duration(10 * SECOND, 'how often the store is reported to PD', {
-    min: 100,
-    max: HOUR,
-    ...ONLINE,
-  }),
+  'raftstore.capacity': size(
+    0,
+    'Storage capacity that this store reports to PD and enforces. 0 means the size of the disk.',
+  ),
+  'raftstore.pd-heartbeat-tick-interval': duration(
+    MINUTE,
+    'Interval at which a leader sends a region heartbeat to PD.',
+    {
+      min: 100,
+      max: HOUR,
+      ...ONLINE,
+    },
+  ),
+  'raftstore.pd-store-heartbeat-tick-interval': duration(
+    10 * SECOND,
+    'Interval at which the store sends a store heartbeat to PD.',
+    {
+      min: 100,
+      max: HOUR,
+      ...ONLINE,
+    },
+  ),
   ...IMPORT_RAFTSTORE_ITEMS,
-  'raftstore.hibernate-regions': flag(true, 'idle regions take neither ticks nor messages'),
-  'raftstore.max-peer-down-duration': duration(10 * MINUTE, 'silence after which PD hears that a replica is down', {
-    min: SECOND,
-    max: 24 * HOUR,
-  }),
-  'raftstore.split-region-check-tick-interval': duration(10 * SECOND, 'how often regions that grew are measured', {
-    min: 100,
-    max: HOUR,
-  }),
-  'raftstore.merge-check-tick-interval': duration(2 * SECOND, 'how often a region that is being merged goes on', {
-    min: 10,
-    max: HOUR,
-  }),
-  'raftstore.merge-max-log-gap': integer(10, 'entries that a replica may lack when its region is merged', {
+  'raftstore.hibernate-regions': flag(
+    true,
+    'Let idle regions hibernate, so that they need no ticks and no raft heartbeats.',
+  ),
+  'raftstore.max-peer-down-duration': duration(
+    10 * MINUTE,
+    'Report a replica to PD as down when it has been unreachable for this long.',
+    {
+      min: SECOND,
+      max: 24 * HOUR,
+    },
+  ),
+  'raftstore.split-region-check-tick-interval': duration(
+    10 * SECOND,
+    'Interval at which regions that have grown are checked for a split.',
+    {
+      min: 100,
+      max: HOUR,
+    },
+  ),
+  'raftstore.merge-check-tick-interval': duration(
+    2 * SECOND,
+    'Interval at which a region merge in progress is checked and advanced.',
+    {
+      min: 10,
+      max: HOUR,
+    },
+  ),
+  'raftstore.merge-max-log-gap': integer(
+    10,
+    'Maximum number of raft log entries by which a replica may lag when its region is merged.',
+    {
+      min: 1,
+      max: 10_000,
+    },
+  ),
+  'raftstore.region-split-check-diff': size(6 * MIB, 'Check a region for a split after it has grown by this amount.', {
     min: 1,
-    max: 10_000,
   }),
-  'raftstore.region-split-check-diff': size(6 * MIB, 'growth after which a region is measured', { min: 1 }),
   'raftstore.raft-base-tick-interval': duration(
     100,
-    'a tick of raft (TiKV: 1s): failover within 3 s needs short ones',
+    'Duration of one raft tick. The default in TiKV is 1s, but failover within 3 s needs shorter ticks.',
     {
       min: 10,
       max: MINUTE,
     },
   ),
-  'raftstore.raft-heartbeat-ticks': integer(2, 'ticks between heartbeats of a leader', { min: 1, max: 1000 }),
-  'raftstore.raft-election-timeout-ticks': integer(10, 'ticks without a leader before an election, up to twice', {
-    min: 2,
-    max: 10_000,
+  'raftstore.raft-heartbeat-ticks': integer(2, 'Number of ticks between the heartbeats of a leader.', {
+    min: 1,
+    max: 1000,
   }),
+  'raftstore.raft-election-timeout-ticks': integer(
+    10,
+    'Number of ticks without a leader before a follower starts an election. The timeout is randomized up to twice this value.',
+    {
+      min: 2,
+      max: 10_000,
+    },
+  ),
   'raftstore.raft-min-election-timeout-ticks': integer(
     0,
-    'the shortest wait before an election; 0: raft-election-timeout-ticks',
+    'Lower bound of the randomized election timeout, in ticks. 0 means raft-election-timeout-ticks.',
   ),
   'raftstore.raft-max-election-timeout-ticks': integer(
     0,
-    'waits are shorter than this; 0: twice raft-election-timeout-ticks',
+    'Exclusive upper bound of the randomized election timeout, in ticks. 0 means twice raft-election-timeout-ticks.',
   ),
-  'raftstore.raft-store-max-leader-lease': duration(800, 'how long a leader reads without asking (TiKV: 9s)', {
-    min: 0,
+  'raftstore.raft-store-max-leader-lease': duration(
+    800,
+    'Duration of the leader lease, during which a leader serves reads without contacting a quorum. The default in TiKV is 9s.',
+    {
+      min: 0,
+      max: HOUR,
+    },
+  ),
+  'raftstore.raft-log-gc-tick-interval': duration(3 * SECOND, 'Interval at which raft logs are truncated.', {
+    min: 10,
     max: HOUR,
   }),
-  'raftstore.raft-log-gc-tick-interval': duration(3 * SECOND, 'how often raft logs are cut', { min: 10, max: HOUR }),
-  'raftstore.raft-log-gc-threshold': integer(50, 'entries that all replicas have, before the log is cut', { min: 1 }),
-  'raftstore.max-snapshot-file-raw-size': size(100 * MIB, 'where a file of a snapshot ends', { min: 1024 }),
-  'raftstore.leader-transfer-max-log-lag': integer(128, 'entries that a replica may lag and still be made leader', {
-    min: 10,
+  'raftstore.raft-log-gc-threshold': integer(
+    50,
+    'Minimum number of fully replicated entries that triggers the truncation of a raft log.',
+    { min: 1 },
+  ),
+  'raftstore.max-snapshot-file-raw-size': size(100 * MIB, 'Maximum amount of data in one file of a raft snapshot.', {
+    min: 1024,
   }),
-  'raftstore.raft-log-gc-count-limit': integer(196_608, 'entries kept for a replica that lags', { min: 1 }),
-  'raftstore.raft-max-size-per-msg': size(MIB, 'entries in one message of raft', { min: 1024, max: 1024 * MIB }),
-  'raftstore.raft-max-inflight-msgs': integer(256, 'messages under way to a replica', { min: 1, max: 16_384 }),
+  'raftstore.leader-transfer-max-log-lag': integer(
+    128,
+    'Maximum number of entries by which the target of a leader transfer may lag.',
+    {
+      min: 10,
+    },
+  ),
+  'raftstore.raft-log-gc-count-limit': integer(
+    196_608,
+    'Maximum number of raft log entries that are retained for a lagging replica. A replica that lags further needs a snapshot.',
+    { min: 1 },
+  ),
+  'raftstore.raft-max-size-per-msg': size(MIB, 'Maximum total size of the entries in one raft message.', {
+    min: 1024,
+    max: 1024 * MIB,
+  }),
+  'raftstore.raft-max-inflight-msgs': integer(256, 'Maximum number of raft append messages in flight to one replica.', {
+    min: 1,
+    max: 16_384,
+  }),
   'raftstore.defer-spare-replicas': flag(
     true,
-    'with many writers in a region, replicas that commits do not need get several entries at a time, a tick late at most',
+    'When a region has many writers, batch the entries for replicas that the quorum does not need. They lag by at most one tick.',
   ),
-  'raftstore.region-compact-check-interval': duration(5 * MINUTE, 'how often tables are searched for garbage', {
-    min: 1000,
-    max: 24 * HOUR,
-    ...ONLINE,
-  }),
-  'raftstore.region-compact-min-tombstones': integer(10_000, 'deletions about a region, before it is compacted', {
-    min: 1,
-  }),
-  'raftstore.region-compact-tombstones-percent': integer(30, 'and of a hundred entries', { min: 1, max: 100 }),
-  'raftstore.region-compact-min-redundant-rows': integer(
-    50_000,
-    'old versions about a region, before it is compacted',
+  'raftstore.region-compact-check-interval': duration(
+    5 * MINUTE,
+    'Interval at which SST files are checked for tombstones and obsolete versions.',
+    {
+      min: 1000,
+      max: 24 * HOUR,
+      ...ONLINE,
+    },
+  ),
+  'raftstore.region-compact-min-tombstones': integer(
+    10_000,
+    "Minimum number of tombstones in a region's worth of data that triggers a compaction. See also region-compact-tombstones-percent.",
     {
       min: 1,
     },
   ),
-  'raftstore.region-compact-redundant-rows-percent': integer(20, 'and of a hundred versions', { min: 1, max: 100 }),
-  'raftstore.consistency-check-interval': duration(0, 'how often a replica of some region is compared; 0s: never', {
-    max: 24 * HOUR,
-  }),
+  'raftstore.region-compact-tombstones-percent': integer(
+    30,
+    'Minimum percentage of tombstones in an SST file that triggers its compaction. See also region-compact-min-tombstones.',
+    { min: 1, max: 100 },
+  ),
+  'raftstore.region-compact-min-redundant-rows': integer(
+    50_000,
+    "Minimum number of obsolete MVCC versions in a region's worth of data that triggers a compaction. See also region-compact-redundant-rows-percent.",
+    {
+      min: 1,
+    },
+  ),
+  'raftstore.region-compact-redundant-rows-percent': integer(
+    20,
+    'Minimum percentage of obsolete MVCC versions in an SST file that triggers its compaction. See also region-compact-min-redundant-rows.',
+    { min: 1, max: 100 },
+  ),
+  'raftstore.consistency-check-interval': duration(
+    0,
+    'Interval at which the replicas of one region are compared by checksum. 0s disables the consistency check.',
+    {
+      max: 24 * HOUR,
+    },
+  ),
   'raftstore.evict-cache-on-memory-ratio': float(
     0.1,
-    'near the high-water mark of memory the cache of entries is emptied when it takes this share of it',
+    'When memory usage is near the high-water mark, evict the raft entry cache if it takes at least this fraction of the memory.',
     { min: 0, max: 1 },
   ),
-  'raftstore.raft-entry-max-size': size(8 * MIB, 'largest single write', { min: 1024, max: 1024 * MIB, ...ONLINE }),
+  'raftstore.raft-entry-max-size': size(
+    8 * MIB,
+    'Maximum size of one raft entry, which limits the size of a single write.',
+    { min: 1024, max: 1024 * MIB, ...ONLINE },
+  ),
 } as const;

@@ -1,31 +1,62 @@
-/** Keys of `security`, as in `items.ts`. */
+/** Configuration keys of the `security` section. See `items.ts`. */
 import { DATA_ENCRYPTION_METHODS } from '@tessera/encryption';
 import { duration, flag, HOUR, list, MINUTE, text } from './item-kinds.ts';
 
 const MASTER_KEYS = ['plaintext', 'file'] as const;
 
 export const SECURITY_ITEMS = {
-  'security.ca-path': text('', 'PEM file of the authority that signs clients and servers'),
-  'security.cert-path': text('', 'PEM file of this store'),
-  'security.key-path': text('', 'PEM file of its private key'),
-  'security.cert-allowed-cn': list([], 'a client certificate must contain one of these as common name; empty: any'),
-  'security.users': flag(false, 'clients need a token or a known certificate; see docs/operations/authentication.md'),
-  'security.cluster-token-path': text('', 'file with the token that placement drivers and stores show each other'),
+  'security.ca-path': text(
+    '',
+    'PEM file of the certificate authority (CA) that signs client and server certificates. Setting all three paths enables mutual TLS.',
+  ),
+  'security.cert-path': text('', 'PEM file of the certificate of this store.'),
+  'security.key-path': text('', 'PEM file of the private key of this store.'),
+  'security.cert-allowed-cn': list(
+    [],
+    'Common names that are accepted in client certificates. If empty, any certificate signed by the CA is accepted.',
+  ),
+  'security.users': flag(
+    false,
+    'Enable authentication and authorization. Clients then need a token or a certificate that belongs to a user.',
+  ),
+  'security.cluster-token-path': text(
+    '',
+    'File with the token by which PD members and stores authenticate to each other.',
+  ),
   'security.cluster-cn': list(
     [],
-    'common names of the certificates of placement drivers and stores, which need no token then',
+    'Common names in the certificates of PD members and stores. A server with such a certificate needs no cluster token.',
   ),
 
-  'security.encryption.data-encryption-method': text('plaintext', 'how new files are encrypted', {
-    oneOf: DATA_ENCRYPTION_METHODS,
-  }),
-  'security.encryption.data-key-rotation-period': duration(7 * 24 * HOUR, 'age at which a new data key is made', {
-    min: MINUTE,
-  }),
-  'security.encryption.master-key.type': text('plaintext', 'plaintext (no encryption) or file', { oneOf: MASTER_KEYS }),
-  'security.encryption.master-key.path': text('', 'file with 64 hexadecimal digits and a newline'),
-  'security.encryption.previous-master-key.type': text('plaintext', 'the master key before, while it is replaced', {
-    oneOf: MASTER_KEYS,
-  }),
-  'security.encryption.previous-master-key.path': text('', 'its file'),
+  'security.encryption.data-encryption-method': text(
+    'plaintext',
+    'Algorithm for the encryption at rest of new files. plaintext disables encryption.',
+    {
+      oneOf: DATA_ENCRYPTION_METHODS,
+    },
+  ),
+  'security.encryption.data-key-rotation-period': duration(
+    7 * 24 * HOUR,
+    'Generate a new data key when the current one reaches this age.',
+    {
+      min: MINUTE,
+    },
+  ),
+  'security.encryption.master-key.type': text(
+    'plaintext',
+    'Source of the master key: plaintext (no master key) or file.',
+    { oneOf: MASTER_KEYS },
+  ),
+  'security.encryption.master-key.path': text(
+    '',
+    'File with the master key, as 64 hexadecimal digits followed by a newline.',
+  ),
+  'security.encryption.previous-master-key.type': text(
+    'plaintext',
+    'Source of the previous master key during a key rotation: plaintext or file.',
+    {
+      oneOf: MASTER_KEYS,
+    },
+  ),
+  'security.encryption.previous-master-key.path': text('', 'File with the previous master key during a key rotation.'),
 } as const;

@@ -1,4 +1,4 @@
-/** The API version that a configuration asks for. */
+/** Derives the storage API version from the configuration. */
 import type { StorageApi } from '@tessera/storage';
 import type { StoreConfig } from './items.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Keys that an import has written twice, or over what was there: all their versions above `minCommitTs`, and the newest of those below
- * it. TiKV's `src/import/duplicate_detect.rs`.
+ * ImportSST/DuplicateDetect finds keys that an import wrote twice, or that existed before it. For such a key it returns all
+ * versions above `minCommitTs` and the newest version below. This corresponds to TiKV's `src/import/duplicate_detect.rs`.
  */
 import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
 import {
@@ -20,12 +20,12 @@ import type { DuplicateDetectRequest, KvPairInit } from '@tessera/proto/import_s
 import { ImportError } from './import-error.ts';
 
 const PAGE_PAIRS = 256;
-/** Behind all versions of a key. */
+/** A suffix that sorts after every version of a key. */
 const AFTER_VERSIONS = new Uint8Array(9).fill(0xff);
 
 export interface DuplicatePage {
   readonly pairs: readonly KvPairInit[];
-  /** Where the next one begins; undefined at the end. */
+  /** The key at which the next page starts, or undefined after the last page. */
   readonly next: Uint8Array | undefined;
 }
 
@@ -34,12 +34,12 @@ interface Version {
   readonly write: WriteRecord;
 }
 
-/** Data key at which the search begins. */
+/** Returns the data key at which the scan starts. */
 export function duplicatesFrom({ startKey }: DuplicateDetectRequest): Uint8Array {
   return startKey.length === 0 ? dataKey(EMPTY_BYTES) : dataKey(encodeBytes(startKey));
 }
 
-/** Repeatable: may throw BlockMiss. */
+/** Reads one page. It may throw BlockMiss, and can then be called again. */
 export function findDuplicates(
   snapshot: EngineSnapshot,
   { endKey, keyOnly, minCommitTs }: DuplicateDetectRequest,
@@ -54,7 +54,7 @@ export function findDuplicates(
     if (pairs.length >= PAGE_PAIRS || passed >= PAGE_PAIRS * 16) return { pairs, next: key };
     const versions = versionsOf(records, key, minCommitTs);
     if (versions.length < 2) continue;
-    // With keys only TiKV leaves the newest one out, and clients count on it.
+    // In key-only mode TiKV omits the newest version, and clients rely on that.
     for (const { commitTs, write } of keyOnly ? versions.slice(1) : versions) {
       const value = keyOnly ? EMPTY_BYTES : storedValue(snapshot, key, write);
       pairs.push({ key: userKeyOfDataKey(key), value, commitTs });
@@ -63,7 +63,7 @@ export function findDuplicates(
   return { pairs, next: undefined };
 }
 
-/** Puts of the key, newest first, as far as they count; leaves the cursor at the next key. */
+/** Returns the relevant puts of the key, newest first, and leaves the iterator at the next key. */
 function versionsOf(records: EngineIterator, key: Uint8Array, minCommitTs: bigint): Version[] {
   const found: Version[] = [];
   for (let isFirst = true; records.valid && isVersion(records.key(), key); isFirst = false) {

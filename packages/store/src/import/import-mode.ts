@@ -1,6 +1,6 @@
 /**
- * What importing clients switch for the whole store, each for a time that ends by itself: import mode, in which writes are not slowed down
- * because compactions are behind; a pause of imports; limits on what is downloaded.
+ * Store-wide settings that import clients control: import mode, in which pending compactions do not throttle writes; the
+ * suspension of imports; and download speed limits. Each can expire, so that a crashed client does not leave it in effect.
  */
 import type { Clock, Timer } from '@tessera/env';
 import type { SetDownloadSpeedLimitRequest } from '@tessera/proto/import_sstpb';
@@ -23,7 +23,7 @@ export class ImportMode {
     return this.#timer !== undefined;
   }
 
-  /** Clients repeat it, because it ends after `timeoutMs`: one that died must not leave the store in it. */
+  /** Enters or renews import mode. It expires after `timeoutMs`, so clients call this periodically. */
   begin(): void {
     const wasImporting = this.isImporting;
     this.#timer?.cancel();
@@ -55,7 +55,7 @@ export class Suspension {
     this.#clock = clock;
   }
 
-  /** Both return whether imports were suspended before. */
+  /** Returns whether imports were already suspended, as does {@link resume}. */
   suspend(seconds: number): boolean {
     if (seconds > SUSPENSION_SECONDS_MAX) {
       throw new ImportError(
@@ -89,7 +89,7 @@ interface TaskLimit {
   readonly untilMs: number;
 }
 
-/** The lowest limit of all tasks that have one. */
+/** The download speed limits of all tasks. The lowest one applies. */
 export class SpeedLimits {
   readonly #clock: Clock;
   readonly #limits = new Map<string, TaskLimit>();
@@ -109,7 +109,7 @@ export class SpeedLimits {
     this.#limits.set(taskId, { bytesPerSec: speedLimit, untilMs });
   }
 
-  /** 0: none. */
+  /** The limit in effect, or 0 if there is none. */
   get bytesPerSec(): number {
     const nowMs = this.#clock.monotonicMs();
     let least = Number.POSITIVE_INFINITY;

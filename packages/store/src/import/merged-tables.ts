@@ -1,14 +1,14 @@
-/** The rows of several tables as one, in the order of their keys; of a key that several have, one row. A page of each is in memory. */
+/** Iterates over several SST files in key order and returns each key once. One batch of each file is in memory. */
 import { compareBytes } from '@tessera/base';
 import { BATCH_DELETE, BatchCursor, type ExternalTable, readExternalTable, type WriteBatch } from '@tessera/engine';
 import type { Disk } from '@tessera/env';
 
 const READ_BYTES = 256 * 1024;
 
-/** One table, row by row. */
+/** Iterates over the entries of one SST file. */
 class TableRows {
   #cursor: BatchCursor | undefined;
-  /** Lets the reader go on, or ends it. */
+  /** Resolving it lets the reader continue, and rejecting it stops the reader. */
   #page: PromiseWithResolvers<void> | undefined;
   #waiting: PromiseWithResolvers<boolean> | undefined;
   #end: { readonly error: unknown } | 'done' | undefined;
@@ -24,7 +24,7 @@ class TableRows {
     );
   }
 
-  /** False at the end. What is borrowed from the row before ends. */
+  /** Returns false at the end. The key and value of the previous entry become invalid. */
   async next(): Promise<boolean> {
     while (this.#cursor?.next() !== true) {
       if (this.#end !== undefined) return this.#answer();
@@ -42,7 +42,7 @@ class TableRows {
 
   async close(): Promise<void> {
     this.#end ??= 'done';
-    this.#page?.reject(new Error('nobody reads on'));
+    this.#page?.reject(new Error('the iterator is closed'));
     await this.#reading;
   }
 
@@ -52,7 +52,7 @@ class TableRows {
   }
 
   #take(rows: WriteBatch): Promise<void> {
-    if (this.#end !== undefined) return Promise.reject(new Error('nobody reads on'));
+    if (this.#end !== undefined) return Promise.reject(new Error('the iterator is closed'));
     this.#cursor = new BatchCursor(rows.encoded());
     this.#page = Promise.withResolvers();
     this.#waiting?.resolve(true);
@@ -75,7 +75,7 @@ export class MergedTables {
     this.#all = tables.map((table) => new TableRows(disk, table));
   }
 
-  /** Without the prefix of data keys. Borrowed, as the value is, until the next row. */
+  /** The key without the data prefix. Both the key and the value are borrowed until the next entry. */
   get key(): Uint8Array {
     return this.#row.key;
   }
@@ -89,7 +89,7 @@ export class MergedTables {
   }
 
   get #row(): TableRows {
-    if (this.#current === undefined) throw new Error('there is no row');
+    if (this.#current === undefined) throw new Error('the iterator is not positioned at an entry');
     return this.#current;
   }
 

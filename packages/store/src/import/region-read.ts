@@ -1,9 +1,9 @@
-/** A region's data for work that takes longer than a turn: held until it is released. */
+/** Obtains a region snapshot that stays valid across event-loop iterations. */
 import type { Context } from '@tessera/proto/kvrpcpb';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
 import type { RaftKv, RegionRefusal, RegionSnapshot } from '@tessera/storage';
 
-/** The snapshot is retained: release it. `joined` is called in the turn in which it is granted. */
+/** The caller must release the snapshot. `joined` is called synchronously when the snapshot is granted. */
 export async function holdRegion(
   kv: RaftKv,
   context: Context,

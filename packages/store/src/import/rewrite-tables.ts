@@ -1,4 +1,4 @@
-/** Fetched tables of a backup become those that a region ingests. It is a job: every row is read and packed anew, for which requests must not wait. */
+/** Rewrites downloaded SST files for a region. It runs on a helper thread, because it decodes and compresses every entry. */
 import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
 import { dataKey, decodeWriteRecord, TIMESTAMP_BYTES, versionedKey } from '@tessera/codec';
 import {
@@ -18,16 +18,16 @@ import { Rewrite } from './rewrite.ts';
 const READ_BYTES = 1024 * 1024;
 
 export interface Rewriting {
-  /** The rows of one table; those of all; or of each key the newest version, whose long value goes to a second output. */
+  /** `one` rewrites one file and `all` merges several. `latest` keeps the newest versions, with long values in a second output. */
   readonly way: 'one' | 'all' | 'latest';
   readonly tables: readonly ExternalTable[];
   readonly outputs: readonly ExternalTable[];
 }
 
 export interface Rewritten {
-  /** First and last key, without the prefix of data keys. */
+  /** The first and last key, without the data prefix. */
   readonly range: RangeInit;
-  /** So many of the outputs, from the first on, have rows. They are whole and synced. */
+  /** The number of leading outputs that have entries. These files are complete and synced. */
   readonly tables: number;
 }
 
@@ -118,7 +118,7 @@ class Merge {
       disk,
       this.#tables.filter(({ cf }) => cf !== columnFamilyByName('write')),
     );
-    /** The last key that has its version. */
+    /** The last key whose newest version has been written. */
     let done: Uint8Array | undefined;
     let hasValue = await values.next();
     try {

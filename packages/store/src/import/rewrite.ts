@@ -1,4 +1,4 @@
-/** What a download makes of the rows of its tables, and which it takes. */
+/** The rewrite rule of a download: which entries are kept, and how their keys and values change. */
 import { compareBytes, concatBytes, EMPTY_BYTES } from '@tessera/base';
 import {
   dataKey,
@@ -15,9 +15,9 @@ import { ImportError } from './import-error.ts';
 
 export class Rewrite {
   readonly #rule: RewriteRule | undefined;
-  /** Prefixes are of keys before they were encoded. */
+  /** Whether the prefixes of the rule apply to keys before their memcomparable encoding. */
   readonly #isKeyspace: boolean;
-  /** Of keys in the fetched table, without the prefix of data keys. */
+  /** The bounds of the keys to keep, as they appear in the source file, without the data prefix. */
   readonly #lower: Uint8Array;
   readonly #upper: Uint8Array;
   readonly #endExclusive: boolean;
@@ -33,7 +33,7 @@ export class Rewrite {
     this.#upper = this.#before(end);
   }
 
-  /** A bound of the region as the fetched table has it. */
+  /** Maps a bound of the target range to the keys of the source file. */
   #before(bound: Uint8Array): Uint8Array {
     const { newKeyPrefix = EMPTY_BYTES, oldKeyPrefix = EMPTY_BYTES } = this.#rule ?? {};
     if (bound.length === 0) return bound;
@@ -51,7 +51,7 @@ export class Rewrite {
     return order > 0 || (order === 0 && this.#endExclusive);
   }
 
-  /** A table of these keys can stay as it is. Both: without the prefix of data keys. */
+  /** Whether a file with these bounds, given without the data prefix, needs no rewriting. */
   leaves(first: Uint8Array, last: Uint8Array): boolean {
     const rule = this.#rule;
     const isChanged =
@@ -61,7 +61,7 @@ export class Rewrite {
     return !isChanged && compareBytes(first, this.#lower) >= 0 && !this.#isAfter(last);
   }
 
-  /** `key`: without the prefix of data keys. */
+  /** Whether the entry is kept. `key` has no data prefix. */
   takes(key: Uint8Array): boolean {
     return compareBytes(key, this.#lower) >= 0 && !this.#isAfter(key) && !this.#isIgnored(key);
   }
@@ -73,7 +73,7 @@ export class Rewrite {
     return (ignoreAfterTimestamp !== 0n && ts > ignoreAfterTimestamp) || ts < ignoreBeforeTimestamp;
   }
 
-  /** The data key that it gets. */
+  /** Returns the rewritten key, with the data prefix. */
   keyOf(key: Uint8Array): Uint8Array {
     const { oldKeyPrefix = EMPTY_BYTES, newKeyPrefix = EMPTY_BYTES, newTimestamp = 0n } = this.#rule ?? {};
     const plain = this.#isKeyspace ? decodeBytes(key) : key;
