@@ -151,6 +151,17 @@ test('embedded: a directory stays in its API version', async () => {
   await assert.rejects(openEmbedded(directory, { enableTtl: true }), /can't enable ttl on a non-ttl instance/);
 });
 
+test('embedded: keys that look like those of TiDB prevent a switch to API V2 too', async () => {
+  const directory = join(ROOT, 'like-tidb');
+  {
+    await using db = await openEmbedded(directory);
+    await db.transaction((txn) => txn.put('todo/1', 'v'));
+  }
+  await assert.rejects(openEmbedded(directory, { apiVersion: 2 }), /found a table or key that API V2 would hide/);
+  await using db = await openEmbedded(directory);
+  assert.ok(await (await db.snapshot()).get('todo/1'));
+});
+
 /** Writes numbered pairs and transactions for ever and says what has been acknowledged. */
 const WRITER = `
 import { openEmbedded } from '@tessera/embedded';

@@ -1,46 +1,51 @@
 /**
- * A placement driver, one store and their client in this process: the same code as in a cluster, on a network that is made of
- * function calls. Only the disk is real.
+ * A placement driver, one store and their client in this process. They run the same code as in a cluster, over an
+ * in-memory network.
  *
  *   await using db = await openEmbedded('./data');
  *   await db.transaction(async (txn) => { ... });
  *
- * What is acknowledged is on disk (the raft log is synced before): it survives `kill -9` and the loss of power. One process at
- * a time has the directory.
+ * An acknowledged write is in the synced Raft log, so it survives `kill -9` and power loss. Only one process at a time
+ * can open a directory.
  */
 import { join } from 'node:path';
 import { type Logger, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect } from '@tessera/client';
 import { DiskError, type Env, makeDurableDirectory } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
-import { createNodeEnv } from '@tessera/env/node';
+import { createNodeEnv, warnProgram } from '@tessera/env/node';
 import { createPd, parsePdConfig } from '@tessera/pd';
-import { createStore, parseStoreConfig } from '@tessera/store';
+import { createStore, parseStoreConfig, type Store } from '@tessera/store';
+import { readIdent } from '@tessera/store/ident';
 
-/** With API V2, `keyspace` is made when it is opened first. */
-export interface EmbeddedOptions
-  extends Pick<ConnectOptions, 'timeoutMs' | 'maxInFlight' | 'apiVersion' | 'keyspace' | 'signal'> {
+/** Options of {@link openEmbedded}. With API V2, `keyspace` is created when it is first opened. */
+export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'maxInFlight' | 'keyspace' | 'signal'> {
   /**
-   * Raw values may expire (`storage.enable-ttl`). With API V1 transactions are refused then, as in TiKV; API V2 always has it. Stays
-   * what it was at first, as `apiVersion` does.
+   * The API version. Default: the version recorded in the directory, or 1 for a new directory. It cannot be changed
+   * once the database contains data.
+   */
+  readonly apiVersion?: 1 | 2;
+  /**
+   * Allows raw values to expire (`storage.enable-ttl`). With API V1 this disables transactions, as in TiKV; API V2
+   * always has TTL. Like `apiVersion`, it is recorded in the directory.
    */
   readonly enableTtl?: boolean;
   /**
-   * How far back snapshots can be read, 10 minutes at least: what was replaced before is collected by itself. Absent: everything stays until
-   * `gc` is called.
+   * How long old MVCC versions remain readable, at least 10 minutes. Older versions are garbage-collected
+   * automatically. Default: all versions are kept until `gc` is called.
    */
   readonly keepVersionsMs?: number;
   /** Keys of the store's configuration file, such as `storage.block-cache.capacity`. */
   readonly storeConfig?: Readonly<Record<string, unknown>>;
-  /** Hears when the store has stopped by itself, such as after a failed sync: everything is closed then. */
+  /** Called when the store stops because of a fatal error, such as a failed fsync. The database is then closed. */
   readonly onFailure?: (error: Error) => void;
-  /** Default: silent. */
+  /** Receives the log of the placement driver and the store. Default: nothing is logged. */
   readonly log?: Logger;
-  /** Other ports than Node's: tests. */
+  /** Replaces Node's clock, disk and threads, for tests. */
   readonly env?: Env;
 }
 
-/** The directory cannot be opened; `cause` says more. */
+/** The directory cannot be opened. `cause` is the underlying error. */
 export class EmbeddedError extends TesseraError {
   override name = 'EmbeddedError';
   /** `Embedded:Locked`: another process, or another `openEmbedded` of this one, has the directory. */
@@ -49,13 +54,13 @@ export class EmbeddedError extends TesseraError {
   }
 }
 
-// Nobody else is on this network.
+// These addresses exist only on the database's own in-memory network.
 const PD_ADDRESS = '127.0.0.1:2379';
 const STORE_ADDRESS = '127.0.0.1:20160';
 
 /**
- * Opens the database in `directory`, which is made when it is missing. Rejects with {@link EmbeddedError}, or ConfigError for
- * `storeConfig`; then nothing is left running. `close` of the client closes all of it.
+ * Opens the database in `directory`, and creates it if it does not exist. Closing the client closes the database.
+ * Rejects with {@link EmbeddedError}, or with ConfigError for an invalid `storeConfig`, and leaves nothing running.
  */
 export async function openEmbedded(directory: string, options: EmbeddedOptions = {}): Promise<Client> {
   const outer = options.env ?? createNodeEnv({ log: options.log ?? silentLogger });
@@ -65,32 +70,36 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
     const { signal } = options;
     signal?.throwIfAborted();
     await takeDirectory(env, directory, parts);
-    const { keepVersionsMs, apiVersion, keyspace } = options;
+    const { keepVersionsMs, keyspace } = options;
+    const recorded = (await readIdent(env.disk, join(directory, 'store')))?.api;
+    let apiVersion = options.apiVersion ?? (recorded === 'V2' ? 2 : 1);
     const pdConfig = parsePdConfig('', {
-      ...{ 'data-dir': join(directory, 'pd'), 'client-urls': `http://${PD_ADDRESS}` },
+      'data-dir': join(directory, 'pd'),
+      'client-urls': `http://${PD_ADDRESS}`,
       'gc.enable': keepVersionsMs !== undefined,
       ...(keepVersionsMs === undefined ? {} : { 'gc.life-time': keepVersionsMs }),
-      // Nobody else could make it.
+      // There is no operator who could create the keyspace.
       ...(apiVersion === 2 && keyspace !== undefined ? { 'keyspace.pre-alloc': [keyspace] } : {}),
     });
     const pd = await createPd(env, pdConfig);
     parts.defer(() => pd.close());
     signal?.throwIfAborted();
-    const settings = {
-      ...options.storeConfig,
-      'server.addr': STORE_ADDRESS,
-      'server.status-addr': '',
-      'storage.data-dir': join(directory, 'store'),
-      'storage.enable-ttl': options.enableTtl ?? options.apiVersion === 2,
-      'storage.api-version': options.apiVersion ?? 1,
-      'pd.endpoints': [PD_ADDRESS],
-    };
-    const config = parseStoreConfig('', settings, { memoryBytes: env.memory?.totalBytes });
-    const store = await createStore(env, config, {
-      processMetrics: false,
-      ...(signal === undefined ? {} : { signal }),
-    });
+    const start = (version: 1 | 2): Promise<StartedStore> =>
+      startStore(env, directory, options, version, options.enableTtl ?? (version === 2 || recorded === 'V1ttl'));
+    let { store, hasHiddenV1Data } = await start(apiVersion);
+    // Version 0.2.0 switched this directory to API V2. An application that does not request V2 expects its V1 data.
+    if (hasHiddenV1Data && options.apiVersion === undefined && keyspace === undefined) {
+      await store.close();
+      apiVersion = 1;
+      ({ store } = await start(apiVersion));
+    }
     parts.defer(() => store.close());
+    if (hasHiddenV1Data) {
+      warnProgram(
+        `${directory} contains data of both API versions and is now open with version ${apiVersion}; ` +
+          `to read the other data, open it with apiVersion ${apiVersion === 1 ? 2 : 1}`,
+      );
+    }
     const { timeoutMs, maxInFlight } = options;
     const running = parts.move();
     const client = await connect({
@@ -112,6 +121,40 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
     if (error instanceof EmbeddedError || isConfigError(error)) throw error;
     throw new EmbeddedError('Embedded:Open', `cannot open ${directory}: ${(error as Error).message}`, error);
   }
+}
+
+interface StartedStore {
+  readonly store: Store;
+  readonly hasHiddenV1Data: boolean;
+}
+
+async function startStore(
+  env: Env,
+  directory: string,
+  { storeConfig, signal }: EmbeddedOptions,
+  apiVersion: 1 | 2,
+  enableTtl: boolean,
+): Promise<StartedStore> {
+  const settings = {
+    ...storeConfig,
+    'server.addr': STORE_ADDRESS,
+    'server.status-addr': '',
+    'storage.data-dir': join(directory, 'store'),
+    'storage.enable-ttl': enableTtl,
+    'storage.api-version': apiVersion,
+    'pd.endpoints': [PD_ADDRESS],
+  };
+  const config = parseStoreConfig('', settings, { memoryBytes: env.memory?.totalBytes });
+  let hasHiddenV1Data = false;
+  const onHiddenV1Data = (): void => {
+    hasHiddenV1Data = true;
+  };
+  const store = await createStore(env, config, {
+    processMetrics: false,
+    embedded: { onHiddenV1Data },
+    ...given({ signal }),
+  });
+  return { store, hasHiddenV1Data };
 }
 
 async function takeDirectory({ disk }: Env, directory: string, parts: AsyncDisposableStack): Promise<void> {

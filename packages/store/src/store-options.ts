@@ -16,6 +16,11 @@ export interface StoreOptions {
   readonly processMetrics?: boolean;
   /** Gets a line for each slow request (`slow-log-file`). Default: the log. */
   readonly slowLog?: Logger;
+  /**
+   * Present for the store of an embedded database, in which no key belongs to TiDB. `onHiddenV1Data` is called during
+   * the start if the store runs API V2 and contains keys that were written with API V1.
+   */
+  readonly embedded?: { readonly onHiddenV1Data: () => void };
   readonly gitHash?: string;
   /** Processor time of the store's thread so far; PD is told of it. */
   readonly cpuSeconds?: () => number;

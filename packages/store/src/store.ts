@@ -118,7 +118,7 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
   };
   const stores = await registeredStores(bootOptions, pd);
   const replication = await replicate(building, stores);
-  const ident = { ...(await settleApi(replication, known, config)), engineUsed: true };
+  const ident = { ...(await settleApi(replication, known, config, options)), engineUsed: true };
   if (!known.engineUsed || known.api !== ident.api) await writeIdent(env.disk, config['storage.data-dir'], ident);
   const service = buildService(building, replication);
 

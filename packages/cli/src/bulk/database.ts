@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { describeError, silentLogger } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { TOKEN_FILE_HELP, tlsOptions, tokenOf } from '../ctl/session.ts';
 import { UsageError } from '../failure.ts';
-import { apiVersionOption, KEYSPACE_HELP, keysOf, parseEndpoints } from '../options.ts';
+import { KEYSPACE_HELP, keysOf, parseEndpoints } from '../options.ts';
 import { endAtOnce, stopSignal } from '../signals.ts';
 
 const CONNECT_MS = 20_000;
@@ -17,7 +17,7 @@ const STOP_LIMIT_MS = 20_000;
 export interface DatabaseOptions {
   readonly pd: string;
   readonly embedded?: string;
-  readonly apiVersion: string;
+  readonly apiVersion?: string;
   readonly keyspace?: string;
   readonly caPath?: string;
   readonly certPath?: string;
@@ -31,7 +31,12 @@ export function withDatabaseOptions(command: Command): Command {
   return command
     .option('--pd <endpoints>', 'placement driver endpoints, separated by commas', '127.0.0.1:2379')
     .option('--embedded <directory>', 'the database of an embedded program, which must be closed, instead of a cluster')
-    .addOption(apiVersionOption())
+    .addOption(
+      new Option(
+        '--api-version <n>',
+        'API version (default: 1 for a cluster, the recorded one for --embedded)',
+      ).choices(['1', '2']),
+    )
     .option('--keyspace <name>', KEYSPACE_HELP)
     .option('--ca-path <file>', 'certificate authority of the cluster (PEM): connect with TLS')
     .option('--cert-path <file>', 'client certificate (PEM)')
@@ -69,7 +74,9 @@ async function open(options: DatabaseOptions): Promise<Client> {
   if (options.embedded !== undefined) {
     const { openEmbedded } = await import('@tessera/embedded');
     if (options.createIfMissing !== true) await checkExists(options.embedded, keys.keyspace);
-    return await openEmbedded(options.embedded, keys);
+    // Unless a flag specifies the API version, the database uses the one that its directory records.
+    const isSpecified = options.apiVersion !== undefined || options.keyspace !== undefined;
+    return await openEmbedded(options.embedded, isSpecified ? keys : {});
   }
   const tls = tlsOptions(options);
   const token = tokenOf(options);

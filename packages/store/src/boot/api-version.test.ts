@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, utf8 } from '@tessera/base';
-import { keyspacePrefix } from '@tessera/codec';
+import { keyspacePrefix, tablePrefix } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { StorageApi } from '@tessera/storage';
@@ -17,7 +17,7 @@ const CONFIGS: Readonly<Record<StorageApi, Partial<StoreConfig>>> = {
   V2: { 'storage.api-version': 2, 'storage.enable-ttl': true },
 };
 
-type Data = 'none' | 'raw' | 'tidb';
+type Data = 'none' | 'raw' | 'tidb' | 'client table';
 
 async function write(cluster: TestCluster, api: StorageApi, data: Data): Promise<void> {
   const client = cluster.client();
@@ -26,9 +26,9 @@ async function write(cluster: TestCluster, api: StorageApi, data: Data): Promise
     const context = cluster.context({ apiVersion: api === 'V2' ? 2 : 0 });
     const { error, regionError } = await client.unary(Tikv.RawPut, { context, key, value: utf8('v') });
     assert.deepEqual([error, regionError], ['', undefined]);
-  } else if (data === 'tidb') {
+  } else if (data !== 'none') {
     const context = cluster.context();
-    const key = utf8('t1');
+    const key = data === 'tidb' ? utf8('t1') : concatBytes(tablePrefix(2 ** 40), utf8('_r#'));
     const mutations = [{ op: kvrpcpb.Op.Put, key, value: utf8('v') }];
     const lock = { context, mutations, primaryLock: key, startVersion: 10n, lockTtl: 3000 };
     assert.deepEqual((await client.unary(Tikv.KvPrewrite, lock)).errors, []);
@@ -95,6 +95,11 @@ test('api version: rows of TiDB are the same in V1 and V2', async () => {
   assert.equal(await change('V1', 'V2', 'tidb'), undefined);
   assert.equal(await change('V2', 'V1', 'tidb'), undefined);
   assert.match((await change('V1', 'V1ttl', 'tidb')) ?? '', /can't enable ttl/);
+});
+
+test('api version: tables of the client prevent the switch to V2, which would hide them', async () => {
+  assert.match((await change('V1', 'V2', 'client table')) ?? '', /found a table or key that API V2 would hide: 748000/);
+  assert.equal(await change('V2', 'V1', 'client table'), undefined);
 });
 
 test('api version: a directory of before the choice is taken for V1, with the TTL that it is started with', async () => {

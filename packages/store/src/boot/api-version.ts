@@ -1,52 +1,104 @@
 /**
- * A data directory remembers the API version that its data was written in: rows of one are nonsense in another. Only TiDB's
- * rows are the same in V1 and V2, so a store that has no others may change over. Values with and without a time to live
- * are never told apart afterwards: a store that has any stays as it is.
+ * A data directory records the API version of its data, because keys of one version cannot be read in another.
+ *
+ * As in TiKV, a store may switch between V1 and V2 if it contains only TiDB's keys (those that start with `m` or `t`),
+ * which TiDB reads in both versions. The keys of `client.table()` and those of an embedded database only look like
+ * TiDB's: a V2 client cannot see them, so they prevent the switch. Version 0.2.0 allowed it. A directory that has
+ * such hidden V1 keys in addition to V2 keys may therefore switch in both directions, and no key is modified.
+ *
+ * Values with and without a TTL cannot be distinguished, so `enable-ttl` can change only in an empty store.
  */
-import { EMPTY_BYTES, toHex } from '@tessera/base';
-import { dataKey, STORE_IDENT_KEY } from '@tessera/codec';
+import { EMPTY_BYTES, prefixEnd, toHex, utf8 } from '@tessera/base';
+import { dataKey, encodeBytes, STORE_IDENT_KEY, tablePrefix } from '@tessera/codec';
 import { CF, CF_NAMES, type ColumnFamily, type KvEngine, runRead, WriteBatch } from '@tessera/engine';
 import { StoreIdent as EngineIdent } from '@tessera/proto/raft_serverpb';
 import type { StorageApi } from '@tessera/storage';
 import type { StoreConfig } from '../config/items.ts';
 import { apiOf } from '../config/storage-api.ts';
 import type { Replication } from '../raft/replication.ts';
+import type { StoreOptions } from '../store-options.ts';
 import { StoreError, type StoreIdent } from './store-ident.ts';
 
-/** As kvrpcpb.APIVersion has them. */
+type Ranges = readonly (readonly [lower: Uint8Array, upper: Uint8Array])[];
+
+/** The values of kvrpcpb.APIVersion. */
 const NUMBERS: Readonly<Record<StorageApi, number>> = { V1: 0, V1ttl: 1, V2: 2 };
 const DATA_FAMILIES: readonly ColumnFamily[] = [CF.default, CF.lock, CF.write];
-const M = 0x6d;
-const T = 0x74;
-/** All data keys but those that begin with 'm' or 't', which TiDB's do. */
-const FOREIGN: readonly (readonly [Uint8Array, Uint8Array])[] = [
-  [dataKey(EMPTY_BYTES), dataKey(Uint8Array.of(M))],
-  [dataKey(Uint8Array.of(M + 1)), dataKey(Uint8Array.of(T))],
-  [dataKey(Uint8Array.of(T + 1)), Uint8Array.of(0x7b)],
+
+const ALL = outside([]);
+const TIDB = withPrefixes('m', 't');
+const NOT_TIDB = outside(TIDB);
+/** Raw and transactional keys of API V2, in the first 65,536 keyspaces. */
+const V2_KEYS = withPrefixes('r\0', 'x\0');
+const NEITHER_TIDB_NOR_V2 = outside(withPrefixes('m', 'r\0', 't', 'x\0'));
+/** The catalog and the tables of `client.table()`, whose ids start at 2^40. */
+const CLIENT_TABLES: Ranges = [
+  [dataKey(encodeBytes(tablePrefix(2 ** 40))), dataKey(encodeBytes(tablePrefix(2 ** 41)))],
 ];
-const ALL: readonly (readonly [Uint8Array, Uint8Array])[] = [[dataKey(EMPTY_BYTES), Uint8Array.of(0x7b)]];
+
+function withPrefixes(...prefixes: readonly string[]): Ranges {
+  return prefixes.map((prefix) => dataKey(utf8(prefix))).map((lower) => [lower, prefixEnd(lower)]);
+}
+
+/** All data keys that are not in `ranges`, which must be in order. */
+function outside(ranges: Ranges): Ranges {
+  const first = dataKey(EMPTY_BYTES);
+  const uppers = [...ranges.map(([lower]) => lower), prefixEnd(first)];
+  return uppers.map((upper, i) => [ranges[i - 1]?.[1] ?? first, upper]);
+}
 
 /**
- * Returns `ident` with the API version of `config`, which is in the engine then, durably. Throws {@link StoreError} when data of
- * another one is in the way. Directories that do not know theirs are of before there was a choice: V1, with or without TTL.
+ * Durably records the API version of `config` in the engine, and returns `ident` with that version. Throws
+ * {@link StoreError} if the store contains data of another version. A directory without a recorded version predates
+ * API V2: it is V1, with or without TTL.
  */
-export async function settleApi(replication: Replication, ident: StoreIdent, config: StoreConfig): Promise<StoreIdent> {
+export async function settleApi(
+  replication: Replication,
+  ident: StoreIdent,
+  config: StoreConfig,
+  { embedded }: Pick<StoreOptions, 'embedded'>,
+): Promise<StoreIdent> {
   const api = apiOf(config);
-  if (ident.api === api) return ident;
-  const { engine, store } = replication;
+  const { engine } = replication;
+  const v1Only = embedded === undefined ? CLIENT_TABLES : TIDB;
   const from = ident.api ?? (api === 'V2' ? 'V1' : api);
-  if (from !== api) {
-    // Rows that are only in the raft log so far.
-    for (const { region, applied, raft } of store.peers.values()) {
-      if (applied < raft.lastIndex) {
-        throw refusal(from, api, `region ${region.id} has writes to apply: start it as it was, and stop it cleanly`);
-      }
-    }
-    const found = await firstRow(engine, from === 'V2' || api === 'V2' ? FOREIGN : ALL);
-    if (found !== undefined) throw refusal(from, api, found);
-  }
+  const obstacle = from === api ? undefined : await findObstacle(replication, from, api, v1Only);
+  if (obstacle !== undefined) throw refusal(from, api, obstacle);
+  if (embedded !== undefined && api === 'V2' && (await firstKey(engine, v1Only)) !== undefined)
+    embedded.onHiddenV1Data();
+  if (ident.api === api) return ident;
   await rememberInEngine(engine, api);
   return { ...ident, api };
+}
+
+/** The reason why the store cannot switch, if there is one. `v1Only`: keys like TiDB's that V2 clients cannot see. */
+async function findObstacle(
+  { engine, store }: Replication,
+  from: StorageApi,
+  to: StorageApi,
+  v1Only: Ranges,
+): Promise<string | undefined> {
+  // Such writes are only in the Raft log, where the scans below do not find them. This must be checked before the
+  // first await, during which a new leader appends an empty entry.
+  const lagging = [...store.peers.values()].find(({ applied, raft }) => applied < raft.lastIndex)?.region;
+  const involvesV2 = from === 'V2' || to === 'V2';
+  const v1Key = involvesV2 ? await firstKey(engine, v1Only) : undefined;
+  if (from === 'V2' && v1Key !== undefined) {
+    const txnKey = to === 'V1ttl' ? await firstKey(engine, v1Only, [CF.write]) : undefined;
+    return txnKey && `found a transactional key, which cannot be read with \`storage.enable-ttl\`: ${txnKey}`;
+  }
+  if (lagging !== undefined) {
+    return `region ${lagging.id} has writes to apply: start the store with its previous settings, and stop it cleanly`;
+  }
+  if (!involvesV2) {
+    const key = await firstKey(engine, ALL);
+    return key && `found data key: ${key}`;
+  }
+  const hasBoth = v1Key !== undefined && (await firstKey(engine, V2_KEYS)) !== undefined;
+  const foreign = await firstKey(engine, hasBoth ? NEITHER_TIDB_NOR_V2 : NOT_TIDB);
+  if (foreign !== undefined) return `found data key that is not written by TiDB: ${foreign}`;
+  if (v1Key === undefined || hasBoth) return undefined;
+  return `found a table or key that API V2 would hide: ${v1Key}; keep API V1, or copy the data to a new directory`;
 }
 
 function refusal(from: StorageApi, to: StorageApi, why: string): StoreError {
@@ -60,21 +112,17 @@ function refusal(from: StorageApi, to: StorageApi, why: string): StoreError {
   );
 }
 
-/** What the first row in these ranges is; undefined when there is none. */
-async function firstRow(
-  engine: KvEngine,
-  ranges: readonly (readonly [Uint8Array, Uint8Array])[],
-): Promise<string | undefined> {
+/** Describes the first key in these ranges, or returns undefined if they are empty. */
+async function firstKey(engine: KvEngine, ranges: Ranges, families = DATA_FAMILIES): Promise<string | undefined> {
   using snapshot = engine.snapshot();
-  for (const cf of DATA_FAMILIES) {
+  for (const cf of families) {
     for (const [lower, upper] of ranges) {
       const key = await runRead(engine, snapshot, () => {
         using cursor = snapshot.iterator(cf, { lower, upper });
         cursor.seekToFirst();
         return cursor.valid ? cursor.key().slice(1) : undefined;
       });
-      const kind = ranges === ALL ? '' : ' that is not written by TiDB';
-      if (key !== undefined) return `found data key${kind}: ${toHex(key)} (family ${CF_NAMES[cf]})`;
+      if (key !== undefined) return `${toHex(key)} (family ${CF_NAMES[cf]})`;
     }
   }
   return undefined;
