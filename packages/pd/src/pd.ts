@@ -21,6 +21,7 @@ import { Forwarding } from './members/forwarding.ts';
 import { Group } from './members/group.ts';
 import { MemberChannels } from './members/member-channels.ts';
 import { RegionSync } from './members/region-sync.ts';
+import { duplicateError } from './members/rejections.ts';
 import { openReplica } from './members/replica.ts';
 import { Metrics } from './metrics.ts';
 import type { PdObserver } from './observer.ts';
@@ -46,6 +47,11 @@ export interface PdOptions {
   /** Gives up waiting for other members. */
   readonly signal?: AbortSignal | undefined;
   readonly observer?: PdObserver | undefined;
+  /**
+   * PD runs inside an embedded database. It keeps no member marks, because it has no other members and no operator
+   * who could restart it with `--force-new-cluster`.
+   */
+  readonly isEmbedded?: boolean | undefined;
 }
 
 /** Calls that are being answered get this long at the end. */
@@ -87,7 +93,15 @@ interface StartOptions extends PdOptions {
   readonly undo: (() => Promise<void>)[];
 }
 
-async function start({ env, config, directory, undo, signal, observer }: StartOptions): Promise<Pd> {
+async function start({
+  env,
+  config,
+  directory,
+  undo,
+  signal,
+  observer,
+  isEmbedded = false,
+}: StartOptions): Promise<Pd> {
   const log = env.log.child({ component: 'pd' });
   for (const key of inertKeys(config)) log.warn?.('config key has no effect yet', { key });
   const metrics = new Metrics();
@@ -97,8 +111,17 @@ async function start({ env, config, directory, undo, signal, observer }: StartOp
   const channels = new MemberChannels(env, trust);
   undo.push(async () => channels.close());
   const replica = await openReplica({
-    ...{ env, config, directory, ...trust },
-    ...{ log, channels, metrics, lifetime, undo, signal },
+    ...trust,
+    env,
+    config,
+    directory,
+    log,
+    channels,
+    metrics,
+    lifetime,
+    undo,
+    signal,
+    isEmbedded,
   });
   const { durable } = replica;
   users?.learn(durable.state.kv);
@@ -137,17 +160,22 @@ async function start({ env, config, directory, undo, signal, observer }: StartOp
   undo.push(() => handOver(env, durable, leadership));
   let isKnown = false;
   const introduce = (): void => {
+    // Without a leader, the list of members may be out of date.
+    const rival = group.leader === undefined ? undefined : group.rivalOf(group.self);
+    if (rival !== undefined) replica.reject(duplicateError(group.self, rival));
     const { introduction } = group;
     isKnown = introduction === undefined && group.leader !== undefined;
     if (introduction !== undefined) durable.forward(introduction);
   };
   lifetime.every(() => (isKnown ? KNOWN_MS : INTRODUCTION_MS), introduce);
-  await orAborted(
-    leadership.until(() => leadership.failure !== undefined || isServed(group, leadership)),
-    signal,
-  );
+  const served = leadership.until(() => leadership.failure !== undefined || isServed(group, leadership));
+  const rejection = await orAborted(Promise.race([replica.rejected, served]), signal);
+  if (rejection instanceof Error) throw rejection;
+  const rival = group.rivalOf(group.self);
+  if (rival !== undefined) throw duplicateError(group.self, rival);
   if (leadership.failure !== undefined) throw leadership.failure;
   leadership.onFailure = (error) => lifetime.stop(error);
+  void replica.rejected.then((error) => lifetime.stop(error));
 
   const clusterId = must(readClusterId(durable.state.kv), 'a cluster with a leader has an id');
   const rpc = new Rpc({ server: port.server, clock: env.clock, log, clusterId, observer: metrics });

@@ -95,6 +95,7 @@ export function checkPdConfig(config: PdConfig): PdConfig {
   if (members.length > 1 && !members.some(({ name }) => name === config.name)) {
     throw new ConfigError(`initial-cluster must name this member, ${config.name}`);
   }
+  checkInitialUrls(config, members);
   if (config.join !== '' && members.length > 1) throw new ConfigError('join and initial-cluster exclude each other');
   for (const url of splitUrls(config.join)) checkUrl('join', /^https?:/.test(url) ? url : `http://${url}`);
   const security = ['security.cacert-path', 'security.cert-path', 'security.key-path'] as const;
@@ -154,6 +155,38 @@ export function initialMembers(config: PdConfig): { readonly name: string; reado
     byName.set(name, [...(byName.get(name) ?? []), url]);
   }
   return [...byName].map(([name, peerUrls]) => ({ name, peerUrls }));
+}
+
+/** Whether the lists have a URL in common, ignoring case, a trailing slash and the spelling of the loopback address. */
+export function sharesUrl(some: readonly string[], others: readonly string[]): boolean {
+  const addressOf = (url: string): string =>
+    URL.canParse(url) ? new URL(url).host.replace(/^localhost\b(?![.-])/, '127.0.0.1') : url;
+  return some.some((url) => others.some((other) => addressOf(url) === addressOf(other)));
+}
+
+/** Each URL of `initial-cluster` belongs to one member, and this member's name and URLs belong together. */
+function checkInitialUrls(config: PdConfig, members: ReturnType<typeof initialMembers>): void {
+  const advertised = splitUrls(config['advertise-peer-urls'] || config['peer-urls']);
+  for (const [i, { name, peerUrls }] of members.entries()) {
+    const twin = members.slice(i + 1).find((other) => sharesUrl(other.peerUrls, peerUrls));
+    if (twin !== undefined) {
+      throw new ConfigError(
+        `initial-cluster gives ${name} and ${twin.name} the same URL (${peerUrls.join(', ')}): each member needs its own`,
+      );
+    }
+    if (name === config.name && peerUrls.length > 1 && !peerUrls.every((url) => sharesUrl([url], advertised))) {
+      throw new ConfigError(
+        `initial-cluster lists the name ${name} for ${peerUrls.join(' and ')}, but this member advertises only ` +
+          `${advertised.join(', ')}: give each member its own name, or list all its URLs in advertise-peer-urls`,
+      );
+    }
+    if (name !== config.name && members.length > 1 && sharesUrl(peerUrls, advertised)) {
+      throw new ConfigError(
+        `initial-cluster assigns this member's peer URL (${advertised.join(', ')}) to ${name}, but its name is ` +
+          `${config.name}: correct name or advertise-peer-urls`,
+      );
+    }
+  }
 }
 
 export function checkUrl(path: string, text: string): URL {

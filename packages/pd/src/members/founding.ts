@@ -2,20 +2,24 @@
  * How a member comes to its place, when its directory is new: it founds a cluster alone or with others (`initial-cluster`), or
  * joins one that is there (`join`, or `initial-cluster-state = "existing"` after somebody added it by the etcd API).
  */
-import { type Logger, TesseraError } from '@tessera/base';
+import type { Logger } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
-import type * as pdpb from '@tessera/proto/pdpb';
+import * as pdpb from '@tessera/proto/pdpb';
 import { Peer } from '@tessera/proto/pdpeer';
-import { memberIdOf } from '../cluster/identity.ts';
-import { initialMembers, splitUrls } from '../config/config.ts';
+import { memberIdOf, readClusterId } from '../cluster/identity.ts';
+import { initialMembers, sharesUrl, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { Founding } from '../state/log-start.ts';
+import type { ReplicatedLog } from '../state/replicated-log.ts';
 import type { MemberChannels } from './member-channels.ts';
+import { JoinError, type MemberIdentity, ownClusterError } from './rejections.ts';
 
 const CALL_TIMEOUT_MS = 3000;
 const RETRY_MS = 500;
+/** A restart is not delayed for longer by a `--join` URL that is unreachable. */
+const CHECK_TIMEOUT_MS = 1000;
 
 export interface JoinOptions {
   readonly config: PdConfig;
@@ -42,11 +46,42 @@ export function foundingOf(options: JoinOptions, self: pdpb.MemberInit): Foundin
   return { memberId, members: members.length > 1 ? members : [{ ...self, memberId }], forceNewCluster };
 }
 
-class JoinError extends TesseraError {
-  override name = 'JoinError';
-  constructor(message: string) {
-    super('PD:join:ErrJoin', message);
-  }
+/**
+ * Rejects if `--join` or `--initial-cluster` asks for other members while the data directory holds a cluster that has
+ * never had any. Such a member would keep serving a cluster of its own.
+ */
+export function checkClusterOptions(config: PdConfig, durable: ReplicatedLog, identity: MemberIdentity): void {
+  if (config['force-new-cluster'] || !durable.isOnlyVoter) return;
+  if (!durable.state.members.hasOnlyEverHad(durable.memberId)) return;
+  if (config.join !== '') throw ownClusterError(identity, '--join');
+  if (initialMembers(config).length > 1) throw ownClusterError(identity, '--initial-cluster');
+}
+
+/**
+ * A member that has joined keeps `--join` in its configuration, so the option is compared with the cluster in the data
+ * directory. The only member of a cluster is rejected on a mismatch. A member of a larger cluster only logs it, because
+ * the mistake may be on the other side and its own cluster may need its vote.
+ */
+export async function checkJoinedCluster(
+  options: JoinOptions,
+  durable: ReplicatedLog,
+  identity: MemberIdentity,
+): Promise<void> {
+  const { config, channels, log } = options;
+  if (config.join === '' || config['force-new-cluster']) return;
+  const checks = endpointsOf(options).map(async (url) => {
+    const call = channels.to(url).unary(pdpb.PD.GetMembers, {}, { timeoutMs: CHECK_TIMEOUT_MS });
+    const theirs = (await call.catch(() => undefined))?.header?.clusterId ?? 0n;
+    const ours = readClusterId(durable.state.kv) ?? 0n;
+    if (theirs === 0n || ours === 0n || theirs === ours) return;
+    if (durable.isOnlyVoter) throw ownClusterError(identity, '--join');
+    log.warn?.('--join names another cluster than the data directory holds, and is ignored', {
+      url,
+      joinClusterId: `${theirs}`,
+      clusterId: `${ours}`,
+    });
+  });
+  await Promise.all(checks);
 }
 
 /** The id under which the cluster takes this member. Asks until somebody answers; rejects with {@link JoinError}. */
@@ -64,7 +99,7 @@ async function join(options: JoinOptions): Promise<bigint> {
         reasons.push(`${url}: ${error.message}`);
       }
     }
-    log.info?.('the cluster to join does not answer yet', { reasons: reasons.join('; ') });
+    log.info?.('the cluster to join is not reachable yet', { reasons: reasons.join('; ') });
     await sleep(clock, RETRY_MS, signal);
   }
 }
@@ -80,15 +115,21 @@ function endpointsOf({ config, peerUrls }: JoinOptions): string[] {
 async function takePlace({ config, channels, peerUrls }: JoinOptions, url: string): Promise<bigint> {
   const call = { timeoutMs: CALL_TIMEOUT_MS };
   const { members } = await channels.to(url).unary(etcd.Cluster.MemberList, { linearizable: true }, call);
-  const known = members.find((member) => member.peerURLs.some((peerUrl) => peerUrls.includes(peerUrl)));
-  if (known !== undefined && known.name === '') return known.id;
-  const namesake = known ?? members.find(({ name }) => name === config.name);
+  const known = members.find((member) => sharesUrl(member.peerURLs, peerUrls));
+  const clientUrls = splitUrls(config['advertise-client-urls']);
+  const named = members.filter(({ name }) => name !== '');
+  const namesake =
+    named.find((member) => member === known) ??
+    named.find((member) => member.name === config.name || sharesUrl(member.clientURLs, clientUrls));
   if (namesake !== undefined) {
     throw new JoinError(
-      `the cluster has a member ${namesake.name} at ${namesake.peerURLs.join(', ')} already: start it with its data ` +
-        `directory, or remove it first (ctl member delete name ${namesake.name})`,
+      `the cluster has a member ${namesake.name} at ${namesake.peerURLs.join(', ')} already, with the same name or ` +
+        'URL. Give a new member a name and URLs of its own. If this is the same member, start it with its data ' +
+        `directory, or first run \`tessera ctl member delete id ${namesake.id}\`.`,
     );
   }
+  // An earlier attempt added this member, but it has never started.
+  if (known !== undefined) return known.id;
   const added = await channels.to(url).unary(etcd.Cluster.MemberAdd, { peerURLs: peerUrls }, call);
   return added.member?.id ?? 0n;
 }
@@ -96,7 +137,7 @@ async function takePlace({ config, channels, peerUrls }: JoinOptions, url: strin
 /** By the peer URL of a member, after this one was added by the etcd API. */
 async function findPlace({ channels, peerUrls }: JoinOptions, url: string): Promise<bigint> {
   const { members } = await channels.to(url).unary(Peer.Members, {}, { timeoutMs: CALL_TIMEOUT_MS });
-  const own = members.find(({ member }) => member?.peerUrls.some((peerUrl) => peerUrls.includes(peerUrl)));
+  const own = members.find(({ member }) => sharesUrl(member?.peerUrls ?? [], peerUrls));
   if (own?.member?.memberId !== undefined) return own.member.memberId;
   throw new JoinError(`no member at ${peerUrls.join(', ')} was added to the cluster: use --join to add it`);
 }

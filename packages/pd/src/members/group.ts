@@ -1,5 +1,6 @@
 /** The members of this placement driver as one of them sees them: who they are, who leads, and who answers. */
 import * as pdpb from '@tessera/proto/pdpb';
+import { sharesUrl } from '../config/config.ts';
 import type { Command } from '../state/commands.ts';
 import { raftIdOf } from '../state/members.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
@@ -46,10 +47,26 @@ export class Group {
     return raft.isLeader ? (raft.peer(raftIdOf(memberId))?.recentActive ?? false) : memberId === leaderId;
   }
 
+  /**
+   * The member whose name or peer URL `member` must not take. If two learners claim the same name, the one with the
+   * lower id keeps it.
+   */
+  rivalOf(member: pdpb.Member): pdpb.Member | undefined {
+    const known = this.log.state.members.get(member.memberId)?.member;
+    return this.members.find((other) => {
+      if (other.memberId === member.memberId) return false;
+      if (other.name === member.name && known?.name !== member.name) return true;
+      if (sharesUrl(other.peerUrls, member.peerUrls) && !sharesUrl(other.peerUrls, known?.peerUrls ?? [])) return true;
+      if (other.name !== member.name || !this.isLearner(member.memberId)) return false;
+      return !this.isLearner(other.memberId) || other.memberId < member.memberId;
+    });
+  }
+
   /** Tells the others who this member is and where it is reached, if they do not know. */
   get introduction(): Command | undefined {
     const record = this.log.state.members.get(this.#self.memberId);
     if (record === undefined || sameMember(record.member, this.self)) return undefined;
+    if (this.rivalOf(this.self) !== undefined) return undefined;
     return { kind: 'put-member', record: { ...record, member: this.self } };
   }
 }

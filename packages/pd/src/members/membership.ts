@@ -8,6 +8,7 @@ import { type Clock, type Random, sleep } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
 import { MemberRecord } from '@tessera/proto/pdpeer';
 import { ConfChangeSingle, ConfChangeType, ConfChangeV2 } from '@tessera/raft';
+import { sharesUrl } from '../config/config.ts';
 import type { Command } from '../state/commands.ts';
 import { raftIdOf } from '../state/members.ts';
 import { REFUSALS, type Refusal } from '../state/refusal.ts';
@@ -52,13 +53,14 @@ export class Membership {
   async add(peerUrls: readonly string[], staysLearner: boolean): Promise<pdpb.Member | Refusal> {
     const { group, random } = this.#member;
     if (group.peerUrl === undefined) return REFUSALS.noPeerUrl;
-    if (group.members.some((other) => other.peerUrls.some((url) => peerUrls.includes(url)))) {
-      return REFUSALS.peerUrlExists;
-    }
+    const isTaken = (): boolean => group.members.some((other) => sharesUrl(other.peerUrls, peerUrls));
+    if (isTaken()) return REFUSALS.peerUrlExists;
     const bytes = Buffer.from(random.fill(new Uint8Array(8)));
     const memberId = bytes.readBigUInt64BE() | 1n;
     const record = { member: { memberId, peerUrls }, staysLearner };
-    const refused = await this.#change(ConfChangeType.AddLearnerNode, memberId, MemberRecord.encode(record));
+    const refused = await this.#change(ConfChangeType.AddLearnerNode, memberId, MemberRecord.encode(record), () =>
+      isTaken() ? REFUSALS.peerUrlExists : undefined,
+    );
     return refused ?? pdpb.Member.decode(pdpb.Member.encode(record.member));
   }
 
@@ -97,6 +99,8 @@ export class Membership {
     const { log } = this.#member.group;
     const record = log.state.members.get(memberId);
     if (record === undefined) return REFUSALS.memberNotFound;
+    const others = this.#member.group.members.filter((other) => other.memberId !== memberId);
+    if (others.some((other) => sharesUrl(other.peerUrls, changes.peerUrls ?? []))) return REFUSALS.peerUrlExists;
     const command: Command = { kind: 'put-member', record: { ...record, member: { ...record.member, ...changes } } };
     const result = await log.submit(command);
     return result.kind === 'refused' ? result : undefined;
@@ -117,10 +121,18 @@ export class Membership {
     return undefined;
   }
 
-  async #change(changeType: ConfChangeType, memberId: bigint, context?: Uint8Array): Promise<Refusal | undefined> {
+  /** `recheck` runs before each attempt, because the change that this one waits for may make it invalid. */
+  async #change(
+    changeType: ConfChangeType,
+    memberId: bigint,
+    context?: Uint8Array,
+    recheck?: () => Refusal | undefined,
+  ): Promise<Refusal | undefined> {
     const { clock, closing, group } = this.#member;
     const until = clock.monotonicMs() + CHANGE_TIMEOUT_MS;
     while (!closing.aborted && clock.monotonicMs() < until) {
+      const refused = recheck?.();
+      if (refused !== undefined) return refused;
       const change = new ConfChangeV2();
       const single = new ConfChangeSingle();
       single.changeType = changeType;
@@ -154,6 +166,7 @@ export class Membership {
     const { group } = this.#member;
     for (const { member, staysLearner } of group.log.state.members.all()) {
       if (member === undefined || staysLearner || !group.isLearner(member.memberId)) continue;
+      if (group.rivalOf(member) !== undefined) continue;
       if (member.name !== '' && group.log.raft.caughtUp(raftIdOf(member.memberId))) void this.promote(member.memberId);
     }
   }

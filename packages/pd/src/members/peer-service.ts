@@ -1,4 +1,4 @@
-/** What other members ask of this one on its peer URL: to take raft's messages and snapshots, and who the members are. */
+/** The service on the peer URL: it receives raft messages and snapshots, and reports the members and their progress. */
 import { type GrpcServer, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { MembersResponse, Peer, RaftMessages, SnapshotChunk, SnapshotDone } from '@tessera/proto/pdpeer';
 import { Message as RaftMessage } from '@tessera/raft';
@@ -6,25 +6,40 @@ import { readClusterId } from '../cluster/identity.ts';
 import { raftIdOf } from '../state/members.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
 import { type PeerTransport, REMOVED_STATUS } from './peer-transport.ts';
+import type { RestartGuard } from './restart-guard.ts';
 
 /** A snapshot beyond the quota of keys, their history and the regions of a large cluster. */
 const SNAPSHOT_BYTES_MAX = 4 * 2 ** 30;
 
-export function registerPeerService(server: GrpcServer, log: ReplicatedLog, transport: PeerTransport): void {
+export function registerPeerService(
+  server: GrpcServer,
+  log: ReplicatedLog,
+  transport: PeerTransport,
+  guard: RestartGuard,
+): void {
   server.stream(Peer.Raft, (call) => ({
     message: (bytes) => {
       const received = RaftMessages.decode(bytes);
-      if (!refuses(log, call, received.clusterId, received.messages[0]?.from ?? 0)) transport.take(call, received);
+      const [first] = received.messages;
+      if (!refuses(log, call, received.clusterId, first?.from ?? 0)) transport.take(call, received);
+      else if (first !== undefined) guard.addressedByOtherCluster(first);
     },
     halfClosed: () => call.finish(),
   }));
-  server.stream(Peer.Snapshot, (call) => new SnapshotReceiver(log, call));
+  server.stream(Peer.Snapshot, (call) => new SnapshotReceiver(log, guard, call));
   server.unary(Peer.Members, (call) => {
+    const { raft } = log;
+    const isVoter = log.confState.voters.includes(raft.id);
     call.reply(MembersResponse, {
       clusterId: readClusterId(log.state.kv) ?? 0n,
       leaderMemberId: log.leaderId ?? 0n,
       members: log.state.members.all(),
       removedMemberId: log.state.members.removed(),
+      marks: guard.marks,
+      node: raft.id,
+      term: raft.term,
+      lastIndex: isVoter ? raft.lastIndex : 0,
+      lastTerm: isVoter ? (raft.termAt(raft.lastIndex) ?? 0) : 0,
     });
   });
 }
@@ -42,12 +57,14 @@ function refuses(log: ReplicatedLog, call: ServerCall, clusterId: bigint, from: 
 
 class SnapshotReceiver implements StreamReceiver {
   readonly #log: ReplicatedLog;
+  readonly #guard: RestartGuard;
   readonly #call: ServerCall;
   #chunks: Uint8Array[] = [];
   #sizeBytes = 0;
 
-  constructor(log: ReplicatedLog, call: ServerCall) {
+  constructor(log: ReplicatedLog, guard: RestartGuard, call: ServerCall) {
     this.#log = log;
+    this.#guard = guard;
     this.#call = call;
   }
 
@@ -60,7 +77,7 @@ class SnapshotReceiver implements StreamReceiver {
   }
 
   halfClosed(): void {
-    this.#log.receive(RaftMessage.decode(Buffer.concat(this.#chunks)));
+    this.#guard.receive(RaftMessage.decode(Buffer.concat(this.#chunks)));
     this.#chunks = [];
     this.#call.reply(SnapshotDone, {});
   }

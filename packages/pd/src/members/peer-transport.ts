@@ -12,6 +12,7 @@ import { Peer, RaftMessages, type RaftMessagesInit } from '@tessera/proto/pdpeer
 import { type Message, MessageType, Message as RaftMessage } from '@tessera/raft';
 import type { Transport } from '../state/raft-settings.ts';
 import type { MemberChannels } from './member-channels.ts';
+import type { Mark } from './member-marks.ts';
 
 export interface PeerTransportOptions {
   readonly channels: MemberChannels;
@@ -25,6 +26,10 @@ export interface PeerTransportOptions {
   readonly clusterId: () => bigint;
   /** A message of another member; its bytes belong to whoever takes it. */
   readonly receive: (message: Message) => void;
+  /** Returns the marks to attach to outgoing messages. */
+  readonly marks: () => readonly Mark[];
+  /** Called with the marks of incoming messages, before `receive`. */
+  readonly onMarks: (marks: readonly Mark[]) => void;
   readonly onUnreachable: (raftId: number) => void;
   readonly onSnapshotSent: (raftId: number, delivered: boolean) => void;
   /** Others say that this member was removed. */
@@ -75,23 +80,31 @@ export class PeerTransport implements Transport {
     return this.#heardOf.get(to) ?? this.#options.urlOf(to);
   }
 
+  /** The peer URLs of the given members and of all members that have sent messages, except that of `self`. */
+  urlsOf(raftIds: readonly number[], self: number): string[] {
+    const others = [...raftIds, ...this.#heardOf.keys()].filter((raftId) => raftId !== self);
+    return [...new Set(others.map((raftId) => this.#urlOf(raftId)))].filter((url) => url !== undefined);
+  }
+
   /** Where a member is reached. */
   heard(from: number, url: string): void {
     if (this.#heardOf.get(from) !== url && URL.canParse(url)) this.#heardOf.set(from, url);
   }
 
   /** Messages of a member over its stream. */
-  take(call: ServerCall, { messages, senderUrl }: RaftMessages): void {
+  take(call: ServerCall, received: RaftMessages): void {
+    const { messages, senderUrl } = received;
     const from = messages[0]?.from ?? 0;
     const heardMs = this.#options.clock.monotonicMs();
     const caller = this.#callers.get(from);
     if (caller?.call === call) caller.heardMs = heardMs;
     else this.#callers.set(from, { call, heardMs });
     this.heard(from, senderUrl);
-    this.#receive(messages);
+    this.#receive(received);
   }
 
-  #receive(messages: readonly Message[]): void {
+  #receive({ messages, marks }: RaftMessages): void {
+    this.#options.onMarks(marks);
     for (const message of messages) {
       // Entries stay in memory for long; views would keep all that was received with them.
       for (const entry of message.entries) entry.data = entry.data.slice();
@@ -101,22 +114,23 @@ export class PeerTransport implements Transport {
 
   #sendTo(to: number, messages: readonly Message[], nowMs: number): void {
     const { clusterId, ownUrl } = this.#options;
+    const marks = this.#options.marks();
     const caller = this.#callers.get(to);
     if (caller?.call.closed === false && caller.call.writable && nowMs - caller.heardMs < ANSWER_MS) {
-      caller.call.send(RaftMessages, { clusterId: clusterId(), messages });
+      caller.call.send(RaftMessages, { clusterId: clusterId(), messages, marks });
       return;
     }
     const own = this.#streams.get(to) ?? this.#open(to);
     if (own === undefined || own.stream.bufferedBytes > BUFFER_BYTES_MAX) return;
     own.usedMs = nowMs;
-    own.stream.send({ clusterId: clusterId(), messages, senderUrl: ownUrl });
+    own.stream.send({ clusterId: clusterId(), messages, marks, senderUrl: ownUrl });
   }
 
   #open(to: number): OwnStream | undefined {
     const url = this.#urlOf(to);
     if (url === undefined || this.#closed) return undefined;
     const stream = this.#options.channels.to(url).stream(Peer.Raft, {
-      message: ({ messages }) => this.#receive(messages),
+      message: (received) => this.#receive(received),
       end: (error) => {
         if (this.#streams.get(to)?.stream === stream) this.#ended(to, error);
       },
@@ -162,11 +176,11 @@ export class PeerTransport implements Transport {
         });
         push();
       });
-      log.info?.('a member got the state', { to: message.to, sizeBytes: bytes.length });
+      log.info?.('sent a snapshot to a PD member', { to: message.to, sizeBytes: bytes.length });
       onSnapshotSent(message.to, true);
     } catch (error) {
       if (this.#closed) return;
-      log.warn?.('a member did not take the state', { to: message.to, error: describeError(error) });
+      log.warn?.('failed to send a snapshot to a PD member', { to: message.to, error: describeError(error) });
       onSnapshotSent(message.to, false);
     }
   }

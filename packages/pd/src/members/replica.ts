@@ -1,5 +1,5 @@
 /** This member's copy of the log, with the port at which the others reach it. */
-import { type Logger, TesseraError } from '@tessera/base';
+import { type Logger, must } from '@tessera/base';
 import { type Env, SpacePlaceholder } from '@tessera/env';
 import type * as pdpb from '@tessera/proto/pdpb';
 import { Peer } from '@tessera/proto/pdpeer';
@@ -8,16 +8,20 @@ import { initialMembers, splitUrls } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { Lifetime } from '../lifetime.ts';
 import type { Metrics } from '../metrics.ts';
-import { raftIdOf } from '../state/members.ts';
+import type { LogStart } from '../state/log-start.ts';
+import { idOf, raftIdOf } from '../state/members.ts';
 import { ReplicatedLog } from '../state/replicated-log.ts';
 import type { TlsFiles } from '../tls.ts';
 import type { Users } from '../users/users.ts';
 import { PD_GIT_HASH, PD_VERSION } from '../version.ts';
-import { foundingOf } from './founding.ts';
+import { checkClusterOptions, checkJoinedCluster, foundingOf } from './founding.ts';
 import type { MemberChannels } from './member-channels.ts';
+import { MemberMarks } from './member-marks.ts';
 import { openPeerPort } from './peer-port.ts';
 import { registerPeerService } from './peer-service.ts';
 import { PeerTransport } from './peer-transport.ts';
+import { dataLossError, type MemberIdentity, removedError } from './rejections.ts';
+import { RestartGuard } from './restart-guard.ts';
 
 export interface ReplicaOptions {
   readonly env: Env;
@@ -31,6 +35,7 @@ export interface ReplicaOptions {
   readonly lifetime: Lifetime;
   readonly undo: (() => Promise<void>)[];
   readonly signal: AbortSignal | undefined;
+  readonly isEmbedded: boolean;
 }
 
 export interface Replica {
@@ -39,6 +44,9 @@ export interface Replica {
   readonly self: pdpb.MemberInit;
   /** Undefined: nobody can reach this member. */
   readonly peerUrl: string | undefined;
+  /** Resolves with the reason if this member must exit: it has lost data, was removed, or duplicates another member. */
+  readonly rejected: Promise<Error>;
+  reject(error: Error): void;
 }
 
 /** How often a member without a leader asks whether it still is one. */
@@ -52,10 +60,11 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   const advertised = splitUrls(config['advertise-peer-urls']);
   const peerUrls = advertised.length > 0 ? advertised : [port.url ?? config['peer-urls']];
   const about = { name: config.name, peerUrls, binaryVersion: PD_VERSION, gitHash: PD_GIT_HASH };
-  const onRemoved = (): void => {
-    void lifetime.stop(new TesseraError('PD:member:ErrRemoved', 'this member was removed from its cluster'));
-  };
+  const identityOf = (memberId: bigint): MemberIdentity => ({ name: config.name, memberId, directory });
   let durable: ReplicatedLog | undefined;
+  let marks: MemberMarks | undefined;
+  let guard: RestartGuard | undefined;
+  const onRemoved = (): void => guard?.reject(removedError(identityOf(durable?.memberId ?? 0n)));
   const transport = new PeerTransport({
     channels,
     clock: env.clock,
@@ -63,7 +72,9 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     urlOf: (raftId) => durable?.state.members.byRaftId(raftId)?.member?.peerUrls[0],
     ownUrl: peerUrls[0] ?? '',
     clusterId: () => (durable === undefined ? 0n : (readClusterId(durable.state.kv) ?? 0n)),
-    receive: (message) => durable?.receive(message),
+    receive: (message) => guard?.receive(message),
+    marks: () => guard?.marks ?? [],
+    onMarks: (received) => guard?.learn(received),
     onUnreachable: (raftId) => durable?.raft.reportUnreachable(raftId),
     onSnapshotSent: (raftId, delivered) => {
       durable?.raft.reportSnapshot(raftId, delivered);
@@ -74,6 +85,8 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   undo.push(async () => transport.close());
   const { placeholder } = await SpacePlaceholder.open(env, directory);
   const { disk, tasks, clock, random } = env;
+  const joinOptions = { config, channels, clock, log, peerUrls, signal };
+  undo.push(async () => marks?.close());
   durable = await ReplicatedLog.open({
     placeholder,
     disk,
@@ -82,7 +95,10 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     random,
     log,
     directory: `${directory}/journal`,
-    founding: foundingOf({ config, channels, clock, log, peerUrls, signal }, about),
+    founding: foundingOf(joinOptions, about),
+    verify: async (start) => {
+      marks = await openMarks(options, start, identityOf(start.memberId));
+    },
     transport,
     tickMs: config['tick-interval'],
     electionMs: config['election-interval'],
@@ -91,15 +107,62 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   });
   const opened = durable;
   undo.push(() => opened.close());
+  checkClusterOptions(config, durable, identityOf(durable.memberId));
+  const joinCheck = checkJoinedCluster(joinOptions, durable, identityOf(durable.memberId));
+  if (durable.isOnlyVoter) await joinCheck;
+  else joinCheck.catch((error: Error) => guard?.reject(error));
   if (port.url === undefined && !durable.isOnlyVoter) throw port.fault;
   // Members may have moved since their addresses were stored.
   for (const { name, peerUrls: urls } of initialMembers(config)) {
     const member = durable.state.members.all().find((one) => one.member?.name === name)?.member;
     if (member !== undefined) transport.heard(raftIdOf(member.memberId), urls[0] ?? '');
   }
-  registerPeerService(port.server, durable, transport);
+  const rejection = Promise.withResolvers<Error>();
+  const restartGuard = new RestartGuard({
+    durable,
+    marks: must(marks, 'the log was verified'),
+    identity: identityOf(durable.memberId),
+    channels,
+    clock,
+    log,
+    peerUrls: () => {
+      const raftIds = opened.state.members.all().map((record) => raftIdOf(idOf(record)));
+      // A member that has no log yet knows the others only from its configuration.
+      const configured = raftIds.length > 0 ? [] : initialMembers(config).flatMap((member) => member.peerUrls);
+      return [...transport.urlsOf(raftIds, opened.raft.id), ...configured].filter((url) => !peerUrls.includes(url));
+    },
+    closing: lifetime.ending,
+    onRejected: rejection.resolve,
+  });
+  guard = restartGuard;
+  registerPeerService(port.server, durable, transport, guard);
   watchForRemoval(opened, channels, lifetime, onRemoved);
-  return { durable, self: { ...about, memberId: durable.memberId }, peerUrl: port.url };
+  return {
+    durable,
+    self: { ...about, memberId: durable.memberId },
+    peerUrl: port.url,
+    rejected: rejection.promise,
+    reject: (error) => restartGuard.reject(error),
+  };
+}
+
+/** Rejects if the member's own files prove that it has lost data. */
+async function openMarks(options: ReplicaOptions, start: LogStart, identity: MemberIdentity): Promise<MemberMarks> {
+  const { env, config, log, isEmbedded } = options;
+  const directory = isEmbedded ? undefined : options.directory;
+  const marks = await MemberMarks.load({ disk: env.disk, clock: env.clock, log, directory }, raftIdOf(start.memberId));
+  if (config['force-new-cluster']) marks.reset();
+  const lastIndex = start.storage.lastIndex();
+  const isTruncated = marks.ownIndex > lastIndex;
+  const evidence = isTruncated
+    ? `its journal ends at index ${lastIndex}, but it had reached index ${marks.ownIndex}`
+    : marks.dataLoss;
+  if (evidence === undefined) {
+    await marks.begin();
+    return marks;
+  }
+  const isAlone = isTruncated && marks.all().length === 1 && start.state.members.all().length === 1;
+  throw dataLossError(identity, evidence, !isAlone);
 }
 
 /** Nobody tells a member that it was removed when it did not hear so in time; it asks when it hears of no leader. */

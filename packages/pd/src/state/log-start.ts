@@ -56,8 +56,8 @@ export async function startLog(journal: Journal, recovered: Recovered, founding:
   return started({ memberId, state, snapshot, entries, hardState, isRestart: true });
 }
 
-/** So that a member which joins later needs a snapshot, and learns the members from it. */
-const FIRST_INDEX = 1;
+/** A new log starts after this index, so a member that joins later needs a snapshot and learns the members from it. */
+export const FIRST_INDEX = 1;
 
 async function found(journal: Journal, founding: Founding): Promise<LogStart> {
   const { members, join } = founding;

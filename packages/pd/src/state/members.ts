@@ -28,6 +28,11 @@ export class Members {
     return this.all().find((record) => raftIdOf(idOf(record)) === raftId);
   }
 
+  /** Whether `memberId` founded this cluster and no other member was ever added. */
+  hasOnlyEverHad(memberId: bigint): boolean {
+    return this.#records.size === 1 && this.#removed.size === 0 && this.#records.has(memberId);
+  }
+
   isRemoved(memberId: bigint): boolean {
     return this.#removed.has(memberId);
   }

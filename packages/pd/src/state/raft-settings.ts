@@ -21,6 +21,8 @@ export interface LogOptions extends LogWriterOptions {
   readonly tickMs?: number;
   /** Silence of a leader after which its promise is over. */
   readonly electionMs?: number;
+  /** Inspects what was recovered before raft acts on it. A rejection fails the open. */
+  readonly verify?: (start: LogStart) => Promise<void>;
   /** Called once, when the journal fails. */
   readonly onFailure: (error: Error) => void;
 }

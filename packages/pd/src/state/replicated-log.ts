@@ -25,7 +25,7 @@ import { type Command, encodeCommand } from './commands.ts';
 import { HeldProposals } from './held-proposals.ts';
 import { Journal } from './journal.ts';
 import { LeaderLease } from './leader-lease.ts';
-import { type LogStart, startLog } from './log-start.ts';
+import { FIRST_INDEX, type LogStart, startLog } from './log-start.ts';
 import { headOf, type LogStorage, type SnapshotWithTail } from './log-storage.ts';
 import { LogWriter, type LogWriterOwner } from './log-writer.ts';
 import { raftIdOf } from './members.ts';
@@ -97,7 +97,15 @@ export class ReplicatedLog implements LogWriterOwner {
   static async open(options: LogOptions): Promise<ReplicatedLog> {
     const { disk, directory, log, founding } = options;
     const { journal, recovered } = await Journal.open(disk, directory, log);
-    const replicated = new ReplicatedLog(options, journal, await startLog(journal, recovered, founding));
+    let start: LogStart;
+    try {
+      start = await startLog(journal, recovered, founding);
+      await options.verify?.(start);
+    } catch (error) {
+      await journal.close();
+      throw error;
+    }
+    const replicated = new ReplicatedLog(options, journal, start);
     replicated.#observe();
     replicated.#turn();
     while (replicated.isOnlyVoter && replicated.leadingTerm === undefined) {
@@ -112,6 +120,11 @@ export class ReplicatedLog implements LogWriterOwner {
 
   get appliedIndex(): number {
     return this.#appliedIndex;
+  }
+
+  /** Whether the log has nothing but its initial snapshot, as in a new data directory. */
+  get isBlank(): boolean {
+    return this.raft.lastIndex <= FIRST_INDEX;
   }
 
   get term(): number {
@@ -196,8 +209,12 @@ export class ReplicatedLog implements LogWriterOwner {
     return true;
   }
 
-  /** Sends a command that may come twice to the leader. Nobody hears whether it got there. */
+  /**
+   * Sends an idempotent command to the leader, without acknowledgement. Nothing is sent before this member has applied
+   * an entry: its introduction proves to later starts that its journal was not empty.
+   */
   forward(command: Command): void {
+    if (this.#appliedIndex <= FIRST_INDEX) return;
     this.raft.propose(encodeCommand(command));
     this.wake();
   }

@@ -104,10 +104,106 @@ export class PutMember {
   }
 }
 
+export interface MemberMarkInit {
+  readonly node?: number | undefined;
+  readonly start?: number | undefined;
+  readonly index?: number | undefined;
+}
+
+export class MemberMark {
+  static readonly typeName = 'pdpeer.MemberMark';
+  declare node: number;
+  declare start: number;
+  declare index: number;
+
+  constructor() {
+    this.node = 0;
+    this.start = 0;
+    this.index = 0;
+  }
+
+  static merge(m: MemberMark, r: Reader): MemberMark {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.node = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.start = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.index = r.uint64(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: MemberMarkInit, w: Writer): void {
+    { const v = m.node; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
+    { const v = m.start; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+    { const v = m.index; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+  }
+
+  static read(r: Reader): MemberMark {
+    return MemberMark.merge(new MemberMark(), r);
+  }
+
+  static decode(bytes: Uint8Array): MemberMark {
+    return MemberMark.merge(new MemberMark(), new Reader(bytes));
+  }
+
+  static encode(m: MemberMarkInit): Uint8Array {
+    return encodeWith(MemberMark.write, m);
+  }
+}
+
+export interface StoredMarksInit {
+  readonly marks?: readonly MemberMarkInit[] | undefined;
+  readonly dataLoss?: string | undefined;
+}
+
+export class StoredMarks {
+  static readonly typeName = 'pdpeer.StoredMarks';
+  declare marks: readonly MemberMark[];
+  declare dataLoss: string;
+
+  constructor() {
+    this.marks = EMPTY_LIST;
+    this.dataLoss = '';
+  }
+
+  static merge(m: StoredMarks, r: Reader): StoredMarks {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.marks === EMPTY_LIST) m.marks = []; (m.marks as MemberMark[]).push(MemberMark.merge(new MemberMark(), r)); r.leave(outer); continue; }
+        case 2: { if (tag !== 18) break; m.dataLoss = r.string(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: StoredMarksInit, w: Writer): void {
+    { const v = m.marks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); MemberMark.write(v[i] as MemberMarkInit, w); w.end(at); } } }
+    { const v = m.dataLoss; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static read(r: Reader): StoredMarks {
+    return StoredMarks.merge(new StoredMarks(), r);
+  }
+
+  static decode(bytes: Uint8Array): StoredMarks {
+    return StoredMarks.merge(new StoredMarks(), new Reader(bytes));
+  }
+
+  static encode(m: StoredMarksInit): Uint8Array {
+    return encodeWith(StoredMarks.write, m);
+  }
+}
+
 export interface RaftMessagesInit {
   readonly clusterId?: bigint | undefined;
   readonly messages?: readonly eraftpb.MessageInit[] | undefined;
   readonly senderUrl?: string | undefined;
+  readonly marks?: readonly MemberMarkInit[] | undefined;
 }
 
 export class RaftMessages {
@@ -115,11 +211,13 @@ export class RaftMessages {
   declare clusterId: bigint;
   declare messages: readonly eraftpb.Message[];
   declare senderUrl: string;
+  declare marks: readonly MemberMark[];
 
   constructor() {
     this.clusterId = 0n;
     this.messages = EMPTY_LIST;
     this.senderUrl = '';
+    this.marks = EMPTY_LIST;
   }
 
   static merge(m: RaftMessages, r: Reader): RaftMessages {
@@ -129,6 +227,7 @@ export class RaftMessages {
         case 1: { if (tag !== 8) break; m.clusterId = r.uint64Big(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.messages === EMPTY_LIST) m.messages = []; (m.messages as eraftpb.Message[]).push(eraftpb.Message.merge(new eraftpb.Message(), r)); r.leave(outer); continue; }
         case 3: { if (tag !== 26) break; m.senderUrl = r.string(); continue; }
+        case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.marks === EMPTY_LIST) m.marks = []; (m.marks as MemberMark[]).push(MemberMark.merge(new MemberMark(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
     }
@@ -139,6 +238,7 @@ export class RaftMessages {
     { const v = m.clusterId; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
     { const v = m.messages; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(18); const at = w.begin(); eraftpb.Message.write(v[i] as eraftpb.MessageInit, w); w.end(at); } } }
     { const v = m.senderUrl; if (v !== undefined && v !== '') { w.tag(26); w.string(v); } }
+    { const v = m.marks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); MemberMark.write(v[i] as MemberMarkInit, w); w.end(at); } } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -277,6 +377,11 @@ export interface MembersResponseInit {
   readonly leaderMemberId?: bigint | undefined;
   readonly members?: readonly MemberRecordInit[] | undefined;
   readonly removedMemberId?: readonly bigint[] | undefined;
+  readonly marks?: readonly MemberMarkInit[] | undefined;
+  readonly node?: number | undefined;
+  readonly term?: number | undefined;
+  readonly lastIndex?: number | undefined;
+  readonly lastTerm?: number | undefined;
 }
 
 export class MembersResponse {
@@ -285,12 +390,22 @@ export class MembersResponse {
   declare leaderMemberId: bigint;
   declare members: readonly MemberRecord[];
   declare removedMemberId: readonly bigint[];
+  declare marks: readonly MemberMark[];
+  declare node: number;
+  declare term: number;
+  declare lastIndex: number;
+  declare lastTerm: number;
 
   constructor() {
     this.clusterId = 0n;
     this.leaderMemberId = 0n;
     this.members = EMPTY_LIST;
     this.removedMemberId = EMPTY_LIST;
+    this.marks = EMPTY_LIST;
+    this.node = 0;
+    this.term = 0;
+    this.lastIndex = 0;
+    this.lastTerm = 0;
   }
 
   static merge(m: MembersResponse, r: Reader): MembersResponse {
@@ -309,6 +424,11 @@ export class MembersResponse {
           r.leave(outer);
           continue;
         }
+        case 5: { if (tag !== 42) break; const outer = r.enter(); if (m.marks === EMPTY_LIST) m.marks = []; (m.marks as MemberMark[]).push(MemberMark.merge(new MemberMark(), r)); r.leave(outer); continue; }
+        case 6: { if (tag !== 48) break; m.node = r.uint64(); continue; }
+        case 7: { if (tag !== 56) break; m.term = r.uint64(); continue; }
+        case 8: { if (tag !== 64) break; m.lastIndex = r.uint64(); continue; }
+        case 9: { if (tag !== 72) break; m.lastTerm = r.uint64(); continue; }
       }
       r.skip(tag);
     }
@@ -320,6 +440,11 @@ export class MembersResponse {
     { const v = m.leaderMemberId; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
     { const v = m.members; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); const at = w.begin(); MemberRecord.write(v[i] as MemberRecordInit, w); w.end(at); } } }
     { const v = m.removedMemberId; if (v !== undefined && v.length > 0) { w.tag(34); const at = w.begin(); for (let i = 0; i < v.length; i++) w.big(v[i] as bigint); w.end(at); } }
+    { const v = m.marks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(42); const at = w.begin(); MemberMark.write(v[i] as MemberMarkInit, w); w.end(at); } } }
+    { const v = m.node; if (v !== undefined && v !== 0) { w.tag(48); w.unsigned(v); } }
+    { const v = m.term; if (v !== undefined && v !== 0) { w.tag(56); w.unsigned(v); } }
+    { const v = m.lastIndex; if (v !== undefined && v !== 0) { w.tag(64); w.unsigned(v); } }
+    { const v = m.lastTerm; if (v !== undefined && v !== 0) { w.tag(72); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
