@@ -17,6 +17,16 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations: { summary: "{{ $value }} regions lack a replica." }
+      - alert: SingleCopy
+        expr: tessera_pd_regions_at_risk{type="single-copy"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $value }} regions have a single copy: a disk failure loses data." }
+      - alert: QuorumOnOneHost
+        expr: tessera_pd_regions_at_risk{type="quorum-on-one-host"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $value }} regions have a majority of their voters on one host." }
       - alert: DiskAlmostFull
         expr: tikv_store_size_bytes{type="available"} / ignoring(type) tikv_store_size_bytes{type="capacity"} < 0.2
         for: 5m

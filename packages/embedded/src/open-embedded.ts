@@ -81,7 +81,7 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       // There is no operator who could create the keyspace.
       ...(apiVersion === 2 && keyspace !== undefined ? { 'keyspace.pre-alloc': [keyspace] } : {}),
     });
-    const pd = await createPd(env, pdConfig);
+    const pd = await createPd(env, pdConfig, { isEmbedded: true });
     parts.defer(() => pd.close());
     signal?.throwIfAborted();
     const start = (version: 1 | 2): Promise<StartedStore> =>

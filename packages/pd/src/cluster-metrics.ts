@@ -11,6 +11,7 @@ import type { Settings } from './config/settings.ts';
 import { isolationOf } from './move-metrics.ts';
 import type { RegionLabelStore } from './placement/region-labels.ts';
 import type { RuleStore } from './placement/rule-store.ts';
+import type { Coordinator } from './schedule/coordinator.ts';
 
 export interface ClusterParts {
   readonly clusterId: bigint;
@@ -22,6 +23,7 @@ export interface ClusterParts {
   readonly ids: IdAllocator;
   readonly regions: RegionCache;
   readonly regionLabels: RegionLabelStore;
+  readonly scheduling: Coordinator;
 }
 
 class HotSum {
@@ -48,6 +50,7 @@ export class ClusterMetrics {
   readonly #isolation: Gauge;
   readonly #labelRules: Gauge;
   readonly #hotSummary: Gauge;
+  readonly #atRisk: Gauge;
   readonly #events: Counter;
 
   constructor(registry: Registry) {
@@ -68,6 +71,11 @@ export class ClusterMetrics {
       'type',
     ]);
     this.#hotSummary = gauge('pd_scheduler_hot_peers_summary', 'What a store bears on average', ['type', 'store']);
+    this.#atRisk = gauge(
+      'tessera_pd_regions_at_risk',
+      'Regions with a single copy, or with a majority of voters on one host',
+      ['type'],
+    );
     this.#events = new Counter({
       name: 'pd_cluster_region_event',
       help: 'Regions of which stores had news, and those written to the disk for it',
@@ -78,7 +86,7 @@ export class ClusterMetrics {
 
   /** This member does not lead. */
   reset(): void {
-    const own = [this.#lastId, this.#isolation, this.#labelRules, this.#hotSummary, this.#events];
+    const own = [this.#lastId, this.#isolation, this.#labelRules, this.#hotSummary, this.#atRisk, this.#events];
     for (const each of [this.#metadata, this.#labels, this.#hot, this.#rules, this.#tsoGap, ...own]) each.reset();
   }
 
@@ -86,6 +94,7 @@ export class ClusterMetrics {
     const { clusterId, clock, cluster, tso, placementRules } = parts;
     this.reset();
     this.#refreshRegions(parts);
+    this.#refreshRisks(parts);
     this.#metadata.set({ type: `cluster${clusterId}` }, 0);
     for (const { meta } of cluster.stores.all()) {
       for (const { key, value } of meta.labels)
@@ -96,6 +105,18 @@ export class ClusterMetrics {
     this.#rules.set({ type: 'rule_count' }, rules.all().length);
     this.#rules.set({ type: 'group_count' }, rules.groups().length);
     if (tso.physicalMs > 0) this.#tsoGap.set({ groupLabel: '0' }, tso.physicalMs - clock.wallMs());
+  }
+
+  #refreshRisks({ scheduling, regions }: ClusterParts): void {
+    const view = scheduling.view(true);
+    let singleCopy = 0;
+    let hostQuorum = 0;
+    for (const region of regions.tree.all()) {
+      if (region.meta.peers.length === 1) singleCopy++;
+      else if (view.quorumHost(region) !== undefined) hostQuorum++;
+    }
+    this.#atRisk.set({ type: 'single-copy' }, singleCopy);
+    this.#atRisk.set({ type: 'quorum-on-one-host' }, hostQuorum);
   }
 
   #refreshRegions({ cluster, ids, regions, regionLabels, settings }: ClusterParts): void {

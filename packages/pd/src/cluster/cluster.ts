@@ -132,22 +132,14 @@ export class Cluster {
   }
 
   /**
-   * Takes a store out of service; its regions move away, then it becomes a tombstone. Refused where they would have
-   * nowhere to go; `force` is for a store that will never come back.
+   * Takes a store out of service. Its regions move away, and then it becomes a tombstone. `whyNot` returns the reason if
+   * they have nowhere to go; `force` skips that check for a store that will never come back.
    */
-  async removeStore(id: number, force: boolean): Promise<Failure | undefined> {
+  async removeStore(id: number, force: boolean, whyNot: () => string | undefined): Promise<Failure | undefined> {
     const store = this.stores.get(id);
     if (store === undefined) return unknown(`store ${id} not found`);
-    if (store.meta.state === metapb.StoreState.Up && !force && this.regions.countOn(id) > 0) {
-      const others = this.stores.all().filter((other) => other.meta.id !== id && this.stores.stateName(other) === 'Up');
-      const { maxReplicas } = this.#options.rules();
-      if (others.length < maxReplicas) {
-        return unknown(
-          `can not remove store ${id}: ${others.length} other stores are up, max-replicas is ${maxReplicas}; ` +
-            'its regions would have nowhere to go (add a store, or set a lower max-replicas)',
-        );
-      }
-    }
+    const obstacle = store.meta.state === metapb.StoreState.Up && !force ? whyNot() : undefined;
+    if (obstacle !== undefined) return unknown(`can not remove store ${id}: ${obstacle}`);
     const failure = await this.stores.takeOffline(id, force);
     if (failure === undefined) {
       this.drains.sample(this.#options.clock.monotonicMs());

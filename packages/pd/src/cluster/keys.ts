@@ -47,6 +47,11 @@ export class Keys {
     return `${this.storePrefix}${pad(id, 20)}`;
   }
 
+  /** Present for each store whose tombstone was removed, so that the store can never register again. */
+  removedStore(id: number): string {
+    return `${this.root}/raft/removed_store/${pad(id, 20)}`;
+  }
+
   get storeWeightPrefix(): string {
     return `${this.root}/schedule/store_weight/`;
   }

@@ -139,7 +139,7 @@ export class Stores {
     if (meta.id === 0) return unknown('invalid put store: id is zero');
     if (meta.address === '') return unknown('invalid put store: address is empty');
     const known = this.#stores.get(meta.id);
-    if (known?.meta.state === metapb.StoreState.Tombstone) return STORE_TOMBSTONE;
+    if (this.#isRemoved(meta.id)) return STORE_TOMBSTONE;
     if (known === undefined && this.#stores.size >= MAX_STORES) return unknown(`more than ${MAX_STORES} stores`);
     const version = parseVersion(meta.version);
     if (version === undefined) return unknown(`invalid version of store ${meta.id}: ${JSON.stringify(meta.version)}`);
@@ -155,6 +155,12 @@ export class Stores {
       );
     }
     return checkLabels(meta.labels) ?? this.#checkLocation(mergeLabels(known?.meta.labels ?? [], meta.labels));
+  }
+
+  #isRemoved(id: number): boolean {
+    const store = this.#stores.get(id);
+    if (store !== undefined) return store.meta.state === metapb.StoreState.Tombstone;
+    return this.#storage.get(this.#keys.removedStore(id)) !== undefined;
   }
 
   #checkLocation(labels: readonly metapb.StoreLabelInit[]): Failure | undefined {
@@ -202,8 +208,8 @@ export class Stores {
 
   heartbeat(stats: pdpb.StoreStats): Failure | StoreInfo {
     const store = this.#stores.get(stats.storeId);
+    if (this.#isRemoved(stats.storeId)) return STORE_TOMBSTONE;
     if (store === undefined) return unknown(`store ${stats.storeId} not found`);
-    if (store.meta.state === metapb.StoreState.Tombstone) return STORE_TOMBSTONE;
     const nowMs = this.#clock.wallMs();
     const updated: StoreInfo = {
       ...store,
@@ -261,11 +267,19 @@ export class Stores {
     });
   }
 
-  /** Forgets the tombstones; answers how many. An id that was forgotten may register anew as a new store. */
+  /**
+   * Deletes the records of tombstone stores and returns their number. Their ids stay blocked: such a store still has
+   * replicas that know nothing of later writes, and could form a quorum with other removed stores.
+   */
   async removeTombstones(): Promise<number> {
     return this.#storage.change(async () => {
       const dead = this.all().filter(({ meta }) => meta.state === metapb.StoreState.Tombstone);
-      await this.#storage.write(dead.map(({ meta }) => ({ key: this.#keys.store(meta.id), value: undefined })));
+      await this.#storage.write(
+        dead.flatMap(({ meta }) => [
+          { key: this.#keys.store(meta.id), value: undefined },
+          { key: this.#keys.removedStore(meta.id), value: meta.address },
+        ]),
+      );
       for (const { meta } of dead) this.#stores.delete(meta.id);
       return dead.length;
     });

@@ -3,7 +3,7 @@
  */
 import { nearestKey, parseDurationMs, TesseraError } from '@tessera/base';
 import { ConfigTable, readToml, TomlFault, type TomlTable } from '@tessera/base/config';
-import { CONFIG_KEYS, type ConfigKey, ITEMS, type PdConfig } from './items.ts';
+import { CONFIG_KEYS, type ConfigKey, EXPLICIT_MAX_REPLICAS, ITEMS, type PdConfig } from './items.ts';
 import { isKnownPdKey } from './known-pd-keys.ts';
 
 export class ConfigError extends TesseraError {
@@ -25,7 +25,13 @@ export const CONFIG = new ConfigTable(ITEMS, {
 });
 
 export function defaultPdConfig(changes: Partial<PdConfig> = {}): PdConfig {
-  return { ...CONFIG.defaults(), ...changes };
+  return withChanges(CONFIG.defaults(), changes);
+}
+
+/** Returns `config` with the values that an operator has set. */
+export function withChanges(config: PdConfig, changes: Partial<PdConfig>): PdConfig {
+  const changed = { ...config, ...changes };
+  return 'replication.max-replicas' in changes ? { ...changed, [EXPLICIT_MAX_REPLICAS]: true } : changed;
 }
 
 export interface ConfigSource {
@@ -119,12 +125,22 @@ export function checkPdConfig(config: PdConfig): PdConfig {
   if (config['schedule.low-space-ratio'] < config['schedule.high-space-ratio']) {
     throw new ConfigError('schedule.low-space-ratio must not be below schedule.high-space-ratio');
   }
+  const isolation = isolationLevelProblem(config['replication.isolation-level'], config['replication.location-labels']);
+  if (isolation !== undefined) throw new ConfigError(`replication.isolation-level ${isolation}`);
   if (compactionRetention(config) === undefined) {
     throw new ConfigError(
       `auto-compaction-retention-v2 must be a duration (periodic) or a count (revision), got ${JSON.stringify(config['auto-compaction-retention-v2'])}`,
     );
   }
   return config;
+}
+
+/** An isolation level that is not a location label would isolate nothing. Returns undefined for a valid level. */
+export function isolationLevelProblem(level: string, labels: readonly string[]): string | undefined {
+  if (level === '' || labels.includes(level)) return undefined;
+  const near = nearestKey(level, labels);
+  const todo = near === undefined ? 'add it to the location labels first' : `did you mean ${near}?`;
+  return `must be empty or one of the location labels (${labels.join(', ') || 'none'}), got ${JSON.stringify(level)}: ${todo}`;
 }
 
 /** How much history stays: milliseconds or revisions, 0 for all of it; undefined when malformed. */

@@ -253,7 +253,13 @@ export const ITEMS = {
     ...ONLINE,
   }),
 
-  'replication.max-replicas': integer(3, { about: 'replicas of each region', min: 1, max: 127, ...ONLINE }),
+  'replication.max-replicas': integer(3, {
+    about:
+      'Number of replicas of each region. If it is not set and all stores run in one process, no replicas are added.',
+    min: 1,
+    max: 127,
+    ...ONLINE,
+  }),
   // TiKV PD: none. Stores of one process share a host (`tessera store --threads`); where nobody sets the label it changes nothing.
   'replication.location-labels': list(['host'], {
     about: 'labels of stores that keep replicas apart, the largest unit first (TiKV PD: none)',
@@ -269,7 +275,7 @@ export const ITEMS = {
   }),
   'replication.enable-placement-rules-cache': flag(false, PLANNED),
   'replication.isolation-level': text('', {
-    about: 'a label that no two replicas of a region may share, even if one is missing then',
+    about: 'One of location-labels. Two replicas of a region never share its value, even if a replica is then missing.',
     ...ONLINE,
   }),
 
@@ -328,5 +334,8 @@ export const ITEMS = {
 export type ConfigKey = keyof typeof ITEMS;
 export const CONFIG_KEYS = Object.keys(ITEMS) as readonly ConfigKey[];
 
+/** Marks a config whose `replication.max-replicas` was set in the file or online, even if to the default value. */
+export const EXPLICIT_MAX_REPLICAS: unique symbol = Symbol('explicit max-replicas');
+
 /** All settings by dotted path: durations in milliseconds, sizes in bytes. */
-export type PdConfig = ConfigOf<typeof ITEMS>;
+export type PdConfig = ConfigOf<typeof ITEMS> & { readonly [EXPLICIT_MAX_REPLICAS]?: true };

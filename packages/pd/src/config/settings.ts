@@ -4,7 +4,7 @@
  */
 import { fromUtf8, type Logger, nearestKey } from '@tessera/base';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
-import { CONFIG, ConfigError, checkPdConfig, readValues } from './config.ts';
+import { CONFIG, ConfigError, checkPdConfig, isolationLevelProblem, readValues, withChanges } from './config.ts';
 import { CONFIG_KEYS, type ConfigKey, type PdConfig } from './items.ts';
 import type { TemporarySettings, Values } from './temporary.ts';
 
@@ -12,6 +12,7 @@ import type { TemporarySettings, Values } from './temporary.ts';
 const SECTIONS = ['schedule', 'replication', 'pd-server', 'keyspace'];
 /** Names of TiKV PD for temporary limits: those of one store, and those of stores without their own. */
 const STORE_LIMIT = /^(add|remove)-peer-\d{1,16}$/;
+const ISOLATION_LEVEL = 'replication.isolation-level';
 const DEFAULT_LIMITS: Readonly<Record<string, ConfigKey>> = {
   'default-add-peer': 'schedule.default-store-limit.add-peer',
   'default-remove-peer': 'schedule.default-store-limit.remove-peer',
@@ -39,6 +40,13 @@ export class Settings {
     if (saved === undefined) return;
     try {
       this.#changed = Object.fromEntries(CONFIG.leaves(JSON.parse(fromUtf8(saved))));
+      // Release 0.2.0 saved any isolation level. An invalid one had no effect, and must not void the other settings.
+      const merged = withChanges(config, readValues(Object.entries(this.#changed)));
+      const problem = isolationLevelProblem(merged[ISOLATION_LEVEL], merged['replication.location-labels']);
+      if (problem !== undefined) {
+        log.warn?.('the saved isolation-level is invalid and is ignored', { problem });
+        this.#changed[ISOLATION_LEVEL] = '';
+      }
       this.#lasting = applyChanges(config, this.#changed);
     } catch (error) {
       log.warn?.('settings changed online are not usable, ignored', { error: String(error) });
@@ -108,7 +116,7 @@ function readChanges(values: Values): Record<string, unknown> {
 }
 
 function applyChanges(config: PdConfig, changes: Values): PdConfig {
-  return checkPdConfig({ ...config, ...readValues(Object.entries(changes)) });
+  return checkPdConfig(withChanges(config, readValues(Object.entries(changes))));
 }
 
 function resolveKey(name: string): ConfigKey {

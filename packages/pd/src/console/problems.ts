@@ -2,6 +2,7 @@
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
+import { labelOf } from '../placement/rule.ts';
 import { isVoter } from '../schedule/model.ts';
 import type { View } from '../schedule/view.ts';
 
@@ -12,6 +13,10 @@ export interface Findings {
   leaderless: number;
   /** Fewer replicas than the settings want. */
   thin: number;
+  /** Regions with a single replica. */
+  singleCopy: number;
+  /** The number of regions that have a majority of their voters on one host, by host. */
+  readonly hostQuorums: Map<string, number>;
 }
 
 const LEVELS = ['bad', 'warn', 'info'] as const;
@@ -22,11 +27,14 @@ const OLD_BARRIER_MS = 86_400_000;
 
 export function surveyRegions(pd: PdContext): Findings {
   const view = pd.scheduling.view(true);
-  const found: Findings = { lost: 0, leaderless: 0, thin: 0 };
+  const found: Findings = { lost: 0, leaderless: 0, thin: 0, singleCopy: 0, hostQuorums: new Map() };
   for (const region of pd.cluster.regions.tree.all()) {
     if (isLost(region, view)) found.lost++;
     else if (region.leader === undefined) found.leaderless++;
     if (region.meta.peers.filter(isVoter).length < view.maxReplicas) found.thin++;
+    if (region.meta.peers.length === 1) found.singleCopy++;
+    const host = view.quorumHost(region);
+    if (host !== undefined) found.hostQuorums.set(host, (found.hostQuorums.get(host) ?? 0) + 1);
   }
   return found;
 }
@@ -56,7 +64,7 @@ export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Fi
       link: halted ? '#/settings?find=halt-scheduling' : '#/regions',
     });
   }
-  problems.push(...memberProblems(pd), ...barrierProblems(pd));
+  problems.push(...placementProblems(pd, found), ...memberProblems(pd), ...barrierProblems(pd));
   return problems.sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
 }
 
@@ -158,6 +166,36 @@ function regionProblems(pd: PdContext, stores: readonly StoreRow[], found: Findi
       'warn',
       `${count(holes, 'range')} of keys belong to no region that reported.`,
       'Wait a minute, then look at the stores.',
+    );
+  }
+  return problems;
+}
+
+function placementProblems(pd: PdContext, { singleCopy, hostQuorums }: Findings): Problem[] {
+  const view = pd.scheduling.view(true);
+  const problems: Problem[] = [];
+  const add = (what: string, todo: string): void => {
+    problems.push({ level: 'warn', what, todo, link: '#/regions' });
+  };
+  const have = (regions: number): string => `${count(regions, 'region')} ${regions === 1 ? 'has' : 'have'}`;
+  if (view.isSingleProcess && singleCopy > 0) {
+    add(
+      `${have(singleCopy)} a single copy, because all stores run in one process. A disk failure loses data.`,
+      'Start a store on another host, or set replication.max-replicas explicitly to replicate within the process.',
+    );
+  }
+  for (const [host, regions] of hostQuorums) {
+    add(
+      `${have(regions)} a majority of the voters on host ${host}, and cannot be used while that host is down.`,
+      'PD moves replicas as soon as a store on another host can take them. Add a host, or relax the placement rules.',
+    );
+  }
+  // The host is known without a label.
+  for (const label of view.defaultRule.locationLabels.filter((key) => key !== 'host')) {
+    if (view.stores.length < 2 || view.stores.some((store) => labelOf(store, label) !== '')) continue;
+    add(
+      `No store has the location label “${label}”, so it keeps no replicas apart.`,
+      `Correct replication.location-labels, or start the stores with --labels ${label}=VALUE.`,
     );
   }
   return problems;

@@ -3,6 +3,7 @@ import * as metapb from '@tessera/proto/metapb';
 import type { Progress } from '../cluster/drain-progress.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
 import type { PdContext } from '../context.ts';
+import { whyNotDrainable } from '../schedule/drain-check.ts';
 import type { StoreStateName } from '../schedule/model.ts';
 import type { LimitType } from '../schedule/store-limits.ts';
 import { Body, labelsOf } from './body.ts';
@@ -52,16 +53,18 @@ function registerStores(router: Router, pd: PdContext): void {
   });
   const find = (request: RouteRequest): StoreInfo => findStore(pd, request);
   router.on('GET', `${V1}/store/{id}`, (request) => storeJson(pd, find(request), pd.scheduling.view()));
+  const remove = (id: number, force: boolean) =>
+    pd.cluster.removeStore(id, force, () => whyNotDrainable(pd.scheduling.view(true), id));
   router.on('DELETE', `${V1}/store/{id}`, async (request) => {
     const { meta } = find(request);
-    orThrow(await pd.cluster.removeStore(meta.id, request.query.get('force') === 'true'));
+    orThrow(await remove(meta.id, request.query.get('force') === 'true'));
     return 'The store is set as Offline.';
   });
   router.on('POST', `${V1}/store/{id}/state`, async (request) => {
     const { meta } = find(request);
     const state = (request.query.get('state') ?? '').toLowerCase();
     if (state !== 'up' && state !== 'offline') throw new HttpError(400, `invalid state ${state}, need Up or Offline`);
-    orThrow(await (state === 'up' ? stores.bringUp(meta.id) : pd.cluster.removeStore(meta.id, false)));
+    orThrow(await (state === 'up' ? stores.bringUp(meta.id) : remove(meta.id, false)));
     return "The store's state is updated.";
   });
   router.on('DELETE', `${V1}/stores/remove-tombstone`, async () => {

@@ -1,5 +1,5 @@
 /** Reading the JSON of rules as Go reads it: what is missing is empty, what has the wrong type is refused with its name. */
-import { fromHex, latin1 } from '@tessera/base';
+import { fromHex, latin1, nearestKey } from '@tessera/base';
 
 /** A rule that cannot be taken; the text is TiKV PD's, with its code in front. */
 export class RuleError extends Error {
@@ -16,6 +16,15 @@ export class Fields {
   constructor(json: unknown, what: string) {
     if (typeof json !== 'object' || json === null || Array.isArray(json)) throw malformed(what, 'an object', json);
     this.#fields = json as Record<string, unknown>;
+  }
+
+  /** Rejects a field that resembles one of `known`. Other unknown fields may come from a newer client, and are ignored. */
+  rejectMisspelt(known: readonly string[]): void {
+    for (const name of Object.keys(this.#fields)) {
+      const near = known.includes(name) ? undefined : nearestKey(name.toLowerCase(), known);
+      if (near === undefined) continue;
+      throw new RuleError('PD:json:ErrJSONUnmarshal', `unknown field ${JSON.stringify(name)}, did you mean ${near}?`);
+    }
   }
 
   text(name: string): string {

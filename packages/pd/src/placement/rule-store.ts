@@ -144,7 +144,9 @@ export class RuleStore {
         }
       });
     // Keys were checked when the rule was set; what they look like may have changed since.
-    const rules = read(keys.placementRulePrefix, (json) => readRule(json, { keyType: 'raw' }));
+    const onInvalidIsolation = (problem: string): void =>
+      log.warn?.('the isolation level of a saved placement rule is invalid and is ignored', { problem });
+    const rules = read(keys.placementRulePrefix, (json) => readRule(json, { keyType: 'raw', onInvalidIsolation }));
     const fallback = defaultRule(this.#config);
     if (rules.length === 0) return new RuleSet([fallback], []);
     const groups = read(keys.placementGroupPrefix, readGroup);

@@ -4,6 +4,7 @@
  */
 import { fromLatin1, toHex } from '@tessera/base';
 import { encodedBytesEnd } from '@tessera/codec';
+import { isolationLevelProblem } from '../config/config.ts';
 import type { PdConfig } from '../config/items.ts';
 import { Fields, keyFromHex, RuleError } from './fields.ts';
 
@@ -92,6 +93,7 @@ function oneOf<T extends string>(value: string, known: readonly T[], what: strin
 
 function readConstraint(json: unknown): LabelConstraint {
   const fields = new Fields(json, 'label_constraints');
+  fields.rejectMisspelt(['key', 'op', 'values']);
   return {
     key: fields.text('key'),
     op: oneOf(fields.text('op'), OPERATORS, 'op'),
@@ -104,11 +106,34 @@ export interface RuleContext {
   readonly keyType: string;
   /** The group whose rule it must be; any when it is undefined. */
   readonly groupId?: string | undefined;
+  /** Called instead of rejecting an invalid `isolation_level`, which is then dropped. Release 0.2.0 saved such rules. */
+  readonly onInvalidIsolation?: (problem: string) => void;
 }
 
+/** The last two belong to the operations of a batch. */
+const RULE_FIELDS = [
+  'group_id',
+  'id',
+  'index',
+  'override',
+  'start_key',
+  'end_key',
+  'role',
+  'is_witness',
+  'count',
+  'label_constraints',
+  'location_labels',
+  'isolation_level',
+  'version',
+  'create_timestamp',
+  'action',
+  'delete_by_id_prefix',
+];
+
 /** Throws {@link RuleError}, with the words of TiKV PD. */
-export function readRule(json: unknown, { keyType, groupId }: RuleContext): Rule {
+export function readRule(json: unknown, { keyType, groupId, onInvalidIsolation }: RuleContext): Rule {
   const fields = new Fields(json, 'a rule');
+  fields.rejectMisspelt(RULE_FIELDS);
   const startKey = keyFromHex(fields.text('start_key'));
   const endKey = keyFromHex(fields.text('end_key'));
   if (endKey !== '' && endKey <= startKey) throw content('endKey should be greater than startKey');
@@ -127,6 +152,10 @@ export function readRule(json: unknown, { keyType, groupId }: RuleContext): Rule
   const count = fields.integer('count');
   if (count <= 0) throw content(`invalid count ${count}`);
   if (role === 'leader' && count > 1) throw content(`define multiple leaders by count ${count}`);
+  const locationLabels = fields.texts('location_labels');
+  const problem = isolationLevelProblem(fields.text('isolation_level'), locationLabels);
+  if (problem !== undefined && onInvalidIsolation === undefined) throw content(`isolation_level ${problem}`);
+  if (problem !== undefined) onInvalidIsolation?.(`isolation_level of rule ${id} of group ${group} ${problem}`);
   return {
     groupId: group,
     id,
@@ -138,8 +167,8 @@ export function readRule(json: unknown, { keyType, groupId }: RuleContext): Rule
     isWitness: fields.flag('is_witness'),
     count,
     labelConstraints: fields.list('label_constraints').map(readConstraint),
-    locationLabels: fields.texts('location_labels'),
-    isolationLevel: fields.text('isolation_level'),
+    locationLabels,
+    isolationLevel: problem === undefined ? fields.text('isolation_level') : '',
     version: fields.integer('version'),
     createdSeconds: fields.integer('create_timestamp'),
     follows: false,
@@ -158,11 +187,13 @@ function checkEncoded(key: string, which: string, keyType: string): void {
 
 export function readGroup(json: unknown): RuleGroup {
   const fields = new Fields(json, 'a rule group');
+  fields.rejectMisspelt(['id', 'index', 'override']);
   return { id: fields.text('id'), index: fields.integer('index'), override: fields.flag('override') };
 }
 
 export function readBundle(json: unknown, context: RuleContext): GroupBundle {
   const fields = new Fields(json, 'a rule bundle');
+  fields.rejectMisspelt(['group_id', 'group_index', 'group_override', 'rules']);
   const id = fields.text('group_id') || (context.groupId ?? '');
   return {
     id,

@@ -265,11 +265,24 @@ export class Coordinator {
     if (this.standstill !== undefined) return this.standstill;
     const view = this.view(true, 'repair');
     const finding = this.checkers.check(view, region);
-    if (finding === undefined) return ['the region is as it should be', ...this.#worries(view, region)].join('; ');
+    const risk = riskOf(view, region);
+    if (finding === undefined)
+      return [risk ?? 'the region is as it should be', ...this.#worries(view, region)].join('; ');
     const { checker, verdict } = finding;
-    if (typeof verdict === 'function') return `${checker}: ${verdict()}`;
+    if (typeof verdict === 'function') return `${checker}: ${verdict()}${risk === undefined ? '' : `; ${risk}`}`;
     return `${checker}: wants ${verdict.desc} {${verdict.brief}}: ${verdict.reason}`;
   }
+}
+
+/** Describes a single failure that the region would not survive although it has the replicas that its rules want. */
+function riskOf(view: View, region: RegionInfo): string | undefined {
+  const host = view.quorumHost(region);
+  if (host !== undefined) {
+    return `a majority of the voters is on host ${host}, so the region is unavailable while that host is down`;
+  }
+  return view.isSingleProcess && region.meta.peers.length === 1
+    ? 'the region has a single copy, because all stores run in one process and max-replicas is not set'
+    : undefined;
 }
 
 /** A region that loses a peer while it is being moved for balance is repaired first. */

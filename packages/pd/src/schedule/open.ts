@@ -92,7 +92,18 @@ export function openScheduling(parts: ScheduleParts): Scheduling {
   wake = () => driver.wake();
   rules.onChanged = () => coordinator.rulesChanged();
   regionLabels.onChanged = () => coordinator.rulesChanged();
-  stores.onUp = () => coordinator.storeUp();
+  let hasWarned = false;
+  stores.onUp = () => {
+    coordinator.storeUp();
+    const { isSingleProcess } = coordinator.view(true);
+    if (isSingleProcess && !hasWarned) {
+      log.warn?.(
+        'all stores run in one process, so no replicas are added and regions may have a single copy: start a store ' +
+          'on another host, or set replication.max-replicas explicitly',
+      );
+    }
+    hasWarned = isSingleProcess;
+  };
   regions.onHeartbeat = (previous, region) => {
     cluster.heat.regionReported(region);
     coordinator.heartbeat(previous, region);

@@ -97,15 +97,20 @@ function choosePeers(view: View, region: RegionInfo, group: Group): Chosen[] {
   for (let own = waiting.shift(); own !== undefined; own = waiting.shift()) {
     const { rule } = own;
     const taken = [...chosen, ...waiting];
-    const others = taken.filter((each) => each.rule === rule).map(({ store }) => store);
-    const isolation = view.isolation(own.store, others, rule);
+    const isOfRule = (each: Chosen): boolean => each.rule.groupId === rule.groupId && each.rule.id === rule.id;
+    const others = taken.filter(isOfRule).map(({ store }) => store);
+    const otherVoters = taken
+      .filter((each) => !isOfRule(each) && each.rule.role !== 'learner')
+      .map(({ store }) => store);
+    const place = { ...rule, otherVoters };
+    const isolation = view.isolation(own.store, others, place);
     let best = own.store;
     let bestCount = group.peers.get(best.id) ?? 0;
     for (const store of view.stores) {
       if (taken.some((each) => each.store.id === store.id)) continue;
       if (view.refusesRegion(store, region, others, rule) !== undefined) continue;
       const count = group.peers.get(store.id) ?? 0;
-      if (count >= bestCount || view.isolation(store, others, rule) < isolation) continue;
+      if (count >= bestCount || view.isolation(store, others, place) < isolation) continue;
       best = store;
       bestCount = count;
     }

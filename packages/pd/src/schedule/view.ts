@@ -7,17 +7,18 @@ import type { Heat } from '../cluster/heat.ts';
 import type { HotBucket } from '../cluster/hot-buckets.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
-import type { PdConfig } from '../config/items.ts';
-import { differsAt, distance } from '../placement/distance.ts';
+import { EXPLICIT_MAX_REPLICAS, type PdConfig } from '../config/items.ts';
+import { differsAt, distance, distanceLimit, hostOf, onSameHost } from '../placement/distance.ts';
 import { allowsLeader, fitRegion, isSatisfied, type RegionFit } from '../placement/fit.ts';
 import { defaultRule, isExclusive, labelOf, mismatch, type Rule } from '../placement/rule.ts';
 import type { RuleSet } from '../placement/rule-set.ts';
 import type { Influence } from './influence.ts';
 import type { Affinity, RegionLabels, SchedulePorts, StoreView } from './model.ts';
-import { isReplicated, peerOn } from './model.ts';
+import { isLearner, isReplicated, peerOn } from './model.ts';
 import type { OperatorKind } from './operator.ts';
 import { type Load, leaderScore, regionScore } from './score.ts';
 import type { SplitMarks } from './split-marks.ts';
+import { votersOf } from './steps.ts';
 import type { LimitClass, StoreLimits } from './store-limits.ts';
 
 export interface ViewParts {
@@ -44,6 +45,9 @@ export interface ViewParts {
   readonly evicted: ReadonlySet<number>;
 }
 
+/** The reason that {@link View.refusesPeer} gives for a store that will accept replicas again shortly. */
+export const AT_STORE_LIMIT = 'is at its add-peer store limit';
+
 /** As PD: a store above this score answers slowly. */
 const SLOW_SCORE = 80;
 /** A new store's disk may be half full of something else: with few regions only really little room counts as low. */
@@ -51,11 +55,14 @@ const FEW_REGIONS = 30;
 const FEW_REGIONS_BYTES = 2 ** 30;
 
 /** What a rule says of the stores of its peers. */
-export type Place = Pick<Rule, 'labelConstraints' | 'locationLabels' | 'isolationLevel'>;
+export interface Place extends Rule {
+  /** The stores of the region's voters that belong to other rules. They count towards the quorum of a host. */
+  readonly otherVoters?: readonly StoreView[];
+}
 
 /** The place of a peer that may move: what holds for another store there, and the stores that it has to be apart from. */
 export interface Seat {
-  readonly place: Rule;
+  readonly place: Place;
   readonly others: readonly StoreView[];
 }
 
@@ -65,7 +72,12 @@ export class View {
   /** Without tombstones, by id. */
   readonly stores: readonly StoreView[];
   readonly tree: RegionTree;
-  /** One when all stores run in one process: more replicas would fall with the first, and each write would wait for all. */
+  /**
+   * All stores run in one process and `max-replicas` was not set. No replicas are added then, because they would fail
+   * together with the first one, and each write would wait for them. Existing replicas are kept.
+   */
+  readonly isSingleProcess: boolean;
+  /** The minimum number of replicas of a region under the default rule. See also {@link replicasOf}. */
   readonly maxReplicas: number;
   /** What `max-replicas` and the location labels come to. */
   readonly defaultRule: Rule;
@@ -83,7 +95,8 @@ export class View {
     this.stores = parts.ports.stores();
     this.tree = parts.ports.tree;
     this.#byId = new Map(this.stores.map((store) => [store.id, store]));
-    this.maxReplicas = inOneProcess(this.stores) ? 1 : this.config['replication.max-replicas'];
+    this.isSingleProcess = this.config[EXPLICIT_MAX_REPLICAS] !== true && inOneProcess(this.stores);
+    this.maxReplicas = this.isSingleProcess ? 1 : this.config['replication.max-replicas'];
     this.defaultRule = { ...defaultRule(this.config), count: this.maxReplicas };
     this.rules = this.config['replication.enable-placement-rules'] ? parts.ports.rules() : undefined;
     const reserved = this.rules === undefined ? [] : this.stores.filter(isReserved);
@@ -93,7 +106,51 @@ export class View {
   /** The rules that apply to the region; none when it lies across a border of theirs and is split first. */
   rulesOf(region: RegionInfo): readonly Rule[] {
     const rules = this.rules?.applied(region) ?? [this.defaultRule];
-    return rules.map((rule) => (rule.follows ? this.defaultRule : rule));
+    if (!this.isSingleProcess) return rules.map((rule) => (rule.follows ? this.defaultRule : rule));
+    const ofOtherRules = rules.reduce(
+      (sum, rule) => sum + (rule.follows || rule.role === 'learner' ? 0 : rule.count),
+      0,
+    );
+    const count = this.replicasOf(region, ofOtherRules);
+    return rules.map((rule) => (rule.follows ? { ...this.defaultRule, count } : rule));
+  }
+
+  /** The number of voters that the default rule wants for the region, whose other rules want `ofOtherRules`. */
+  replicasOf(region: RegionInfo, ofOtherRules = 0): number {
+    if (!this.isSingleProcess) return this.maxReplicas;
+    return Math.max(1, Math.min(votersOf(region).length - ofOtherRules, this.config['replication.max-replicas']));
+  }
+
+  /** The host that holds a majority of the region's voters, if the region has several voters and there is one. */
+  quorumHost(region: RegionInfo): string | undefined {
+    const voters = this.storesOf(votersOf(region));
+    if (voters.length < 2) return undefined;
+    const place = this.isPlain(region) ? this.defaultRule : (this.rulesOf(region)[0] ?? this.defaultRule);
+    const crowded = voters.find((store) =>
+      this.formsHostQuorum(
+        store,
+        voters.filter((other) => other !== store),
+        place,
+      ),
+    );
+    return crowded === undefined ? undefined : hostOf(crowded);
+  }
+
+  /** Whether the host of `store` would hold a majority of the voters if the store took a replica next to `others`. */
+  formsHostQuorum(store: StoreView, others: readonly StoreView[], place: Place): boolean {
+    if (place.role === 'learner') return false;
+    const voters = place.otherVoters === undefined ? others : [...others, ...place.otherVoters];
+    let onHost = 1;
+    for (const other of voters) {
+      if (onSameHost(store, other, place.locationLabels) && onSameHost(store, other, this.defaultRule.locationLabels))
+        onHost++;
+    }
+    return onHost > 1 && 2 * onHost > voters.length + 1;
+  }
+
+  /** The stores of the peers, without unknown ones. */
+  storesOf(peers: readonly { readonly storeId: number }[]): StoreView[] {
+    return peers.map(({ storeId }) => this.#byId.get(storeId)).filter((store) => store !== undefined);
   }
 
   /** Nobody has set another rule. */
@@ -121,10 +178,13 @@ export class View {
   /** The place of the region's peer on a store; undefined when no rule wants that peer. */
   seatOf(region: RegionInfo, storeId: number): Seat | undefined {
     if (this.isPlain(region)) return { place: this.defaultRule, others: this.holders(region, storeId) };
-    const fit = this.fit(region).fits.find(({ peers }) => peers.some((peer) => peer.storeId === storeId));
+    const { fits } = this.fit(region);
+    const fit = fits.find(({ peers }) => peers.some((peer) => peer.storeId === storeId));
     if (fit === undefined) return undefined;
-    const others = fit.peers.filter((peer) => peer.storeId !== storeId).map((peer) => this.#byId.get(peer.storeId));
-    return { place: fit.rule, others: others.filter((store) => store !== undefined) };
+    const otherPeers = fits.flatMap((other) => (other === fit ? [] : other.peers));
+    const otherVoters = this.storesOf(otherPeers.filter((peer) => !isLearner(peer)));
+    const others = this.storesOf(fit.peers.filter((peer) => peer.storeId !== storeId));
+    return { place: { ...fit.rule, otherVoters }, others };
   }
 
   store(id: number): StoreView | undefined {
@@ -196,7 +256,7 @@ export class View {
     if (!this.isPlain(region)) return isSatisfied(this.fit(region));
     let up = 0;
     for (const { state } of this.stores) if (state === 'Up') up++;
-    return isReplicated(region, Math.min(up, this.maxReplicas));
+    return isReplicated(region, Math.min(up, this.replicasOf(region)));
   }
 
   /** People keep the schedulers away from it, or it is in a flashback and would refuse them. */
@@ -219,7 +279,7 @@ export class View {
 
   /** As {@link isReplicated}, however many stores there are. */
   isComplete(region: RegionInfo): boolean {
-    return this.isPlain(region) ? isReplicated(region, this.maxReplicas) : isSatisfied(this.fit(region));
+    return this.isPlain(region) ? isReplicated(region, this.replicasOf(region)) : isSatisfied(this.fit(region));
   }
 
   #load(store: StoreView): Load {
@@ -261,7 +321,7 @@ export class View {
     if (maxPending > 0 && pending > maxPending) return `has ${pending} pending peers`;
     if (this.lowOnSpace(store, regions)) return 'is low on space';
     if (!this.#parts.limits.available(store.id, 'add-peer', sizeMib, this.nowMs, this.#parts.who))
-      return 'is at its add-peer store limit';
+      return AT_STORE_LIMIT;
     return undefined;
   }
 
@@ -276,9 +336,13 @@ export class View {
     return this.#parts.limits.available(store.id, 'remove-peer', sizeMib, this.nowMs, this.#parts.who);
   }
 
-  /** How far a store is from the others by the location labels: more is better, 0 is nothing in common to tell apart. */
-  isolation(store: StoreView, others: readonly StoreView[], { locationLabels }: Place = this.defaultRule): number {
-    return distance(store, others, locationLabels);
+  /**
+   * Scores a store for a replica next to `others`. A higher score is better, and no scheduler makes a move that lowers
+   * it. Keeping the quorum off a single host outweighs the location labels.
+   */
+  isolation(store: StoreView, others: readonly StoreView[], place: Place = this.defaultRule): number {
+    const score = distance(store, others, place.locationLabels);
+    return this.formsHostQuorum(store, others, place) ? score - distanceLimit(place.locationLabels) : score;
   }
 
   /** Stores of the region's peers, unknown ones left out, without `except`. */

@@ -22,8 +22,9 @@ export function checkLearner(view: View, region: RegionInfo): Verdict {
       return removal(storeId, peerId, 'remove-lost-learner', `its store is ${state}`);
     }
     // One of the voters is to be replaced: the replica checker takes this learner for it.
-    if (voters.length >= view.maxReplicas && voters.some((voter) => lost(view, region, voter) !== undefined)) continue;
-    if (voters.length >= view.maxReplicas) {
+    const wanted = view.replicasOf(region);
+    if (voters.length >= wanted && voters.some((voter) => lost(view, region, voter) !== undefined)) continue;
+    if (voters.length >= wanted) {
       const reason = `the region has ${voters.length} voters without it`;
       return removal(storeId, peerId, 'remove-extra-replica', reason);
     }
@@ -37,7 +38,7 @@ export function checkLearner(view: View, region: RegionInfo): Verdict {
       kind: 'replica',
       priority: Priority.medium,
       steps: [{ kind: 'promote-learner', storeId, peerId }],
-      reason: `the learner has caught up and the region has ${voters.length} of ${view.maxReplicas} voters`,
+      reason: `the learner has caught up and the region has ${voters.length} of ${wanted} voters`,
     };
     return spec;
   }

@@ -133,6 +133,9 @@ function refusesPlace(view: View, region: RegionInfo, target: RegionInfo): Refus
   const silent = silentStore(target, (id) => view.store(id));
   if (silent !== undefined) return no('adj-special-peer', `store ${silent}, where ${it} has a peer, does not report`);
   if (!view.isReplicated(target)) return no('adj-abnormal-replica', `${it} has not the wanted replicas`);
+  if (view.isSingleProcess && target.meta.peers.length !== region.meta.peers.length) {
+    return no('adj-abnormal-replica', `${it} has a different number of replicas`);
+  }
   const store = refusesStores(view, region, target);
   if (store !== undefined) return no('adj-abnormal-peerstore', `${it} cannot be joined on its stores: ${store}`);
   return view.isHot(target) ? no('adj-region-hot', `${it} is hot`) : undefined;

@@ -52,7 +52,7 @@ function giveUp(view: View, region: RegionInfo, peer: metapb.Peer, loss: Loss): 
   const { storeId } = peer;
   const priority = loss === 'down' ? Priority.high : Priority.medium;
   const why = loss === 'down' ? `store ${storeId} is Down` : `store ${storeId} is being removed`;
-  if (votersOf(region).length > view.maxReplicas) {
+  if (votersOf(region).length > view.replicasOf(region)) {
     const brief = `rm peer: store [${storeId}]`;
     return plan(view, region, without(region, storeId), {
       desc: `remove-extra-${loss}-replica`,
@@ -86,7 +86,7 @@ function spareLearner(view: View, region: RegionInfo): number | undefined {
 
 /** All missing voters in one operator: a region with two voters is safer for nobody than one with one or three. */
 function checkMissing(view: View, region: RegionInfo): Verdict {
-  const missing = view.maxReplicas - region.meta.peers.length;
+  const missing = view.replicasOf(region) - region.meta.peers.length;
   if (missing <= 0 || !view.config['schedule.enable-make-up-replica']) return undefined;
   const holders = view.holders(region);
   const chosen: number[] = [];
@@ -109,18 +109,22 @@ function checkMissing(view: View, region: RegionInfo): Verdict {
 
 function checkExtra(view: View, region: RegionInfo): Verdict {
   const voters = votersOf(region);
-  if (voters.length <= view.maxReplicas || !view.config['schedule.enable-remove-extra-replica']) return undefined;
+  if (voters.length <= view.replicasOf(region) || !view.config['schedule.enable-remove-extra-replica'])
+    return undefined;
   const worst = worstPlace(view, region);
   if (worst === undefined) return blocked('too many replicas, but none can be removed while others are away');
   return plan(view, region, without(region, worst), {
     desc: 'remove-extra-replica',
     brief: `rm peer: store [${worst}]`,
     priority: Priority.medium,
-    reason: `the region has ${voters.length} of ${view.maxReplicas} replicas`,
+    reason: `the region has ${voters.length} of ${view.replicasOf(region)} replicas`,
   });
 }
 
-/** The voter that is missed least: away, else crowded by labels, else on the most loaded store; the leader last. */
+/**
+ * The voter that is missed least. In this order: one that is unavailable, one on a host that holds a quorum, a follower,
+ * one that is close to the others by the location labels, one on the most loaded store.
+ */
 function worstPlace(view: View, region: RegionInfo): number | undefined {
   const places = votersOf(region).map((peer) => {
     const store = view.store(peer.storeId);
@@ -133,6 +137,7 @@ function worstPlace(view: View, region: RegionInfo): number | undefined {
   places.sort(
     (a, b) =>
       Number(b.away) - Number(a.away) ||
+      Number(b.isolation < 0) - Number(a.isolation < 0) ||
       Number(a.leads) - Number(b.leads) ||
       a.isolation - b.isolation ||
       b.score - a.score ||
@@ -152,7 +157,6 @@ function isAway(region: RegionInfo, peer: metapb.Peer, store: StoreView | undefi
 
 /** Moves the peer in the most crowded place to one that is farther from the others. */
 function checkLocation(view: View, region: RegionInfo): Verdict {
-  if (view.config['replication.location-labels'].length === 0) return undefined;
   if (!view.config['schedule.enable-location-replacement'] || !isHealthy(region)) return undefined;
   let worst: { readonly store: StoreView; readonly isolation: number; readonly score: number } | undefined;
   for (const store of view.holders(region)) {
@@ -171,7 +175,7 @@ function checkLocation(view: View, region: RegionInfo): Verdict {
     desc: 'move-to-better-location',
     brief: `mv peer: store [${id}] to [${best.id}]`,
     priority: Priority.low,
-    reason: `store ${best.id} is farther from the other replicas by ${view.config['replication.location-labels'].join(', ')}`,
+    reason: `store ${best.id} is farther from the other replicas by ${view.config['replication.location-labels'].join(', ') || 'host'}`,
   });
 }
 

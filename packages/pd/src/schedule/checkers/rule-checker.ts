@@ -10,7 +10,8 @@ import type { Rule } from '../../placement/rule.ts';
 import { downSeconds, isHealthy, isLearner, isPending, type StoreView } from '../model.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import { planMembers, type Wanted } from '../plan.ts';
-import type { View } from '../view.ts';
+import { votersOf } from '../steps.ts';
+import { AT_STORE_LIMIT, type Place, type View } from '../view.ts';
 import { type Loss, lost } from './replica-checker.ts';
 import { blocked, type Verdict } from './verdict.ts';
 
@@ -36,7 +37,8 @@ export function checkRules(view: View, region: RegionInfo): Verdict {
   const why = (): string => [...new Set(unfilled.map((seat) => whyEmpty(view, region, seats, seat)))].join('; ');
   const repair = order(view, region, plan, leaderStore, reasonOf(region, fit, seats));
   if (repair !== undefined) return repair;
-  return unfilled.length > 0 ? why : improve(view, region, fit);
+  const better = improve(view, region, fit);
+  return unfilled.length > 0 && typeof better !== 'object' ? why : better;
 }
 
 function seatsOf(view: View, region: RegionInfo, { fits }: RegionFit): Seat[] {
@@ -68,7 +70,13 @@ class Seating {
   fill(seat: Seat, passed: Set<number> = new Set()): boolean {
     const others = othersOf(this.#view, this.#seats, seat);
     const taken = [...this.#seats.map(({ storeId }) => storeId ?? 0), ...passed];
-    seat.storeId = this.#spare(seat, others, taken) ?? this.#view.bestStore(this.#region, others, taken, seat.rule)?.id;
+    const place = placeOf(this.#view, this.#seats, seat);
+    const best = this.#view.bestStore(this.#region, others, taken, place);
+    seat.storeId = this.#spare(seat, others, taken);
+    if (seat.storeId === undefined && best !== undefined) {
+      if (this.#waitsForOtherHost(seat, best, others, taken)) return false;
+      seat.storeId = best.id;
+    }
     if (seat.storeId !== undefined) return true;
     if (this.#onlyWaits(seat, others, taken)) return false;
     for (const other of this.#seats) {
@@ -85,6 +93,26 @@ class Seating {
       other.storeId = storeId;
     }
     return false;
+  }
+
+  /**
+   * Whether to leave the seat empty for now, because `best` would put a quorum on one host and a store on another host
+   * is only held back by its store limit. A region that lacks voters does not wait.
+   */
+  #waitsForOtherHost(seat: Seat, best: StoreView, others: readonly StoreView[], taken: readonly number[]): boolean {
+    const view = this.#view;
+    const place = placeOf(view, this.#seats, seat);
+    const voterSeats = this.#seats.filter(({ rule }) => rule.role !== 'learner').length;
+    if (seat.loss !== undefined || votersOf(this.#region).length < voterSeats) return false;
+    return (
+      view.formsHostQuorum(best, others, place) &&
+      view.stores.some(
+        (store) =>
+          !taken.includes(store.id) &&
+          !view.formsHostQuorum(store, others, place) &&
+          view.refusesRegion(store, this.#region, others, place) === AT_STORE_LIMIT,
+      )
+    );
   }
 
   /** A healthy peer of the region on a right store, that sits nowhere. */
@@ -118,6 +146,11 @@ function othersOf(view: View, seats: readonly Seat[], seat: Seat): StoreView[] {
     .filter((other) => other !== seat && other.rule === seat.rule)
     .map(({ storeId }) => (storeId === undefined ? undefined : view.store(storeId)));
   return stores.filter((store) => store !== undefined);
+}
+
+function placeOf(view: View, seats: readonly Seat[], seat: Seat): Place {
+  const voters = seats.filter(({ rule }) => rule !== seat.rule && rule.role !== 'learner');
+  return { ...seat.rule, otherVoters: view.storesOf(voters.map(({ storeId = 0 }) => ({ storeId }))) };
 }
 
 /** Does the peer keep up, on a store that answers? */
@@ -261,9 +294,10 @@ function whyEmpty(view: View, region: RegionInfo, seats: readonly Seat[], seat: 
 /** Moves one peer to a store that is farther from the others of its rule. */
 function improve(view: View, region: RegionInfo, { fits }: RegionFit): Verdict {
   if (!isHealthy(region)) return undefined;
-  for (const { rule, peers } of fits) {
-    if (rule.locationLabels.length === 0) continue;
-    const stores = peers.map(({ storeId }) => view.store(storeId)).filter((store) => store !== undefined);
+  for (const fit of fits) {
+    const otherPeers = fits.flatMap((other) => (other === fit ? [] : other.peers));
+    const rule: Place = { ...fit.rule, otherVoters: view.storesOf(otherPeers.filter((peer) => !isLearner(peer))) };
+    const stores = view.storesOf(fit.peers);
     const places = stores.map((store) => {
       const others = stores.filter((other) => other !== store);
       return { store, others, isolation: view.isolation(store, others, rule) };
@@ -285,7 +319,7 @@ function improve(view: View, region: RegionInfo, { fits }: RegionFit): Verdict {
     return order(view, region, members, leads ? best.id : undefined, {
       desc: 'move-to-better-location',
       priority: Priority.low,
-      reason: `store ${best.id} is farther from the other peers of ${nameOf(rule)} by ${rule.locationLabels.join(', ')}`,
+      reason: `store ${best.id} is farther from the other peers of ${nameOf(rule)} by ${rule.locationLabels.join(', ') || 'host'}`,
     });
   }
   return undefined;
