@@ -59,7 +59,7 @@ function grantCommand(): Command {
       withPd(command, async (api) => {
         const range = { start_key: startKey, end_key: endKey };
         const body = { ...range, moves_per_minute: movesPerMinute, lease_seconds: leaseSeconds };
-        print(await api.post(`${PATH}/${segment(name)}`, body));
+        api.report(await api.post(`${PATH}/${segment(name)}`, body));
       }),
     );
 }
@@ -69,6 +69,6 @@ function revokeCommand(): Command {
     .description('take a grant back; a store that PD cannot reach goes on until its lease ends')
     .argument('<name>')
     .action((name: string, _, command: Command) =>
-      withPd(command, async (api) => print(await api.delete(`${PATH}/${segment(name)}`))),
+      withPd(command, async (api) => api.report(await api.delete(`${PATH}/${segment(name)}`))),
     );
 }

@@ -2,6 +2,7 @@
 import { Command, Option } from 'commander';
 import { apiVersionOption, KEYSPACE_HELP } from '../options.ts';
 import { addSubcommands, type Subcommands } from '../subcommands.ts';
+import { checkGlobalOptions } from './global-options.ts';
 import { TOKEN_FILE_HELP } from './session.ts';
 
 const SUBCOMMANDS: Subcommands = {
@@ -44,6 +45,7 @@ export function ctlCommand(argv: readonly string[]): Promise<Command> {
     .option('--ca-path <file>', 'certificate authority of the cluster (PEM): connect with TLS')
     .option('--cert-path <file>', 'client certificate (PEM)')
     .option('--key-path <file>', 'key of the client certificate (PEM)')
-    .option('--token-file <file>', TOKEN_FILE_HELP);
+    .option('--token-file <file>', TOKEN_FILE_HELP)
+    .hook('preAction', checkGlobalOptions);
   return addSubcommands(ctl, SUBCOMMANDS, argv);
 }

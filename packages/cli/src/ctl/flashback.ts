@@ -68,7 +68,7 @@ export function resetTsCommand(): Command {
       if (!/^\d{1,19}$/.test(tso))
         throw new UsageError(`a timestamp is a number such as 449500000000000000, got "${tso}"`);
       return withPd(command, async (api) => {
-        print(await api.post('/admin/reset-ts', { tso, 'force-use-larger': flags.force === true }));
+        api.report(await api.post('/admin/reset-ts', { tso, 'force-use-larger': flags.force === true }));
       });
     });
 }

@@ -59,12 +59,12 @@ function leaderCommand(): Command {
     .action((_, command: Command) => withPd(command, async (api) => print(json(await api.get('/leader')))));
   const resign = new Command('resign')
     .description('another member takes over the lead')
-    .action((_, command: Command) => withPd(command, async (api) => print(await api.post('/leader/resign'))));
+    .action((_, command: Command) => withPd(command, async (api) => api.report(await api.post('/leader/resign'))));
   const transfer = new Command('transfer')
     .description('this member takes over the lead')
     .argument('<name>')
     .action((name: string, _, command: Command) =>
-      withPd(command, async (api) => print(await api.post(`/leader/transfer/${segment(name)}`))),
+      withPd(command, async (api) => api.report(await api.post(`/leader/transfer/${segment(name)}`))),
     );
   return new Command('leader')
     .description('who leads, and who shall')
@@ -79,7 +79,7 @@ function deleteCommand(): Command {
       .description(`the member with this ${what}`)
       .argument(`<${what}>`)
       .action((value: string, _, command: Command) =>
-        withPd(command, async (api) => print(await api.delete(`/members/${what}/${segment(value)}`))),
+        withPd(command, async (api) => api.report(await api.delete(`/members/${what}/${segment(value)}`))),
       );
   return new Command('delete')
     .description('take a member out for good: its data is of no use afterwards')
@@ -97,7 +97,7 @@ function priorityCommand(): Command {
     })
     .action((name: string, priority: number, _, command: Command) =>
       withPd(command, async (api) =>
-        print(await api.post(`/members/name/${segment(name)}`, { 'leader-priority': priority })),
+        api.report(await api.post(`/members/name/${segment(name)}`, { 'leader-priority': priority })),
       ),
     );
 }

@@ -104,7 +104,7 @@ function removeCommand(): Command {
       withPd(command, async (api) => {
         if ((region === undefined) === (all !== true)) throw new UsageError('give the id of a region, or --all');
         const path = region === undefined ? '' : `/${parseId('region', region)}`;
-        print(await api.delete(`/operators${path}`));
+        api.report(await api.delete(`/operators${path}`));
       }),
     );
 }
@@ -123,10 +123,8 @@ function order(name: string, description: string, ...fields: readonly string[]):
 }
 
 async function send(api: PdApi, body: Readonly<Record<string, unknown>>): Promise<void> {
-  print(await api.post('/operators', body));
-  print(
-    `watch it with: ${api.commandLine('operator', 'check', String(body['region_id'] ?? body['source_region_id']))}`,
-  );
+  api.report(await api.post('/operators', body));
+  api.suggest('watch it with', 'operator', 'check', String(body['region_id'] ?? body['source_region_id']));
 }
 
 function addCommand(): Command {

@@ -3,9 +3,12 @@ import { fromUtf8, silentLogger, TesseraError } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import type { Command } from 'commander';
 import { parseEndpoints } from '../options.ts';
-import { type CtlOptions, ctlLine, timeoutOf, tlsOptions, tokenHeader } from './session.ts';
+import { json, print } from '../terminal.ts';
+import { type CtlOptions, ctlLine, isJson, timeoutOf, tlsOptions, tokenHeader } from './session.ts';
 
 const V1 = '/pd/api/v1';
+/** A firewall may hide the status ports, which must not delay a command for long. */
+const STATUS_TIMEOUT_MS = 2000;
 
 /** PD said no: its own words. */
 class RefusedError extends TesseraError {
@@ -29,6 +32,34 @@ export class PdApi {
   /** Another command for the same cluster, to be typed as it stands. */
   commandLine(...words: readonly string[]): string {
     return ctlLine(this.#options, ...words);
+  }
+
+  /** Prints the outcome of a change, as `{ "message": ... }` if JSON output was requested. */
+  report(message: string): void {
+    print(isJson(this.#options) ? json({ message }) : message);
+  }
+
+  /** Prints a follow-up command for people. JSON output has no such hints. */
+  suggest(text: string, ...words: readonly string[]): void {
+    if (!isJson(this.#options)) print(`${text}: ${this.commandLine(...words)}`);
+  }
+
+  /** Reads `storage.api-version` from the status port of a store. Returns undefined if that is not possible. */
+  async apiVersionOfStores(): Promise<1 | 2 | undefined> {
+    type Stores = { stores: readonly { store: { status_address?: string; state_name: string } }[] };
+    const tls = tlsOptions(this.#options);
+    try {
+      const { stores } = await this.get<Stores>('/stores');
+      const found = stores.find(({ store }) => store.state_name === 'Up' && store.status_address);
+      if (found === undefined) return undefined;
+      const url = `${tls === undefined ? 'http' : 'https'}://${found.store.status_address}/config`;
+      const headers = tokenHeader(this.#options);
+      const { body } = await this.#network.request(url, { timeoutMs: STATUS_TIMEOUT_MS, headers, ...(tls && { tls }) });
+      const version = (JSON.parse(fromUtf8(body)) as { storage?: Record<string, unknown> }).storage?.['api-version'];
+      return version === 1 || version === 2 ? version : undefined;
+    } catch {
+      return undefined;
+    }
   }
 
   get<T>(path: string): Promise<T> {

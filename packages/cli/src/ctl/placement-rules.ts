@@ -1,13 +1,15 @@
 /** `ctl config placement-rules`: which replicas which keys have, and where. Names and files are those of `pd-ctl`. */
-import { decodeTextFile, prefixEnd, silentLogger, TesseraError, toHex, utf8 } from '@tessera/base';
+import { concatBytes, decodeTextFile, prefixEnd, silentLogger, TesseraError, toHex, utf8 } from '@tessera/base';
 import { encodeBytes, tablePrefix } from '@tessera/codec';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
-import { parseId, parseLabels, parsePositive } from '../options.ts';
+import { keysOf, parseId, parseLabels, parsePositive } from '../options.ts';
 import { json, print } from '../terminal.ts';
 import { type KeyForm, readKey, withKeyForm } from './key-text.ts';
-import { segment, withPd } from './pd-api.ts';
+import { type PdApi, segment, withPd } from './pd-api.ts';
+import { checkApiVersion, keyspacePrefixOf } from './region-key.ts';
+import type { CtlOptions } from './session.ts';
 
 const RULES = '/config/rules';
 const BUNDLE = '/config/placement-rule';
@@ -38,7 +40,7 @@ function switchCommand(name: string, value: boolean): Command {
   return new Command(name)
     .description(value ? 'placement rules are obeyed' : 'only max-replicas and location-labels are obeyed')
     .action((_, command: Command) =>
-      withPd(command, async (api) => print(await api.post('/config', { [SWITCH]: value }))),
+      withPd(command, async (api) => api.report(await api.post('/config', { [SWITCH]: value }))),
     );
 }
 
@@ -76,7 +78,7 @@ function loadCommand(): Command {
       withPd(command, async (api) => {
         const found = await api.get<unknown>(pathOf(query));
         await writeJson(query.out ?? '', Array.isArray(found) ? found : [found]);
-        print(`rules saved to file ${query.out}`);
+        api.report(`rules saved to file ${query.out}`);
       }),
     );
 }
@@ -93,7 +95,7 @@ function saveCommand(): Command {
           ...rule,
           action: (rule.count ?? 0) === 0 ? 'del' : 'add',
         }));
-        print(await api.post(`${RULES}/batch`, operations));
+        api.report(await api.post(`${RULES}/batch`, operations));
       }),
     );
 }
@@ -117,7 +119,7 @@ function groupCommand(): Command {
       if (override !== 'true' && override !== 'false')
         throw new UsageError(`override ${override} must be true or false`);
       const group = { id, index: Number(index), override: override === 'true' };
-      return withPd(command, async (api) => print(await api.post('/config/rule_group', group)));
+      return withPd(command, async (api) => api.report(await api.post('/config/rule_group', group)));
     });
   return new Command('rule-group')
     .description('groups of rules')
@@ -134,7 +136,7 @@ function deleteCommand(): Command {
     .option('--regexp', 'all groups whose id matches')
     .action((id: string, { regexp }: { regexp?: boolean }, command: Command) =>
       withPd(command, async (api) =>
-        print(await api.delete(`${BUNDLE}/${segment(id)}${regexp === true ? '?regexp' : ''}`)),
+        api.report(await api.delete(`${BUNDLE}/${segment(id)}${regexp === true ? '?regexp' : ''}`)),
       ),
     );
 }
@@ -149,7 +151,7 @@ function bundleCommand(): Command {
         const bundle = await api.get(`${BUNDLE}/${segment(id)}`);
         if (out === undefined) return print(json(bundle));
         await writeJson(out, bundle);
-        print(`rule group saved to file ${out}`);
+        api.report(`rule group saved to file ${out}`);
       }),
     );
   const set = new Command('set')
@@ -159,7 +161,7 @@ function bundleCommand(): Command {
       withPd(command, async (api) => {
         const bundle = (await readJson(options.in)) as { group_id?: unknown } | null;
         if (typeof bundle?.group_id !== 'string') throw new UsageError(`${options.in} must have a group_id`);
-        print(await api.post(`${BUNDLE}/${segment(bundle.group_id)}`, bundle));
+        api.report(await api.post(`${BUNDLE}/${segment(bundle.group_id)}`, bundle));
       }),
     );
   const load = new Command('load')
@@ -168,7 +170,7 @@ function bundleCommand(): Command {
     .action(({ out }: { out: string }, command: Command) =>
       withPd(command, async (api) => {
         await writeJson(out, await api.get(BUNDLE));
-        print(`rules saved to file ${out}`);
+        api.report(`rules saved to file ${out}`);
       }),
     );
   const save = new Command('save')
@@ -177,7 +179,7 @@ function bundleCommand(): Command {
     .option('--partial', 'groups that the file does not name stay')
     .action((options: { in: string; partial?: boolean }, command: Command) =>
       withPd(command, async (api) =>
-        print(await api.post(`${BUNDLE}${options.partial === true ? '?partial' : ''}`, await readJson(options.in))),
+        api.report(await api.post(`${BUNDLE}${options.partial === true ? '?partial' : ''}`, await readJson(options.in))),
       ),
     );
   return new Command('rule-bundle')
@@ -226,36 +228,55 @@ function placeCommand(): Command {
     .requiredOption('--labels <labels>', 'of the stores, such as zone=eu', parseLabels)
     .option('--replicas <count>', 'how many', (text) => parsePositive('--replicas', text), 3)
     .action((name: string, placing: Placing, command: Command) =>
-      withPd(command, async (api) => {
+      withPd(command, async (api, options) => {
         const { labels, replicas } = placing;
-        const { 'key-type': keyType } = await api.get<Readonly<Record<string, string>>>('/config/pd-server');
-        const [start, end] = await rangeOf(placing);
-        // Regions have the keys of transactions and tables in memcomparable form.
-        const isPlain = keyType === 'raw' && placing.table === undefined;
-        const shown = (key: Uint8Array): string => toHex(isPlain ? key : encodeBytes(key));
-        const rule = {
-          ...{
-            group_id: name,
-            id: 'place',
-            start_key: shown(start),
-            end_key: shown(end),
-            role: 'voter',
-            count: replicas,
-          },
+        const ranges = await rangesOf(api, options, placing);
+        const replication = await api.get<Readonly<Record<string, string>>>('/config/replicate');
+        const locationLabels = (replication['location-labels'] ?? '').split(',').filter((label) => label !== '');
+        const isolationLevel = replication['isolation-level'] ?? '';
+        // Replicas that are confined to one zone cannot be isolated by zone, or by any level above it.
+        const belowLevel = locationLabels.slice(locationLabels.indexOf(isolationLevel));
+        const canIsolate = isolationLevel !== '' && !belowLevel.some((label) => label in labels);
+        const rules = ranges.map(({ id, start, end }) => ({
+          group_id: name,
+          id,
+          start_key: toHex(start),
+          end_key: toHex(end),
+          role: 'voter',
+          count: replicas,
           label_constraints: Object.entries(labels).map(([key, value]) => ({ key, op: 'in', values: [value] })),
-        };
-        // After the default rule, and instead of it.
-        const group = { group_id: name, group_index: 1, group_override: true, rules: [rule] };
-        print(await api.post(`${BUNDLE}/${segment(name)}`, group));
+          location_labels: locationLabels,
+          isolation_level: canIsolate ? isolationLevel : '',
+        }));
+        // The group applies after the default rule and overrides it.
+        const group = { group_id: name, group_index: 1, group_override: true, rules };
+        api.report(await api.post(`${BUNDLE}/${segment(name)}`, group));
       }),
     );
 }
 
-async function rangeOf({ prefix, table, ...form }: Placing): Promise<readonly [Uint8Array, Uint8Array]> {
+interface RuleRange {
+  readonly id: string;
+  readonly start: Uint8Array;
+  readonly end: Uint8Array;
+}
+
+/** Returns the ranges in region keys. A keyspace has separate ranges for its transactional and its raw keys. */
+async function rangesOf(api: PdApi, options: CtlOptions, { prefix, table, ...form }: Placing): Promise<RuleRange[]> {
   if ((prefix === undefined) === (table === undefined)) throw new UsageError('name the keys by --prefix or by --table');
-  const start = table === undefined ? await readKey(prefix ?? '', form) : tablePrefix(table);
-  const end = prefixEnd(start);
-  if (start.length === 0 || end.length === 0)
+  const key = table === undefined ? await readKey(prefix ?? '', form) : tablePrefix(table);
+  const encoded = (id: string, start: Uint8Array): RuleRange => ({ id, start: encodeBytes(start), end: encodeBytes(prefixEnd(start)) });
+  // TiDB's tables may be outside any keyspace, and a prefix in hex may include the bytes of its keyspace.
+  if (keysOf(options).apiVersion === 2 || (table === undefined && form.hex !== true)) await checkApiVersion(api, options);
+  if (keysOf(options).apiVersion === 2) {
+    const txn = encoded('place', concatBytes(await keyspacePrefixOf(api, options, true), key));
+    if (table !== undefined) return [txn];
+    return [txn, encoded('place-raw', concatBytes(await keyspacePrefixOf(api, options, false), key))];
+  }
+  if (key.length === 0 || prefixEnd(key).length === 0) {
     throw new UsageError('for all keys, change max-replicas and the labels of the default rule');
-  return [start, end];
+  }
+  const { 'key-type': keyType } = await api.get<Readonly<Record<string, string>>>('/config/pd-server');
+  const isRaw = keyType === 'raw' && table === undefined;
+  return [isRaw ? { id: 'place', start: key, end: prefixEnd(key) } : encoded('place', key)];
 }

@@ -72,9 +72,9 @@ function putCommand(): Command {
       if (key === '-' && value === '-') throw new UsageError('only one of key and value can come from standard input');
       const keyBytes = await readKey(key, options);
       const valueBytes = await readValue(value, options);
-      await withClient(command, async (client) => {
+      await withClient(command, async (client, output) => {
         await client.raw.put(keyBytes, valueBytes, put);
-        print('OK');
+        print(isJson(output) ? json({ message: 'OK' }) : 'OK');
       });
     });
 }
@@ -84,9 +84,9 @@ function deleteCommand(): Command {
     .argument('<key>', KEY)
     .action(async (key: string, options: RawOptions, command: Command) => {
       const bytes = await readKey(key, options);
-      await withClient(command, async (client) => {
+      await withClient(command, async (client, output) => {
         await client.raw.delete(bytes, rawOptions(options));
-        print('OK');
+        print(isJson(output) ? json({ message: 'OK' }) : 'OK');
       });
     });
 }

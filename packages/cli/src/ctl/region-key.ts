@@ -1,14 +1,35 @@
-/** Regions are in the order of their own keys: those of raw pairs in API V1 as they are, all others in memcomparable form, in API V2 behind a keyspace. */
-import { concatBytes, toHex } from '@tessera/base';
+/**
+ * Converts user keys to region keys. Raw keys of API V1 are region keys as they are. All other keys are encoded in
+ * memcomparable form, in API V2 after the prefix of their keyspace.
+ */
+import { concatBytes, EMPTY_BYTES, toHex } from '@tessera/base';
 import { encodeBytes, keyspacePrefix } from '@tessera/codec';
+import { UsageError } from '../failure.ts';
 import { keysOf } from '../options.ts';
 import type { PdApi } from './pd-api.ts';
 import type { CtlOptions } from './session.ts';
 
-/** In hex. */
-export async function regionKeyOf(api: PdApi, options: CtlOptions, key: Uint8Array, isTxn: boolean): Promise<string> {
+/** Returns the prefix of raw or transactional keys in the keyspace that the options name. It is empty in API V1. */
+export async function keyspacePrefixOf(api: PdApi, options: CtlOptions, isTxn: boolean): Promise<Uint8Array> {
   const { apiVersion, keyspace = 'DEFAULT' } = keysOf(options);
-  if (apiVersion === 1) return toHex(isTxn ? encodeBytes(key) : key);
+  if (apiVersion === 1) return EMPTY_BYTES;
   const { id } = await api.get<{ readonly id: number }>(`/pd/api/v2/keyspaces/${encodeURIComponent(keyspace)}`);
-  return toHex(encodeBytes(concatBytes(keyspacePrefix(isTxn ? 'txn' : 'raw', id), key)));
+  return keyspacePrefix(isTxn ? 'txn' : 'raw', id);
+}
+
+/** Returns the region keys in hex. */
+export async function regionKeysOf(api: PdApi, options: CtlOptions, keys: readonly Uint8Array[], isTxn: boolean): Promise<string[]> {
+  const prefix = await keyspacePrefixOf(api, options, isTxn);
+  return keys.map((key) => toHex(prefix.length === 0 && !isTxn ? key : encodeBytes(concatBytes(prefix, key))));
+}
+
+/**
+ * Rejects options that do not match the API version of the stores. PD accepts any region boundary, but one in the wrong
+ * form separates nothing and breaks backups. If no store reports its version, the options are trusted.
+ */
+export async function checkApiVersion(api: PdApi, options: CtlOptions): Promise<void> {
+  const actual = await api.apiVersionOfStores();
+  if (actual === undefined || actual === keysOf(options).apiVersion) return;
+  const todo = actual === 2 ? 'add --api-version 2 or --keyspace NAME' : 'remove --api-version and --keyspace';
+  throw new UsageError(`the stores use API version ${actual}, so nothing was done: ${todo}`);
 }

@@ -1,14 +1,15 @@
 /** `ctl region`: where regions are, what is the matter with them, and moving them by hand. */
 import { toHex } from '@tessera/base';
+import { encodedBytesEnd } from '@tessera/codec';
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
-import { parseId, parsePositive, parseWord } from '../options.ts';
+import { keysOf, parseId, parsePositive, parseWord } from '../options.ts';
 import { json, print } from '../terminal.ts';
 import { checkHex, type KeyForm, readKey, withKeyForm } from './key-text.ts';
 import { mapped, printJsonArray, printTable, table } from './listing.ts';
 import { segment, withPd } from './pd-api.ts';
 import { hotCommand, kib } from './region-hot.ts';
-import { regionKeyOf } from './region-key.ts';
+import { checkApiVersion, regionKeysOf } from './region-key.ts';
 import { type CtlOptions, isJson, type PdClient, withPdClient } from './session.ts';
 
 interface RegionJson {
@@ -144,7 +145,7 @@ function keyCommand(): Command {
     .option('--txn', 'a key of transactions, not of a raw pair')
     .action((key: string, form: KeyForm & { txn?: boolean }, command: Command) =>
       withPd(command, async (api, options) => {
-        const hex = await regionKeyOf(api, options, await readKey(key, form), form.txn === true);
+        const [hex] = await regionKeysOf(api, options, [await readKey(key, form)], form.txn === true);
         printRegions([await api.get<RegionJson>(`/region/key/${hex}?format=hex`)], options);
       }),
     );
@@ -227,6 +228,7 @@ function splitCommand(): Command {
   const command = new Command('split').description('split at keys; or, with --region, a region in its middle');
   return withKeyForm(command, 'keys')
     .argument('[keys...]')
+    .option('--txn', 'the keys are transactional keys, not raw keys')
     .option('--region <id>', 'this region, where its store finds the middle')
     .option(
       '--policy <policy>',
@@ -234,15 +236,22 @@ function splitCommand(): Command {
       parseWord(['scan', 'approximate']),
       'approximate',
     )
-    .action((keys: string[], flags: KeyForm & { region?: string; policy: string }, command: Command) =>
+    .action((keys: string[], flags: KeyForm & { region?: string; policy: string; txn?: boolean }, command: Command) =>
       withPd(command, async (api, options) => {
         if (keys.length > 0 === (flags.region !== undefined)) throw new UsageError('give keys, or --region');
         if (flags.region !== undefined) {
+          if (options.keyspace !== undefined || flags.txn === true) {
+            throw new UsageError('--keyspace and --txn apply to keys, and cannot be combined with --region');
+          }
           const region_id = parseId('region', flags.region);
-          return print(await api.post('/operators', { name: 'split-region', region_id, policy: flags.policy }));
+          return api.report(await api.post('/operators', { name: 'split-region', region_id, policy: flags.policy }));
         }
-        const split_keys: string[] = [];
-        for (const key of keys) split_keys.push(toHex(await readKey(key, flags)));
+        const userKeys: Uint8Array[] = [];
+        for (const key of keys) userKeys.push(await readKey(key, flags));
+        // Keys that are already encoded as region keys are valid boundaries in every API version.
+        const areRegionKeys = keysOf(options).apiVersion === 1 && flags.txn !== true && userKeys.every(isEncoded);
+        if (!areRegionKeys) await checkApiVersion(api, options);
+        const split_keys = await regionKeysOf(api, options, userKeys, flags.txn === true);
         const answer = await api.post<{ 'processed-percentage': number; 'regions-id': number[] }>('/regions/split', {
           split_keys,
         });
@@ -250,6 +259,14 @@ function splitCommand(): Command {
         print(`${answer['processed-percentage']} % done, regions: ${answer['regions-id'].join(', ') || 'none'}`);
       }),
     );
+}
+
+function isEncoded(key: Uint8Array): boolean {
+  try {
+    return encodedBytesEnd(key) === key.length;
+  } catch {
+    return false;
+  }
 }
 
 function scatterCommand(): Command {
@@ -285,7 +302,7 @@ function transferLeaderCommand(): Command {
     .action((region: string, store: string, _, command: Command) =>
       withPd(command, async (api) => {
         const ids = { region_id: parseId('region', region), to_store_id: parseId('store', store) };
-        print(await api.post('/operators', { name: 'transfer-leader', ...ids }));
+        api.report(await api.post('/operators', { name: 'transfer-leader', ...ids }));
       }),
     );
 }
@@ -303,7 +320,7 @@ function transferPeerCommand(): Command {
           from_store_id: parseId('from', from),
           to_store_id: parseId('to', to),
         };
-        print(await api.post('/operators', { name: 'transfer-peer', ...ids }));
+        api.report(await api.post('/operators', { name: 'transfer-peer', ...ids }));
       }),
     );
 }

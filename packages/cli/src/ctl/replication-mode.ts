@@ -57,7 +57,7 @@ function drCommand(): Command {
     .action(({ label, primary, dr }: { label: string; primary: string; dr: string }, command: Command) =>
       withPd(command, async (api) => {
         const body = { 'replication-mode': MODE, [MODE]: { 'label-key': label, primary, dr } };
-        print(await api.post('/config/replication-mode', body));
+        api.report(await api.post('/config/replication-mode', body));
       }),
     );
 }
@@ -67,7 +67,7 @@ function majorityCommand(): Command {
     .description('a write counts when most replicas have it, wherever they are')
     .action((_, command: Command) =>
       withPd(command, async (api) =>
-        print(await api.post('/config/replication-mode', { 'replication-mode': 'majority' })),
+        api.report(await api.post('/config/replication-mode', { 'replication-mode': 'majority' })),
       ),
     );
 }

@@ -94,7 +94,7 @@ function addCommand(): Command {
     .argument('<name>')
     .argument('[values...]')
     .action((name: string, values: string[], _, command: Command) =>
-      withPd(command, async (api) => print(await api.post('/schedulers', bodyOf(fullName(name), values)))),
+      withPd(command, async (api) => api.report(await api.post('/schedulers', bodyOf(fullName(name), values)))),
     );
 }
 
@@ -106,7 +106,7 @@ function removeCommand(): Command {
     .action((name: string, store: string | undefined, _, command: Command) =>
       withPd(command, async (api) => {
         const suffix = store === undefined ? '' : `-${parseId('store', store)}`;
-        print(await api.delete(`/schedulers/${segment(fullName(name) + suffix)}`));
+        api.report(await api.delete(`/schedulers/${segment(fullName(name) + suffix)}`));
       }),
     );
 }
@@ -118,7 +118,7 @@ function pauseCommand(): Command {
     .argument('<seconds>')
     .action((name: string, seconds: string, _, command: Command) =>
       withPd(command, async (api) => {
-        print(await api.post(`/schedulers/${segment(fullName(name))}`, { delay: parsePositive('seconds', seconds) }));
+        api.report(await api.post(`/schedulers/${segment(fullName(name))}`, { delay: parsePositive('seconds', seconds) }));
       }),
     );
 }
@@ -128,7 +128,7 @@ function resumeCommand(): Command {
     .description('end the rest of a scheduler (or all)')
     .argument('<name>')
     .action((name: string, _, command: Command) =>
-      withPd(command, async (api) => print(await api.post(`/schedulers/${segment(fullName(name))}`, { delay: 0 }))),
+      withPd(command, async (api) => api.report(await api.post(`/schedulers/${segment(fullName(name))}`, { delay: 0 }))),
     );
 }
 
@@ -148,7 +148,7 @@ function configCommand(): Command {
           if (key.endsWith('-priorities')) return [key, value.split(',')] as const;
           return [key, Number.isFinite(Number(value)) ? Number(value) : value] as const;
         });
-        print(await api.post(`${path}/config`, Object.fromEntries(changes)));
+        api.report(await api.post(`${path}/config`, Object.fromEntries(changes)));
       }),
     );
 }

@@ -40,7 +40,7 @@ export function configCommand(): Command {
     .argument('<key>')
     .argument('<value>')
     .action((key: string, value: string, _, command: Command) =>
-      withPd(command, async (api) => print(await api.post('/config', { [key]: value }))),
+      withPd(command, async (api) => api.report(await api.post('/config', { [key]: value }))),
     );
   return new Command('config')
     .description('settings of the placement driver, in force at once and kept')

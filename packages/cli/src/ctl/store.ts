@@ -123,8 +123,8 @@ function deleteCommand(): Command {
     .action((store: string, { force }: { force?: boolean }, command: Command) =>
       withPd(command, async (api) => {
         const id = parseId('store', store);
-        print(await api.delete(`/store/${id}${force === true ? '?force=true' : ''}`));
-        print(`watch it with: ${api.commandLine('store', 'progress', String(id))}`);
+        api.report(await api.delete(`/store/${id}${force === true ? '?force=true' : ''}`));
+        api.suggest('watch it with', 'store', 'progress', String(id));
       }),
     );
 }
@@ -134,7 +134,7 @@ function cancelDeleteCommand(): Command {
     .description('put a store that is being removed back into service')
     .argument('<store>')
     .action((store: string, _, command: Command) =>
-      withPd(command, async (api) => print(await api.post(`/store/${parseId('store', store)}/state?state=Up`))),
+      withPd(command, async (api) => api.report(await api.post(`/store/${parseId('store', store)}/state?state=Up`))),
     );
 }
 
@@ -176,8 +176,8 @@ function labelCommand(): Command {
           if ((labels === undefined) === (flags.remove === undefined)) {
             throw new UsageError('give labels as key=value, or --remove <key>');
           }
-          if (flags.remove !== undefined) return print(await api.delete(path, flags.remove));
-          print(await api.post(`${path}${flags.replace === true ? '?force=true' : ''}`, parseLabels(labels ?? '')));
+          if (flags.remove !== undefined) return api.report(await api.delete(path, flags.remove));
+          api.report(await api.post(`${path}${flags.replace === true ? '?force=true' : ''}`, parseLabels(labels ?? '')));
         }),
     );
 }
@@ -191,7 +191,7 @@ function weightCommand(): Command {
     .action((store: string, leader: string, region: string, _, command: Command) =>
       withPd(command, async (api) => {
         const weights = { leader: parseNumber('leader', leader), region: parseNumber('region', region) };
-        print(await api.post(`/store/${parseId('store', store)}/weight`, weights));
+        api.report(await api.post(`/store/${parseId('store', store)}/weight`, weights));
       }),
     );
 }
@@ -207,7 +207,7 @@ function limitCommand(): Command {
         if (store !== undefined && rate !== undefined) {
           const body = { rate: parseNumber('rate', rate), ...(type === undefined ? {} : { type }) };
           const path = store === 'all' ? '/stores/limit' : `/store/${parseId('store', store)}/limit`;
-          return print(await api.post(path, body));
+          return api.report(await api.post(path, body));
         }
         if (store !== undefined) throw new UsageError('a rate is missing');
         const limits = await api.get<Record<string, Record<string, number>>>('/stores/limit');
@@ -226,6 +226,6 @@ function removeTombstoneCommand(): Command {
   return new Command('remove-tombstone')
     .description('forget the stores that are Tombstone')
     .action((_, command: Command) =>
-      withPd(command, async (api) => print(await api.delete('/stores/remove-tombstone'))),
+      withPd(command, async (api) => api.report(await api.delete('/stores/remove-tombstone'))),
     );
 }

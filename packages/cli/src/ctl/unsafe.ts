@@ -52,7 +52,7 @@ function removeCommand(): Command {
         timeout: options.timeout,
         'plan-execution-timeout': options.planExecutionTimeout,
       };
-      return withPd(command, async (api) => print(await api.post(PATH, body)));
+      return withPd(command, async (api) => api.report(await api.post(PATH, body)));
     })
     .addCommand(showCommand())
     .addCommand(abortCommand());
@@ -78,5 +78,5 @@ function textOf({ info, time, actions = {}, details = [] }: StageJson): string {
 function abortCommand(): Command {
   return new Command('abort')
     .description('end it; what stores have begun they finish')
-    .action((_, command: Command) => withPd(command, async (api) => print(await api.post(`${PATH}/abort`, {}))));
+    .action((_, command: Command) => withPd(command, async (api) => api.report(await api.post(`${PATH}/abort`, {}))));
 }

@@ -117,7 +117,7 @@ function changeCommand(): Command {
         ...(grants.length > 0 && { grants }),
         ...(rights.commonName !== undefined && { common_names: rights.commonName }),
       };
-      print(await api.put(`/users/${segment(name)}`, body));
+      api.report(await api.put(`/users/${segment(name)}`, body));
     }),
   );
 }
@@ -127,7 +127,7 @@ function removeCommand(): Command {
     .description('a user with all its tokens')
     .argument('<name>')
     .action((name: string, _, command: Command) =>
-      withPd(command, async (api) => print(await api.delete(`/users/${segment(name)}`))),
+      withPd(command, async (api) => api.report(await api.delete(`/users/${segment(name)}`))),
     );
 }
 
@@ -146,7 +146,7 @@ function tokenCommand(): Command {
     .argument('<name>')
     .argument('<id>')
     .action((name: string, id: string, _, command: Command) =>
-      withPd(command, async (api) => print(await api.delete(`/users/${segment(name)}/tokens/${segment(id)}`))),
+      withPd(command, async (api) => api.report(await api.delete(`/users/${segment(name)}/tokens/${segment(id)}`))),
     );
   return new Command('token').description('tokens of a user').addCommand(add).addCommand(remove);
 }

@@ -267,7 +267,9 @@ export function configJson(config: PdConfig, prefix = ''): Record<string, unknow
 
 /** A config file with every key at its default. */
 export function samplePdConfig(): string {
-  return CONFIG.sample('Settings of PD with their defaults.', ({ about = '', inert, online }) =>
+  const sample = CONFIG.sample('Settings of PD with their defaults.', ({ about = '', inert, online }) =>
     inert === true ? 'Accepted, without effect.' : `${about}${online === true ? ' (changeable while running)' : ''}`,
   );
+  // Setting this key differs from leaving it at its default.
+  return sample.replace(/^max-replicas =/m, '# $&');
 }

@@ -123,7 +123,10 @@ export function isSatisfied({ fits, orphans }: RegionFit): boolean {
   );
 }
 
-/** Would the rules be met as well if this voter led? */
+/**
+ * Whether the rules would be met as well if this voter were the leader. A voter that only stands in for a missing one
+ * does not lead while a regular voter can, because the rule checker would move the leader back.
+ */
 export function allowsLeader(
   region: RegionInfo,
   rules: readonly Rule[],
@@ -133,5 +136,8 @@ export function allowsLeader(
   const leader = region.meta.peers.find((peer) => peer.storeId === storeId);
   if (leader === undefined || leader.role === metapb.PeerRole.Learner) return false;
   const now = fitRegion(region, rules, storeOf);
-  return compareAll(fitRegion({ ...region, leader }, rules, storeOf).fits, now.fits) >= 0;
+  const { fits } = fitRegion({ ...region, leader }, rules, storeOf);
+  const regular = fits.flatMap(({ rule, peers }) => (rule.role === 'voter' || rule.role === 'leader' ? peers : []));
+  if (!regular.includes(leader) && regular.some((peer) => !isLearner(peer))) return false;
+  return compareAll(fits, now.fits) >= 0;
 }

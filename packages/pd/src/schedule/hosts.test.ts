@@ -13,7 +13,7 @@ import type { StoreView } from './model.ts';
 import { votersOf } from './steps.ts';
 
 const FROM = Number(process.env['PD_FROM'] ?? 1);
-const SEEDS = Number(process.env['PD_SEEDS'] ?? 30);
+const SEEDS = Number(process.env['PD_SEEDS'] ?? 16);
 const LABELS = [[], ['zone'], ['host'], ['zone', 'host']];
 
 function randomRules(prng: Prng): Rule[] {

@@ -9,12 +9,12 @@ import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
 import { EXPLICIT_MAX_REPLICAS, type PdConfig } from '../config/items.ts';
 import { differsAt, distance, distanceLimit, hostOf, onSameHost } from '../placement/distance.ts';
-import { allowsLeader, fitRegion, isSatisfied, type RegionFit } from '../placement/fit.ts';
+import { allowsLeader, fitRegion, isSatisfied, type RegionFit, type RuleFit } from '../placement/fit.ts';
 import { defaultRule, isExclusive, labelOf, mismatch, type Rule } from '../placement/rule.ts';
 import type { RuleSet } from '../placement/rule-set.ts';
 import type { Influence } from './influence.ts';
 import type { Affinity, RegionLabels, SchedulePorts, StoreView } from './model.ts';
-import { isLearner, isReplicated, peerOn } from './model.ts';
+import { isReplicated, peerOn } from './model.ts';
 import type { OperatorKind } from './operator.ts';
 import { type Load, leaderScore, regionScore } from './score.ts';
 import type { SplitMarks } from './split-marks.ts';
@@ -56,7 +56,7 @@ const FEW_REGIONS_BYTES = 2 ** 30;
 
 /** What a rule says of the stores of its peers. */
 export interface Place extends Rule {
-  /** The stores of the region's voters that belong to other rules. They count towards the quorum of a host. */
+  /** The stores of the region's voters that this rule does not cover. They count towards the quorum of a host. */
   readonly otherVoters?: readonly StoreView[];
 }
 
@@ -181,10 +181,13 @@ export class View {
     const { fits } = this.fit(region);
     const fit = fits.find(({ peers }) => peers.some((peer) => peer.storeId === storeId));
     if (fit === undefined) return undefined;
-    const otherPeers = fits.flatMap((other) => (other === fit ? [] : other.peers));
-    const otherVoters = this.storesOf(otherPeers.filter((peer) => !isLearner(peer)));
     const others = this.storesOf(fit.peers.filter((peer) => peer.storeId !== storeId));
-    return { place: { ...fit.rule, otherVoters }, others };
+    return { place: this.placeOf(region, fit), others };
+  }
+
+  /** What holds for the peers of one rule of the region. */
+  placeOf(region: RegionInfo, { rule, peers }: RuleFit): Place {
+    return { ...rule, otherVoters: this.storesOf(votersOf(region).filter((peer) => !peers.includes(peer))) };
   }
 
   store(id: number): StoreView | undefined {

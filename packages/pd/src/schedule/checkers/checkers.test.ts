@@ -126,12 +126,7 @@ const CASES: readonly (readonly [string, string, string, RegExp | string, Partia
   ],
   ['missing, best by host', '1@a 2@b 3@a 4@c', '1* 2', /^make-up-replica: add learner peer 100 on store 4/],
   ['one process, one replica', '1@a/p 2@a/p', '1*', 'fine'],
-  [
-    'one process, two replicas',
-    '1@a/p 2@a/p',
-    '1* 2',
-    /^remove-extra-replica: demote voter peer 20 on store 2 to learner, then remove/,
-  ],
+  ['one process, two replicas', '1@a/p 2@a/p', '1* 2', 'fine'],
   ['one process, another that is away', '1@a/p 2@a/p 3@b/q:Disconnected', '1* 2', /^2 of 3 replicas, but no store/],
   ['two processes', '1@a/p 2@a/p 3@b/q', '1*', /^make-up-replica: add learner .* store 3, then add learner .* store 2/],
   ['two processes of one host', '1@a/p 2@a/q', '1*', /^make-up-replica: add learner peer 100 on store 2/],
@@ -217,7 +212,7 @@ const CASES: readonly (readonly [string, string, string, RegExp | string, Partia
   ['two too many keep the majority', '1 2 3 4 5', '1* 2 3 4 5', /^remove-extra-replica/],
 
   ['a better host', '1@a 2@b 3@b 4@c', '1* 2 3', /^move-to-better-location: add learner peer 100 on store 4/],
-  ['a better host, without labels', '1@a 2@b 3@b 4@c', '1* 2 3', 'fine', NO_LABELS],
+  ['a better host, without labels', '1@a 2@b 3@b 4@c', '1* 2 3', /^move-to-better-location: add learner .* store 4/, NO_LABELS],
   ['a better host, while a peer lags', '1@a 2@b 3@b 4@c', '1* 2 3?', 'fine'],
   ['no better host', '1@a 2@b 3@b 4@a', '1* 2 3', 'fine'],
 

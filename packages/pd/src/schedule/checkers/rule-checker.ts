@@ -295,8 +295,7 @@ function whyEmpty(view: View, region: RegionInfo, seats: readonly Seat[], seat: 
 function improve(view: View, region: RegionInfo, { fits }: RegionFit): Verdict {
   if (!isHealthy(region)) return undefined;
   for (const fit of fits) {
-    const otherPeers = fits.flatMap((other) => (other === fit ? [] : other.peers));
-    const rule: Place = { ...fit.rule, otherVoters: view.storesOf(otherPeers.filter((peer) => !isLearner(peer))) };
+    const rule = view.placeOf(region, fit);
     const stores = view.storesOf(fit.peers);
     const places = stores.map((store) => {
       const others = stores.filter((other) => other !== store);

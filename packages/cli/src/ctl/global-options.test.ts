@@ -1,0 +1,99 @@
+/** Walks the command tree of `ctl`: every command applies `--keyspace` to its keys or rejects it. */
+import assert from 'node:assert/strict';
+import { after, afterEach, before, beforeEach, test } from 'node:test';
+import type { Command } from 'commander';
+import { runCli } from '../cli.ts';
+import { terminal } from '../terminal.ts';
+import { type OneStore, startOneStore } from '../testing/one-store.ts';
+import { ctlCommand } from './ctl.ts';
+import { checkGlobalOptions } from './global-options.ts';
+
+const original = { ...terminal };
+let out = '';
+let err = '';
+let cluster: OneStore;
+
+before(async () => {
+  cluster = await startOneStore({ 'storage.api-version': 2, 'storage.enable-ttl': true });
+});
+after(() => cluster.close());
+beforeEach(() => {
+  terminal.out = (text) => void (out += text);
+  terminal.err = (text) => void (err += text);
+});
+afterEach(() => Object.assign(terminal, original));
+
+async function ctl(...args: string[]): Promise<number> {
+  out = err = '';
+  return await runCli(['ctl', '--pd', cluster.pdUrl, '--timeout', '60', ...args]);
+}
+
+function* leaves(command: Command, path: readonly string[] = []): Generator<[string, Command]> {
+  if (command.commands.length === 0) yield [path.join(' '), command];
+  for (const child of command.commands) yield* leaves(child, [...path, child.name()]);
+}
+
+/** Valid arguments for each command that accepts `--keyspace`. */
+const ARGUMENTS: Readonly<Record<string, string>> = {
+  'raw get': 'k',
+  'raw put': 'k v',
+  'raw delete': 'k',
+  'raw scan': '',
+  trace: 'get k',
+  watch: '--count 1',
+  flashback: '--yes --to 1s',
+  'region key': 'k',
+  'region split': 'k',
+  'config placement-rules place': 'g --prefix k --labels zone=a',
+};
+
+test('ctl: every command rejects --keyspace, or fails because the keyspace does not exist', async () => {
+  const root = await ctlCommand([]);
+  root.setOptionValueWithSource('keyspace', 'missing', 'cli');
+  let rejected = 0;
+  for (const [path, command] of leaves(root)) {
+    try {
+      checkGlobalOptions(root, command);
+    } catch (error) {
+      assert.match(String(error), /does not support --keyspace/);
+      rejected++;
+      continue;
+    }
+    // These commands need a table definition, and connect in the same way as `raw`.
+    if (path.startsWith('table ')) continue;
+    const args = ARGUMENTS[path] ?? assert.fail(`add arguments for "${path}" to this test`);
+    assert.equal(await ctl('--keyspace', 'missing', ...`${path} ${args}`.trim().split(' ')), 1, `${path}: ${out}${err}`);
+    assert.match(err, /keyspace/i, path);
+  }
+  assert.ok(rejected > 50);
+  assert.equal(await ctl('store', 'list', '--keyspace', 'DEFAULT'), 2);
+  assert.equal(await ctl('--keyspace', 'DEFAULT', 'region', 'split', '--region', '2'), 2);
+  assert.equal(await ctl('--keyspace', 'DEFAULT', '--api-version', '1', 'raw', 'get', 'k'), 2);
+});
+
+test('ctl: splits and placement rules use the encoded keys of the keyspace', async () => {
+  const here = ['--json', '--keyspace', 'DEFAULT'];
+  const startOfKey = async (): Promise<string | undefined> => {
+    assert.equal(await ctl(...here, 'region', 'key', '--txn', 'm'), 0, err);
+    return (JSON.parse(out) as { start_key: string }[])[0]?.start_key;
+  };
+  // PD may still be splitting at the boundaries of the keyspace.
+  for (let attempt = 0; attempt < 20 && (await startOfKey()) !== '780000006D000000FC'; attempt++) {
+    await ctl(...here, 'region', 'split', '--txn', 'm');
+  }
+  assert.equal(await startOfKey(), '780000006D000000FC');
+  assert.equal(await ctl('region', 'split', 'n'), 2);
+  assert.match(err, /the stores use API version 2/);
+
+  assert.equal(await ctl('store', 'label', '1', 'zone=eu'), 0, err);
+  assert.equal(await ctl(...here, 'config', 'placement-rules', 'place', 'eu', '--prefix', 'e', '--labels', 'zone=eu'), 0, err);
+  assert.match((JSON.parse(out) as { message: string }).message, /successfully/);
+  assert.equal(await ctl('config', 'placement-rules', 'show', '--group', 'eu'), 0, err);
+  assert.deepEqual(
+    (JSON.parse(out) as Record<string, unknown>[]).map((rule) => [rule['start_key'], rule['location_labels']]),
+    [
+      ['7800000065000000fc', ['host']],
+      ['7200000065000000fc', ['host']],
+    ],
+  );
+});
