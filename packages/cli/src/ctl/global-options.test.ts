@@ -62,7 +62,11 @@ test('ctl: every command rejects --keyspace, or fails because the keyspace does 
     // These commands need a table definition, and connect in the same way as `raw`.
     if (path.startsWith('table ')) continue;
     const args = ARGUMENTS[path] ?? assert.fail(`add arguments for "${path}" to this test`);
-    assert.equal(await ctl('--keyspace', 'missing', ...`${path} ${args}`.trim().split(' ')), 1, `${path}: ${out}${err}`);
+    assert.equal(
+      await ctl('--keyspace', 'missing', ...`${path} ${args}`.trim().split(' ')),
+      1,
+      `${path}: ${out}${err}`,
+    );
     assert.match(err, /keyspace/i, path);
   }
   assert.ok(rejected > 50);
@@ -86,7 +90,11 @@ test('ctl: splits and placement rules use the encoded keys of the keyspace', asy
   assert.match(err, /the stores use API version 2/);
 
   assert.equal(await ctl('store', 'label', '1', 'zone=eu'), 0, err);
-  assert.equal(await ctl(...here, 'config', 'placement-rules', 'place', 'eu', '--prefix', 'e', '--labels', 'zone=eu'), 0, err);
+  assert.equal(
+    await ctl(...here, 'config', 'placement-rules', 'place', 'eu', '--prefix', 'e', '--labels', 'zone=eu'),
+    0,
+    err,
+  );
   assert.match((JSON.parse(out) as { message: string }).message, /successfully/);
   assert.equal(await ctl('config', 'placement-rules', 'show', '--group', 'eu'), 0, err);
   assert.deepEqual(

@@ -7,7 +7,16 @@ import { UsageError } from '../failure.ts';
 import { terminal } from '../terminal.ts';
 
 /** The commands that apply `--keyspace` to their keys, each with all its subcommands. */
-const KEYSPACE_COMMANDS = ['raw', 'table', 'trace', 'watch', 'flashback', 'region key', 'region split', 'config placement-rules place'];
+const KEYSPACE_COMMANDS = [
+  'raw',
+  'table',
+  'trace',
+  'watch',
+  'flashback',
+  'region key',
+  'region split',
+  'config placement-rules place',
+];
 
 /** The commands that read files and connect to no cluster. */
 const OFFLINE_COMMANDS = ['sst', 'blob', 'manifest', 'raft-log', 'encryption-meta'];
@@ -16,7 +25,8 @@ const OUTPUT_OPTIONS = ['format', 'json'];
 /** Runs before the action of every subcommand of `ctl`. */
 export function checkGlobalOptions(ctl: Command, command: Command): void {
   const names: string[] = [];
-  for (let each: Command | null = command; each !== null && each !== ctl; each = each.parent) names.unshift(each.name());
+  for (let each: Command | null = command; each !== null && each !== ctl; each = each.parent)
+    names.unshift(each.name());
   const path = names.join(' ');
   const isAmong = (commands: readonly string[]): boolean => commands.some((name) => `${path} `.startsWith(`${name} `));
   const given = ctl.options.filter((option) => ctl.getOptionValueSource(option.attributeName()) === 'cli');
@@ -33,6 +43,8 @@ export function checkGlobalOptions(ctl: Command, command: Command): void {
   // Wrapper scripts pass the connection options to every command, and they cannot change what a file contains.
   const unused = given.filter((option) => !OUTPUT_OPTIONS.includes(option.attributeName()));
   if (isAmong(OFFLINE_COMMANDS) && unused.length > 0) {
-    terminal.err(`tessera: ctl ${path} reads local files and does not use ${unused.map(({ long }) => long).join(', ')}\n`);
+    terminal.err(
+      `tessera: ctl ${path} reads local files and does not use ${unused.map(({ long }) => long).join(', ')}\n`,
+    );
   }
 }

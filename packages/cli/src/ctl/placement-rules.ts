@@ -179,7 +179,9 @@ function bundleCommand(): Command {
     .option('--partial', 'groups that the file does not name stay')
     .action((options: { in: string; partial?: boolean }, command: Command) =>
       withPd(command, async (api) =>
-        api.report(await api.post(`${BUNDLE}${options.partial === true ? '?partial' : ''}`, await readJson(options.in))),
+        api.report(
+          await api.post(`${BUNDLE}${options.partial === true ? '?partial' : ''}`, await readJson(options.in)),
+        ),
       ),
     );
   return new Command('rule-bundle')
@@ -265,9 +267,14 @@ interface RuleRange {
 async function rangesOf(api: PdApi, options: CtlOptions, { prefix, table, ...form }: Placing): Promise<RuleRange[]> {
   if ((prefix === undefined) === (table === undefined)) throw new UsageError('name the keys by --prefix or by --table');
   const key = table === undefined ? await readKey(prefix ?? '', form) : tablePrefix(table);
-  const encoded = (id: string, start: Uint8Array): RuleRange => ({ id, start: encodeBytes(start), end: encodeBytes(prefixEnd(start)) });
+  const encoded = (id: string, start: Uint8Array): RuleRange => ({
+    id,
+    start: encodeBytes(start),
+    end: encodeBytes(prefixEnd(start)),
+  });
   // TiDB's tables may be outside any keyspace, and a prefix in hex may include the bytes of its keyspace.
-  if (keysOf(options).apiVersion === 2 || (table === undefined && form.hex !== true)) await checkApiVersion(api, options);
+  if (keysOf(options).apiVersion === 2 || (table === undefined && form.hex !== true))
+    await checkApiVersion(api, options);
   if (keysOf(options).apiVersion === 2) {
     const txn = encoded('place', concatBytes(await keyspacePrefixOf(api, options, true), key));
     if (table !== undefined) return [txn];

@@ -18,7 +18,12 @@ export async function keyspacePrefixOf(api: PdApi, options: CtlOptions, isTxn: b
 }
 
 /** Returns the region keys in hex. */
-export async function regionKeysOf(api: PdApi, options: CtlOptions, keys: readonly Uint8Array[], isTxn: boolean): Promise<string[]> {
+export async function regionKeysOf(
+  api: PdApi,
+  options: CtlOptions,
+  keys: readonly Uint8Array[],
+  isTxn: boolean,
+): Promise<string[]> {
   const prefix = await keyspacePrefixOf(api, options, isTxn);
   return keys.map((key) => toHex(prefix.length === 0 && !isTxn ? key : encodeBytes(concatBytes(prefix, key))));
 }

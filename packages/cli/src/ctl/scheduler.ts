@@ -118,7 +118,9 @@ function pauseCommand(): Command {
     .argument('<seconds>')
     .action((name: string, seconds: string, _, command: Command) =>
       withPd(command, async (api) => {
-        api.report(await api.post(`/schedulers/${segment(fullName(name))}`, { delay: parsePositive('seconds', seconds) }));
+        api.report(
+          await api.post(`/schedulers/${segment(fullName(name))}`, { delay: parsePositive('seconds', seconds) }),
+        );
       }),
     );
 }
@@ -128,7 +130,9 @@ function resumeCommand(): Command {
     .description('end the rest of a scheduler (or all)')
     .argument('<name>')
     .action((name: string, _, command: Command) =>
-      withPd(command, async (api) => api.report(await api.post(`/schedulers/${segment(fullName(name))}`, { delay: 0 }))),
+      withPd(command, async (api) =>
+        api.report(await api.post(`/schedulers/${segment(fullName(name))}`, { delay: 0 })),
+      ),
     );
 }
 

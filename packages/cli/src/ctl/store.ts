@@ -177,7 +177,9 @@ function labelCommand(): Command {
             throw new UsageError('give labels as key=value, or --remove <key>');
           }
           if (flags.remove !== undefined) return api.report(await api.delete(path, flags.remove));
-          api.report(await api.post(`${path}${flags.replace === true ? '?force=true' : ''}`, parseLabels(labels ?? '')));
+          api.report(
+            await api.post(`${path}${flags.replace === true ? '?force=true' : ''}`, parseLabels(labels ?? '')),
+          );
         }),
     );
 }

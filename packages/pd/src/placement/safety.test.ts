@@ -94,7 +94,10 @@ test('isolation level: a misspelt level or field is rejected in the file, online
   assert.match(await cluster.text('/config', 'POST', { 'location-labels': 'zone' }), INVALID_LEVEL);
   const rule = { group_id: 'g', id: 'r', role: 'voter', count: 1, location_labels: ['zone'] };
   assert.match(await cluster.text('/config/rule', 'POST', { ...rule, isolation_level: 'zoen' }), INVALID_LEVEL);
-  assert.match(await cluster.text('/config/rule', 'POST', { ...rule, 'isolation-level': 'zone' }), /did you mean isolation_level/);
+  assert.match(
+    await cluster.text('/config/rule', 'POST', { ...rule, 'isolation-level': 'zone' }),
+    /did you mean isolation_level/,
+  );
   await cluster.trio.close();
 });
 
@@ -105,7 +108,13 @@ test('isolation level: an invalid one that release 0.2.0 saved does not void oth
   const put = (key: string, value: unknown) =>
     trio.during(trio.client(0).unary(etcd.KV.Put, { key: utf8(key), value: utf8(JSON.stringify(value)) }));
   await put(keys.config, { 'replication.isolation-level': 'zoen', 'replication.max-replicas': 5 });
-  await put(`${keys.placementRulePrefix}67-72`, { group_id: 'g', id: 'r', role: 'voter', count: 4, isolation_level: 'zoen' });
+  await put(`${keys.placementRulePrefix}67-72`, {
+    group_id: 'g',
+    id: 'r',
+    role: 'voter',
+    count: 4,
+    isolation_level: 'zoen',
+  });
   await trio.stop(0);
   await trio.start([0], ALONE);
   await trio.pass(100);
@@ -133,7 +142,10 @@ test('remove-tombstone: a removed store cannot register or report again, even af
 test('store delete: rejected with the rule that the other stores cannot meet', async () => {
   const cluster = await new Cluster(['zone=eu,host=a', 'zone=eu,host=b', 'zone=eu,host=c', 'zone=us,host=a']).start(3);
   const rule = { group_id: 'pd', id: 'default', role: 'voter', count: 3 };
-  await cluster.text('/config/rule', 'POST', { ...rule, label_constraints: [{ key: 'zone', op: 'in', values: ['eu'] }] });
+  await cluster.text('/config/rule', 'POST', {
+    ...rule,
+    label_constraints: [{ key: 'zone', op: 'in', values: ['eu'] }],
+  });
   assert.match(await cluster.text('/store/2', 'DELETE'), /nowhere to go: placement rule default of group pd needs 3/);
   await cluster.text('/config/rule', 'POST', { ...rule, location_labels: ['host'], isolation_level: 'host' });
   assert.match(await cluster.text('/store/2', 'DELETE'), /each in a different host/);

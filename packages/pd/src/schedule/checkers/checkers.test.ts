@@ -212,7 +212,13 @@ const CASES: readonly (readonly [string, string, string, RegExp | string, Partia
   ['two too many keep the majority', '1 2 3 4 5', '1* 2 3 4 5', /^remove-extra-replica/],
 
   ['a better host', '1@a 2@b 3@b 4@c', '1* 2 3', /^move-to-better-location: add learner peer 100 on store 4/],
-  ['a better host, without labels', '1@a 2@b 3@b 4@c', '1* 2 3', /^move-to-better-location: add learner .* store 4/, NO_LABELS],
+  [
+    'a better host, without labels',
+    '1@a 2@b 3@b 4@c',
+    '1* 2 3',
+    /^move-to-better-location: add learner .* store 4/,
+    NO_LABELS,
+  ],
   ['a better host, while a peer lags', '1@a 2@b 3@b 4@c', '1* 2 3?', 'fine'],
   ['no better host', '1@a 2@b 3@b 4@a', '1* 2 3', 'fine'],
 
