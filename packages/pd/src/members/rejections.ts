@@ -27,7 +27,7 @@ export function dataLossError(member: MemberIdentity, evidence: string, hasOther
     : 'It could allocate ids and timestamps twice. Start it with its current data directory, or start it once with ' +
       '--force-new-cluster to continue without the lost changes.';
   return new TesseraError(
-    'PD:member:ErrDataLost',
+    'PD:storage:ErrJournalCorrupt',
     `PD member ${name} has lost data in ${directory}: ${evidence}. ${steps}`,
   );
 }
