@@ -4,7 +4,9 @@ import { EMPTY_BYTES, latin1, silentLogger, utf8 } from '@tessera/base';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { storageOf } from '@tessera/external-storage';
 import { StreamBackupTaskInfo } from '@tessera/proto/backup';
+import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { Region } from '@tessera/proto/metapb';
+import { RangeDeletion } from '@tessera/proto/tesserapb';
 import { Checkpoints, type CheckpointsOptions } from './checkpoints.ts';
 import type { LogTask } from './log-task.ts';
 
@@ -23,17 +25,24 @@ test('log backup: the checkpoint advances although every round has a new region 
   const ranges = [{ startKey: EMPTY_BYTES, endKey: EMPTY_BYTES }];
   const backup = { task: { name: 'log', info, ranges, paused: false, checkpoint: 10n } satisfies LogTask as LogTask };
   let isAway = false;
+  const journal: { readonly value: Uint8Array }[] = [];
+  const copied: bigint[] = [];
   const parts = {
     ...{ clock, disk, log: silentLogger, config: { checkpointIntervalMs: INTERVAL_MS } },
     store: { storeId: HERE, peers: new Map([[1, { region: regions[0], isLeader: true }]]) },
-    backup: Object.assign(backup, { checkpointOf: (id: number) => checkpoints.get(id) }),
+    backup: Object.assign(backup, {
+      checkpointOf: (id: number) => checkpoints.get(id),
+      writeDeletions: async (deletions: readonly RangeDeletion[]) => void copied.push(...deletions.map(({ ts }) => ts)),
+    }),
     pd: {
       scanRegions: async () =>
         regions.map((region, i) => ({ region, leader: { storeId: i === 0 ? HERE : ELSEWHERE } })),
       updateServiceGcSafePoint: async () => {},
-      call: async (_: unknown, { key, value }: { key: Uint8Array; value: Uint8Array }) => {
+      call: async (method: unknown, { key, value }: { key: Uint8Array; value: Uint8Array }) => {
+        if (method === MetaStorage.Get) return { kvs: journal };
         assert.match(latin1(key), /checkpoint/);
         backup.task = { ...backup.task, checkpoint: Buffer.from(value).readBigUInt64BE() };
+        return {};
       },
     },
     clientOf: async () => {
@@ -57,6 +66,10 @@ test('log backup: the checkpoint advances although every round has a new region 
   assert.equal(await round(50n, 60n), 30n);
   isAway = false;
   assert.equal(await round(0n, 60n), 50n);
+  // A range deletion in progress holds the checkpoint back until its window has passed. It is then copied once.
+  journal.push({ value: RangeDeletion.encode({ loggedTs: 65n, ts: 66n, endTs: 80n }) });
+  assert.deepEqual([await round(70n, 70n), copied], [65n, []]);
+  assert.deepEqual([await round(90n, 90n), await round(95n, 95n), copied], [90n, 95n, [66n]]);
   // The task is restarted with the same timestamp in another storage, which is still empty.
   const elsewhere = Object.assign(new StreamBackupTaskInfo(), info, { storage: storageOf('/other') });
   backup.task = { ...backup.task, info: elsewhere, checkpoint: 10n };
