@@ -41,7 +41,7 @@ function configPage<Items extends ConfigItems>(title: string, intro: string, con
 }
 
 const ONLINE =
-  'Keys with "yes" under *online* can be changed while the program runs: see\n[config files](../operations/configuration.md#changing-a-setting-while-it-runs).';
+  'Keys with "yes" under *online* can be changed while the program runs: see\n[config files](../operations/configuration.md#online-configuration-changes).';
 
 export function configPages(): Readonly<Record<string, string>> {
   return {

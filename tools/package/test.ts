@@ -175,14 +175,15 @@ try {
       run(packed, node, 'job.mjs', `data-${version}`);
       run(packed, node, 'job.cjs', `data-${version}`);
     });
+    const node = join(top, `node-${version}/node_modules/.bin/node`);
+    await playground(packed, [node, join(packed, 'node_modules/tessera-kv/bin/tessera.js')]);
+    console.log(`ok           playground on Node ${version}`);
   }
   step('TypeScript 5.9, strict, with its libraries checked', () => {
     install(packed, 'typescript@5.9', '@types/node@22');
     run(packed, 'node_modules/.bin/tsc', '-p', '.');
     run(packed, process.execPath, 'job.mjs', 'data-typescript');
   });
-  await playground(packed, [process.execPath, join(packed, 'node_modules/tessera-kv/bin/tessera.js')]);
-  console.log('ok           playground in an empty folder');
   step('npm install from a git URL gives the same files', () => {
     const clone = join(top, 'clone');
     run(top, 'git', 'clone', '--quiet', ROOT, clone);

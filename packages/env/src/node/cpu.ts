@@ -1,7 +1,10 @@
-/** What this thread has taken of the processor. */
+/** The CPU time of the calling thread. */
 
-/** Seconds of user and system time, without helper threads and the pool of the file system. */
+/**
+ * Returns the user and system time of this thread in seconds. Early releases of Node.js 22 cannot measure a single thread, so
+ * the result there covers the whole process, including helper threads.
+ */
 export function threadCpuSeconds(): number {
-  const { user, system } = process.threadCpuUsage();
+  const { user, system } = process.threadCpuUsage?.() ?? process.cpuUsage();
   return (user + system) / 1_000_000;
 }
