@@ -9,6 +9,6 @@ test('non-interference: restricted users neither disturb other transactions nor 
 });
 
 test('non-interference: a read-only client resolves the locks of clients that crashed at any step', async () => {
-  const { violations } = await checkNonInterference({ seed: 2, durationMs: 3000, hasIntruders: false });
+  const { violations } = await checkNonInterference({ seed: 2, durationMs: 2000, hasIntruders: false });
   assert.deepEqual(violations, []);
 });

@@ -19,6 +19,9 @@ type Lock = kvrpcpb.LockInfo;
 /** Keys that are inspected between two yields to the event loop: about a millisecond of work. */
 const KEYS_PER_STEP = 64;
 
+/** Readers encounter live locks often, so the search that permits a push covers only this many regions per prefix. */
+const PUSH_SEARCH_REGIONS = 8;
+
 /** Runs a search through many regions. Concurrent searches with the same `id` share one result. */
 export type Search = (id: string, search: () => Promise<boolean>) => Promise<boolean>;
 
@@ -67,7 +70,8 @@ export class LockRequest {
     // With the flag `resolvingPessimisticLock`, a missing lock is reported without writing a rollback record.
     const rollbackIfNotExist = request.rollbackIfNotExist && request.resolvingPessimisticLock;
     const careful = { verifyIsPrimary: true, forceSyncCommit: false, rollbackIfNotExist };
-    const response = await send(careful);
+    const mayPush = timed.callerStartTs === 0n || timed.callerStartTs === TS_MAX || this.#mayRead(primaryKey);
+    const response = await send(mayPush ? careful : { ...careful, callerStartTs: 0n });
     if (request.rollbackIfNotExist && response.error?.txnNotFound !== undefined) {
       const isOrphan = (lock: Lock): boolean =>
         equalBytes(lock.primaryLock, primaryKey) && this.#outcomes.isExpired(lock);
@@ -84,6 +88,14 @@ export class LockRequest {
     if (request.forceSyncCommit && primary?.useAsyncCommit === true && this.#outcomes.isExpired(primary)) {
       const hasFallenBack = (await this.#outcomes.ofAsyncCommit(primary)) === 'fell back';
       if (hasFallenBack) return { response: await send({ ...careful, forceSyncCommit: true }) };
+    }
+    if (!mayPush && primary?.useAsyncCommit === false) {
+      // Pushing min_commit_ts makes the transaction retry its commit, so only a user that it blocks may do that. If the
+      // short search finds no lock, the reader waits for the transaction instead.
+      const isPushed = primary.minCommitTs > timed.callerStartTs;
+      const blocks = (lock: Lock): boolean => equalBytes(lock.primaryLock, primaryKey);
+      if (isPushed || (await this.#hasLock(lockTs, blocks, PUSH_SEARCH_REGIONS)))
+        return { response: await send(careful) };
     }
     return { response };
   }
@@ -163,7 +175,7 @@ export class LockRequest {
 
   /** The locks of the transactions on `keys`. Without keys: their locks in the region on keys that the user may read. */
   async *#locks(keys: readonly Uint8Array[], startTimestamps: readonly bigint[]): AsyncGenerator<readonly Lock[]> {
-    const { who, now } = this.#options;
+    const { now } = this.#options;
     const wanted = new Set(startTimestamps.filter((startTs) => startTs <= now));
     const [first] = wanted;
     if (first === undefined) return;
@@ -171,13 +183,10 @@ export class LockRequest {
       yield (await this.#traces(keys, first)).filter((trace) => typeof trace !== 'string');
       return;
     }
-    const grants = grantsFor(who, 'read');
     let newest = first;
     for (const startTs of wanted) if (startTs > newest) newest = startTs;
     for await (const page of this.#stores.locksOfRegion(this.#context, newest)) {
-      yield page.filter(
-        ({ key, lockVersion }) => wanted.has(lockVersion) && grants.some(({ prefix }) => startsWith(key, prefix)),
-      );
+      yield page.filter(({ key, lockVersion }) => wanted.has(lockVersion) && this.#mayRead(key));
     }
   }
 
@@ -211,13 +220,22 @@ export class LockRequest {
    * honest, that lock is on a key that the user may read, so the store searches there.
    */
   #seesLock(startTs: bigint, id: string, accept: (lock: Lock) => boolean | Promise<boolean>): Promise<boolean> {
-    const { who, search } = this.#options;
-    return search(`${startTs} ${id}`, async () => {
-      for (const { prefix } of grantsFor(who, 'read')) {
-        if (await this.#stores.hasLock(this.#context, prefix, startTs, accept)) return true;
-      }
-      return false;
-    });
+    return this.#options.search(`${startTs} ${id}`, () => this.#hasLock(startTs, accept, Number.POSITIVE_INFINITY));
+  }
+
+  async #hasLock(
+    startTs: bigint,
+    accept: (lock: Lock) => boolean | Promise<boolean>,
+    regionsMax: number,
+  ): Promise<boolean> {
+    for (const { prefix } of grantsFor(this.#options.who, 'read')) {
+      if (await this.#stores.hasLock(this.#context, prefix, startTs, accept, regionsMax)) return true;
+    }
+    return false;
+  }
+
+  #mayRead(key: Uint8Array): boolean {
+    return grantsFor(this.#options.who, 'read').some(({ prefix }) => startsWith(key, prefix));
   }
 
   async #resolve(

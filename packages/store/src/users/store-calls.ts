@@ -190,16 +190,17 @@ export class StoreCalls {
     }
   }
 
-  /** Searches all regions under `prefix` for a lock of the transaction that `accept` agrees to. */
+  /** Searches up to `regionsMax` regions under `prefix` for a lock of the transaction that `accept` agrees to. */
   async hasLock(
     origin: kvrpcpb.ContextInit,
     prefix: Uint8Array,
     startTs: bigint,
     accept: (lock: kvrpcpb.LockInfo) => boolean | Promise<boolean>,
+    regionsMax: number,
   ): Promise<boolean> {
     const endKey = prefix.length === 0 ? EMPTY_BYTES : prefixEnd(prefix);
     const first = prefix.length === 0 ? EMPTY_BYTES : encodeBytes(prefix);
-    for (let at = first; ; ) {
+    for (let at = first, regions = 0; regions < regionsMax; regions++) {
       const next = await this.atLeader(at, origin, async (context, region) => {
         const startKey = compareBytes(region.startKey, first) <= 0 ? prefix : EMPTY_BYTES;
         for await (const page of this.locksOfRegion(context, startTs, startKey, endKey)) {
@@ -211,6 +212,7 @@ export class StoreCalls {
       if (next.length === 0 || (endKey.length > 0 && compareBytes(next, encodeBytes(endKey)) >= 0)) return false;
       at = next;
     }
+    return false;
   }
 
   close(): void {
