@@ -184,6 +184,7 @@ function buildService(building: Building, replication: Replicated): Service {
   parts.defer(async () => forwarder.close());
   const opened = openStorages(building, replication, parts);
   const storages = { ...opened, ranges: openRangeDeleter(building, replication, opened) };
+  users?.stores.serveLocally(ident.storeId, storages.txn);
   const server = newGrpcServer(env, config, log, users?.grpc);
   const { clientOf } = replication;
   const resolvedTs = openResolvedTs(building, replication, { server, txn: storages.txn, clientOf }, parts);
