@@ -235,3 +235,40 @@ test('a restore onto a full store fails after one download request, and resumes 
     assert.equal((await restore(target.client(), location)).resumed, true);
     assert.deepEqual(await contentsOf(target), { a: '1' });
   }));
+
+test('keys that are imported while a backup starts are in that backup or in the next increment', (t) =>
+  simulate(async (simulation, open) => {
+    const [client, target] = [(await open('V1')).client(), await open('V1')];
+    const backups = [simulation.newLocation('full'), simulation.newLocation('incremental')] as const;
+    // The full backup runs after the import has chosen its commit timestamp, and before the ingestion.
+    let since: bigint | undefined;
+    const { unary } = GrpcClient.prototype;
+    t.mock.method(GrpcClient.prototype, 'unary', async function (this: GrpcClient, ...args: Parameters<typeof unary>) {
+      if (args[0].path === ImportSST.MultiIngest.path) since ??= (await backUp(client, backups[0])).meta.endVersion;
+      return await unary.apply(this, args);
+    });
+    const loader = new PairLoader(client);
+    await loader.load([{ key: utf8('key'), value: utf8('imported') }]);
+    loader.close();
+    await backUp(client, { ...backups[1], since });
+    await restoreChain(target.client(), { backups });
+    assert.deepEqual(await contentsOf(target), { key: 'imported' });
+  }));
+
+test('an increment with a range deletion that is restored a second time and interrupted is completed on resume', () =>
+  simulate(async (simulation, open) => {
+    const [client, target] = [(await open('V1')).client(), await open('V1')];
+    const [full, incremental] = [simulation.newLocation('full'), simulation.newLocation('incremental')];
+    await put(client, { a: '1', b: '1' });
+    const since = (await backUp(client, full)).meta.endVersion;
+    await client.deleteRange('a', 'z');
+    await put(client, { b: '2' });
+    await backUp(client, { ...incremental, since });
+    await restoreChain(target.client(), { backups: [full, incremental] });
+
+    const progress = (): void => assert.fail('interrupted');
+    await assert.rejects(restore(target.client(), { ...incremental, checksum: false, progress }), /interrupted/);
+    assert.deepEqual(await contentsOf(target), {});
+    await restore(target.client(), incremental);
+    assert.deepEqual(await contentsOf(target), { b: '2' });
+  }));

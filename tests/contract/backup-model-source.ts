@@ -81,6 +81,8 @@ export class ModelSource {
   readonly #prng: Prng;
   readonly #contents = new Map<Scope, Map<string, { readonly value: string; readonly expiresMs: number }>>();
   readonly #points: Point[] = [];
+  /** A timestamp just before the latest range deletion of each scope. */
+  readonly #lastRangeDeletion = new Map<Scope, bigint>();
   #runningLog: ModelLog | undefined;
   #safePoint = 0n;
   #values = 0;
@@ -95,6 +97,7 @@ export class ModelSource {
     const steps: readonly (readonly [weight: number, run: () => Promise<unknown>])[] = [
       [10, () => this.write()],
       [2, () => this.#import()],
+      [2, () => this.#deleteRange()],
       [1, () => this.#flashback()],
       [1, () => this.#collectGarbage()],
       [2, () => this.#split()],
@@ -165,6 +168,19 @@ export class ModelSource {
     }
   }
 
+  async #deleteRange(): Promise<void> {
+    const scope = this.#scope();
+    const client = this.#client(scope);
+    const [start, last] = [this.#key(), this.#key()].sort() as [string, string];
+    const end = `${last}~`;
+    this.#options.record('range deletion', `${describeScope(scope)} [${start}, ${end})`);
+    this.#lastRangeDeletion.set(scope, await client.pd.getTimestamp());
+    await (scope.isRaw ? client.raw : client).deleteRange(start, end);
+    for (const key of [...(this.#contents.get(scope)?.keys() ?? [])]) {
+      if (key >= start && key < end) this.#set(scope, key, undefined);
+    }
+  }
+
   async #import(): Promise<void> {
     const scope = this.#scope();
     const pairs = new Map(Array.from({ length: 6 }, () => [this.#key(), this.#value()]));
@@ -180,6 +196,10 @@ export class ModelSource {
     const points = this.#points.filter(({ ts }) => ts > this.#safePoint);
     if (scope.isRaw || points.length === 0) return;
     const { ts, contents } = this.#prng.pick(points);
+    if (ts < (this.#lastRangeDeletion.get(scope) ?? 0n)) {
+      await assert.rejects(flashback(this.#client(scope), { version: ts }), /range deletion/);
+      return;
+    }
     this.#options.record('flashback', `${describeScope(scope)} to ${ts}`);
     await flashback(this.#client(scope), { version: ts });
     this.#contents.set(scope, new Map(contents.get(scope)));
@@ -306,7 +326,7 @@ export class ModelSource {
       await this.backup(scope);
       return;
     }
-    const { ts: since } = this.#prng.chance(0.8) ? (earlier.at(-1) as ModelBackup) : this.#prng.pick(earlier);
+    const { ts: since } = this.#prng.chance(0.7) ? (earlier.at(-1) as ModelBackup) : this.#prng.pick(earlier);
     if (since >= this.#safePoint) {
       await this.backup(scope, since);
       return;

@@ -215,7 +215,7 @@ export class BackupModel {
   /** Some restores are interrupted first, with or without a crash of the target. */
   async #restore(target: ModelCluster, keyspace: number, chain: Chain): Promise<void> {
     const stop = new AbortController();
-    let callsLeft = this.#prng.chance(0.4) ? this.#prng.int(1, 12) : Number.POSITIVE_INFINITY;
+    let callsLeft = this.#prng.chance(0.4) ? this.#prng.int(1, 8 * chain.backups.length) : Number.POSITIVE_INFINITY;
     const progress = (): void => {
       if (--callsLeft === 0) stop.abort(new Error('interrupted'));
     };

@@ -7,6 +7,7 @@ import type { Client } from '@tessera/client';
 import type { Random } from '@tessera/env';
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { BackupMeta, CipherInfoInit, StorageBackend } from '@tessera/proto/backup';
+import { announceBackup } from './backup-marker.ts';
 import { BulkCluster, type UserRange } from './bulk-cluster.ts';
 import { BackupError } from './bulk-error.ts';
 import { Checkpoints } from './checkpoints.ts';
@@ -104,6 +105,7 @@ class BackUp {
       await storage.write(LOCK_FILE, LOCK_TEXT);
       await this.#done.save();
     }
+    if (!raw) await announceBackup(client);
     const saving = this.#done.saveNowAndThen();
     try {
       await this.#backUpRanges(safePoint);

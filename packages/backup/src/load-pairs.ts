@@ -9,6 +9,7 @@ import type { RawApi } from '@tessera/codec';
 import type { ClientStream, GrpcClient } from '@tessera/grpc';
 import { ImportSST, type SSTMeta } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
+import { repeatIfBackupStarts } from './backup-marker.ts';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
 import { BackupError } from './bulk-error.ts';
 import { type FinishedTable, type Pair, type PairForm, PIECE_BYTES_MAX, tablesOf } from './pair-tables.ts';
@@ -57,10 +58,7 @@ export class PairLoader {
       : own;
     const [first, last] = [sorted[0], sorted.at(-1)];
     if (first === undefined || last === undefined) return;
-    const form = await this.#form();
     const range = { startKey: first.key, endKey: Buffer.concat([last.key, Buffer.alloc(1)]) };
-    const prepare = async (region: Region, uuid: Uint8Array): Promise<readonly BuiltTable[]> =>
-      await this.#build(region, uuid, sorted, form);
     const bring = async (store: GrpcClient, built: readonly BuiltTable[]): Promise<readonly SSTMeta[]> => {
       // The store validates one file while it receives the next.
       let last: Promise<void> = Promise.resolve();
@@ -72,7 +70,13 @@ export class PairLoader {
       await last;
       return built.map(({ meta }) => meta);
     };
-    await this.#loader.load(range, { prepare, bring }, this.#options.signal);
+    const load = async (): Promise<void> => {
+      const form = await this.#form();
+      const prepare = (region: Region, uuid: Uint8Array) => this.#build(region, uuid, sorted, form);
+      await this.#loader.load(range, { prepare, bring }, this.#options.signal);
+    };
+    // Raw backups are never incremental, so the next one has these keys in any case.
+    await (isRaw ? load() : repeatIfBackupStarts(client, load));
   }
 
   async #form(): Promise<PairForm> {

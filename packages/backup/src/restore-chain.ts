@@ -77,15 +77,17 @@ class ChainRestore {
     await this.#checkCluster();
     const record = await this.#records.read();
     const isResumed = record !== undefined && this.#isInterruptedBy(record);
-    const skipUntil = isResumed ? record.completeTs : -1n;
-    const remaining = backups.filter(({ meta }) => meta.endVersion > skipUntil || skipUntil === 0n);
-    let state = await this.#checkTarget(record, isResumed, remaining);
+    let state: State = isResumed ? record : await this.#checkTarget(record);
+    const remaining = this.#remainingAfter(state, isResumed);
     await this.#checkFiles(remaining);
     // The log is applied in no particular order, so GC must not remove a deletion before an older put has arrived.
     await using safePoint = log && (await this.#holdSafePoint());
 
     const step = async <T>(from: bigint, to: bigint, work: () => Promise<T>): Promise<T> => {
       state = { ...state, newestTs: laterTs(to, state.newestTs) };
+      // An incremental backup first clears the ranges that were deleted since its start. If it overlaps what has been
+      // restored, the target is incomplete from that start on until the backup has been loaded.
+      if (from < state.completeTs && from > 0n) state = { ...state, completeTs: from };
       await this.#records.write(state);
       const result = await work();
       // With allowNonEmpty the chain may have a gap, and the target is then complete only up to the gap.
@@ -139,26 +141,36 @@ class ChainRestore {
 
   /** Whether the record is that of an interrupted restore of this chain. */
   #isInterruptedBy(record: RestoreRecord): boolean {
-    const { startVersion, endVersion } = this.#chain.first.meta;
-    const isSameStart = startVersion === 0n ? record.baseTs === endVersion : startVersion <= record.completeTs;
+    const { first, backups } = this.#chain;
+    const isSameStart =
+      first.meta.startVersion === 0n
+        ? record.baseTs === first.meta.endVersion
+        : backups.some(({ meta }) => meta.startVersion <= record.completeTs);
     return !record.isFinished && this.#isSameSource(record) && isSameStart;
   }
 
-  /** Checks that the chain fits the contents of the target, and returns the state that the restore starts from. */
-  async #checkTarget(record: RestoreRecord | undefined, isResumed: boolean, remaining: ChainBackup[]): Promise<State> {
-    const { first, ts } = this.#chain;
+  /** Returns the backups that still have to be loaded. */
+  #remainingAfter({ completeTs, newestTs }: State, isResumed: boolean): readonly ChainBackup[] {
+    const { backups, last, ts } = this.#chain;
+    if (!isResumed) return backups;
+    const next = backups.findIndex(
+      ({ meta }) =>
+        meta.startVersion <= completeTs &&
+        meta.endVersion >= newestTs &&
+        (meta.endVersion > completeTs || completeTs === 0n),
+    );
+    if (next >= 0) return backups.slice(next);
+    if (completeTs >= last.meta.endVersion && ts >= newestTs) return [];
+    if (this.#options.allowNonEmpty === true) return backups;
+    const text = `a restore to the later timestamp ${timestampText(newestTs)} was interrupted in this cluster`;
+    throw new BackupError('Backup:Refused', `${text}: resume it with its original command, or use an empty cluster`);
+  }
+
+  /** Checks that the chain fits the contents of the target, and returns the state that a new restore starts from. */
+  async #checkTarget(record: RestoreRecord | undefined): Promise<State> {
+    const { first } = this.#chain;
     const { clusterId, startVersion, endVersion } = first.meta;
     const isChecked = this.#options.allowNonEmpty !== true;
-    if (record !== undefined && isResumed) {
-      if (isChecked && (remaining[0]?.meta.endVersion ?? ts) < record.newestTs) {
-        const text = `a restore to the later timestamp ${timestampText(record.newestTs)} was interrupted in this cluster`;
-        throw new BackupError(
-          'Backup:Refused',
-          `${text}: resume it with its original command, or use an empty cluster`,
-        );
-      }
-      return record;
-    }
     const empty = { clusterId, ranges: this.#ranges, baseTs: 0n, completeTs: 0n, newestTs: 0n, isFinished: false };
     if (startVersion === 0n) {
       const full = this.#restoreOf(first);

@@ -60,13 +60,13 @@ export async function readLog(storage: ExternalStorage): Promise<LogManifest> {
   const { clusterId, apiVersion, rawRanges: ranges, startVersion } = meta;
   const cutAt = await readTruncation(storage);
   let checkpoint = startVersion;
+  const flaws: FileFlaw[] = [];
   for (const { name } of await storage.list(CHECKPOINTS)) {
     const bytes = await storage.read(name);
-    const ts = bytes.length === 8 ? Buffer.from(bytes).readBigUInt64LE() : 0n;
-    if (ts > checkpoint) checkpoint = ts;
+    if (bytes.length === 8) checkpoint = laterTs(checkpoint, Buffer.from(bytes).readBigUInt64LE());
+    else flaws.push({ name, flaw: `the file is corrupt: it has ${bytes.length} bytes instead of 8` });
   }
   const flushes: LogFlush[] = [];
-  const flaws: FileFlaw[] = [];
   const names = new Set<string>();
   for (const { name } of await storage.list(LOG_METADATA)) {
     names.add(name);
