@@ -52,6 +52,11 @@ export class RaftCore {
   retired = false;
   /** It takes no more entries, but asks the leader for its state (`follower.ts`). */
   wantsSnapshot = false;
+  /**
+   * A leader has claimed that this node acknowledged entries up to this index. While the log is shorter, the node may
+   * have lost entries that count towards a quorum, so it neither votes nor campaigns.
+   */
+  claimedIndex = 0;
   /** A transfer was ordered in this term: the order may arrive at any time, so the lease is worth nothing. */
   leaseBroken = false;
   /** At or behind the last configuration change in the log; the next one waits until it is applied. */

@@ -19,7 +19,7 @@ export type Campaign = 'pre-vote' | 'vote' | 'transfer';
 /** Starts an election, unless this node must not. */
 export function campaign(core: RaftCore, kind: Campaign): void {
   if (core.role === 'leader') return;
-  if (!core.promotable) {
+  if (!core.promotable || core.log.lastIndex < core.claimedIndex) {
     core.config.logger.debug?.('raft: not promotable, no campaign', { id: core.id, term: core.term });
     return;
   }
@@ -88,7 +88,8 @@ export function handleVoteRequest(core: RaftCore, request: Message): void {
   const preVote = request.msgType === MessageType.MsgRequestPreVote;
   const free = core.vote === NONE && core.leader === NONE;
   const mayVote = core.vote === request.from || free || (preVote && request.term > core.term);
-  const granted = mayVote && core.log.isUpToDate(request.index, request.logTerm);
+  const granted =
+    mayVote && core.log.lastIndex >= core.claimedIndex && core.log.isUpToDate(request.index, request.logTerm);
   const response = core.message(responseType(preVote), request.from);
   if (granted) {
     // A granted pre-vote is for the term that was asked about, which need not be ours.

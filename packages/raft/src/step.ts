@@ -31,6 +31,8 @@ export function step(core: RaftCore, message: Message): StepResult {
     answerOldTerm(core, message);
     return 'ok';
   }
+  if (msgType === MessageType.MsgHeartbeat && message.commit > core.log.lastIndex)
+    return rejectHeartbeat(core, message);
   if (message.term > core.term && !enterTerm(core, message)) return 'ok';
   switch (msgType) {
     case MessageType.MsgRequestVote:
@@ -62,6 +64,21 @@ export function step(core: RaftCore, message: Message): StepResult {
       return 'malformed';
   }
   return 'ok';
+}
+
+/**
+ * A leader sends a commit index only up to what the follower has acknowledged. A higher one means that either the message
+ * is wrong or this node has lost entries. Neither affects other raft groups, so the node only stops responding to that
+ * leader and abstains from elections. The leader then reports it as down, and it is replaced.
+ */
+function rejectHeartbeat(core: RaftCore, { from, commit }: Message): StepResult {
+  const { lastIndex } = core.log;
+  if (core.claimedIndex <= lastIndex) {
+    const text = 'raft: a heartbeat commits entries that the log lacks; this replica stops voting and must be replaced';
+    core.config.logger.error?.(text, { id: core.id, from, commit, lastIndex });
+  }
+  core.claimedIndex = Math.max(core.claimedIndex, commit);
+  return 'malformed';
 }
 
 /** A message of a later term: enter that term, unless the message gives no right to. False when it is to be ignored. */
