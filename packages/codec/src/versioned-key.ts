@@ -36,6 +36,20 @@ export function timestampOfKey(key: Uint8Array, end = key.length): bigint {
   return readU64Desc(key, end - TIMESTAMP_BYTES);
 }
 
+/**
+ * Whether the data key in `[start, end)` of `bytes` has the shape of a transactional key: whole groups of the
+ * memcomparable encoding, of which the last is padded. For a versioned key, pass the offset of its timestamp as `end`.
+ *
+ * The raw API V1 can store arbitrary keys in the lock and write CFs. Transactional code skips the keys for which this is
+ * false, and the raw API rejects those for which it is true. HOT: it looks at two bytes only.
+ */
+export function isTxnKey(bytes: Uint8Array, start: number, end: number): boolean {
+  const length = end - start - 1;
+  if (length < 9 || length % 9 !== 0) return false;
+  const marker = bytes[end - 1] as number;
+  return marker >= 0xf7 && marker < 0xff && bytes[end - 2] === 0;
+}
+
 /** Whether `key` is a version of `dataKey`. */
 export function isVersionOf(key: Uint8Array, dataKey: Uint8Array): boolean {
   const length = dataKey.length;

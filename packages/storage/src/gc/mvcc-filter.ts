@@ -5,7 +5,7 @@
  * Safe beside readers at or above sp (there are no others), and beside snapshots: what one sees stays. It relies on this: of one key, versions reach
  * the engine oldest first, or all in one batch (a raft snapshot). So where tables hold a DELETE, no memtable holds only older versions.
  */
-import { decodeWriteRecord, isVisibleThroughFence, TIMESTAMP_BYTES, writeU64Desc } from '@tessera/codec';
+import { decodeWriteRecord, isTxnKey, isVisibleThroughFence, TIMESTAMP_BYTES, writeU64Desc } from '@tessera/codec';
 import { CF, type CompactionFilter, type FilterJob } from '@tessera/engine';
 import { VersionKeys } from './version-keys.ts';
 
@@ -45,7 +45,9 @@ export class MvccFilter implements CompactionFilter {
     removable: boolean,
   ): boolean {
     const suffix = keyEnd - TIMESTAMP_BYTES;
-    if (suffix <= keyStart || valueEnd <= valueStart) return this.#strange();
+    // A raw client may have stored the key in the write CF. It has no versions and is never garbage.
+    if (!isTxnKey(keyBytes, keyStart, suffix)) return false;
+    if (valueEnd <= valueStart) return this.#strange();
     if (this.#keys.meets(keyBytes, keyStart, suffix)) this.#settled = false;
     if (this.#keys.isAboveSafePoint(keyBytes, suffix)) return false;
     const kind = valueBytes[valueStart];

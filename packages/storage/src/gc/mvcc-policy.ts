@@ -2,7 +2,7 @@
  * What the store adds to its engine's compactions: garbage collection of MVCC versions in the write family, of raw versions and of expired
  * pairs in the default family (by API version), and statistics of each table. A policy module: helper threads import it; its settings are what holds at the moment.
  */
-import { readU64, readU64Desc, V2_DELETED, writeU64 } from '@tessera/codec';
+import { isTxnKey, readU64, readU64Desc, V2_DELETED, writeU64 } from '@tessera/codec';
 import { CF, type ColumnFamily, type MergePolicy, type PolicyModule, type TableCollector } from '@tessera/engine';
 import type { StorageApi } from '../api-check.ts';
 import { MvccFilter } from './mvcc-filter.ts';
@@ -93,7 +93,7 @@ class MvccCollector implements TableCollector {
   ): void {
     const userEnd = keyEnd - 8;
     if (!isPut || userEnd <= keyStart) return;
-    if (this.#isRaw && !isRawVersion(keyBytes, keyStart, keyEnd)) return;
+    if (!(this.#isRaw ? isRawVersion(keyBytes, keyStart, keyEnd) : isTxnKey(keyBytes, keyStart, userEnd))) return;
     if (compareAt(keyBytes, userEnd, this.#oldest) > 0) copyEight(keyBytes, userEnd, this.#oldest);
     if (compareAt(keyBytes, userEnd, this.#newest) < 0) copyEight(keyBytes, userEnd, this.#newest);
     if (this.#isLast(keyBytes, keyStart, userEnd)) this.#rowVersions++;

@@ -9,3 +9,4 @@ export * from './mvcc-scan.ts';
 export * from './point-get.ts';
 export type { RowBlock } from './row-block.ts';
 export { RowWalk } from './row-walk.ts';
+export { txnIterator } from './txn-iterator.ts';

@@ -3,6 +3,7 @@ import { compareBytes, copyBytes } from '@tessera/base';
 import { type AnyLock, decodeLock, type LockRecord } from '@tessera/codec';
 import { CF, type EngineIterator } from '@tessera/engine';
 import type { MvccReader } from './mvcc-reader.ts';
+import { txnIterator } from './txn-iterator.ts';
 
 export interface LockedKey<Lock extends AnyLock = AnyLock> {
   /** Data key; owned. */
@@ -34,7 +35,7 @@ export function scanLocks(
   filter: (lock: LockRecord) => boolean,
   lookMost = Number.POSITIVE_INFINITY,
 ): LockScan {
-  using stored = reader.snapshot.iterator(CF.lock, { lower: start, upper: end });
+  using stored = txnIterator(reader.snapshot, CF.lock, { lower: start, upper: end });
   stored.seekToFirst();
   const memory = reader.memoryLocks?.range(start, end)[Symbol.iterator]();
   let inMemory = nextOf(memory);

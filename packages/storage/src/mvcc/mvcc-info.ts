@@ -15,6 +15,7 @@ import { CF, type ColumnFamily } from '@tessera/engine';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { opOfLock } from './lock-info.ts';
 import type { MvccReader } from './mvcc-reader.ts';
+import { txnIterator } from './txn-iterator.ts';
 
 const OPS: Readonly<Record<WriteKind, kvrpcpb.Op>> = {
   put: kvrpcpb.Op.Put,
@@ -63,7 +64,7 @@ export class KeyByStartTs {
 
   /** True when it has come to an end. */
   step(reader: MvccReader, versions = STEP_VERSIONS): boolean {
-    using cursor = reader.snapshot.iterator(CF.write, { lower: this.#lower, upper: this.#upper });
+    using cursor = txnIterator(reader.snapshot, CF.write, { lower: this.#lower, upper: this.#upper });
     cursor.seekToFirst();
     for (let i = 0; cursor.valid; i++, cursor.next()) {
       if (i === versions) {

@@ -29,6 +29,7 @@ import type { MvccReader, Version } from './mvcc-reader.ts';
 import { newerThanRead } from './point-get.ts';
 import { firstRowFrom, type RowBlock, sameKeys } from './row-block.ts';
 import { RowWalk } from './row-walk.ts';
+import { txnIterator } from './txn-iterator.ts';
 
 export interface ScanOptions {
   /** Absent: from the first key. */
@@ -76,11 +77,11 @@ export class MvccScan implements Disposable {
     this.#keyOnly = keyOnly;
     this.#reverse = reverse;
     writeU64Desc(this.#tsSuffix, 0, view.ts);
-    this.#writes = new RowWalk(reader.snapshot.iterator(CF.write, { lower, upper }));
+    this.#writes = new RowWalk(txnIterator(reader.snapshot, CF.write, { lower, upper }));
     this.#dead = dead;
     dead.begin(reader.snapshot, this.#writes, view.ts, !reverse);
     if (view.isolation !== kvrpcpb.IsolationLevel.RC) {
-      this.#locks = reader.snapshot.iterator(CF.lock, { lower, upper });
+      this.#locks = txnIterator(reader.snapshot, CF.lock, { lower, upper });
     }
     if (reverse) this.#writes.seekToLast();
     else this.#writes.seekToFirst();

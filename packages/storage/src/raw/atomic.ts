@@ -5,7 +5,15 @@ import type { ColumnFamily, WriteBatch } from '@tessera/engine';
 import type * as tesserapb from '@tessera/proto/tesserapb';
 import type { RegionSnapshot } from '../raft-kv.ts';
 import { keyOutside } from './point-reads.ts';
-import { checkKeySize, checkKeysApi, expiryOf, type RawEnv, rawColumnFamily, TTL_NOT_ENABLED } from './raw-command.ts';
+import {
+  checkKeySize,
+  checkKeysApi,
+  checkPutKeys,
+  expiryOf,
+  type RawEnv,
+  rawColumnFamily,
+  TTL_NOT_ENABLED,
+} from './raw-command.ts';
 
 export function atomicKeys({ comparisons, writes }: tesserapb.RawAtomicRequest): Uint8Array[] {
   return [...comparisons, ...writes].map(({ key }) => key);
@@ -22,7 +30,11 @@ export function checkAtomic(request: tesserapb.RawAtomicRequest, env: RawEnv): s
     const tooLong = checkKeySize(key, env);
     if (tooLong !== undefined) return tooLong;
   }
-  return undefined;
+  const puts = request.writes.filter((write) => !write.delete);
+  return checkPutKeys(
+    request.cf,
+    puts.map(({ key }) => key),
+  );
 }
 
 /** Repeatable: may throw BlockMiss and be run again. `batch` is empty when a comparison does not hold; bytes of the response live as long as the snapshot. */

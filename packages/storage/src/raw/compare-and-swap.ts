@@ -5,7 +5,15 @@ import type { ColumnFamily, WriteBatch } from '@tessera/engine';
 import type { kvrpcpb } from '../messages.ts';
 import type { RegionSnapshot } from '../raft-kv.ts';
 import { keyOutside } from './point-reads.ts';
-import { checkKeyApi, checkKeySize, expiryOf, type RawEnv, rawColumnFamily, TTL_NOT_ENABLED } from './raw-command.ts';
+import {
+  checkKeyApi,
+  checkKeySize,
+  checkPutKey,
+  expiryOf,
+  type RawEnv,
+  rawColumnFamily,
+  TTL_NOT_ENABLED,
+} from './raw-command.ts';
 
 export function checkCompareAndSwap(request: kvrpcpb.RawCASRequest, env: RawEnv): string | undefined {
   const cf = rawColumnFamily(request.cf, env);
@@ -13,7 +21,8 @@ export function checkCompareAndSwap(request: kvrpcpb.RawCASRequest, env: RawEnv)
     checkKeyApi('raw_compare_and_swap', request.context, env, request.key) ??
     (typeof cf === 'string' ? cf : undefined) ??
     (env.api === 'V1' && request.ttl !== 0 ? TTL_NOT_ENABLED : undefined) ??
-    checkKeySize(request.key, env)
+    checkKeySize(request.key, env) ??
+    (request.delete ? undefined : checkPutKey(request.cf, request.key))
   );
 }
 

@@ -2,6 +2,8 @@
  * What every raw command shares: its name, its environment and the checks made before a region is asked. A check that
  * fails gives TiKV's text; where the text goes is up to the command's response message.
  */
+import { toHex } from '@tessera/base';
+import { dataKey, isTxnKey, TIMESTAMP_BYTES } from '@tessera/codec';
 import { CF, type ColumnFamily } from '@tessera/engine';
 import { ApiCheck, keyTooLarge, type StorageApi } from '../api-check.ts';
 import type { kvrpcpb } from '../messages.ts';
@@ -97,6 +99,31 @@ export function rawColumnFamily(name: string, { api }: RawEnv): ColumnFamily | s
     default:
       return `invalid cf name: ${name}`;
   }
+}
+
+/**
+ * Rejects a raw put to the lock or write CF whose key transactions would take for one of their own, or that would be
+ * sorted between the versions of a transactional key. No UTF-8 text is such a key.
+ */
+export function checkPutKey(cf: string, key: Uint8Array): string | undefined {
+  if (cf !== 'lock' && cf !== 'write') return undefined;
+  const stored = dataKey(key);
+  let isReserved = isTxnKey(stored, 0, stored.length - (cf === 'write' ? TIMESTAMP_BYTES : 0));
+  if (cf === 'write') {
+    let end = 10;
+    while (stored[end - 1] === 0xff) end += 9;
+    isReserved ||= isTxnKey(stored, 0, end);
+  }
+  if (!isReserved) return undefined;
+  return `key ${toHex(key.subarray(0, 64))} has the encoding of a transactional key, which is reserved in cf ${cf}; use the default cf`;
+}
+
+export function checkPutKeys(cf: string, keys: readonly Uint8Array[]): string | undefined {
+  for (const key of keys) {
+    const failure = checkPutKey(cf, key);
+    if (failure !== undefined) return failure;
+  }
+  return undefined;
 }
 
 export function checkKeySize(key: Uint8Array, env: RawEnv): string | undefined {

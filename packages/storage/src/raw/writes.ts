@@ -14,6 +14,8 @@ import {
   checkKeyApi,
   checkKeySize,
   checkKeysApi,
+  checkPutKey,
+  checkPutKeys,
   checkRangeApi,
   expiryOf,
   type RawCommandKind,
@@ -72,7 +74,8 @@ export const rawPut: RawWrite<kvrpcpb.RawPutRequest> = {
       checkKeyApi(request.forCas ? 'raw_atomic_store' : 'raw_put', request.context, env, request.key) ??
         checkKeySize(request.key, env) ??
         (env.api === 'V1' && request.ttl !== 0 ? TTL_NOT_ENABLED : undefined) ??
-        checkCf(request.cf, env),
+        checkCf(request.cf, env) ??
+        checkPutKey(request.cf, request.key),
     ),
   build(request, env, batch, stamp) {
     const cf = checkedCf(request.cf, env);
@@ -99,6 +102,7 @@ export const rawBatchPut: RawWrite<kvrpcpb.RawBatchPutRequest> = {
         checkCf(request.cf, env) ??
         checkKeySizes(keys, env) ??
         ttlsOf(request, env) ??
+        checkPutKeys(request.cf, keys) ??
         (keys.length === 0 ? EMPTY_REQUEST : undefined),
     );
   },

@@ -8,6 +8,7 @@ import { copyBytes } from '@tessera/base';
 import { type AnyLock, decodeLock, type LockRecord } from '@tessera/codec';
 import { CF } from '@tessera/engine';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
+import { txnIterator } from '../mvcc/txn-iterator.ts';
 
 /** Locks looked at in one go. */
 const STEP_LOCKS = 4096;
@@ -25,7 +26,7 @@ function changesData(lock: AnyLock): lock is LockRecord {
 }
 
 export function oldestLock(reader: MvccReader, lower: Uint8Array, upper: Uint8Array): LocksStep {
-  using cursor = reader.snapshot.iterator(CF.lock, { lower, upper });
+  using cursor = txnIterator(reader.snapshot, CF.lock, { lower, upper });
   let oldest: bigint | undefined;
   cursor.seekToFirst();
   for (let locks = 0; cursor.valid; cursor.next()) {

@@ -20,6 +20,7 @@ import {
 } from '@tessera/codec';
 import { CF } from '@tessera/engine';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
+import { txnIterator } from '../mvcc/txn-iterator.ts';
 import { commitRecordOf, type MvccTxn } from './mvcc-txn.ts';
 
 /** A proposal is cut here, so that raft entries stay small. */
@@ -49,7 +50,7 @@ export function keysChangedSince(
   limit: number,
   doneTs = 0n,
 ): ChangedKeys {
-  using records = reader.snapshot.iterator(CF.write, { lower: from, upper });
+  using records = txnIterator(reader.snapshot, CF.write, { lower: from, upper });
   const keys: Uint8Array[] = [];
   records.seekToFirst();
   for (let looks = 0; records.valid; looks++) {

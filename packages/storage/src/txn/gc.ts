@@ -3,6 +3,7 @@ import { copyBytes } from '@tessera/base';
 import { isVersionOf, TIMESTAMP_BYTES, timestampOfKey } from '@tessera/codec';
 import { CF } from '@tessera/engine';
 import type { MvccReader, Version } from '../mvcc/mvcc-reader.ts';
+import { txnIterator } from '../mvcc/txn-iterator.ts';
 import type { MvccTxn } from './mvcc-txn.ts';
 
 /** A write is cut here; the key is then done in another go, on a new snapshot. */
@@ -64,7 +65,7 @@ export function gcCandidates(
   safePoint: bigint,
   limit: number,
 ): GcCandidates {
-  using cursor = reader.snapshot.iterator(CF.write, { lower, upper });
+  using cursor = txnIterator(reader.snapshot, CF.write, { lower, upper });
   const keys: Uint8Array[] = [];
   let key: Uint8Array | undefined;
   /** Versions of `key` at or below the safe point so far. */

@@ -46,7 +46,7 @@ export function findLock(
   upper: Uint8Array,
   view: mvcc.ReadView,
 ): { readonly error?: KeyErrorInit; readonly next?: Uint8Array } {
-  using locks = snapshot.iterator(CF.lock, { lower, upper });
+  using locks = mvcc.txnIterator(snapshot, CF.lock, { lower, upper });
   locks.seekToFirst();
   for (let passed = 0; locks.valid; passed++) {
     const key = locks.key().slice();
@@ -121,7 +121,7 @@ export class CommittedWalk {
   read(): void {
     if (this.next === undefined) return;
     const bounds = { lower: this.next, upper: this.#upper };
-    using records = this.#snapshot.iterator(CF.write, bounds);
+    using records = mvcc.txnIterator(this.#snapshot, CF.write, bounds);
     using values = new LongValues(this.#snapshot, bounds);
     records.seekToFirst();
     while (records.valid) {

@@ -1,6 +1,6 @@
 /** Everything there is about each transactional key of a range: locks, records and values, as the engine holds them. */
 import { compareBytes, copyBytes } from '@tessera/base';
-import { TIMESTAMP_BYTES } from '@tessera/codec';
+import { isTxnKey, TIMESTAMP_BYTES } from '@tessera/codec';
 import { CF, type ColumnFamily, type EngineSnapshot, type KvEngine, runRead } from '@tessera/engine';
 import type { MvccInfoInit } from '@tessera/proto/kvrpcpb';
 import { mvcc } from '@tessera/storage';
@@ -54,13 +54,13 @@ function nextKey(snapshot: EngineSnapshot, from: Uint8Array, to: Uint8Array): Ui
   return least;
 }
 
-/** Keys of records and values end with a timestamp; a raw key, which has none, may be too short for one. */
+/** Returns the first transactional key without its timestamp. Raw keys are skipped. */
 function firstOf(snapshot: EngineSnapshot, cf: ColumnFamily, from: Uint8Array, to: Uint8Array): Uint8Array | undefined {
   using cursor = snapshot.iterator(cf, { lower: from, upper: to.length === 0 ? undefined : to });
   for (cursor.seekToFirst(); cursor.valid; cursor.next()) {
     const key = cursor.key();
-    if (cf === CF.lock) return copyBytes(key);
-    if (key.length > TIMESTAMP_BYTES + 1) return copyBytes(key.subarray(0, key.length - TIMESTAMP_BYTES));
+    const end = cf === CF.lock ? key.length : key.length - TIMESTAMP_BYTES;
+    if (isTxnKey(key, 0, end)) return copyBytes(key.subarray(0, end));
   }
   return undefined;
 }

@@ -17,6 +17,7 @@ import {
 } from '@tessera/codec';
 import { CF, type EngineIterator, type EngineSnapshot } from '@tessera/engine';
 import type { DuplicateDetectRequest, KvPairInit } from '@tessera/proto/import_sstpb';
+import { mvcc } from '@tessera/storage';
 import { ImportError } from './import-error.ts';
 
 const PAGE_PAIRS = 256;
@@ -46,7 +47,7 @@ export function findDuplicates(
   from: Uint8Array,
 ): DuplicatePage {
   const upper = endKey.length === 0 ? DATA_END_KEY : dataKey(encodeBytes(endKey));
-  using records = snapshot.iterator(CF.write, { lower: from, upper });
+  using records = mvcc.txnIterator(snapshot, CF.write, { lower: from, upper });
   const pairs: KvPairInit[] = [];
   records.seekToFirst();
   for (let passed = 0; records.valid; passed++) {

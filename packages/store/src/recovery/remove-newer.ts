@@ -14,6 +14,7 @@ import {
 } from '@tessera/codec';
 import { CF, type EngineSnapshot, type KvEngine, runRead, WriteBatch } from '@tessera/engine';
 import type { Tasks } from '@tessera/env';
+import { mvcc } from '@tessera/storage';
 
 /** Of a write to the engine; between two others run. */
 const ROWS = 4096;
@@ -61,7 +62,7 @@ interface Step {
 }
 
 function removeLocks(snapshot: EngineSnapshot, from: Uint8Array, _ts: bigint, batch: WriteBatch): Step {
-  using locks = snapshot.iterator(CF.lock, { lower: from, upper: DATA_END });
+  using locks = mvcc.txnIterator(snapshot, CF.lock, { lower: from, upper: DATA_END });
   let keys = 0;
   for (locks.seekToFirst(); locks.valid; locks.next()) {
     const key = copyBytes(locks.key());
@@ -75,7 +76,7 @@ function removeLocks(snapshot: EngineSnapshot, from: Uint8Array, _ts: bigint, ba
 }
 
 function removeVersions(snapshot: EngineSnapshot, from: Uint8Array, ts: bigint, batch: WriteBatch): Step {
-  using versions = snapshot.iterator(CF.write, { lower: from, upper: DATA_END });
+  using versions = mvcc.txnIterator(snapshot, CF.write, { lower: from, upper: DATA_END });
   let keys = 0;
   let newest = 0n;
   let seen = 0;

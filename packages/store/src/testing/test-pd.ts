@@ -21,6 +21,7 @@ export class TestPd {
   answersLeft = Number.POSITIVE_INFINITY;
   /** Reports, as they came. */
   readonly buckets: metapb.Buckets[] = [];
+  gcSafePoint = 0n;
   /** Of stores. */
   storeHeartbeats = 0;
   /** Why no region may be split now. */
@@ -99,6 +100,7 @@ export class TestPd {
       const member = { name: 'pd', memberId: 1n, clientUrls: [`${scheme}://${this.address}`] };
       return { members: [member], leader: member };
     });
+    this.#unary(server, pdpb.PD.GetGCSafePoint, () => ({ safePoint: this.gcSafePoint }));
     this.#unary(server, pdpb.PD.IsSnapshotRecovering, () => ({ marked: false }));
     this.#unary(server, pdpb.PD.AllocID, ({ count }) => {
       this.#lastId += Math.max(1, count);
