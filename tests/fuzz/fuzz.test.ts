@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runEpisode } from './episode.ts';
-import { TARGETS } from './targets.ts';
+import { TARGETS, type Target } from './targets.ts';
 
 /** No machine is this slow: the bound catches an endless loop only. Long runs use a tight one. */
 const ITERATION_MS_MAX = 60_000;
@@ -17,7 +17,7 @@ const EPISODES = {
 
 for (const [name, targets] of Object.entries(EPISODES)) {
   test(`fuzzer: the cluster survives the ${name}`, async () => {
-    const sequence = targets.flatMap((target) => (target.kind === 'grpc' ? [target, target] : [target]));
+    const sequence = targets.flatMap((target): Target[] => (target.kind === 'grpc' ? [target, target] : [target]));
     const report = await runEpisode({ seed: 2, sequence, iterationMsMax: ITERATION_MS_MAX, repeatsMax: 1000 });
     assert.ok(report.accepted > report.requests / 4, `only ${report.accepted} of ${report.requests} were accepted`);
   });
