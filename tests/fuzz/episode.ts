@@ -29,6 +29,8 @@ export interface EpisodeOptions {
   readonly iterationMsMax: number;
   /** The maximum number of copies of a field in an amplified request. */
   readonly repeatsMax: number;
+  /** Amplifies a third of the requests instead of one in a hundred. */
+  readonly isLarge?: boolean;
   /** Called before each request is sent, and with its outcome. */
   readonly trace?: (line: string) => void;
 }
@@ -194,10 +196,10 @@ class Episode {
 
   async #request(target: Target, generator: MessageGenerator, uploads: Uploads): Promise<void> {
     const random = this.#random;
-    const { repeatsMax, trace } = this.#options;
+    const { repeatsMax, isLarge = false, trace } = this.#options;
     this.#isDisrupted ||= target.isPrivileged;
     generator.wildness = random.pick([0, 0, 0.02, 0.1, 0.3]);
-    generator.repeatsMax = random.chance(0.01) ? Math.ceil(repeatsMax / random.pick([1, 10, 100])) : 0;
+    generator.repeatsMax = random.chance(isLarge ? 0.3 : 0.01) ? Math.ceil(repeatsMax / random.pick([1, 1, 10])) : 0;
     generator.aim(target.name.includes('/Raw') ? 'raw' : 'txn', target.name.includes('/Coprocessor') ? 't' : 'k');
     const [isAccepted, outcome] = await (target.kind === 'grpc'
       ? this.#call(target, generator, uploads)

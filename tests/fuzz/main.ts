@@ -17,6 +17,7 @@ const { values: flags, positionals } = parseArgs({
     minutes: { type: 'string' },
     verbose: { type: 'boolean', default: false },
     'iteration-ms': { type: 'string', default: '3000' },
+    large: { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
     child: { type: 'boolean', default: false },
   },
@@ -25,9 +26,11 @@ const firstSeed = Number(positionals[0] ?? Date.now() % 1_000_000_000);
 const iterationMsMax = Number(flags['iteration-ms']);
 const minutes = Number(flags.minutes ?? 0);
 if (!Number.isSafeInteger(firstSeed) || !(iterationMsMax > 0) || !(minutes >= 0)) {
-  console.error('usage: npm run fuzz -- SEED [--minutes N] [--only REGEX] [--iteration-ms N] [--verbose]');
+  console.error('usage: npm run fuzz -- SEED [--minutes N] [--only REGEX] [--large] [--iteration-ms N] [--verbose]');
   process.exit(2);
 }
+
+const replayOptions = `${flags.only && ` --only '${flags.only}'`}${flags.large ? ' --large' : ''}`;
 
 const REPEATS_MAX = 100_000;
 /** An episode takes about a second. One that takes this long in real time is treated as an endless loop. */
@@ -38,7 +41,14 @@ type ChildLine = { readonly seed: number } & ({ readonly report: EpisodeReport }
 async function runOne(seed: number): Promise<ChildLine> {
   const { runEpisode } = await import('./episode.ts');
   const trace = flags.verbose ? { trace: console.log } : {};
-  return await runEpisode({ seed, only: flags.only, iterationMsMax, repeatsMax: REPEATS_MAX, ...trace }).then(
+  return await runEpisode({
+    seed,
+    only: flags.only,
+    isLarge: flags.large,
+    iterationMsMax,
+    repeatsMax: REPEATS_MAX,
+    ...trace,
+  }).then(
     (report) => ({ seed, report }),
     (error: Error) => ({ seed, finding: error.message }),
   );
@@ -57,9 +67,7 @@ class Summary {
     this.episodes++;
     if ('finding' in line) {
       this.findings++;
-      console.log(
-        `FINDING ${line.finding}\n  replay: npm run fuzz -- ${line.seed} --verbose${flags.only && ` --only '${flags.only}'`}`,
-      );
+      console.log(`FINDING ${line.finding}\n  replay: npm run fuzz -- ${line.seed} --verbose${replayOptions}`);
       return;
     }
     const { requests, accepted, longestIterationMs, contained } = line.report;
@@ -94,6 +102,7 @@ async function supervise(summary: Summary, endMs: number): Promise<void> {
     '--only',
     flags.only,
   ];
+  if (flags.large) args.push('--large');
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   const watchdog = setTimeout(() => child.kill('SIGKILL'), EPISODE_MS_MAX);
   let isExpectedEnd = false;

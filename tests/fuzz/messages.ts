@@ -24,6 +24,8 @@ const TEXTS = ['', 'default', 'a', 'b', 'zone', 'gc_worker', '8.5.0', '__proto__
 const KEY_NAMES = ['a', 'a1', 'ab', 'b', 'k1', 'k2', 'k3', 'k4', 'n', 'o', 'z', '\xff\xff'];
 const TIMESTAMP = /(^|_)ts$|^(start_|commit_|lock_|max_|end_)?version$|safe_point$|^(txn|status|target|.*_locks)$/;
 const DEPTH_MAX = 5;
+/** A part of a key that each copy of an amplified field replaces with its number. */
+const COUNTER = '####';
 
 export class MessageGenerator {
   readonly random: Prng;
@@ -100,7 +102,11 @@ export class MessageGenerator {
     const once = writer.buffer.slice(start, writer.position);
     const repeats = Math.min(this.repeatsMax, Math.floor((4 << 20) / once.length));
     this.repeatsMax = 0;
-    for (let i = 0; i < repeats; i++) writer.raw(once);
+    const counter = Buffer.from(once).indexOf(COUNTER);
+    for (let i = 0; i < repeats; i++) {
+      if (counter >= 0) once.set(Buffer.from(i.toString(36).padStart(COUNTER.length, '0')), counter);
+      writer.raw(once);
+    }
   }
 
   #generate(writer: Writer, field: protobuf.Field, depth: number, isWild: boolean): void {
@@ -162,7 +168,8 @@ export class MessageGenerator {
   }
 
   key(): Uint8Array {
-    return this.cluster.key(this.mode, this.random.pick(KEY_NAMES));
+    const isCounted = this.repeatsMax > 0 && this.random.chance(0.7);
+    return this.cluster.key(this.mode, isCounted ? `k${COUNTER}` : this.random.pick(KEY_NAMES));
   }
 
   #bytes(name: string): Uint8Array {

@@ -11,6 +11,7 @@ export * from './logger.ts';
 export * from './nearest.ts';
 export { PieceMemory } from './pieces.ts';
 export * from './prng.ts';
+export * from './request-json.ts';
 export * from './search.ts';
 export * from './text-file.ts';
 export * from './throttled-log.ts';

@@ -1,6 +1,6 @@
 /** Routes of the HTTP API: path patterns with `{names}`, JSON answers, errors as PD gives them: a JSON string. */
 import type { HttpGate, HttpUser } from '@tessera/access';
-import { describeError, fromUtf8, parseJsonDocument } from '@tessera/base';
+import { describeError, fromUtf8, JsonLimitError, parseRequestJson } from '@tessera/base';
 import type { HttpRequest, HttpResponse } from '@tessera/env';
 import { GrpcError, Status } from '@tessera/grpc';
 import { ConfigError } from '../config/config.ts';
@@ -173,8 +173,9 @@ function unescapeParams(escaped: Readonly<Record<string, string>>): Record<strin
 
 function parseBody(body: Uint8Array): unknown {
   try {
-    return parseJsonDocument(body);
-  } catch {
+    return parseRequestJson(body);
+  } catch (error) {
+    if (error instanceof JsonLimitError) throw new HttpError(413, error.message);
     throw new HttpError(400, 'the body is not JSON');
   }
 }
