@@ -8,7 +8,7 @@
  * Others of the region may run a later version, or TiKV. An entry that asks for something unknown here has had its effect there, so
  * it is never skipped: the peer halts before it, and its applied index stays below it.
  */
-import { assert, must } from '@tessera/base';
+import { assert } from '@tessera/base';
 import type { WriteBatch } from '@tessera/engine';
 import { DecodeError } from '@tessera/proto';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
@@ -35,6 +35,7 @@ import type { Answer } from '../peer/peer-reads.ts';
 import { applyWrites } from '../propose/command.ts';
 import {
   areEqual,
+  areSiblings,
   changeMembers,
   commitMerge,
   confVer,
@@ -186,7 +187,7 @@ function applyAdmin(
   const { region } = peer;
   switch (request.cmdType) {
     case AdminCmdType.CompactLog: {
-      const { compactIndex, compactTerm } = must(request.compactLog, 'a compaction says how far');
+      const { compactIndex, compactTerm } = required(request.compactLog, 'compact_log');
       // What a merge carries must stay.
       const isKept = peer.merge !== undefined && compactIndex >= peer.merge.minIndex;
       if (
@@ -205,12 +206,12 @@ function applyAdmin(
       if ((request.computeHash?.context.length ?? 0) === 0) target.onComputeHash(peer);
       return undefined;
     case AdminCmdType.VerifyHash: {
-      const check = must(request.verifyHash, 'a check of a hash has one');
+      const check = required(request.verifyHash, 'verify_hash');
       if (check.context.length === 0) target.onVerifyHash(peer, check);
       return undefined;
     }
     case AdminCmdType.CommitMerge:
-      return applyCommitMerge(peer, must(request.commitMerge, 'a merge has its request'), sent, target);
+      return applyCommitMerge(peer, required(request.commitMerge, 'commit_merge'), sent, target);
     case AdminCmdType.RollbackMerge:
       return applyRollbackMerge(peer, sent, target);
     case AdminCmdType.Split:
@@ -235,6 +236,12 @@ function applyAdmin(
   }
 }
 
+/** A malformed entry halts its replica, and the other regions of the store continue. */
+function required<T>(value: T | undefined, field: string): T {
+  if (value === undefined) throw new UnknownEntryError(`its admin command lacks the field ${field}`);
+  return value;
+}
+
 function unknownAdmin(cmdType: number): never {
   const name = Object.entries(AdminCmdType).find(([, value]) => value === cmdType)?.[0];
   throw new UnknownEntryError(`it holds the admin command ${name ?? cmdType}`);
@@ -242,8 +249,8 @@ function unknownAdmin(cmdType: number): never {
 
 /** Logs of old versions of TiKV hold splits with one key. */
 function splitsOf({ cmdType, split, splits }: AdminRequest): BatchSplitRequest {
-  if (cmdType === AdminCmdType.BatchSplit) return must(splits, 'a split has its requests');
-  const one = must(split, 'a split has its request');
+  if (cmdType === AdminCmdType.BatchSplit) return required(splits, 'splits');
+  const one = required(split, 'split');
   const batch = new BatchSplitRequest();
   batch.requests = [one];
   batch.rightDerive = one.rightDerive;
@@ -282,10 +289,12 @@ function applyPrepareMerge(
 ): RegionError | undefined {
   const error = orderError(peer, sent);
   if (error !== undefined) return error;
-  assert(minIndex > peer.apply.truncatedIndex, 'the log was cut below what a merge must carry');
+  if (minIndex <= peer.apply.truncatedIndex || minIndex > index) {
+    throw new UnknownEntryError(`its merge needs the log from index ${minIndex}, which this replica does not have`);
+  }
   const merge = new MergeState();
   merge.minIndex = minIndex;
-  merge.target = must(into, 'a merge has a target');
+  merge.target = required(into, 'target');
   merge.commit = index;
   peer.merge = merge;
   setRegion(peer, prepareMerge(peer.region), target);
@@ -304,9 +313,13 @@ function applyCommitMerge(
   // First: a merge that does not count must not wait for its source.
   const error = orderError(peer, sent);
   if (error !== undefined) return error;
+  const named = required(request.source, 'source');
+  if (named.id === peer.region.id || !areSiblings(peer.region, named)) {
+    throw new UnknownEntryError(`its merge source ${named.id} is not an adjacent region`);
+  }
   const source = target.sourceOf(peer, request);
   if (source === undefined) return 'wait';
-  assert(areEqual(source.region, must(request.source, 'a merge has a source')), 'the source of a merge differs here');
+  assert(areEqual(source.region, named), 'the source of a merge differs here');
   const merged = commitMerge(peer.region, source.region);
   target.onMerge(peer, source, merged);
   setRegion(peer, merged, target);

@@ -20,6 +20,7 @@ import { assert, must } from '@tessera/base';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, type CommitMergeRequest } from '@tessera/proto/raft_cmdpb';
 import { ExtraMessageType, type RaftMessage } from '@tessera/proto/raft_serverpb';
+import { UnknownEntryError } from '../errors.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import type { Peer } from '../peer/peer.ts';
 import type { Answer } from '../peer/peer-reads.ts';
@@ -196,8 +197,10 @@ export class Merging {
 
   /** The source of a CommitMerge that `target` is to apply next; undefined until it has got so far. */
   sourceOf(target: Peer, request: CommitMergeRequest): Peer | undefined {
-    const source = must(this.#store.peers.get(request.source?.id ?? 0), 'a target merges a source that is not here');
-    assert(source.initialized, 'a target merges a source that has nothing');
+    const source = this.#store.peers.get(request.source?.id ?? 0);
+    if (source?.initialized !== true) {
+      throw new UnknownEntryError(`its merge source ${request.source?.id} has no data on this store`);
+    }
     if (isReady(source, request)) {
       this.#waiting.delete(target);
       return source;
