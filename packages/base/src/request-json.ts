@@ -1,5 +1,4 @@
 /** Parses the JSON body of an HTTP request within a budget. */
-import { TesseraError } from './errors.ts';
 import { parseJsonDocument } from './text-file.ts';
 
 /** The deepest real body, a bundle of placement rules, has seven levels. */
@@ -11,11 +10,11 @@ const [QUOTE, COMMA, BACKSLASH] = [0x22, 0x2c, 0x5c];
 /** With bit 0x20 set, square brackets equal curly ones. */
 const [OPEN, CLOSE] = [0x7b, 0x7d];
 
-export class JsonLimitError extends TesseraError {
+export class JsonLimitError extends Error {
   override name = 'JsonLimitError';
 
   constructor(limit: string) {
-    super('KV:Http:BodyTooComplex', `the JSON body exceeds the limit of ${limit}`);
+    super(`the JSON body exceeds the limit of ${limit}`);
   }
 }
 

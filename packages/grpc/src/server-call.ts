@@ -388,13 +388,23 @@ export class ServerStream extends Stream implements ServerCall {
   #send<I>(type: Encoder<I> | undefined, message: I | Uint8Array): void {
     if (this.closed) return;
     if (!this.#headersSent) this.#writeHeaders(NO_PAIRS);
-    if (this.sendMessage(type, message, 0)) this.connection.wrote();
+    if (this.#encode(type, message)) this.connection.wrote();
   }
 
   reply<I>(type: Encoder<I>, message: I): void {
     if (this.closed) return;
     if (!this.#headersSent) this.#writeHeaders(NO_PAIRS);
-    if (this.sendMessage(type, message, 0)) this.finish();
+    if (this.#encode(type, message)) this.finish();
+  }
+
+  /** A response that cannot be encoded fails its call. The sender may be code that must not be interrupted. */
+  #encode<I>(type: Encoder<I> | undefined, message: I | Uint8Array): boolean {
+    try {
+      return this.sendMessage(type, message, 0);
+    } catch (error) {
+      this.#failed(error);
+      return false;
+    }
   }
 
   finish(status: Status = Status.OK, message = '', trailers?: Metadata): void {

@@ -62,7 +62,15 @@ export async function openClientPort({
     onHttpRequest: async (request) => {
       const refusal = refuseCommonName(config, request.peerCommonName);
       if (refusal !== undefined) return { status: 403, body: refusal };
-      return await http(users === undefined ? request : { ...request, user: await users.http.userOf(request) });
+      const response = await http(
+        users === undefined ? request : { ...request, user: await users.http.userOf(request) },
+      );
+      if (response.status === 500) {
+        const error = typeof response.body === 'string' ? response.body.slice(0, 500).trim() : undefined;
+        const path = request.target.split('?')[0]?.slice(0, 200);
+        server.requestLog.warn?.('HTTP request failed', { method: request.method, path, error });
+      }
+      return response;
     },
   });
   // The address as given, with the port that the listener got.

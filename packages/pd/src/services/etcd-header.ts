@@ -25,8 +25,13 @@ export type Applied = Exclude<ApplyResult, Refusal>;
 /** Proposes and hears of the success; a refusal ends the call. No promise: for the paths that clients load. */
 export function proposeFor(pd: PdContext, call: ServerCall, command: Command, done: (result: Applied) => void): void {
   pd.storage.log.propose(command, (result) => {
-    if (result.kind === 'refused') call.finish(result.status, result.message);
-    else done(result);
+    // This runs while the log is being applied, where an exception would stop PD.
+    try {
+      if (result.kind === 'refused') call.finish(result.status, result.message);
+      else done(result);
+    } catch (error) {
+      call.fail(error);
+    }
   });
 }
 

@@ -3,7 +3,7 @@
  * answer is built when asked for.
  */
 import type { HttpGate } from '@tessera/access';
-import { describeError, parseJsonDocument } from '@tessera/base';
+import { describeError, JsonLimitError, parseRequestJson } from '@tessera/base';
 import {
   type Clock,
   type Disk,
@@ -87,7 +87,10 @@ export class StatusServer {
   readonly handle = async (request: HttpRequest): Promise<HttpResponse> => {
     const startMs = this.#parts.clock.monotonicMs();
     const { pathname, searchParams } = new URL(request.target, 'http://store');
-    const response = await this.#route(request, pathname, searchParams);
+    const response = await this.#route(request, pathname, searchParams).catch((error: unknown) => {
+      if (error instanceof JsonLimitError) return text(413, error.message);
+      throw error;
+    });
     const series = STATUS_PATHS.findIndex((path) => pathname === path || pathname.startsWith(`${path}/`));
     const elapsedMs = this.#parts.clock.monotonicMs() - startMs;
     this.#parts.metrics.status.observe(series === -1 ? STATUS_PATHS.length - 1 : series, elapsedMs / 1000);
@@ -218,9 +221,10 @@ export class StatusServer {
 
 function objectOf(body: Uint8Array): Readonly<Record<string, unknown>> | undefined {
   try {
-    const value: unknown = parseJsonDocument(body);
+    const value: unknown = parseRequestJson(body);
     return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as never) : undefined;
-  } catch {
+  } catch (error) {
+    if (error instanceof JsonLimitError) throw error;
     return undefined;
   }
 }
