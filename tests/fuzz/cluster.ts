@@ -7,6 +7,7 @@ import { encodeBytes } from '@tessera/codec';
 import { createMemoryEnv, MemoryDisk, type MemoryEnv, MemoryNetwork } from '@tessera/env/memory';
 import { GrpcClient } from '@tessera/grpc';
 import { createPd, defaultPdConfig, type Pd } from '@tessera/pd';
+import { Debug } from '@tessera/proto/debugpb';
 import { APIVersion, type ContextInit, Op } from '@tessera/proto/kvrpcpb';
 import { PD, type Region } from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -180,6 +181,13 @@ export class FuzzCluster {
     const header = { clusterId: this.clusterId };
     const { regions } = await this.client(PD_PORT).unary(PD.ScanRegions, { header, limit: 64 }, CALL);
     if (regions.length > 0) this.regions = regions;
+  }
+
+  async raftLog(regionIndex: number): Promise<{ term: number; lastIndex: number }> {
+    const { region, leader } = this.regions[regionIndex] ?? {};
+    const info = this.client(this.portOf(leader?.storeId)).unary(Debug.RegionInfo, { regionId: region?.id }, CALL);
+    const state = (await info.catch(() => undefined))?.raftLocalState;
+    return { term: state?.hardState?.term ?? 0, lastIndex: state?.lastIndex ?? 0 };
   }
 
   /** Sends an ordinary request to the leader of a key, and retries it after region errors as a client does. */

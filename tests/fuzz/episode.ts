@@ -216,10 +216,16 @@ class Episode {
   async #call(target: GrpcTarget, generator: MessageGenerator, uploads: Uploads): Promise<[boolean, string]> {
     const random = this.#random;
     const cluster = this.#cluster;
+    if (/Tikv.(Raft|BatchRaft|Snapshot)$/.test(target.name)) {
+      generator.raftLog = await this.#loop.run('a debug request', cluster.raftLog(generator.regionIndex));
+    }
     const count = target.isClientStream ? random.int(1, 4) : 1;
     const generated = target.name.endsWith('/Upload')
       ? uploads.messages(generator)
-      : Array.from({ length: count }, () => generator.message(target.request));
+      : Array.from({ length: count }, (_, i) => {
+          generator.messageIndex = i;
+          return generator.message(target.request);
+        });
     const messages = generated.map((bytes) => (random.chance(0.03) ? generator.corrupt(bytes) : bytes));
     this.#options.trace?.(`${this.current}: ${messages.map((bytes) => shown(target, bytes)).join(' ')}`);
     const port =

@@ -7,6 +7,7 @@ import { encodeBytes } from '@tessera/codec';
 import { Writer } from '@tessera/proto';
 import protobuf from 'protobufjs';
 import { loadProtos } from '../../tools/gen-proto/main.ts';
+import { u64Policy } from '../../tools/gen-proto/u64-policy.ts';
 import type { FuzzCluster } from './cluster.ts';
 
 export const { root: PROTOS } = loadProtos();
@@ -37,6 +38,10 @@ export class MessageGenerator {
   mode: 'raw' | 'txn' = 'txn';
   /** The index of the region that the request addresses. */
   regionIndex = 0;
+  /** The position of the message in its stream. */
+  messageIndex = 0;
+  /** The end of the raft log of that region, which entries must continue in order to be appended. */
+  raftLog = { term: 0, lastIndex: 0 };
   readonly #templates: Readonly<Record<string, Template>>;
   /** Timestamps that requests share, so that they meet each other's locks. */
   readonly #timestamps: bigint[] = [];
@@ -121,7 +126,7 @@ export class MessageGenerator {
     writeValue(writer, field.id, 'bytes', entry.view());
   }
 
-  #value({ name, type, resolvedType }: protobuf.Field, depth: number, isWild: boolean): Scalar {
+  #value({ name, fullName, type, resolvedType }: protobuf.Field, depth: number, isWild: boolean): Scalar {
     const { random } = this;
     if (resolvedType instanceof protobuf.Type) return this.message(resolvedType, depth + 1);
     if (resolvedType instanceof protobuf.Enum) {
@@ -133,6 +138,10 @@ export class MessageGenerator {
     if (type === 'string') return this.text(name, isWild);
     if (type === 'bytes') return isWild ? this.wildBytes() : this.#bytes(name);
     if (type === 'double' || type === 'float') return isWild ? random.pick(FLOATS) : random.int(0, 100);
+    // A value above 53 bits in an exact field fails the whole message in the decoder, so it is rare.
+    if (isWild && u64Policy(fullName.slice(1)) === 'number' && random.chance(0.95)) {
+      return random.pick([...EDGES, 2n ** 53n - 1n]);
+    }
     if (isWild) return random.chance(0.15) ? -random.pick(EDGES) : random.pick(WIDE_EDGES);
     return this.#integer(name, type);
   }

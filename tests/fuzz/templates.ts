@@ -4,6 +4,7 @@ import { dataKey, encodeWriteRecord, txnDataKey, versionedKey, WRITE_DEFAULTS } 
 import { CF, ExternalTableWriter } from '@tessera/engine';
 import { MemoryDisk } from '@tessera/env/memory';
 import { MessageType } from '@tessera/proto/eraftpb';
+import { Op } from '@tessera/proto/kvrpcpb';
 import { Peer, Region, RegionEpoch } from '@tessera/proto/metapb';
 import { CmdType } from '@tessera/proto/raft_cmdpb';
 import type { FuzzCluster } from './cluster.ts';
@@ -48,24 +49,21 @@ function context(g: MessageGenerator): Fields {
 }
 
 /** A message from another peer of the region, or from an unknown peer that claims to be its leader. */
-function raftMessage(g: MessageGenerator, depth: number): Fields {
+function raftMessage(g: MessageGenerator, depth: number, isSnapshot = false): Fields {
   const { random } = g;
   const peers = regionOf(g)?.region?.peers ?? [];
   const to = regionOf(g)?.leader ?? new Peer();
   const from = random.pick([...peers.filter(({ id }) => id !== to.id), { id: 900, storeId: 901 }]);
-  const fields = { from: from.id, to: to.id, term: random.int(5, 9), log_term: random.int(5, 8) };
-  const index = random.int(4, 40);
+  const { term, lastIndex } = g.raftLog;
+  const fields = { from: from.id, to: to.id, term: term + random.pick([0, 0, 1]), log_term: term };
+  const index = Math.max(0, lastIndex + random.pick([0, 0, 0, -1, 1]));
   const entries = Array.from({ length: random.int(0, 3) }, (_, i) =>
     g.message('eraftpb.Entry', depth + 1, { index: index + i + 1, term: fields.term }),
   );
-  const type = random.chance(0.4) ? { msg_type: random.pick([MessageType.MsgAppend, MessageType.MsgSnapshot]) } : {};
-  const message = g.message('eraftpb.Message', depth, {
-    ...fields,
-    ...type,
-    index,
-    entries,
-    commit: random.int(0, 45),
-  });
+  const likely = isSnapshot ? MessageType.MsgSnapshot : MessageType.MsgAppend;
+  const type = isSnapshot || random.chance(0.4) ? { msg_type: likely } : {};
+  const commit = index + random.int(0, 3);
+  const message = g.message('eraftpb.Message', depth, { ...fields, ...type, index, entries, commit });
   const body = random.chance(0.8) ? { message, extra_msg: undefined } : { message: undefined };
   const rare = random.chance(0.1) ? {} : { is_tombstone: undefined, merge_target: undefined, disk_usage: undefined };
   return { from_peer: Peer.encode(from), to_peer: Peer.encode(to), region_epoch: epochOf(g), ...body, ...rare };
@@ -74,7 +72,33 @@ function raftMessage(g: MessageGenerator, depth: number): Fields {
 function raftCommand(g: MessageGenerator): Fields {
   const header = g.message('raft_cmdpb.RaftRequestHeader', 2, { region_epoch: epochOf(g) });
   const put = g.message('raft_cmdpb.Request', 2, { cmd_type: g.random.pick([CmdType.Put, CmdType.Delete]) });
-  return g.random.pick([only({ header, requests: [put] }), { header, requests: undefined }, { header }]);
+  const rare = g.random.chance(0.8) ? { prepare_merge: undefined } : {};
+  const admin = g.message('raft_cmdpb.AdminRequest', 2, rare);
+  return g.random.pick([only({ header, requests: [put] }), only({ header, admin_request: admin }), { header }]);
+}
+
+function prewrite(g: MessageGenerator): Fields {
+  const { random } = g;
+  const ops = [Op.Put, Op.Put, Op.Del, Op.Lock, Op.Insert, Op.CheckNotExists];
+  const mutations = Array.from({ length: random.int(1, 4) }, () =>
+    g.message('kvrpcpb.Mutation', 1, { op: random.pick(ops) }),
+  );
+  const isPessimistic = random.chance(0.3);
+  return {
+    mutations,
+    pessimistic_actions: isPessimistic ? mutations.map(() => random.int(0, 3)) : undefined,
+    for_update_ts: isPessimistic ? g.timestamp() : undefined,
+    for_update_ts_constraints: undefined,
+    txn_file_chunks: undefined,
+  };
+}
+
+/** The first message of an import stream is its metadata, and the others are batches. */
+function importChunk(batchType: string): Template {
+  return (g) =>
+    g.messageIndex === 0
+      ? { meta: g.message('import_sstpb.SSTMeta', 1), batch: undefined }
+      : { meta: undefined, batch: g.message(batchType, 1) };
 }
 
 function batch(g: MessageGenerator): Fields {
@@ -122,7 +146,26 @@ export function templates(uploads: Uploads): Record<string, Template> {
   return {
     ...PLAN_TEMPLATES,
     'kvrpcpb.Context': context,
+    'kvrpcpb.PrewriteRequest': prewrite,
+    'kvrpcpb.Mutation': (g) => ({
+      op: g.random.pick([Op.Put, Op.PessimisticLock, Op.PessimisticLock, Op.SharedPessimisticLock]),
+    }),
     'tikvpb.BatchCommandsRequest': batch,
+    'import_sstpb.WriteRequest': importChunk('import_sstpb.WriteBatch'),
+    'import_sstpb.RawWriteRequest': importChunk('import_sstpb.RawWriteBatch'),
+    'backup.BackupRequest': () => ({ cipher_info: undefined, start_version: undefined }),
+    'raft_serverpb.SnapshotChunk': (g, depth) =>
+      g.messageIndex === 0
+        ? { message: g.message('raft_serverpb.RaftMessage', 1, raftMessage(g, depth, true)), data: undefined }
+        : { message: undefined },
+    'raft_serverpb.RaftSnapshotData': (g) => ({
+      version: 2,
+      ...(g.random.chance(0.5) && { meta: new Uint8Array(0), file_size: 0 }),
+    }),
+    'eraftpb.SnapshotMetadata': (g) => ({ index: g.raftLog.lastIndex + g.random.int(0, 5), term: g.raftLog.term }),
+    // PD allocates the id of a new region, so a committed split never names one that exists.
+    'raft_cmdpb.SplitRequest': (g) => ({ new_region_id: g.random.int(1_000_000, 2_000_000_000) }),
+    'eraftpb.ConfState': (g) => only({ voters: regionOf(g)?.region?.peers.map(({ id }) => id) }),
     'metapb.RegionEpoch': (g) => {
       const { confVer = 0, version = 0 } = regionOf(g)?.region?.regionEpoch ?? {};
       return { conf_ver: confVer + g.random.pick([0, 0, 0, 1]), version: version + g.random.pick([0, 0, 0, 1]) };
@@ -154,7 +197,15 @@ export function templates(uploads: Uploads): Record<string, Template> {
     }),
     'import_sstpb.IngestRequest': (g) => ({ sst: uploads.meta(g) }),
     'import_sstpb.MultiIngestRequest': (g) => ({ ssts: [uploads.meta(g)] }),
-    'import_sstpb.DownloadRequest': (g) => ({ name: `${g.random.int(0, 4)}.sst`, cipher_info: undefined }),
+    'import_sstpb.DownloadRequest': (g) => ({
+      ...(g.random.chance(0.6) && {
+        ssts: undefined,
+        sorted_rewrite_rules: undefined,
+        rewrite_rule: new Uint8Array(0),
+      }),
+      name: `${g.random.int(0, 4)}.sst`,
+      cipher_info: undefined,
+    }),
     'import_sstpb.KVMeta': (g) => ({
       name: `${g.random.int(0, 4)}.sst`,
       file_encryption_info: undefined,
