@@ -3,7 +3,7 @@
  *
  *   npx node examples/embedded-backup.ts ./example
  */
-import { backUp, flashback, restore } from '@tessera/backup/program';
+import { backup, flashback, restore } from '@tessera/backup/program';
 import type { Client } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
 
@@ -15,8 +15,8 @@ export async function main([directory = './example']: readonly string[]): Promis
   await using db = await openEmbedded(`${directory}/data`);
   await db.transaction(async (txn) => await txn.put('user/ada', 'London'));
 
-  // Others go on reading and writing meanwhile.
-  const { ts, pairs } = await backUp(db, `${directory}/backups/monday`);
+  // The database remains available during the backup.
+  const { ts, pairs } = await backup(db, `${directory}/backups/monday`);
   console.log('pairs:', pairs); // 1
 
   await db.transaction(async (txn) => await txn.put('user/ada', 'a mistake'));

@@ -11,7 +11,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { backUp, PairLoader, restore } from '@tessera/backup';
+import { backup, PairLoader, restore } from '@tessera/backup';
 import type { Client } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
 import { openStorage, storageOf } from '@tessera/external-storage';
@@ -135,7 +135,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
   try {
     const loader = new PairLoader(loaded, { raw: true });
     const getsBeside = (): Promise<void> =>
-      beside(loaded, (round) => backUp(loaded, { ...placeOf(WARM_UP + ROUNDS + round), raw: true }));
+      beside(loaded, (round) => backup(loaded, { ...placeOf(WARM_UP + ROUNDS + round), raw: true }));
     for (let round = 0; round < WARM_UP + ROUNDS; round++) await loader.load(pairsOf(round));
     loader.close();
     await settle();
@@ -144,7 +144,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
       return [];
     }
     const copies = await measured([
-      { name: 'backup', work: (round) => backUp(loaded, { ...placeOf(round), raw: true, range: rangeOf(round) }) },
+      { name: 'backup', work: (round) => backup(loaded, { ...placeOf(round), raw: true, range: rangeOf(round) }) },
       {
         name: 'scan',
         work: async (round) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import {
-  backUp,
+  backup,
   checkLog,
   flushLog,
   PairLoader,
@@ -89,7 +89,7 @@ test('an incremental backup holds the GC safe point at its start, and fails if G
   simulate(async (simulation, open) => {
     const client = (await open('V1')).client();
     await put(client, { a: '1' });
-    const since = (await backUp(client, simulation.newLocation('full'))).meta.endVersion as bigint;
+    const since = (await backup(client, simulation.newLocation('full'))).meta.endVersion as bigint;
     await client.transaction((txn) => txn.delete('a'));
     const collect = async (): Promise<bigint> =>
       (await client.gc({ safePoint: await client.pd.getTimestamp() })).safePoint;
@@ -101,7 +101,7 @@ test('an incremental backup holds the GC safe point at its start, and fails if G
         if (name === 'backup.lock') await action();
         await write(name, bytes);
       };
-      return backUp(client, { ...location, since });
+      return backup(client, { ...location, since });
     };
 
     // The safe point is exactly at the start, which is still allowed.
@@ -123,12 +123,12 @@ test('an incremental backup is rejected after a restore has added versions that 
     const [old, client] = [(await open('V1')).client(), (await open('V1')).client()];
     await put(old, { a: '1' });
     const archive = simulation.newLocation('archive');
-    await backUp(old, archive);
+    await backup(old, archive);
     await simulation.sleep(1000);
-    const since = (await backUp(client, simulation.newLocation('full'))).meta.endVersion;
+    const since = (await backup(client, simulation.newLocation('full'))).meta.endVersion;
     await restore(client, archive);
     await assert.rejects(
-      backUp(client, { ...simulation.newLocation('incremental'), since }),
+      backup(client, { ...simulation.newLocation('incremental'), since }),
       /a restore wrote to this/,
     );
   }));
@@ -137,14 +137,14 @@ test('a backup reports the kind of keys that it omits, and fails if its files ar
   simulate(async (simulation, open) => {
     for (const api of ['V1', 'V2'] as const) {
       const client = (await open(api)).client();
-      const omitted = async (raw: boolean) => (await backUp(client, { ...simulation.newLocation('b'), raw })).omitted;
+      const omitted = async (raw: boolean) => (await backup(client, { ...simulation.newLocation('b'), raw })).omitted;
       assert.equal(await omitted(true), undefined);
       await put(client, { long: LONG });
       assert.deepEqual([await omitted(false), await omitted(true)], [undefined, 'transactional']);
       await client.raw.put('raw', '1');
       assert.equal(await omitted(false), 'raw');
       const unshared = { ...simulation.newLocation('client'), place: simulation.newLocation('store').place };
-      await assert.rejects(backUp(client, unshared), /the file is missing.* must see the same directory/);
+      await assert.rejects(backup(client, unshared), /the file is missing.* must see the same directory/);
     }
   }));
 
@@ -154,7 +154,7 @@ test('a log that has lost the value of a commit is rejected by verify and by res
     const [log, full] = [simulation.newLocation('log'), simulation.newLocation('full')];
     await startLog(client, { ...log, name: 'log' });
     await put(client, { a: '1' });
-    await backUp(client, full);
+    await backup(client, full);
     await flushLog(client);
     await put(client, { b: LONG });
     await stopLog(client);
@@ -182,7 +182,7 @@ test('a raw restore accepts keys that have expired, but not keys that are lost',
     await client.raw.put('expires', '1', { ttlSeconds: 5 });
     await client.raw.put('stays', '1', { ttlSeconds: 1000 });
     const location = simulation.newLocation('raw');
-    await backUp(client, { ...location, raw: true });
+    await backup(client, { ...location, raw: true });
     await simulation.sleep(7000);
     const target = await open('V1ttl');
     assert.equal((await restore(target.client(), location)).checked, true);
@@ -210,7 +210,7 @@ test('in API V2, a raw write directly after an import or a restore of its key is
     assert.deepEqual(await contentsOf(cluster, true), { key: 'after' });
 
     const location = simulation.newLocation('raw');
-    await backUp(first, { ...location, raw: true });
+    await backup(first, { ...location, raw: true });
     await restore(second, location);
     await second.raw.delete('key');
     assert.deepEqual(await contentsOf(cluster, true, 1), {});
@@ -221,7 +221,7 @@ test('a restore onto a full store fails after one download request, and resumes 
     const client = (await open('V1')).client();
     await put(client, { a: '1' });
     const location = simulation.newLocation('full');
-    await backUp(client, location);
+    await backup(client, location);
     const target = await open('V1', { 'raftstore.capacity': '1KiB' });
     await simulation.sleep(30_000);
     const unary = t.mock.method(GrpcClient.prototype, 'unary');
@@ -244,13 +244,13 @@ test('keys that are imported while a backup starts are in that backup or in the 
     let since: bigint | undefined;
     const { unary } = GrpcClient.prototype;
     t.mock.method(GrpcClient.prototype, 'unary', async function (this: GrpcClient, ...args: Parameters<typeof unary>) {
-      if (args[0].path === ImportSST.MultiIngest.path) since ??= (await backUp(client, backups[0])).meta.endVersion;
+      if (args[0].path === ImportSST.MultiIngest.path) since ??= (await backup(client, backups[0])).meta.endVersion;
       return await unary.apply(this, args);
     });
     const loader = new PairLoader(client);
     await loader.load([{ key: utf8('key'), value: utf8('imported') }]);
     loader.close();
-    await backUp(client, { ...backups[1], since });
+    await backup(client, { ...backups[1], since });
     await restoreChain(target.client(), { backups });
     assert.deepEqual(await contentsOf(target), { key: 'imported' });
   }));
@@ -260,10 +260,10 @@ test('an increment with a range deletion that is restored a second time and inte
     const [client, target] = [(await open('V1')).client(), await open('V1')];
     const [full, incremental] = [simulation.newLocation('full'), simulation.newLocation('incremental')];
     await put(client, { a: '1', b: '1' });
-    const since = (await backUp(client, full)).meta.endVersion;
+    const since = (await backup(client, full)).meta.endVersion;
     await client.deleteRange('a', 'z');
     await put(client, { b: '2' });
-    await backUp(client, { ...incremental, since });
+    await backup(client, { ...incremental, since });
     await restoreChain(target.client(), { backups: [full, incremental] });
 
     const progress = (): void => assert.fail('interrupted');

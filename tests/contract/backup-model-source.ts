@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import {
-  backUp,
   compactStore,
   flashback,
   flushLog,
@@ -12,6 +11,7 @@ import {
   type Place,
   startLog,
   stopLog,
+  backup as takeBackup,
   truncateLog,
 } from '@tessera/backup';
 import { EMPTY_BYTES, type Prng, utf8 } from '@tessera/base';
@@ -308,12 +308,15 @@ export class ModelSource {
       // The backup is interrupted. It must resume at its first timestamp, whatever happens in the meantime.
       const stop = new AbortController();
       const progress = (): void => stop.abort(new Error('interrupted'));
-      await assert.rejects(backUp(this.#client(scope), { ...options, signal: stop.signal, progress }), /interrupted/);
+      await assert.rejects(
+        takeBackup(this.#client(scope), { ...options, signal: stop.signal, progress }),
+        /interrupted/,
+      );
       record('interrupted backup');
       await this.write(scope);
       await this.#prng.pick([() => this.#crash(), () => this.#collectGarbage(), () => this.#split()])();
     }
-    const { meta } = await backUp(this.#client(scope), options);
+    const { meta } = await takeBackup(this.#client(scope), options);
     const backup = { source: this, scope, location, since, ts: meta.endVersion as bigint, contents };
     this.backups.push(backup);
     record(since === 0n ? 'full backup' : 'incremental backup', describeBackup(backup));
@@ -333,7 +336,7 @@ export class ModelSource {
     }
     const location = this.#options.simulation.newLocation('rejected', undefined);
     const message = `an incremental backup since ${since} was accepted after GC at ${this.#safePoint}`;
-    await assert.rejects(backUp(this.#client(scope), { ...location, since }), /GC safe point/, message);
+    await assert.rejects(takeBackup(this.#client(scope), { ...location, since }), /GC safe point/, message);
     this.#options.record('incremental backup rejected after gc');
     await this.backup(scope);
   }

@@ -81,6 +81,7 @@ export class BackupModel {
   readonly #layout: ReturnType<typeof layoutOf>;
   readonly #sources: ModelSource[] = [];
   readonly #clusters = new Set<ModelCluster>();
+  readonly #triedFaults = new Set<string>();
   /** A rejected chain leaves its target empty, so the next chain uses that target again. */
   #emptyTarget: ModelCluster | undefined;
 
@@ -144,7 +145,9 @@ export class BackupModel {
 
   #validChain(): Chain {
     const { backups: all, logs } = this.#sources[0] as ModelSource;
-    const backups = [this.#prng.pick(all.filter(({ since }) => since === 0n))];
+    const full = all.filter(({ since }) => since === 0n);
+    const bases = full.filter(({ scope, ts }) => all.some((other) => other.scope === scope && other.since === ts));
+    const backups = [this.#prng.pick(bases.length > 0 && this.#prng.chance(0.6) ? bases : full)];
     const isValid = (chain: Chain): boolean => faultsOf(chain).length === 0;
     while (this.#prng.chance(0.8)) {
       const next = all.filter((backup) => !backups.includes(backup) && isValid({ backups: [...backups, backup] }));
@@ -168,7 +171,12 @@ export class BackupModel {
     }
     const byFault = Map.groupBy(candidates, (chain) => `${chain.log ? 'log' : 'backup'}: ${faultsOf(chain).join()}`);
     const groups = [...byFault.values()].filter(([chain]) => faultsOf(chain as Chain).length === 1);
-    return groups.length === 0 ? undefined : this.#prng.pick(this.#prng.pick(groups));
+    // Some faults are possible in every history. None is tried twice in a run, which favors the rare ones.
+    const untried = groups.filter(([chain]) => !this.#triedFaults.has(faultsOf(chain as Chain).join()));
+    if (untried.length === 0) return undefined;
+    const chain = this.#prng.pick(this.#prng.pick(untried));
+    this.#triedFaults.add(faultsOf(chain).join());
+    return chain;
   }
 
   async #checkChain(isValid: boolean): Promise<void> {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { backUp, flashback, type Progress, restore } from '@tessera/backup/program';
+import { BackupError, BulkError, backUp, backup, flashback, type Progress, restore } from '@tessera/backup/program';
 import { fromUtf8, Prng } from '@tessera/base';
 import { ClosedError, InvalidArgumentError } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
@@ -20,13 +20,13 @@ test('program: a backup that was broken off keeps its moment from garbage collec
   await using source = await openEmbedded(join(root, 'source'));
   await writeHistory(source, random, 10);
   const signal = AbortSignal.abort(new Error('enough'));
-  await assert.rejects(backUp(source, place, { key, signal }), /enough/);
+  await assert.rejects(backup(source, place, { key, signal }), /enough/);
   await writeHistory(source, random, 10);
   const { safePoint } = await source.gc({ keepMs: 0 });
 
   const writing = writeHistory(source, random, 10);
   const steps: Progress[] = [];
-  const { ts, pairs, resumed } = await backUp(source, place, { key, onProgress: (step) => steps.push(step) });
+  const { ts, pairs, resumed } = await backup(source, place, { key, onProgress: (step) => steps.push(step) });
   await writing;
   assert.ok(resumed && safePoint < ts, `garbage before ${safePoint}, the backup is of ${ts}`);
   const { done, total } = steps.at(-1) ?? {};
@@ -80,5 +80,16 @@ test('program: a flashback beside a transaction, which runs again, and a watch, 
   await assert.rejects(flashback(db, new Date(Number.NaN)), InvalidArgumentError);
   assert.deepEqual(await pairsAt(db), wanted);
   await db.close();
-  await assert.rejects(backUp(db, join(root, 'late')), ClosedError);
+  await assert.rejects(backup(db, join(root, 'late')), ClosedError);
+});
+
+test('program: the names of release 0.2.0 still work, and the result names omitted keys', async () => {
+  await using db = await openEmbedded(join(root, 'names'));
+  await db.transaction((txn) => txn.put('key', 'value'));
+  await db.raw.put('raw', 'value');
+  const url = join(root, 'names-backup');
+  assert.equal((await backUp(db, url)).omitted, 'raw');
+  await assert.rejects(restore(db, url), (error) => error instanceof BulkError && error.name === 'BulkError');
+  assert.equal((await restore(db, [url], { over: true })).pairs, 1);
+  assert.equal(BulkError, BackupError);
 });

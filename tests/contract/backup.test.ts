@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { backUp, checkFiles, cipherOfKey, flashback, holdRegions, readMeta, restore } from '@tessera/backup';
+import { backup, checkFiles, cipherOfKey, flashback, holdRegions, readMeta, restore } from '@tessera/backup';
 import { EMPTY_BYTES, fromUtf8, Prng, silentLogger, toHex, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
@@ -76,14 +76,14 @@ test('backup: while others write, the moment comes back to the byte; then what c
   const writing = write(source, random, 40);
   const cipher = cipherOfKey(new Uint8Array(32).fill(3));
   const full = placeAt('full');
-  const { meta } = await backUp(source, { ...full, cipher });
+  const { meta } = await backup(source, { ...full, cipher });
   const ts = meta.endVersion as bigint;
   await writing;
-  await assert.rejects(backUp(source, { ...full, cipher }), /already contains a backup/);
+  await assert.rejects(backup(source, { ...full, cipher }), /already contains a backup/);
   await assert.rejects(readMeta(full.storage, undefined), /corrupt, or it is encrypted/);
   await assert.rejects(readMeta(full.storage, cipherOfKey(new Uint8Array(32))), /encryption key is wrong/);
   const changes = placeAt('changes');
-  const second = await backUp(source, { ...changes, since: ts });
+  const second = await backup(source, { ...changes, since: ts });
   const now = second.meta.endVersion as bigint;
 
   await using target = await openEmbedded(join(root, 'target'));
@@ -114,13 +114,13 @@ test('backup: one that was broken off goes on at its own moment, and so does a r
   // Regions are what it is cut into: with one alone it would end before it hears of it.
   const range = { startKey: new Uint8Array(0), endKey: Buffer.from('key-5') };
   await assert.rejects(
-    backUp(source, { ...broken, ...halt, signal: AbortSignal.abort(new Error('enough')) }),
+    backup(source, { ...broken, ...halt, signal: AbortSignal.abort(new Error('enough')) }),
     /enough/,
   );
   await assert.rejects(readMeta(broken.storage, undefined), /contains no complete backup/);
-  await assert.rejects(backUp(source, { ...broken, range }), /contains an interrupted backup/);
+  await assert.rejects(backup(source, { ...broken, range }), /contains an interrupted backup/);
   await write(source, new Prng(9), 5);
-  const { meta, resumed } = await backUp(source, broken);
+  const { meta, resumed } = await backup(source, broken);
   assert.equal(resumed, true);
   const target = await openEmbedded(join(root, 'resumed-target'));
   await restore(target, broken);
@@ -138,7 +138,7 @@ test('backup: raw pairs, and files that are damaged, short or gone are named', a
   );
   await source.raw.batchPut(pairs);
   const place = placeAt('raw-backup');
-  const { files } = await backUp(source, { ...place, raw: true });
+  const { files } = await backup(source, { ...place, raw: true });
   assert.ok(files > 2);
   const target = await openEmbedded(join(root, 'raw-target'));
   const range = { startKey: Buffer.from('k00100'), endKey: Buffer.from('k00200') };
@@ -176,7 +176,7 @@ test('backup: raw pairs, and files that are damaged, short or gone are named', a
   await assert.rejects(restore(expiring, place), /without storage.enable-ttl, and the cluster runs with it/);
   await expiring.raw.put('lease', 'mine');
   const leases = placeAt('raw-leases');
-  await backUp(expiring, { ...leases, raw: true });
+  await backup(expiring, { ...leases, raw: true });
   await expiring.close();
   const other = await openEmbedded(join(root, 'raw-other'));
   await assert.rejects(restore(other, leases), /with storage.enable-ttl, and the cluster runs without it/);
@@ -201,7 +201,7 @@ test('backup: transactions beside raw pairs, where regions begin at keys of eith
   }
   await source.transaction(async (txn) => await txn.put('zebra', 'last'));
   const place = placeAt('mixed-backup');
-  const { meta } = await backUp(source, place);
+  const { meta } = await backup(source, place);
   const ts = meta.endVersion as bigint;
   const pairs = await pairsAt(source, ts);
   assert.equal(pairs.at(-1), `${toHex(utf8('zebra'))}=${toHex(utf8('last'))}`);
@@ -228,9 +228,9 @@ test('backup: a keyspace comes back in the keyspace that restores it, whatever i
   await write(source, new Prng(11), 40);
   for (const client of [first, source, bystander]) await client.raw.put('raw', client === source ? 'ours' : 'theirs');
   const pairs = placeAt('keyspace');
-  const { meta } = await backUp(source, pairs);
+  const { meta } = await backup(source, pairs);
   const raw = placeAt('keyspace-raw');
-  await backUp(source, { ...raw, raw: true });
+  await backup(source, { ...raw, raw: true });
 
   await using late = await makeKeyspace(targetDb, 'late');
   await restoreKilled(late, pairs);
@@ -256,7 +256,7 @@ test('backup: garbage collection and deletions of the cluster that restores', as
   await using target = await openEmbedded(join(root, 'garbage-target'), SMALL);
   await write(source, new Prng(14), 20);
   const place = placeAt('garbage');
-  const { meta } = await backUp(source, place);
+  const { meta } = await backup(source, place);
   const ts = meta.endVersion as bigint;
 
   // Versions of the moment of the backup are garbage there: those that come are kept, since nothing newer replaces them.
@@ -272,14 +272,14 @@ test('backup: garbage collection and deletions of the cluster that restores', as
   await assert.rejects(restore(target, place), /were deleted in the target/);
   // Emptied is not the same as never filled: an earlier backup is there, and all that it had is gone.
   const changes = placeAt('garbage-changes');
-  await backUp(source, { ...changes, since: ts });
+  await backup(source, { ...changes, since: ts });
   assert.equal((await restore(target, changes)).files, 0);
 
   // A moment that is gone takes no place.
   await source.gc({ keepMs: 0 });
   const next = placeAt('next');
-  await assert.rejects(backUp(source, { ...next, ts }), /is too old: the GC safe point is/);
-  assert.equal((await backUp(source, next)).resumed, false);
+  await assert.rejects(backup(source, { ...next, ts }), /is too old: the GC safe point is/);
+  assert.equal((await backup(source, next)).resumed, false);
   // Its moment is later than the deletions, its pairs are older.
   await assert.rejects(restore(target, next), /were deleted in the target/);
 });
@@ -288,9 +288,9 @@ test('backup: a moment that is still to come is refused, and pushes no commit th
   const db = await openEmbedded(join(root, 'future'), SMALL);
   const now = await db.pd.getTimestamp();
   const later = now + (3_600_000n << 18n);
-  await assert.rejects(backUp(db, { ...placeAt('future-place'), ts: later }), /is in the future/);
+  await assert.rejects(backup(db, { ...placeAt('future-place'), ts: later }), /is in the future/);
   await assert.rejects(
-    backUp(db, { ...placeAt('future-place'), ts: now, since: later }),
+    backup(db, { ...placeAt('future-place'), ts: now, since: later }),
     /is after its backup timestamp/,
   );
 
@@ -330,8 +330,8 @@ test('backup: a limit that makes files take many minutes breaks nothing off; who
     await assert.rejects(inTime(running), /enough/);
     return clock.monotonicMs() - startedMs;
   };
-  assert.ok((await stopped((signal) => backUp(source, { ...slow, signal }))) < 60_000);
-  await inTime(backUp(source, slow));
+  assert.ok((await stopped((signal) => backup(source, { ...slow, signal }))) < 60_000);
+  await inTime(backup(source, slow));
   assert.ok((await stopped((signal) => restore(target, { ...slow, signal }))) < 60_000);
   const { checked } = await inTime(restore(target, slow));
   assert.equal(checked, true);
@@ -353,7 +353,7 @@ test('backup: the last region is in it, though PD did not know it for a moment, 
   await source.pd.call(PD.SplitRegions, { splitKeys: [encodeBytes(utf8('m'))], retryLimit: 5 });
   const first = await source.pd.scanRegions(EMPTY_BYTES, EMPTY_BYTES, 1);
   t.mock.method(source.pd, 'scanRegions', async () => first, { times: 1 });
-  assert.equal((await backUp(source, placeAt('hole-backup'))).pairs, 2);
+  assert.equal((await backup(source, placeAt('hole-backup'))).pairs, 2);
 });
 
 test('backup: a first region that ends before every key of transactions is not taken for the last', async () => {
@@ -369,7 +369,7 @@ test('backup: a first region that ends before every key of transactions is not t
   await using source = await open('zero');
   await putAll(source, 'old');
   const place = placeAt('zero-backup');
-  const { meta, pairs } = await backUp(source, place);
+  const { meta, pairs } = await backup(source, place);
   assert.equal(pairs, 2);
   const version = meta.endVersion as bigint;
   const old = await pairsAt(source, version);

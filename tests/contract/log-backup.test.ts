@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import {
-  backUp,
+  backup,
   checkLog,
   cipherOfKey,
   flushLog,
@@ -68,7 +68,7 @@ test('log backup: any moment since the full backup comes back, over splits, a pa
   await assert.rejects(startLog(source, { ...placeAt('other'), name: 'two' }), /"all" is already running/);
   await writeHistory(source, random, 3);
   const full = placeAt('full');
-  const { meta } = await backUp(source, full);
+  const { meta } = await backup(source, full);
   const from = meta.endVersion as bigint;
   const moments: { readonly ts: bigint; readonly pairs: readonly string[] }[] = [];
   const note = async (): Promise<void> => {
@@ -127,7 +127,7 @@ test('log backup: raw pairs of API V2 come back as of a moment, and transactions
   await startLog(source, { ...log, name: 'all' });
   await write(40);
   const full = placeAt('raw-full');
-  await backUp(source, { ...full, raw: true });
+  await backup(source, { ...full, raw: true });
   const moments: { readonly ts: bigint; readonly pairs: readonly string[] }[] = [];
   for (let i = 0; i < 2; i++) {
     await write(60);
@@ -156,7 +156,7 @@ test('log backup: a keyspace goes on in the keyspace that restores it, and the o
   await startLog(source, { ...log, name: 'all' });
   // Without a pair yet: the backup alone says of which keyspace it is.
   const full = placeAt('keyspace-full');
-  await backUp(source, full);
+  await backup(source, full);
   await writeHistory(other, new Prng(12), 2);
   await writeHistory(source, new Prng(13), 3);
   const { checkpoint: to } = await stopLog(source);
@@ -171,12 +171,12 @@ test('log backup: tables that are loaded meanwhile are in it, from their moment 
   const old = await openDb('tables-old');
   await writeHistory(old, new Prng(3), 4);
   const older = placeAt('tables-older');
-  await backUp(old, older);
+  await backup(old, older);
   const source = await openDb('tables-source');
   const log = placeAt('tables-log');
   await startLog(source, { ...log, name: 'all' });
   const full = placeAt('tables-full');
-  const from = (await backUp(source, full)).meta.endVersion as bigint;
+  const from = (await backup(source, full)).meta.endVersion as bigint;
   const moments: { readonly ts: bigint; readonly pairs: readonly string[] }[] = [];
   const note = async (): Promise<void> => {
     const ts = await source.pd.getTimestamp();
@@ -267,7 +267,7 @@ test('log backup: comes back from places that may only be read', async (t) => {
   const source = await openDb('kept-source');
   const [log, full] = [placeAt('kept-log'), placeAt('kept-full')];
   await startLog(source, { ...log, name: 'all' });
-  await backUp(source, full);
+  await backup(source, full);
   await source.transaction(async (txn) => await txn.put('key', 'logged'));
   const { checkpoint: to } = await stopLog(source);
   for (const { storage } of [log, full]) {

@@ -1,7 +1,7 @@
 /** After a range deletion, a restore equals the source and a watch reports a gap, or the command names the deletion. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { backUp, flashback, flushLog, pauseLog, restoreChain, resumeLog, startLog, truncateLog } from '@tessera/backup';
+import { backup, flashback, flushLog, pauseLog, restoreChain, resumeLog, startLog, truncateLog } from '@tessera/backup';
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
@@ -29,7 +29,7 @@ for (const apiVersion of [1, 2] as const) {
       await put(db, 'a', 'user/1', 'user/7!', 'z');
       await split(db, 'user/5');
       await startLog(db, { ...log, name: 'all' });
-      const since = (await backUp(db, full)).meta.endVersion ?? 0n;
+      const since = (await backup(db, full)).meta.endVersion ?? 0n;
       const watch = db.watch({ from: since, start: 'user/5' });
       await put(db, 'b', 'user/2!', 'user/8');
       assert.deepEqual(await nextChanges(watch, 1), ['user/8=v']);
@@ -45,10 +45,10 @@ for (const apiVersion of [1, 2] as const) {
 
       const named = /range deletion of \["[^"]*user\/5?", "[^"]*user(\/5|0)"\) at .* destroyed all earlier versions/;
       await assert.rejects(flashback(db, { version: before.ts }), named);
-      await assert.rejects(backUp(db, { ...world.storage('past'), ts: before.ts }), named);
+      await assert.rejects(backup(db, { ...world.storage('past'), ts: before.ts }), named);
       const after = await pairsAt(db);
       assert.equal(after.length, 5);
-      await backUp(db, { ...increment, since });
+      await backup(db, { ...increment, since });
       await flushLog(db);
       await truncateLog(log.storage, since);
 
@@ -74,7 +74,7 @@ test('range deletion: raw keys of API V2 stay deleted in a log restore, and a wa
     await startLog(db, { ...log, name: 'all' });
     for (const key of ['a1', 'b1', 'c1']) await db.raw.put(key, 'v');
     await db.raw.deleteRange('a', 'b');
-    await backUp(db, { ...full, raw: true });
+    await backup(db, { ...full, raw: true });
     const watch = db.raw.watch({ prefix: 'b' });
     assert.deepEqual(await nextChanges(watch, 1), ['b1=v']);
     await db.raw.put('b2', 'v');
@@ -95,7 +95,7 @@ test('range deletion: a log restore fails before it writes if changes were lost 
     const [log, full] = [world.storage('log'), world.storage('full')];
     await put(db, 'a', 'm1', 'x1');
     await startLog(db, { ...log, name: 'all' });
-    await backUp(db, full);
+    await backup(db, full);
     await pauseLog(db);
     await world.sleep(500);
     await put(db, 'm2');
@@ -123,7 +123,7 @@ test('range deletion: with concurrent writers, the log restores exactly the vers
     const db = await world.open('source');
     const [log, full] = [world.storage('log'), world.storage('full')];
     await startLog(db, { ...log, name: 'all' });
-    await backUp(db, full);
+    await backup(db, full);
     await flushLog(db);
     let isDeleting = true;
     const write = async (writer: number): Promise<void> => {

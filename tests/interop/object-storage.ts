@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { backUp, restore } from '@tessera/backup';
+import { backup, restore } from '@tessera/backup';
 import { fromUtf8, silentLogger, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { openEmbedded } from '@tessera/embedded';
@@ -91,7 +91,7 @@ const CASES: Readonly<Record<string, (directory: string, server: Seaweed) => Pro
         for (let i = at; i < at + 500; i++) await txn.put(`key-${i}`, `${i}`.repeat(i % 50 === 0 ? 300 : 3));
       });
     }
-    await backUp(source, options);
+    await backup(source, options);
     const { checked } = await restore(target, options);
     assert.ok(checked);
     assert.deepEqual(await pairsOf(target), await pairsOf(source));

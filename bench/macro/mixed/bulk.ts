@@ -1,5 +1,5 @@
 /** Many raw pairs into and out of a store, again and again: what `tessera backup`, `restore`, `import` and `export` do. */
-import { backUp, PairLoader, restore } from '@tessera/backup';
+import { backup, PairLoader, restore } from '@tessera/backup';
 import { silentLogger, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { createNodeEnv } from '@tessera/env/node';
@@ -42,7 +42,7 @@ export class BulkWork {
   static async open(client: Client, directory: string): Promise<BulkWork> {
     const work = new BulkWork(client, directory);
     await work.#loader.load(pairsOf(0));
-    await work.#backUp('first');
+    await work.#backup('first');
     return work;
   }
 
@@ -51,13 +51,13 @@ export class BulkWork {
     return { place, storage: openStorage(env, place), random: env.random };
   }
 
-  async #backUp(name: string): Promise<void> {
-    await backUp(this.#client, { ...this.#placeOf(name), raw: true, range: rangeOf(0) });
+  async #backup(name: string): Promise<void> {
+    await backup(this.#client, { ...this.#placeOf(name), raw: true, range: rangeOf(0) });
   }
 
   /** How many pairs it moved; an export ends early when nobody wants it any more. */
   async run(kind: BulkKind, isWanted: () => boolean): Promise<number> {
-    if (kind === 'backup') await this.#backUp(`${this.#parts++}`);
+    if (kind === 'backup') await this.#backup(`${this.#parts++}`);
     else if (kind === 'restore')
       await restore(this.#client, { ...this.#placeOf('first'), allowNonEmpty: true, checksum: false });
     else if (kind === 'import') await this.#loader.load(pairsOf(this.#parts++));

@@ -5,7 +5,7 @@
 import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec';
 import { sleep } from '@tessera/env';
-import { BackupError } from './bulk-error.ts';
+import { BackupError } from './backup-error.ts';
 
 const WAIT_MS_MAX = 10_000;
 

@@ -12,7 +12,7 @@ import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { PdError } from '@tessera/pd-client';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
-import { BackupError } from './bulk-error.ts';
+import { BackupError } from './backup-error.ts';
 
 const KEY = utf8('/tessera/backup/last-start');
 const ATTEMPTS_MAX = 20;

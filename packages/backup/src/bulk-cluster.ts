@@ -1,4 +1,7 @@
-/** Regions and stores for work that goes by regions, not by keys: each store by its own connection, each region asked of PD anew. */
+/**
+ * Access to regions and stores for work that proceeds region by region. Regions are never cached: each lookup goes to
+ * PD.
+ */
 import { compareBytes, describeError } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
@@ -6,18 +9,18 @@ import { type Clock, sleep } from '@tessera/env';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import type { Peer, Region } from '@tessera/proto/metapb';
-import { BackupError } from './bulk-error.ts';
+import { BackupError } from './backup-error.ts';
 
-/** Regions asked for at once. */
+/** The number of regions in one request to PD. */
 const PAGE = 256;
 const PAUSE_MIN_MS = 100;
 const PAUSE_MAX_MS = 3000;
-/** Leaders move, stores start anew, regions split: whatever takes longer needs a person. */
+/** Leader changes, store restarts and splits finish within this time. Anything longer needs an operator. */
 const PATIENCE_MS = 180_000;
 
 export interface UserRange {
   readonly startKey: Uint8Array;
-  /** Empty: open. */
+  /** An empty end key is unbounded. */
   readonly endKey: Uint8Array;
 }
 
@@ -38,7 +41,7 @@ export class BulkCluster {
     this.#patienceMs = patienceMs;
   }
 
-  /** Regions lie in the order of encoded keys, except those of raw pairs in API V1. */
+  /** Converts a key to the form of a region boundary. Boundaries are encoded keys, except for raw keys in API V1. */
   border(key: Uint8Array, isRaw: boolean): Uint8Array {
     return key.length === 0 || (isRaw && this.client.world.apiVersion !== 2) ? key : encodeBytes(key);
   }
@@ -57,26 +60,29 @@ export class BulkCluster {
     const { store } = await this.client.pd.getStore(storeId);
     const endpoint = parseEndpoint(store.address);
     if (endpoint === undefined)
-      throw new BackupError('Backup:Failed', `store ${storeId} has no address that can be used: ${store.address}`);
+      throw new BackupError('Backup:Failed', `store ${storeId} has an invalid address: ${store.address}`);
     const { host, port } = endpoint;
-    // What an upload sends ahead of the store's window is copied into a queue and out of it again: so it is never far ahead.
+    // The small buffer keeps an upload close to the store's flow-control window, because queued data is copied twice.
     return new GrpcClient({ ...env, host, port, ...credentials, limits: { streamBufferBytes: 192 * 1024 } });
   }
 
-  /** It did not answer: it may have another address now. */
+  /** Drops the connection to a store that did not respond, because its address may have changed. */
   doubt(storeId: number): void {
     const known = this.#stores.get(storeId);
     this.#stores.delete(storeId);
     void known?.then((client) => client.close()).catch(() => {});
   }
 
-  /** The region that holds a border, with its leader; undefined while PD knows none. */
+  /** Returns the region that contains `border`, or undefined while PD knows no such region or no leader. */
   async regionAt(border: Uint8Array): Promise<LedRegion | undefined> {
     const found = await this.client.pd.getRegion(border);
     return found?.leader === undefined ? undefined : { region: found.region, leader: found.leader };
   }
 
-  /** The same for a key. The empty one is encoded, too: regions of raw pairs may lie before it, and their ends are no keys. */
+  /**
+   * Like `regionAt`, for a key. The empty transactional key is encoded too, because regions of raw keys may precede it,
+   * and their end keys cannot be decoded.
+   */
   regionOf(key: Uint8Array, isRaw: boolean): Promise<LedRegion | undefined> {
     return this.regionAt(isRaw ? this.border(key, true) : encodeBytes(key));
   }
@@ -92,14 +98,14 @@ export class BulkCluster {
     }
   }
 
-  /** All of `range`, cut where regions end now. Right after a split PD may not know a region yet: its keys are in a part all the same. */
+  /** Divides `range` at the current region boundaries. The parts cover it even if PD has not learned of a split yet. */
   async partsOf(range: UserRange, isRaw: boolean): Promise<UserRange[]> {
     const parts: UserRange[] = [];
     let { startKey } = range;
     for (const region of await this.regions(this.border(startKey, isRaw), this.border(range.endKey, isRaw))) {
       const endKey = this.client.world.keyOfBorder(region.endKey, isRaw);
       if (range.endKey.length > 0 && compareBytes(endKey, range.endKey) >= 0) break;
-      // The last region, or one of raw pairs, beside which no other key has room.
+      // This is the last region, or a region of raw keys that has no room for a transactional key.
       if (compareBytes(endKey, startKey) <= 0) continue;
       parts.push({ startKey, endKey });
       startKey = endKey;
@@ -107,7 +113,7 @@ export class BulkCluster {
     return [...parts, { startKey, endKey: range.endKey }];
   }
 
-  /** Tries again while it throws {@link Retry}, with pauses. */
+  /** Repeats `work` with exponential backoff for as long as it throws {@link Retry}. */
   async retrying<T>(what: string, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const sinceMs = this.clock.monotonicMs();
     for (let pauseMs = PAUSE_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS)) {
@@ -119,7 +125,7 @@ export class BulkCluster {
         signal?.throwIfAborted();
         if (isRefusal(error.why)) throw new BackupError('Backup:Refused', `${what}: ${error.message}`, error);
         if (error.why instanceof GrpcError && error.why.status === Status.UNIMPLEMENTED) {
-          const text = `${what}: a store is of a release that does not offer this, upgrade it first (${error.message})`;
+          const text = `${what}: a store runs a release that does not support this request, so upgrade it first (${error.message})`;
           throw new BackupError('Backup:Refused', text, error);
         }
         if (this.clock.monotonicMs() - sinceMs > this.#patienceMs) {
@@ -136,7 +142,7 @@ export class BulkCluster {
   }
 }
 
-/** It may work in a moment. */
+/** A transient failure, after which the request is repeated. */
 export class Retry extends Error {
   readonly why: unknown;
 
@@ -146,7 +152,7 @@ export class Retry extends Error {
   }
 }
 
-/** Whoever lacks a role lacks it in a moment, too. */
+/** Authentication and authorization errors are not transient. */
 function isRefusal(why: unknown): boolean {
   return why instanceof GrpcError && (why.status === Status.PERMISSION_DENIED || why.status === Status.UNAUTHENTICATED);
 }

@@ -1,8 +1,8 @@
 /** Checks that a cluster has neither keys nor deletion records that would hide the restored keys. */
 import { equalBytes } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { BackupError } from './backup-error.ts';
 import type { UserRange } from './bulk-cluster.ts';
-import { BackupError } from './bulk-error.ts';
 import { dryRun } from './range-backup.ts';
 
 /** Rejects with the reason if any of the ranges is not empty. */

@@ -17,9 +17,9 @@ import {
   type PrepareFlashbackToVersionResponse,
 } from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
-import type { Progress } from './back-up.ts';
+import type { Progress } from './backup.ts';
+import { BackupError } from './backup-error.ts';
 import { BulkCluster, type LedRegion, Retry, type UserRange } from './bulk-cluster.ts';
-import { BackupError } from './bulk-error.ts';
 import { checkNotDeletedAfter } from './range-deletions.ts';
 import { later, least } from './ranges.ts';
 import { SafePoint } from './safe-point.ts';

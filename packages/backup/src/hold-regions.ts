@@ -1,8 +1,8 @@
 /**
- * Keeps the regions of a running cluster as they are, while the volumes of its stores are snapshotted (`backup.Backup/PrepareSnapshotBackup`, one call to
- * each store, as BR keeps them):
+ * Keeps the regions of a running cluster unchanged while the volumes of its stores are snapshotted. Like BR, it keeps
+ * one `backup.Backup/PrepareSnapshotBackup` stream open to each store:
  *
- *   a lease on every store, renewed until the end -> every leader has applied all of its log -> the moment that the snapshots have in common
+ *   take and renew a lease on every store -> wait until every leader has applied its log -> take the common timestamp
  */
 import { EMPTY_BYTES, equalBytes } from '@tessera/base';
 import type { Client } from '@tessera/client';
@@ -10,12 +10,12 @@ import { type Clock, sleep } from '@tessera/env';
 import type { ClientStream, GrpcClient } from '@tessera/grpc';
 import * as pb from '@tessera/proto/backup';
 import type { Region } from '@tessera/proto/metapb';
+import { BackupError } from './backup-error.ts';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
-import { BulkError } from './bulk-error.ts';
 
 const { UpdateLease, WaitApply, Finish } = pb.PrepareSnapshotBackupRequestType;
 const { UpdateLeaseResult } = pb.PrepareSnapshotBackupEventType;
-/** Three renewals may get lost. */
+/** The lease survives the loss of three renewals. */
 const LEASE_SECONDS = 60;
 const RENEWAL_MS = 15_000;
 const END_MS = 3000;
@@ -23,9 +23,9 @@ const REGIONS_AT_ONCE = 16;
 
 export interface HeldRegions {
   readonly regions: number;
-  /** All that was committed up to here is in each of the snapshots that are taken from now on. */
+  /** Every snapshot taken from now on contains all transactions that were committed up to this timestamp. */
   readonly ts: bigint;
-  /** Rejects when a store does not hold its regions any more: snapshots may not fit together. */
+  /** Rejects when a store loses its lease. The snapshots may then be inconsistent. */
   readonly lost: Promise<never>;
   release(): Promise<void>;
 }
@@ -45,7 +45,7 @@ export async function holdRegions(client: Client): Promise<HeldRegions> {
       holds.set(id, hold);
       await Promise.race([hold.begin(await cluster.store(id)), lost.promise]);
     }
-    // Only now: a region that changes before is asked for anew.
+    // Regions are listed only now, because they could still change before all leases were taken.
     const applied = cluster.retrying('not all regions are held', () => applyAll(cluster, holds));
     const regions = await Promise.race([applied, lost.promise]);
     return { regions, ts: await client.pd.getTimestamp(), lost: lost.promise, release };
@@ -64,7 +64,7 @@ async function applyAll(cluster: BulkCluster, holds: ReadonlyMap<number, StoreHo
       regions[i] = await cluster.retrying('a region has not applied its log', async () => {
         const found = await cluster.client.pd.getRegionById(id);
         const hold = holds.get(found?.leader?.storeId ?? 0);
-        if (found === undefined || hold === undefined) throw new Retry('PD knows no leader of a region');
+        if (found === undefined || hold === undefined) throw new Retry('PD reports no leader for the region');
         await hold.apply(found.region);
         return found.region;
       });
@@ -76,7 +76,7 @@ async function applyAll(cluster: BulkCluster, holds: ReadonlyMap<number, StoreHo
   return regions.length;
 }
 
-/** One store's call. */
+/** The stream to one store. */
 class StoreHold {
   readonly #storeId: number;
   readonly #clock: Clock;
@@ -97,7 +97,7 @@ class StoreHold {
   async begin(store: GrpcClient): Promise<void> {
     this.#stream = store.stream(pb.Backup.PrepareSnapshotBackup, {
       message: (answer) => this.#receive(answer),
-      end: (error) => this.#end(error?.message ?? 'it hung up'),
+      end: (error) => this.#end(error?.message ?? 'it closed the stream'),
     });
     void this.#renew();
     await this.#leased.promise;
@@ -127,8 +127,8 @@ class StoreHold {
     this.#ended.resolve();
     if (this.#isOver) return;
     this.#isOver = true;
-    const text = `store ${this.#storeId} does not hold its regions: ${why}. Snapshots that were taken may not fit together`;
-    this.#lost(new BulkError('Backup:Failed', text));
+    const text = `store ${this.#storeId} does not hold its regions: ${why}. The snapshots may be inconsistent: take them again`;
+    this.#lost(new BackupError('Backup:Failed', text));
   }
 
   apply(region: Region): Promise<void> {

@@ -1,7 +1,7 @@
 /** Decides whether an error of `ImportSST/Download` or `ImportSST/Apply` is worth a retry. */
 import type { DownloadResponse } from '@tessera/proto/import_sstpb';
+import { BackupError } from './backup-error.ts';
 import { Retry } from './bulk-cluster.ts';
-import { BackupError } from './bulk-error.ts';
 
 // TiKV's protocol has only a message for these errors.
 const DISK_FULL = /disk ?space|disk ?(is )?full|no space left|ENOSPC/i;

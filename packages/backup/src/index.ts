@@ -1,7 +1,7 @@
 /** Backup, restore, log backup, flashback and bulk load, as a client of a cluster. */
-export { type BackUpOptions, type BackUpResult, backUp, type Progress } from './back-up.ts';
+export { backup, type Progress } from './backup.ts';
+export { BackupError } from './backup-error.ts';
 export type { UserRange } from './bulk-cluster.ts';
-export { BackupError, BulkError } from './bulk-error.ts';
 export { type ChainOptions, readChain, verifyChain } from './chain.ts';
 export { compactStore } from './compact-store.ts';
 export { coverageText } from './describe.ts';

@@ -15,8 +15,8 @@ import { type ExternalStorage, StorageError } from '@tessera/external-storage';
 import { BackupMeta, type BackupMetaInit, type CipherInfoInit, type File, MetaFile } from '@tessera/proto/backup';
 import { EncryptionMethod } from '@tessera/proto/encryptionpb';
 import { ManifestChecksum, ManifestExtras } from '@tessera/proto/tesserapb';
+import { BackupError } from './backup-error.ts';
 import type { UserRange } from './bulk-cluster.ts';
-import { BackupError } from './bulk-error.ts';
 
 export const META_FILE = 'backupmeta';
 /** BR does not write to a destination that has this file. */

@@ -7,13 +7,13 @@ import { prefixEnd, utf8 } from '@tessera/base';
 import { type Client, ClosedError, InvalidArgumentError } from '@tessera/client';
 import { composeTimestamp, physicalMsOf } from '@tessera/codec';
 import { PdError } from '@tessera/pd-client';
-import { type Progress, backUp as runBackup } from './back-up.ts';
+import { type Progress, backup as runBackup } from './backup.ts';
 import { flashback as runFlashback } from './flashback.ts';
 import { openPlace, type Place } from './place.ts';
 import { restoreChain } from './restore-chain.ts';
 
-export type { Progress } from './back-up.ts';
-export { BackupError, BulkError } from './bulk-error.ts';
+export type { Progress } from './backup.ts';
+export { BackupError, BulkError } from './backup-error.ts';
 
 /** No database is older than this. A smaller timestamp is a number of another kind, such as milliseconds. */
 const FIRST_MS = Date.UTC(2000);

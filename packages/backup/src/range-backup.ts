@@ -15,8 +15,8 @@ import {
   type StorageBackend,
 } from '@tessera/proto/backup';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
+import { BackupError } from './backup-error.ts';
 import { BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
-import { BackupError } from './bulk-error.ts';
 import type { Part } from './checkpoints.ts';
 import { gapsOf, least, overlapOf } from './ranges.ts';
 import { runConcurrently } from './run-concurrently.ts';

@@ -10,8 +10,8 @@ import { compareBytes } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { isSuperseded, type RangeDeletion, RangeDeletionJournal } from '@tessera/pd-client';
 import { Tikv } from '@tessera/proto/tikvpb';
+import { BackupError } from './backup-error.ts';
 import { type BulkCluster, Retry, type UserRange } from './bulk-cluster.ts';
-import { BackupError } from './bulk-error.ts';
 import { timestampText } from './describe.ts';
 import { gapsOf, least, overlapOf } from './ranges.ts';
 

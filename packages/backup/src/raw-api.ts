@@ -10,8 +10,8 @@ import type { Client } from '@tessera/client';
 import type { RawApi } from '@tessera/codec';
 import { Debug, type GetStoreInfoResponse } from '@tessera/proto/debugpb';
 import type { Store } from '@tessera/proto/metapb';
+import { BackupError } from './backup-error.ts';
 import { BulkCluster, Retry } from './bulk-cluster.ts';
-import { BackupError } from './bulk-error.ts';
 
 /** Indexed by `kvrpcpb.APIVersion`. */
 const RAW_APIS: readonly RawApi[] = ['V1', 'V1ttl', 'V2'];

@@ -1,6 +1,7 @@
 /**
- * After the volumes of all stores, and of PD, were restored from snapshots: each has a slightly different moment. Whoever has the most of a region's log
- * leads it, all others follow, and then every store removes what was committed after `to`, a moment before the first snapshot.
+ * Makes a cluster consistent after its volumes were restored from snapshots of slightly different times. The replica
+ * with the newest raft log leads each region, and the other replicas catch up. Then every store removes the versions
+ * committed after `to`, a timestamp from before the first snapshot.
  */
 import type { Client } from '@tessera/client';
 import type { GrpcClient } from '@tessera/grpc';
@@ -11,14 +12,14 @@ import {
   type RegionMeta,
   type ResolveKvDataResponse,
 } from '@tessera/proto/recover_data';
+import { BackupError } from './backup-error.ts';
 import { BulkCluster } from './bulk-cluster.ts';
-import { BulkError } from './bulk-error.ts';
 
 const WAIT_TIMEOUT_MS = 3600_000;
 
 export interface RecoveredVolumes {
   readonly regions: number;
-  /** Versions that were newer, on all stores together. */
+  /** The number of newer versions that were removed, summed over all stores. */
   readonly removed: number;
 }
 
@@ -54,7 +55,7 @@ export async function recoverVolumes(client: Client, to: bigint): Promise<Recove
   }
 }
 
-/** By region, the store whose log is the newest, as raft compares logs. */
+/** Maps each region to the store with the most up-to-date raft log. */
 function chooseLeaders(known: ReadonlyMap<number, readonly RegionMeta[]>): ReadonlyMap<number, number> {
   const best = new Map<number, { readonly storeId: number; readonly meta: RegionMeta }>();
   for (const [storeId, regions] of known) {
@@ -71,7 +72,7 @@ function chooseLeaders(known: ReadonlyMap<number, readonly RegionMeta[]>): Reado
   return new Map([...best].map(([regionId, { storeId }]) => [regionId, storeId]));
 }
 
-/** All answers to these requests. */
+/** Sends the requests on one stream and returns all responses. */
 function collect<R>(store: GrpcClient, method: { readonly path: string }, requests: readonly object[]): Promise<R[]> {
   return new Promise((resolve, reject) => {
     const answers: R[] = [];
@@ -79,7 +80,7 @@ function collect<R>(store: GrpcClient, method: { readonly path: string }, reques
       message: (answer: R) => void answers.push(answer),
       end: (error: Error | undefined) => {
         if (error === undefined) resolve(answers);
-        else reject(new BulkError('Backup:Failed', `a store is not in recovery: ${error.message}`, error));
+        else reject(new BackupError('Backup:Failed', `a store is not in recovery: ${error.message}`, error));
       },
     };
     const stream = store.stream(method as never, receiver as never);

@@ -8,7 +8,7 @@
  */
 import type { Client } from '@tessera/client';
 import { awaitClock } from './await-clock.ts';
-import { BackupError } from './bulk-error.ts';
+import { BackupError } from './backup-error.ts';
 import {
   type Chain,
   type ChainBackup,

@@ -2,7 +2,7 @@
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import type { Timer } from '@tessera/env';
-import { BackupError } from './bulk-error.ts';
+import { BackupError } from './backup-error.ts';
 import { timestampText } from './describe.ts';
 import { laterTs } from './ranges.ts';
 

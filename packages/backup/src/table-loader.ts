@@ -7,8 +7,8 @@ import { ImportSST, type IngestResponse, SSTMeta, type SSTMetaInit, SwitchMode }
 import { SplitRegionRequest, type SplitRegionResponse } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import { Tikv } from '@tessera/proto/tikvpb';
+import { BackupError } from './backup-error.ts';
 import { type BulkCluster, type LedRegion, Retry, type UserRange } from './bulk-cluster.ts';
-import { BackupError } from './bulk-error.ts';
 
 const UUID_BYTES = 16;
 /** Import mode is renewed at this interval, because it expires after ten minutes. */

@@ -16,8 +16,8 @@ import {
 } from '@tessera/proto/backup';
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
+import { BackupError } from '../backup-error.ts';
 import { BulkCluster, type UserRange } from '../bulk-cluster.ts';
-import { BackupError } from '../bulk-error.ts';
 import { LOCK_FILE, LOCK_TEXT, META_FILE, writeMeta } from '../manifest.ts';
 
 const PREFIX = '/tidb/br-stream/';

@@ -3,7 +3,7 @@ import { utf8 } from '@tessera/base';
 import { RAW_KEY_BYTE } from '@tessera/codec';
 import type { ExternalStorage } from '@tessera/external-storage';
 import { RANGE_DELETION_WINDOW } from '@tessera/pd-client';
-import { BackupError } from '../bulk-error.ts';
+import { BackupError } from '../backup-error.ts';
 import { timestampText } from '../describe.ts';
 import { checkMetadata, type LogFilePart, type LogFlush, readLog, spanOf, TRUNCATED_FILE } from './log-manifest.ts';
 

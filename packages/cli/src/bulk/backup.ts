@@ -76,9 +76,9 @@ export function backupCommand(): Command {
       since: timestampOf('--since', flags.since),
       bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
     };
-    const { backUp } = await import('@tessera/backup');
+    const { backup } = await import('@tessera/backup');
     await withDatabase(flags, async (client, signal) => {
-      const result = await withProgress('backup', (progress) => backUp(client, { ...options, signal, progress }));
+      const result = await withProgress('backup', (progress) => backup(client, { ...options, signal, progress }));
       const { files, pairs, bytes, resumed, omitted, meta } = result;
       const ts = meta.endVersion ?? 0n;
       const place = options.storage.url;

@@ -1,4 +1,4 @@
-/** A range that was not backed up, and what its client should do: look the region up again, end a lock, or give up. */
+/** A range was not backed up. The detail tells the client whether to reload the region, resolve a lock, or stop. */
 import { describeError, TesseraError } from '@tessera/base';
 import type { ErrorInit } from '@tessera/proto/backup';
 

@@ -1,6 +1,7 @@
 /**
- * backup.Backup: writes what this store leads of a range to external storage, and answers with a stream that names parts of the range and their
- * files. A part that fails is named with its error: its client asks for it again, here or elsewhere. This is how BR drives TiKV.
+ * The service `backup.Backup`, as BR uses it with TiKV. It writes the regions that this store leads to external
+ * storage, and streams back each completed part of the range with its files. A failed part is reported with its error,
+ * and the client requests it again from the current leader.
  */
 import { compareBytes, describeError, EMPTY_BYTES, type Logger, PieceMemory } from '@tessera/base';
 import { keyAtBorder } from '@tessera/codec';
@@ -17,11 +18,11 @@ import { cipherOf, PIECE_BYTES_MAX } from './backup-table.ts';
 import { canConvert, rawKeyOfBorder } from './raw-rows.ts';
 import { type BackupPlan, backUpRegion, type RegionBackupWorld } from './region-backup.ts';
 
-/** Regions at a time of one request: one is read while the files of another are written. */
+/** One request works on this many regions, so that one is read while the files of another are written. */
 const REGIONS_AT_ONCE = 2;
 const APIS: readonly (StorageApi | undefined)[] = ['V1', 'V1ttl', 'V2'];
 
-/** A member of a region on this store, in the order of keys. */
+/** A replica on this store. */
 export interface LocalPeer {
   readonly region: Region;
   readonly peer: Peer;
@@ -39,7 +40,7 @@ export interface BackupServiceOptions extends RegionBackupWorld {
   /** `backup.sst-max-size` */
   fileBytes(): number;
   peers(): readonly LocalPeer[];
-  /** Timestamps of raw writes from now on lie above all that were given before. */
+  /** Makes the timestamps of later raw writes greater than all timestamps issued so far. */
   flushCausalTs(): Promise<unknown>;
   readonly streams: { add(call: ServerCall): void; delete(call: ServerCall): void };
 }
@@ -64,7 +65,7 @@ export class BackupService {
         try {
           await this.#backup(call, stream, BackupRequest.decode(bytes));
         } catch (error) {
-          log.warn?.('a backup ended early', { error: describeError(error) });
+          log.warn?.('backup request failed', { error: describeError(error) });
           if (!call.closed) call.send(BackupResponse, { error: backupErrorOf(error) });
         }
         streams.delete(call);
@@ -79,7 +80,7 @@ export class BackupService {
       const value = { current: clusterId, request: request.clusterId };
       throw new BackupError(
         { kind: 'clusterIdError', value },
-        `cluster ID mismatch: ${clusterId} here, ${request.clusterId} asked for`,
+        `cluster ID mismatch: this cluster is ${clusterId}, but the request is for ${request.clusterId}`,
       );
     }
     const limiter = request.rateLimit === 0 ? undefined : new RateLimiter(clock, request.rateLimit);
@@ -90,7 +91,7 @@ export class BackupService {
     const { startKey, endKey, subRanges } = request;
     const ranges = subRanges.length === 0 ? [{ startKey, endKey }] : subRanges;
     const parts = ranges.flatMap((range) => this.#partsOf(range, plan));
-    log.info?.('a backup begins', { regions: parts.length, storage: plan.storage.url, ts: request.endVersion });
+    log.info?.('backup started', { regions: parts.length, storage: plan.storage.url, ts: request.endVersion });
     const next = parts[Symbol.iterator]();
     const work = async (): Promise<void> => {
       for (const part of next) {
@@ -107,7 +108,7 @@ export class BackupService {
     const cf = columnFamilyByName(request.cf);
     if (cf === undefined) throw new BackupError(undefined, `invalid cf ${request.cf}`);
     const to = request.isRawKv ? APIS[request.dstApiVersion] : api;
-    // A client that does not say what it wants gets what there is.
+    // A client that does not specify an API version gets the stored format.
     const raw = { cf, from: api, to: to === 'V1' && api === 'V1ttl' ? api : (to ?? api), after: request.startVersion };
     if (to === undefined || !canConvert(raw)) {
       throw new BackupError(undefined, `invalid backup version, cur: ${api}, dst: ${request.dstApiVersion}`);
@@ -121,7 +122,7 @@ export class BackupService {
         throttle,
         raw,
       },
-      // Blocks say how they are packed: whoever reads tables of one kind reads all.
+      // Each block records its compression, so every reader handles zstd, whichever type was requested.
       compression: request.compressionType === CompressionType.UNKNOWN ? 'none' : 'zstd',
       fileBytes: fileBytes(),
       versions: request.isRawKv ? undefined : { ts: request.endVersion, after: request.startVersion },
@@ -132,7 +133,7 @@ export class BackupService {
     };
   }
 
-  /** What this store leads of the range, or holds when replicas may be read. */
+  /** The parts of the range that this store leads, or has a replica of if replica reads are allowed. */
   #partsOf(range: UserRange, { versions, raw, replicaRead }: BackupPlan): (LocalPeer & { range: UserRange })[] {
     const userKey = (border: Uint8Array): Uint8Array => {
       if (border.length === 0) return EMPTY_BYTES;
@@ -143,7 +144,7 @@ export class BackupService {
       if (!one.isLeader && !replicaRead) continue;
       const startKey = later(range.startKey, userKey(one.region.startKey));
       const regionEnd = userKey(one.region.endKey);
-      // It ends before the first key of this kind.
+      // The region ends before the first key of this kind.
       if (regionEnd.length === 0 && one.region.endKey.length > 0) continue;
       const endKey = earlier(range.endKey, regionEnd);
       if (endKey.length > 0 && compareBytes(startKey, endKey) >= 0) continue;
@@ -166,13 +167,13 @@ export class BackupService {
       background.backedUp(clock.monotonicMs() - startMs, sizeBytes);
     } catch (error) {
       background.backedUp(clock.monotonicMs() - startMs, undefined);
-      this.#options.log.info?.('a region was not backed up', { region: part.region.id, error: describeError(error) });
+      this.#options.log.info?.('failed to back up a region', { region: part.region.id, error: describeError(error) });
       if (!call.closed) call.send(BackupResponse, { ...part.range, error: backupErrorOf(error), apiVersion });
     }
   }
 }
 
-/** An empty start is the first key, an empty end is behind the last one. */
+/** An empty start key is before all keys, and an empty end key is after all keys. */
 function later(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareBytes(a, b) > 0 ? a : b;
 }

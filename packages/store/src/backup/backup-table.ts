@@ -1,6 +1,7 @@
 /**
- * One table of a backup, built in memory, with what BR checks of it: sha256 of the file as it is stored (encrypted, when asked for) and the
- * order-free CRC of its pairs. RocksDB can read and ingest it. TiKV's `components/backup/src/writer.rs`.
+ * Builds one SST file of a backup, with the checksums that BR verifies: the sha256 of the stored (possibly encrypted)
+ * file, and the order-independent CRC of its key-value pairs. RocksDB can read and ingest the file. See TiKV's
+ * `components/backup/src/writer.rs`.
  */
 import { type Cipheriv, createCipheriv, createHash } from 'node:crypto';
 import type { PieceMemory } from '@tessera/base';
@@ -12,13 +13,13 @@ import { RangeIndex } from '@tessera/raftstore';
 import type { RawSink } from './raw-rows.ts';
 
 export const IV_BYTES = 16;
-/** Larger blocks than a store reads by: they pack better, and a backup is read from front to back. */
+/** Blocks are larger than the engine's, because they compress better and a backup is read sequentially. */
 const BLOCK_BYTES = 32 * 1024;
-/** Packs text as well as the library's own choice, in half the time. */
+/** This level compresses text as well as zstd's default, in half the time. */
 const PACKING_LEVEL = 1;
-/** Hashing and copying so much takes a tenth of a millisecond. */
+/** Hashing and copying a chunk of this size takes a tenth of a millisecond. */
 const PIECE_BYTES = 128 * 1024;
-/** They end with a whole block, or with what a page added. */
+/** A chunk can exceed its target size, because it ends with a whole block or a whole page of rows. */
 export const PIECE_BYTES_MAX: number = 2 * PIECE_BYTES;
 
 const CIPHERS: Readonly<Record<number, string>> = {
@@ -27,14 +28,14 @@ const CIPHERS: Readonly<Record<number, string>> = {
   [EncryptionMethod.AES256_CTR]: 'aes-256-ctr',
 };
 
-/** Undefined: nothing is to be encrypted. */
+/** Returns undefined if the backup is not encrypted. */
 export function cipherOf(
   info: Pick<CipherInfo, 'cipherType' | 'cipherKey'> | undefined,
 ): { readonly name: string; readonly key: Uint8Array } | undefined {
   const type = info?.cipherType ?? EncryptionMethod.UNKNOWN;
   if (info === undefined || type === EncryptionMethod.UNKNOWN || type === EncryptionMethod.PLAINTEXT) return undefined;
   const name = CIPHERS[type];
-  if (name === undefined) throw new Error(`backups can not be encrypted by method ${type}`);
+  if (name === undefined) throw new Error(`encryption method ${type} is not supported for backups: use AES-CTR`);
   return { name, key: info.cipherKey };
 }
 
@@ -45,17 +46,17 @@ export interface BackupTableOptions {
   readonly output: TableOutput;
 }
 
-/** Where the file of a table goes, piece by piece. */
+/** Receives an SST file in chunks. */
 export interface TableOutput {
-  /** The piece is borrowed until it resolves. */
+  /** The chunk is borrowed until the promise resolves. */
   add(piece: Uint8Array): Promise<void>;
-  /** What somebody else has to write. */
+  /** Returns the chunks that the caller still has to write to storage. */
   finish(): Promise<readonly Uint8Array[]>;
-  /** After a failure: nothing of it stays. Never rejects. */
+  /** Removes the partial output after a failure. It never rejects. */
   discard(): Promise<void>;
 }
 
-/** In memory that is used again. */
+/** Keeps the chunks in pooled memory. */
 export class KeptPieces implements TableOutput {
   readonly #memory: PieceMemory;
   readonly #pieces: Uint8Array[] = [];
@@ -77,7 +78,7 @@ export class KeptPieces implements TableOutput {
 
 export interface FinishedTable {
   readonly cf: ColumnFamily;
-  /** The file, as it is to be stored; none when it is. */
+  /** The contents of the file. It is empty if the file has already been written to storage. */
   readonly pieces: readonly Uint8Array[];
   readonly size: number;
   readonly sha256: Uint8Array;
@@ -88,7 +89,7 @@ export interface FinishedTable {
 }
 
 export class BackupTable implements RawSink {
-  /** Of its pairs, keys and values as users know them. */
+  /** The checksum of the user keys and values. */
   readonly pairs = new Crc64Xor();
   readonly #cf: ColumnFamily;
   readonly #builder: TableBuilder;
@@ -115,7 +116,7 @@ export class BackupTable implements RawSink {
     return this.#builder.empty;
   }
 
-  /** HOT: places in two buffers, all borrowed. */
+  /** HOT: The key and the value are ranges of two borrowed buffers. */
   add(
     keyBytes: Uint8Array,
     keyStart: number,
@@ -139,7 +140,7 @@ export class BackupTable implements RawSink {
     this.pairs.addParts(keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd);
   }
 
-  /** Takes finished blocks out of the builder's buffer, which would be copied each time it grows. A piece at a time, so that others are served. */
+  /** Moves finished blocks out of the builder's buffer, which would otherwise be copied each time it grows. */
   async drain(): Promise<void> {
     if (this.#builder.readyBytes >= PIECE_BYTES) await this.#take();
   }
@@ -152,7 +153,7 @@ export class BackupTable implements RawSink {
     await this.#output.add(piece);
   }
 
-  /** It must not be empty. */
+  /** The file must have at least one entry. */
   async finish(): Promise<FinishedTable> {
     this.#builder.finish();
     await this.#take();

@@ -1,6 +1,6 @@
 /**
- * What a transactional backup holds of a range: of each key the version that a read at `ts` sees, as the store keeps it. An incremental one
- * holds it only where it was committed after `after`, and deletions too.
+ * Selects the rows of a transactional backup: for each key, the stored version that a read at `ts` sees. An incremental
+ * backup includes that version only if it was committed after `after`, and also includes deletions.
  */
 import { concatBytes, EMPTY_BYTES } from '@tessera/base';
 import {
@@ -22,10 +22,10 @@ import {
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import { mvcc } from '@tessera/storage';
 
-/** Read before others run, where that is on the loop: about a millisecond. */
+/** The size of one page. Reading it takes about a millisecond, after which the event loop gets a turn. */
 const PAGE_ROWS = 1024;
 const PAGE_BYTES = 128 * 1024;
-/** Values that are passed before a seek. */
+/** After skipping this many values, a seek is cheaper than further steps. */
 const STEPS_MAX = 64;
 const LOCKS_AT_ONCE = 4096;
 
@@ -35,11 +35,13 @@ const DELETE = 0x44;
 
 export interface Versions {
   readonly ts: bigint;
-  /** 0: a full backup. */
+  /** The start of an incremental backup, or 0 for a full backup. */
   readonly after: bigint;
 }
 
-/** The first lock that may hide a version from the read; `next`: look on from there. Repeatable. */
+/**
+ * Finds the first lock that conflicts with the read. If `next` is set, the search continues there. It may be repeated.
+ */
 export function findLock(
   snapshot: EngineSnapshot,
   lower: Uint8Array,
@@ -59,9 +61,9 @@ export function findLock(
   return {};
 }
 
-/** Takes what a backup holds, in the order of keys. Keys are data keys with their timestamps; all is borrowed for the call. */
+/** Receives the rows of a backup in key order. Keys are data keys with timestamps, and all buffers are borrowed. */
 export interface CommittedSink {
-  /** An entry of the family, as the store keeps it. */
+  /** Adds an entry of the column family in its stored form. */
   add(
     cf: ColumnFamily,
     keyBytes: Uint8Array,
@@ -71,7 +73,9 @@ export interface CommittedSink {
     start: number,
     end: number,
   ): void;
-  /** The pair as a user knows it, nothing where it is deleted: what checksums are made of. It counts in the family that has the value. */
+  /**
+   * Adds the user key and value to the checksum of the column family that has the value. A deletion has an empty value.
+   */
   count(
     cf: ColumnFamily,
     keyBytes: Uint8Array,
@@ -83,9 +87,9 @@ export interface CommittedSink {
   ): void;
 }
 
-/** HOT. Walks over the records of a snapshot, a page at a time. */
+/** HOT: Iterates over the write records of a snapshot, one page at a time. */
 export class CommittedWalk {
-  /** The data key from which it goes on: after a page, that of the next user key; undefined at the end. */
+  /** The data key at which the next page starts, or undefined at the end of the range. */
   next: Uint8Array | undefined;
   readonly #snapshot: EngineSnapshot;
   readonly #upper: Uint8Array;
@@ -93,12 +97,12 @@ export class CommittedWalk {
   readonly #newest: Uint8Array;
   readonly #oldest: Uint8Array;
   readonly #sink: CommittedSink;
-  /** The data key of the last record, without its timestamp; behind it there is room for one. */
+  /** The data key of the last record without its timestamp. The buffer has room for a timestamp after it. */
   #key = new Uint8Array(256);
   #keyLength = 0;
-  /** What the backup holds of it is known. */
+  /** Whether the version of the current key has been chosen. */
   #isDecided = false;
-  /** Of the page; a miss does not end it. */
+  /** The size of the current page. A block cache miss does not end the page. */
   #keys = 0;
   #bytes = 0;
 
@@ -117,7 +121,7 @@ export class CommittedWalk {
     this.#sink = sink;
   }
 
-  /** May throw BlockMiss: called again, it goes on behind what it has given. */
+  /** May throw BlockMiss. The next call then continues after the last row that was delivered. */
   read(): void {
     if (this.next === undefined) return;
     const bounds = { lower: this.next, upper: this.#upper };
@@ -153,7 +157,7 @@ export class CommittedWalk {
     this.next = undefined;
   }
 
-  /** The record of a version; how many bytes the backup gets. */
+  /** Delivers one version, and returns the number of bytes that it adds to the backup. */
   #give(
     values: LongValues,
     keyBytes: Uint8Array,
@@ -168,7 +172,7 @@ export class CommittedWalk {
     let size = keyEnd - keyStart + end - start;
     let isLong = false;
     if (bytes[start] === DELETE) {
-      // A full backup has no use for it.
+      // A full backup does not need deletions.
       if (this.#versions.after === 0n) return 0;
     } else {
       valueStart = plainValueStart(bytes, start, end);
@@ -206,7 +210,7 @@ export class CommittedWalk {
   #isSameKey(bytes: Uint8Array, start: number, end: number): boolean {
     if (end - start !== this.#keyLength) return false;
     const key = this.#key;
-    // Neighbours differ near the end.
+    // Adjacent keys usually differ near the end.
     for (let i = this.#keyLength - 1; i >= 0; i--) if (bytes[start + i] !== key[i]) return false;
     return true;
   }
@@ -235,12 +239,12 @@ function compareSuffix(bytes: Uint8Array, end: number, suffix: Uint8Array): numb
   return 0;
 }
 
-/** HOT. Values of the default family, which are asked for in the order of their keys, so that the next one is near. */
+/** HOT: Looks up values in the default column family. Lookups come in key order, so the next value is usually close. */
 class LongValues {
   readonly #snapshot: EngineSnapshot;
   readonly #bounds: IteratorOptions;
   #cursor: EngineIterator | undefined;
-  /** Rows at hand, from `#at` on. */
+  /** The current batch of rows. Those before `#at` have been passed. */
   #rows: RowBatch | undefined;
   #at = 0;
   /** The value that was found is `bytes[start, end)`. */
@@ -253,7 +257,7 @@ class LongValues {
     this.#bounds = bounds;
   }
 
-  /** Of `key[0, length)`. */
+  /** Finds the value of `key[0, length)`. */
   find(key: Uint8Array, length: number): void {
     this.#cursor ??= this.#snapshot.iterator(CF.default, this.#bounds);
     if (this.#rows === undefined) this.#seek(key, length);
@@ -294,7 +298,7 @@ class LongValues {
   }
 }
 
-/** Order of `bytes[start, end)` and `key[0, length)`. */
+/** Compares `bytes[start, end)` with `key[0, length)`. */
 function compareRange(bytes: Uint8Array, start: number, end: number, key: Uint8Array, length: number): number {
   const limit = Math.min(end - start, length);
   for (let i = 0; i < limit; i++) {

@@ -1,6 +1,6 @@
 /**
- * The work of a backup: a part of a region's snapshot becomes tables, page after page, until they are as large as a file should be. It is a job, which
- * runs beside the loop where the engine has threads; all that it needs of the store is plain data.
+ * Writes a part of a region's snapshot to SST files, page by page, until the files reach their target size. This is a
+ * job that runs in a helper thread if the engine has threads, so its input is plain data.
  */
 import { PieceMemory } from '@tessera/base';
 import { decodedBytesLength, readEncodedBytes, TIMESTAMP_BYTES } from '@tessera/codec';
@@ -22,25 +22,25 @@ import { type CommittedSink, CommittedWalk, type Versions } from './committed-ro
 import { type RawForms, RawWalk } from './raw-rows.ts';
 
 export interface RangeInput {
-  /** Data keys. */
+  /** The bounds of the range, as data keys. */
   readonly lower: Uint8Array;
   readonly upper: Uint8Array;
-  /** Of pairs in the tables of a file, before they are packed. */
+  /** The target size of the keys and values in one set of files, before compression. */
   readonly fileBytes: number;
-  /** Undefined: raw pairs. */
+  /** Undefined for a raw backup. */
   readonly versions: Versions | undefined;
   readonly raw: RawForms & { readonly cf: ColumnFamily };
-  /** Raw pairs that have expired are left out. */
+  /** Raw keys that have expired by this time are omitted. */
   readonly nowSeconds: number;
   readonly compression: 'none' | 'zstd';
   readonly cipher: Pick<CipherInfo, 'cipherType' | 'cipherKey'> | undefined;
-  /** Of the two tables. */
+  /** One initialization vector for each of the two files. */
   readonly cipherIvs: readonly [Uint8Array, Uint8Array];
-  /** Shared, for the pieces of the tables. */
+  /** Shared buffers for the chunks of the files. */
   readonly memory: readonly Uint8Array[];
-  /** What {@link fileName} makes the names of. */
+  /** The base name for {@link fileName}. */
   readonly name: string;
-  /** Where threads can write: then nothing of the tables goes through the loop, whose requests would wait for the threads that write for it. */
+  /** Set if helper threads can write to the storage, so that the files do not pass through the event loop. */
   readonly storage: RemoteStorage | undefined;
 }
 
@@ -49,13 +49,13 @@ export function fileName(name: string, cf: ColumnFamily): string {
 }
 
 export interface RangeTables {
-  /** None is empty. */
+  /** Empty files are not listed. */
   readonly tables: readonly FinishedTable[];
-  /** The data key from which the next tables go on; undefined at the end of the range. */
+  /** The data key at which the next files start, or undefined at the end of the range. */
   readonly next: Uint8Array | undefined;
-  /** Raw pairs that were left out, because their time was over. */
+  /** The number of raw keys that were omitted because they had expired. */
   readonly expired: number;
-  /** What was not needed of the input's. */
+  /** The buffers of the input that were not used. */
   readonly memory: readonly Uint8Array[];
 }
 
@@ -74,7 +74,7 @@ export const job: Job<SnapshotInput<RangeInput>, RangeTables> = {
   },
 };
 
-/** Exists from its first piece on: a table may stay empty. */
+/** The file is created when its first chunk arrives, because an SST file may stay empty. */
 class WrittenFile implements TableOutput {
   readonly #create: () => Promise<GrowingFile>;
   #file: GrowingFile | undefined;
@@ -98,7 +98,7 @@ class WrittenFile implements TableOutput {
   }
 }
 
-/** `engine` and `snapshot`: where it runs. `create`: absent when the tables stay in memory. */
+/** `engine` and `snapshot` belong to the calling thread. Without `create`, the files are kept in memory. */
 export async function rangeTables(
   engine: Pick<KvEngine, 'load'>,
   snapshot: EngineSnapshot,
@@ -127,7 +127,7 @@ export async function rangeTables(
   }
 }
 
-/** Until the tables have enough, or the range ends. */
+/** Reads pages until the files reach their target size or the range ends. */
 async function fill(
   engine: Pick<KvEngine, 'load'>,
   snapshot: EngineSnapshot,
@@ -151,7 +151,7 @@ async function fill(
   return { next, expired: left.expired };
 }
 
-/** Each call adds a page to the table, and gives the data key of the next one. */
+/** Each call of the result adds one page to the file, and returns the data key of the next page. */
 function rawPages(
   engine: Pick<KvEngine, 'load'>,
   snapshot: EngineSnapshot,
@@ -181,7 +181,7 @@ function committedPages(
   };
 }
 
-/** HOT: the two tables of transactional pairs. */
+/** HOT: Distributes transactional rows to the files of the default and write column families. */
 class CommittedTables implements CommittedSink {
   readonly #values: BackupTable;
   readonly #records: BackupTable;

@@ -1,6 +1,6 @@
 /**
- * What a raw backup holds of a range: live pairs, in the form in which the store keeps them, or in that of API V2 when the backup is for such
- * a cluster. TiKV's `KeyValueCodec` in `components/backup/src/utils.rs`.
+ * Selects the rows of a raw backup: the live keys in their stored format, or converted to API V2 if the backup is meant
+ * for such a cluster. See `KeyValueCodec` in TiKV's `components/backup/src/utils.rs`.
  */
 import { concatBytes, EMPTY_BYTES, equalBytes } from '@tessera/base';
 import {
@@ -17,67 +17,67 @@ import {
 import type { ColumnFamily, EngineSnapshot } from '@tessera/engine';
 import type { StorageApi } from '@tessera/storage';
 
-/** Read before others run, where that is on the loop: below a millisecond. */
+/** The size of one page. Reading it takes less than a millisecond, after which the event loop gets a turn. */
 const PAGE_ROWS = 1024;
 const PAGE_BYTES = 128 * 1024;
 const ZERO = new Uint8Array(1);
 const VERSION_BYTES = 8;
-/** Of pairs that had no version: below every other. */
+/** The version of keys that are converted from API V1. It is older than any other. */
 const FIRST_VERSION = 1n;
 
 export interface RawForms {
-  /** Of this store, and of the backup. */
+  /** The API version of this store, and that of the backup. */
   readonly from: StorageApi;
   readonly to: StorageApi;
-  /** In API V2: keys that were written after it, and those that were deleted, too; 0: pairs that are there. */
+  /** In API V2, only keys written or deleted after this timestamp are included. With 0, all live keys are included. */
   readonly after: bigint;
 }
 
-/** A store of V1 can back up for V2; everything else stays what it is. */
+/** The only conversion is from API V1 to API V2. */
 export function canConvert({ from, to }: Pick<RawForms, 'from' | 'to'>): boolean {
   return from === to || (from !== 'V2' && to === 'V2');
 }
 
-/** Data keys between which the pairs of a range of user keys lie; empty bounds are open. */
+/** Converts a range of user keys to the form in which they are stored. Empty bounds are unbounded. */
 export function rawBounds(startKey: Uint8Array, endKey: Uint8Array, api: StorageApi): [Uint8Array, Uint8Array] {
   const bound = (key: Uint8Array): Uint8Array => (api === 'V2' && key.length > 0 ? encodeBytes(key) : key);
   return [bound(startKey), bound(endKey)];
 }
 
-/** The user key in a region's border. */
+/** Returns the user key of a region boundary. */
 export function rawKeyOfBorder(border: Uint8Array, api: StorageApi): Uint8Array {
   return api === 'V2' && border.length > 0 ? decodeBytes(border) : border;
 }
 
-/** A border as the cluster that the backup is for has it. */
+/** Converts a range boundary to the API version of the backup. */
 export function borderFor(key: Uint8Array, isEnd: boolean, { from, to }: Pick<RawForms, 'from' | 'to'>): Uint8Array {
   if (from === to) return key;
   return isEnd && key.length === 0 ? keyspacePrefix('raw', 1) : concatBytes(keyspacePrefix('raw', 0), key);
 }
 
-/** Takes live pairs in the order of their keys; all borrowed for the call. */
+/** Receives live keys in key order. All buffers are borrowed for the call. */
 export interface RawSink {
-  /** As the store keeps it, or the backup wants it. */
+  /** Adds an entry in the stored format of the backup's API version. */
   add(keyBytes: Uint8Array, keyStart: number, keyEnd: number, value: Uint8Array, from: number, to: number): void;
-  /** The same pair as a user knows it: what checksums are made of. */
+  /** Adds the user key and value of the same entry to the checksum. */
   count(keyBytes: Uint8Array, keyStart: number, keyEnd: number, value: Uint8Array, from: number, to: number): void;
 }
 
-/** HOT. Walks over a snapshot, a page at a time. */
+/** HOT: Iterates over a snapshot, one page at a time. */
 export class RawWalk {
-  /** The data key from which it goes on; undefined at the end. */
+  /** The data key at which the next page starts, or undefined at the end of the range. */
   next: Uint8Array | undefined;
-  /** Pairs that were left out, because their time was over. */
+  /** The number of keys that were omitted because they had expired. */
   expired = 0;
   readonly #snapshot: EngineSnapshot;
   readonly #cf: ColumnFamily;
   readonly #upper: Uint8Array;
   readonly #forms: RawForms;
   readonly #sink: RawSink;
-  /** Of the page; a miss does not end it. */
+  /** The size of the current page. A block cache miss does not end the page. */
   #rows = 0;
   #bytes = 0;
-  /** V2: the key whose newest version was the last row. */
+  /** In API V2, the key whose newest version was the last row. */
   #user = EMPTY_BYTES;
 
   constructor(
@@ -95,7 +95,7 @@ export class RawWalk {
     this.#sink = sink;
   }
 
-  /** May throw BlockMiss: called again, it goes on behind what it has given. */
+  /** May throw BlockMiss. The next call then continues after the last row that was delivered. */
   read(nowSeconds: number): void {
     if (this.next === undefined) return;
     using cursor = this.#snapshot.iterator(this.#cf, { lower: this.next, upper: this.#upper });
@@ -129,7 +129,7 @@ export class RawWalk {
     this.next = undefined;
   }
 
-  /** Behind the key, and behind its older versions. */
+  /** Returns the first data key after `key` and all its older versions. */
   #after(key: Uint8Array): Uint8Array {
     if (this.#forms.from !== 'V2') return concatBytes(key, ZERO);
     return txnDataKey(concatBytes(decodeBytes(key, 1), ZERO));
@@ -139,7 +139,7 @@ export class RawWalk {
     const { from, to, after } = this.#forms;
     if (from === 'V2') {
       const user = key.subarray(0, -VERSION_BYTES);
-      // Only the newest version of a key counts, and TiDB's rows lie between the raw ones.
+      // Only the newest version of a key is used. TiDB's keys share this column family and are skipped.
       if (equalBytes(user, this.#user)) return;
       this.#user = user.slice();
       if (keyModeOf(key.subarray(1)) !== 'raw' || (after > 0n && timestampOfKey(key) <= after)) return;

@@ -1,6 +1,6 @@
 /**
- * Backs up what one region has of a range: a snapshot of the region becomes tables (`range-tables.ts`), beside the loop, and they go to the storage as
- * soon as they are large enough.
+ * Backs up the part of a range that belongs to one region. A snapshot of the region is written to SST files (`range-
+ * tables.ts`), and each file goes to the storage as soon as it is large enough.
  */
 import { createHash } from 'node:crypto';
 import { type PieceMemory, toHex } from '@tessera/base';
@@ -32,32 +32,32 @@ export interface RegionBackupWorld {
 
 export interface BackupPlan {
   readonly storage: ExternalStorage;
-  /** Waits until so many bytes more may leave. */
+  /** Waits until the rate limit allows this many more bytes. */
   readonly throttle: (bytes: number) => Promise<void>;
   readonly compression: 'none' | 'zstd';
   readonly cipher: CipherInfo | undefined;
   readonly random: Random;
-  /** For the pieces of files, shared with threads. */
+  /** Buffers for the chunks of files, shared with helper threads. */
   readonly memory: PieceMemory;
-  /** Of pairs in a file, before they are packed. */
+  /** The target size of the keys and values in one set of files, before compression. */
   readonly fileBytes: number;
-  /** Undefined: raw pairs. */
+  /** Undefined for a raw backup. */
   readonly versions: Versions | undefined;
   readonly raw: RawForms & { readonly cf: ColumnFamily };
   readonly replicaRead: boolean;
   readonly cancelled: () => boolean;
-  /** Tables took so long; resolves when more may be read. */
+  /** Reports the time that the last files took to resource control, and resolves when reading may continue. */
   readonly pace: (tookMs: number) => Promise<void>;
 }
 
-/** A part of the range that is done, by user keys; an empty end is open. */
+/** A completed part of the range, in user keys. An empty end key is unbounded. */
 export interface BackedUp {
   readonly startKey: Uint8Array;
   readonly endKey: Uint8Array;
   readonly files: readonly FileInit[];
 }
 
-/** `range`: user keys within the region. Throws {@link BackupError} with what the client should do about it. */
+/** `range` has user keys within the region. A {@link BackupError} tells the client how to proceed. */
 export async function backUpRegion(
   world: RegionBackupWorld,
   plan: BackupPlan,
@@ -157,7 +157,7 @@ class RegionBackup {
     }
   }
 
-  /** Beside the loop where the engine can, which writes them, too, if threads reach the storage; else on it, a page at a time. */
+  /** Builds the files in a helper thread if the engine has threads, and otherwise on the event loop, page by page. */
   async #tables(lower: Uint8Array, upper: Uint8Array, name: string): Promise<RangeTables> {
     const { engine, tasks, clock } = this.#world;
     const { versions, raw, fileBytes, compression, cipher, random, memory, storage } = this.#plan;
@@ -205,7 +205,7 @@ class RegionBackup {
     this.#done({ startKey, endKey, files });
   }
 
-  /** As TiKV calls it: store/region_version_hash-of-the-first-key_time. */
+  /** The name has TiKV's format: STORE/REGION_VERSION_HASH-OF-START-KEY_TIME. */
   #nameOf(startKey: Uint8Array): string {
     const { storeId, clock } = this.#world;
     const { id, regionEpoch } = this.#region;

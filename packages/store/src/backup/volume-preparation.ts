@@ -1,12 +1,12 @@
 /**
- * backup.Backup, for snapshots of volumes: all stores hold their regions still while the snapshots are taken (`disk_snap.rs` of TiKV's backup). A client
- * keeps one PrepareSnapshotBackup call to each store:
+ * The part of `backup.Backup` for volume snapshots: all stores keep their regions unchanged while the snapshots are
+ * taken (see `disk_snap.rs` in TiKV). A client keeps one PrepareSnapshotBackup stream open to each store:
  *
- *   UpdateLease   regions stay as they are for so long: sent again and again
- *   WaitApply     of each region that the store leads: answered when all that is in its log has been applied
- *   Finish        regions may change again
+ *   UpdateLease   keeps regions unchanged for the given time, and is repeated
+ *   WaitApply     responds when a region that the store leads has applied its whole log
+ *   Finish        allows regions to change again
  *
- * A lease outlives its call, so that a client whose connection broke can go on. CheckPendingAdminOp is how BR asked before there was this.
+ * A lease outlives its stream, so that a client can reconnect. Older versions of BR use CheckPendingAdminOp instead.
  */
 import type { Clock, Timer } from '@tessera/env';
 import { type GrpcServerFace, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
@@ -21,7 +21,7 @@ import type { PeerStreams } from '../service/peer-streams.ts';
 const { UpdateLease, WaitApply } = pb.PrepareSnapshotBackupRequestType;
 const { WaitApplyDone, UpdateLeaseResult } = pb.PrepareSnapshotBackupEventType;
 
-/** Between looks at regions that have not applied all. */
+/** The interval for polling regions that have not applied their whole log. */
 const POLL_MS = 20;
 const ABORTED = 'wait apply has been aborted, perhaps epoch not match or leadership changed';
 
@@ -33,7 +33,7 @@ export interface PreparationWorld {
   readonly streams: Pick<PeerStreams, 'add' | 'delete'>;
 }
 
-/** Under TiKV's names. */
+/** The metrics have TiKV's names. */
 export function pauseMetrics({ refused, remainingMs }: RaftStore['pause'], wallMs: number): string {
   const until = remainingMs === 0 ? 0 : Math.ceil((wallMs + remainingMs) / 1000);
   return (
@@ -52,7 +52,7 @@ export function pauseMetrics({ refused, remainingMs }: RaftStore['pause'], wallM
 export function registerVolumePreparation(server: GrpcServerFace, world: PreparationWorld): void {
   let last: VolumePreparation | undefined;
   server.stream(pb.Backup.PrepareSnapshotBackup, (call) => {
-    // Whoever comes later has taken over.
+    // A new client replaces the previous one.
     last?.abort();
     last = new VolumePreparation(call, world);
     return last;
@@ -72,7 +72,7 @@ interface Waiting {
   readonly region: Region;
   readonly peer: Peer;
   readonly term: number;
-  /** The last entry of its log when it was asked for. */
+  /** The last index of the raft log when the request arrived. */
   readonly index: number;
 }
 

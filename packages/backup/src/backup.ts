@@ -7,9 +7,9 @@ import type { Client } from '@tessera/client';
 import type { Random } from '@tessera/env';
 import type { ExternalStorage } from '@tessera/external-storage';
 import type { BackupMeta, CipherInfoInit, StorageBackend } from '@tessera/proto/backup';
+import { BackupError } from './backup-error.ts';
 import { announceBackup } from './backup-marker.ts';
 import { BulkCluster, type UserRange } from './bulk-cluster.ts';
-import { BackupError } from './bulk-error.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { rangesText, timestampText } from './describe.ts';
 import { findMissingFiles, type Progress, summarizeFlaws, type Totals, totalsOf } from './files.ts';
@@ -32,7 +32,7 @@ import { SafePoint } from './safe-point.ts';
 const VERSION_NAME = 'tessera';
 const NEW_BACKUP = 'Start a new backup in another destination.';
 
-export interface BackUpOptions {
+export interface BackupOptions {
   /** The destination as the stores address it. */
   readonly place: StorageBackend;
   /** The same destination, opened by this process. */
@@ -57,7 +57,7 @@ export interface BackUpOptions {
 
 export type { Progress };
 
-export interface BackUpResult extends Totals {
+export interface BackupResult extends Totals {
   readonly meta: ManifestInit;
   /** Whether an interrupted backup was resumed. */
   readonly resumed: boolean;
@@ -65,18 +65,18 @@ export interface BackUpResult extends Totals {
   readonly omitted: KeyKind | undefined;
 }
 
-export async function backUp(client: Client, options: BackUpOptions): Promise<BackUpResult> {
+export async function backup(client: Client, options: BackupOptions): Promise<BackupResult> {
   const cluster = new BulkCluster(client);
   try {
-    return await new BackUp(cluster, options).run();
+    return await new Backup(cluster, options).run();
   } finally {
     cluster.close();
   }
 }
 
-class BackUp {
+class Backup {
   readonly #cluster: BulkCluster;
-  readonly #options: BackUpOptions;
+  readonly #options: BackupOptions;
   readonly #done: Checkpoints;
   #ts = 0n;
   /** The ranges that an incremental backup contains in full, because they were deleted after its start. */
@@ -84,14 +84,14 @@ class BackUp {
   /** The format of the keys in the files, as the stores report it. */
   #apiVersion: number;
 
-  constructor(cluster: BulkCluster, options: BackUpOptions) {
+  constructor(cluster: BulkCluster, options: BackupOptions) {
     this.#cluster = cluster;
     this.#options = options;
     this.#apiVersion = options.apiVersion ?? cluster.client.world.apiVersion;
     this.#done = new Checkpoints(options, cluster.clock, () => this.#meta());
   }
 
-  async run(): Promise<BackUpResult> {
+  async run(): Promise<BackupResult> {
     const { storage, cipher, random, raw = false, signal } = this.#options;
     const { client } = this.#cluster;
     const resumed = await this.#begin();
