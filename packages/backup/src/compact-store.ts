@@ -10,7 +10,7 @@ export async function compactStore(client: Client, storeId: number, family: stri
   try {
     await (await cluster.store(storeId)).unary(Debug.Compact, { db: DB.KV, cf: family });
   } catch (error) {
-    throw new BackupError('Backup:Failed', `store ${storeId} failed to compact column family ${family}`, error);
+    throw new BackupError('Backup:Failed', `store ${storeId} has not compacted ${family}`, error);
   } finally {
     cluster.close();
   }
