@@ -14,6 +14,7 @@ import { RegionCache } from './cluster/region-cache.ts';
 import { checkPdConfig, inertKeys, splitUrls } from './config/config.ts';
 import type { PdConfig } from './config/items.ts';
 import type { MemberContext } from './context.ts';
+import { openEncryptedFiles } from './encrypted-files.ts';
 import { Leadership } from './leadership.ts';
 import { diagnosticsOf, type MemberParts } from './leading.ts';
 import { Lifetime } from './lifetime.ts';
@@ -110,8 +111,10 @@ async function start({
   const { users } = trust;
   const channels = new MemberChannels(env, trust);
   undo.push(async () => channels.close());
+  const encryptedDisk = await openEncryptedFiles(env, config, directory, undo);
   const replica = await openReplica({
     ...trust,
+    journalDisk: encryptedDisk,
     env,
     config,
     directory,
@@ -128,6 +131,7 @@ async function start({
   durable.onApplied(() => users?.learn(durable.state.kv));
   const regions = await RegionCache.open({
     ...env,
+    disk: encryptedDisk,
     log,
     directory: `${directory}/region-meta`,
     old: durable.state.regions,

@@ -113,8 +113,8 @@ test('config: what TiKV PD takes: empty texts, the case of levels, names of file
   ]);
   assert.deepEqual(inertKeys(config), ['security.redact-info-log']);
   assert.throws(
-    () => parsePdConfig('[security.encryption]\ndata-encryption-method = "aes128-ctr"'),
-    /must be one of plaintext, got "aes128-ctr"/,
+    () => parsePdConfig('[security.encryption]\ndata-encryption-method = "rot13"'),
+    /must be one of plaintext, .*got "rot13"/,
   );
 });
 

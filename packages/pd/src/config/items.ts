@@ -18,6 +18,7 @@ import {
   size,
   text,
 } from '@tessera/base/config';
+import { DATA_ENCRYPTION_METHODS } from '@tessera/encryption';
 import { GC_ITEMS } from './gc-items.ts';
 import { REPLICATION_MODE_ITEMS } from './replication-mode-items.ts';
 
@@ -121,13 +122,28 @@ export const ITEMS = {
   }),
   // TiKV PD: "MARKER" puts marks around what true leaves out.
   'security.redact-info-log': flag(false, { spellings: { marker: 'true' }, ...INERT }),
-  // The state of PD is not encrypted here: refused, not ignored, so that nobody believes it is.
   'security.encryption.data-encryption-method': text('plaintext', {
-    about: 'only plaintext: the placement driver encrypts nothing on disk',
-    oneOf: ['plaintext'],
+    about: 'Cipher for encryption at rest of the journal and the region metadata.',
+    oneOf: DATA_ENCRYPTION_METHODS,
   }),
-  'security.encryption.data-key-rotation-period': duration(168 * HOUR, INERT),
-  'security.encryption.master-key.type': text('plaintext', { about: 'the same', oneOf: ['plaintext'] }),
+  'security.encryption.data-key-rotation-period': duration(168 * HOUR, {
+    about: 'Age at which a new data key is generated.',
+    min: 60 * SECOND,
+  }),
+  'security.encryption.master-key.type': text('plaintext', {
+    about: 'Source of the master key: "file", or "plaintext" for no encryption.',
+    oneOf: ['plaintext', 'file'],
+  }),
+  'security.encryption.master-key.path': text('', {
+    about: 'File with the master key: 64 hexadecimal digits and a newline.',
+  }),
+  'security.encryption.previous-master-key.type': text('plaintext', {
+    about: 'Source of the old master key during a key rotation.',
+    oneOf: ['plaintext', 'file'],
+  }),
+  'security.encryption.previous-master-key.path': text('', {
+    about: 'File with the old master key during a key rotation.',
+  }),
 
   'metric.job': text('pd', INERT),
   'metric.address': text('', INERT),

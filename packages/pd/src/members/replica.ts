@@ -27,6 +27,8 @@ export interface ReplicaOptions {
   readonly env: Env;
   readonly config: PdConfig;
   readonly directory: string;
+  /** The disk for the journal, which is encrypted if encryption at rest is configured. */
+  readonly journalDisk: Env['disk'];
   readonly tls: TlsFiles | undefined;
   readonly users: Users | undefined;
   readonly log: Logger;
@@ -84,12 +86,12 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
   });
   undo.push(async () => transport.close());
   const { placeholder } = await SpacePlaceholder.open(env, directory);
-  const { disk, tasks, clock, random } = env;
+  const { tasks, clock, random } = env;
   const joinOptions = { config, channels, clock, log, peerUrls, signal };
   undo.push(async () => marks?.close());
   durable = await ReplicatedLog.open({
     placeholder,
-    disk,
+    disk: options.journalDisk,
     tasks,
     clock,
     random,
