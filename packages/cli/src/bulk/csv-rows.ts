@@ -55,7 +55,7 @@ export class CsvRowParser implements Parser<CsvRow> {
     let at = start;
     for (; ; at += this.#separator.length) {
       if (row.cells.length === CELLS_MAX) throw this.#error(`the row has more than ${CELLS_MAX} fields`);
-      const end = this.#cell(text, at, row);
+      const end = this.#cell(text, at, isLast, row);
       if (end === undefined && isLast) throw this.#error('a quote is not closed');
       if (end === undefined) return undefined;
       at = end;
@@ -70,7 +70,7 @@ export class CsvRowParser implements Parser<CsvRow> {
   }
 
   /** Appends the cell that starts at `start` and returns its end, or undefined if its closing quote is missing. */
-  #cell(text: string, start: number, row: CsvRow): number | undefined {
+  #cell(text: string, start: number, isLast: boolean, row: CsvRow): number | undefined {
     const open = this.#allowsSpacedQuotes ? this.#skipSpaces(text, start) : start;
     if (open > start && row.cells.length > 0) row.spacedCells++;
     const isQuoted = text.charCodeAt(open) === QUOTE;
@@ -82,8 +82,10 @@ export class CsvRowParser implements Parser<CsvRow> {
     }
     let close = text.indexOf('"', open + 1);
     while (close !== -1 && text.charCodeAt(close + 1) === QUOTE) close = text.indexOf('"', close + 2);
-    if (close === -1) return undefined;
-    row.cells.push(text.slice(open + 1, close).replaceAll('""', '"'));
+    // A quote at the end of the text may be the first of a doubled pair.
+    if (close === -1 || (close + 1 === text.length && !isLast)) return undefined;
+    // For a cell with millions of quotes, this is several times faster than `replaceAll`.
+    row.cells.push(text.slice(open + 1, close).split('""').join('"'));
     const after = this.#skipSpaces(text, close + 1);
     const end = this.#cellEnd(text, after);
     row.hasSpacedQuote ||= open > start;

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { Pair } from '@tessera/backup';
-import { fromHex, utf8 } from '@tessera/base';
+import { fromHex } from '@tessera/base';
 import { UsageError } from '../failure.ts';
 import { csvRecords } from './csv-records.ts';
 import { DuplicateKeys } from './duplicate-keys.ts';
@@ -166,9 +166,15 @@ function valuesOf(file: TextFile, record: SourceRecord, { columns }: Template): 
 function bytesOf(file: TextFile, line: number, text: string, isHex: boolean): Uint8Array {
   if (!text.isWellFormed())
     throw file.error(line, `${shown(text)} has an unpaired surrogate, which UTF-8 cannot encode`);
-  const bytes = isHex ? fromHex(text) : utf8(text);
+  const bytes = isHex ? fromHex(text) : pooledUtf8(text);
   if (bytes === undefined) throw file.error(line, `${shown(text)} is not hexadecimal`);
   return bytes;
+}
+
+/** Encodes into Node's buffer pool. `TextEncoder` allocates memory for each string, which would dominate an import. */
+function pooledUtf8(text: string): Uint8Array {
+  const { buffer, byteOffset, length } = Buffer.from(text);
+  return new Uint8Array(buffer, byteOffset, length);
 }
 
 /** Also reports a missing file before anything is imported. */

@@ -1,4 +1,4 @@
-/** Where pairs go when tables can not be loaded. */
+/** The fallback to ordinary writes when SST ingestion fails. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, TesseraError, utf8 } from '@tessera/base';
@@ -12,7 +12,7 @@ for (const [code, triesAfterMinutes] of [
   ['Backup:Failed', 2],
   ['Backup:Refused', 1],
 ] as const) {
-  test(`import: pairs are written one by one while tables end with ${code}`, async () => {
+  test(`import: ordinary writes are used while SST ingestion fails with ${code}`, async () => {
     const clock = new ManualClock();
     const inTime = <T>(work: Promise<T>): Promise<T> => withTime(clock, work);
     const db = await inTime(openEmbedded('/db', { env: createMemoryEnv({ clock }) }));
