@@ -85,7 +85,12 @@ export class CsvRowParser implements Parser<CsvRow> {
     // A quote at the end of the text may be the first of a doubled pair.
     if (close === -1 || (close + 1 === text.length && !isLast)) return undefined;
     // For a cell with millions of quotes, this is several times faster than `replaceAll`.
-    row.cells.push(text.slice(open + 1, close).split('""').join('"'));
+    row.cells.push(
+      text
+        .slice(open + 1, close)
+        .split('""')
+        .join('"'),
+    );
     const after = this.#skipSpaces(text, close + 1);
     const end = this.#cellEnd(text, after);
     row.hasSpacedQuote ||= open > start;

@@ -12,7 +12,9 @@ interface World extends TxnRig {
   safePoint: bigint | undefined;
 }
 
-async function world(region?: TestRegion): Promise<World> {
+const CONFIG = { batchKeys: 512, maxWriteBytesPerSec: 0, compactionFilter: false, isPaused: false };
+
+async function world(region?: TestRegion, config = CONFIG): Promise<World> {
   const made: World = Object.assign(new TxnRig(region), { safePoint: 0n as bigint | undefined });
   made.storage.openGc({
     clock: made.clock,
@@ -25,7 +27,7 @@ async function world(region?: TestRegion): Promise<World> {
       made.region.engine.write(batch);
     },
     learned: () => {},
-    config: { batchKeys: 512, maxWriteBytesPerSec: 0, compactionFilter: false },
+    config,
   });
   await made.lead();
   return made;
@@ -51,6 +53,20 @@ test('gc: what no read at the safe point sees goes, with its values; the rest st
   await r.storage.gc?.collect(59n);
   assert.deepEqual([rows(r, CF.write), r.read('gone', 59n)], [2, undefined]);
   assert.equal(r.storage.gc?.stats.deletedVersions, 13);
+});
+
+test('gc: no version is deleted while GC is paused, and the round continues afterwards', async () => {
+  const config = { ...CONFIG, isPaused: true };
+  const r = await world(undefined, config);
+  r.write(10n, 11n, { a: '1' });
+  r.write(20n, 21n, { a: '2' });
+  const round = r.storage.gc?.collect(30n);
+  await settle();
+  assert.equal(rows(r, CF.write), 2);
+  config.isPaused = false;
+  r.clock.advance(10_000);
+  await round;
+  assert.equal(rows(r, CF.write), 1);
 });
 
 test('gc: many keys and many versions, step by step', async () => {
