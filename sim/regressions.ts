@@ -173,4 +173,10 @@ export const REGRESSIONS: readonly Regression[] = [
     story:
       'a lock in memory went with its leader, another transaction committed the key, and our client locked it anew when it was read again: a lost update',
   },
+  {
+    scenario: 'tables',
+    seed: 5,
+    seconds: 20,
+    story: 'overlapping calls of one transaction lost updates and wrote duplicates, and builds published empty indexes',
+  },
 ];

@@ -1,6 +1,6 @@
 /**
  * The `tables` workload. Clients that hold different versions of a table definition run transactions with overlapping
- * calls, upgrade their definitions (which starts online index builds), corrupt and repair one index, and crash.
+ * calls, upgrade their definitions (which starts online index builds), drop indexes, corrupt and repair one index, and crash.
  * Afterwards the whole history is replayed in SQLite (`replay.ts`).
  */
 import { Prng } from '@tessera/base';
@@ -62,6 +62,7 @@ export class Tables extends TxnLoad {
       else if (dice < 6) await this.#corrupt(prng, session.client);
       else if (dice < 7) await this.#split(prng, session.client);
       else if (dice < 10) await this.#removeDuplicates(session, open);
+      else if (dice < 11 && prng.chance(0.3)) open.table.dropIndex(prng.pick(['byA', 'byB', 'byC'])).catch(() => {});
       else await this.#transact(prng, client, session, open);
     });
   }

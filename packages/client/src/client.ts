@@ -14,6 +14,8 @@ import { connectError, connectPd } from './connect-pd.ts';
 import { copyArgument } from './copy-argument.ts';
 import { InvalidArgumentError } from './errors.ts';
 import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './key-space.ts';
+import { SNAPSHOT_OPTIONS } from './known-options.ts';
+import { OptionCheck } from './option-check.ts';
 import { RawClient } from './raw-client.ts';
 import type { Bytes } from './raw-options.ts';
 import type { RequestTrace } from './request-trace.ts';
@@ -92,9 +94,26 @@ export type ClientEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'lo
 /** client-go's budget of retries for one raw operation. */
 const DEFAULT_TIMEOUT_MS = 20_000;
 const DEFAULT_KEYSPACE = 'DEFAULT';
+const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
+  pdEndpoints: true,
+  tls: true,
+  token: true,
+  apiVersion: true,
+  keyspace: true,
+  timeoutMs: true,
+  maxInFlight: true,
+  name: true,
+  resourceGroup: true,
+  onTrace: true,
+  isAlone: true,
+  signal: true,
+  onClose: true,
+  env: true,
+});
 
 /** Rejects with {@link ClientError}; waits up to `timeoutMs` for a placement driver with a leader. */
 export async function connect(options: ConnectOptions): Promise<Client> {
+  CONNECT_OPTIONS.check('connect', options);
   const { name = 'tessera', timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const env = options.env ?? createNodeEnv({ log: silentLogger });
   const { apiVersion = 1, keyspace = DEFAULT_KEYSPACE } = options;
@@ -217,6 +236,7 @@ export class Client {
         `a snapshot takes a timestamp (a bigint) and then options, not ${typeof ts} first`,
       );
     }
+    SNAPSHOT_OPTIONS.check('snapshot', options);
     const readTs = ts ?? (await this.#txn.timestamp(this.#txn.operation('snapshot', options)));
     return new Snapshot(this.#txn, readTs, extraOf(options), readingOf(options));
   }

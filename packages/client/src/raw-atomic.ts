@@ -10,6 +10,7 @@ import { Budget } from './budget.ts';
 import { type Command, MOVED, type RegionRequest } from './call.ts';
 import { InvalidArgumentError, KeysApartError, RefusedError } from './errors.ts';
 import type { KeySpace } from './key-space.ts';
+import { RAW_ATOMIC_OPTIONS, RAW_PUT_OPTIONS } from './known-options.ts';
 import { type Bytes, type PutOptions, type RawOptions, toBytes, ttlOf } from './raw-options.ts';
 import type { CachedRegion } from './region-cache.ts';
 import type { Router } from './router.ts';
@@ -71,6 +72,7 @@ export class AtomicBatch {
   }
 
   put(key: Bytes, value: Bytes, options: Pick<PutOptions, 'ttlSeconds'> = {}): this {
+    RAW_PUT_OPTIONS.check('atomic.put', options);
     this.#writes.push({ key: this.#keys.storeKey(toBytes(key)), value: toBytes(value), ttl: ttlOf(options) });
     return this;
   }
@@ -85,6 +87,7 @@ export class AtomicBatch {
    * KeysApartError when the keys lie in several regions, and with RefusedError beside stores of TiKV, which have no such call.
    */
   async commit(options: RawOptions = {}): Promise<AtomicResult> {
+    RAW_ATOMIC_OPTIONS.check('atomic.commit', options);
     // The caller may add to this batch while the request is in flight.
     const [comparisons, writes] = [[...this.#comparisons], [...this.#writes]];
     const { cf = '' } = options;

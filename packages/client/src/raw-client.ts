@@ -15,16 +15,19 @@ import { InvalidArgumentError } from './errors.ts';
 import { fanOutKeys, fanOutRange, KEY, PAIR, type Route, type StorePair, type StoreRange } from './fan-out.ts';
 import type { KeySpace } from './key-space.ts';
 import type { KvPair } from './kv-pair.ts';
+import { RAW_OPTIONS, RAW_PUT_OPTIONS, RAW_RANGE_OPTIONS, RAW_SCAN_OPTIONS, RAW_WRITE_OPTIONS } from './known-options.ts';
 import { AtomicBatch } from './raw-atomic.ts';
 import { type Checksum, type CompareAndSwapResult, type RawCommands, rawCommands } from './raw-commands.ts';
 import {
   type Bytes,
+  type KeyRange,
   MAX_PAGE_SIZE,
   ownRange,
   type PutOptions,
   pagingOf,
   type RangeOptions,
   type RawOptions,
+  rangeOf,
   type ScanOptions,
   toBytes,
   ttlOf,
@@ -60,12 +63,14 @@ export class RawClient {
 
   /** The value; undefined when there is none. */
   get(key: Bytes, options: RawOptions = {}): Promise<Uint8Array | undefined> {
+    RAW_OPTIONS.check('raw.get', options);
     const storeKey = this.#storeKey(key);
     return this.#single(this.#commands.get, { key: storeKey, cf: options.cf ?? '' }, storeKey, options);
   }
 
   /** Resolves when the pair is on the disks of a majority. Repeated until it is answered. */
   put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<void> {
+    RAW_PUT_OPTIONS.check('raw.put', options);
     const storeKey = this.#storeKey(key);
     const request = {
       key: storeKey,
@@ -80,6 +85,7 @@ export class RawClient {
 
   /** Deleting a key that is not there succeeds. */
   delete(key: Bytes, options: WriteOptions = {}): Promise<void> {
+    RAW_WRITE_OPTIONS.check('raw.delete', options);
     const storeKey = this.#storeKey(key);
     const request = { key: storeKey, cf: options.cf ?? '', forCas: options.atomic ?? false };
     return this.#single(this.#commands.delete, request, storeKey, options);
@@ -87,6 +93,7 @@ export class RawClient {
 
   /** Remaining seconds; 0 when the pair does not expire, undefined when there is none. */
   getTtl(key: Bytes, options: RawOptions = {}): Promise<number | undefined> {
+    RAW_OPTIONS.check('raw.getTtl', options);
     const storeKey = this.#storeKey(key);
     return this.#single(this.#commands.getTtl, { key: storeKey, cf: options.cf ?? '' }, storeKey, options);
   }
@@ -101,11 +108,13 @@ export class RawClient {
     value: Bytes,
     options: Omit<PutOptions, 'atomic'> = {},
   ): Promise<CompareAndSwapResult> {
+    RAW_PUT_OPTIONS.check('raw.compareAndSwap', options);
     return this.#swap(key, previous, { value: toBytes(value), ttl: ttlOf(options) }, options);
   }
 
   /** Deletes the key if its value is `previous`. As {@link RawClient.compareAndSwap}. */
   compareAndDelete(key: Bytes, previous: Bytes, options: RawOptions = {}): Promise<CompareAndSwapResult> {
+    RAW_WRITE_OPTIONS.check('raw.compareAndDelete', options);
     return this.#swap(key, previous, { delete: true }, options);
   }
 
@@ -122,6 +131,7 @@ export class RawClient {
 
   /** Values in the order of `keys`; undefined where there is none. */
   async batchGet(keys: Iterable<Bytes>, options: RawOptions = {}): Promise<(Uint8Array | undefined)[]> {
+    RAW_OPTIONS.check('raw.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#storeKey(key));
     const { cf = '' } = options;
     const request = (piece: readonly Uint8Array[]) => ({ keys: piece, cf });
@@ -135,6 +145,7 @@ export class RawClient {
 
   /** On failure some pairs may have been written. Later pairs of the same key win. */
   async batchPut(pairs: Iterable<readonly [Bytes, Bytes]>, options: PutOptions = {}): Promise<void> {
+    RAW_PUT_OPTIONS.check('raw.batchPut', options);
     const latest = new Map<string, StorePair>();
     for (const pair of pairs) {
       // Scans give objects, and JavaScript does not notice.
@@ -154,6 +165,7 @@ export class RawClient {
 
   /** On failure some pairs may have been deleted. */
   async batchDelete(keys: Iterable<Bytes>, options: WriteOptions = {}): Promise<void> {
+    RAW_WRITE_OPTIONS.check('raw.batchDelete', options);
     const storeKeys = Array.from(keys, (key) => this.#storeKey(key));
     const { cf = '', atomic: forCas = false } = options;
     const request = (piece: readonly Uint8Array[]) => ({ keys: piece, cf, forCas });
@@ -165,19 +177,21 @@ export class RawClient {
 
   /** Deletes `[start, end)`; not atomic across regions. The end must be given: nothing is deleted to "the end" by slip. */
   async deleteRange(start: Bytes, end: Bytes, options: RawOptions = {}): Promise<void> {
+    RAW_OPTIONS.check('raw.deleteRange', options);
     if (end.length === 0) throw new InvalidArgumentError('deleteRange needs an end');
     const { cf = '' } = options;
     const request = (part: StoreRange) => ({ startKey: part.start, endKey: part.end, cf });
     const limits = this.#router.limits(options);
-    await fanOutRange(this.#route, this.#commands.deleteRange, request, this.#range({ start, end }), limits);
+    await fanOutRange(this.#route, this.#commands.deleteRange, request, rangeOf(this.#keys, { start, end }), limits);
   }
 
   /** Over all pairs of the range as they are stored; every region at its own moment. */
   async checksum(options: RangeOptions = {}): Promise<Checksum> {
+    RAW_RANGE_OPTIONS.check('raw.checksum', options);
     const request = (part: StoreRange) => ({ ranges: [{ startKey: part.start, endKey: part.end }] });
     const limits = this.#router.limits(options);
     const sum = { checksum: 0n, totalKvs: 0, totalBytes: 0 };
-    const range = this.#range(options);
+    const range = rangeOf(this.#keys, options);
     for (const part of await fanOutRange(this.#route, this.#commands.checksum, request, range, limits)) {
       sum.checksum ^= part.checksum;
       sum.totalKvs += part.totalKvs;
@@ -188,17 +202,23 @@ export class RawClient {
 
   /** Pairs in key order, each once. Leaving the loop early stops fetching. */
   scan(options: ScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
+    RAW_SCAN_OPTIONS.check('raw.scan', options);
     return this.#scan(ownRange(options));
   }
 
   async *#scan(options: ScanOptions): AsyncGenerator<KvPair, void, undefined> {
-    for await (const page of this.scanPages(options)) yield* page;
+    for await (const page of this.#scanPages(options)) yield* page;
   }
 
   /** As {@link RawClient.scan}, a page at a time: cheaper by a promise per pair. Pages are never empty. */
   scanPages(options: ScanOptions = {}): AsyncGenerator<readonly KvPair[], void, undefined> {
+    RAW_SCAN_OPTIONS.check('raw.scanPages', options);
+    return this.#scanPages({ ...options });
+  }
+
+  #scanPages(options: ScanOptions): AsyncGenerator<readonly KvPair[], void, undefined> {
     return scanPages(this.#router, this.#commands, this.#keys, {
-      range: this.#range(options),
+      range: rangeOf(this.#keys, options),
       reverse: options.reverse ?? false,
       keyOnly: options.keyOnly ?? false,
       cf: options.cf ?? '',
@@ -209,12 +229,15 @@ export class RawClient {
 
   /** The first `eachLimit` pairs of every range, in the order of `ranges`. Their requests share frames. */
   async batchScan(
-    ranges: Iterable<{ readonly start?: Bytes; readonly end?: Bytes }>,
+    ranges: Iterable<KeyRange>,
     eachLimit: number,
-    options: Omit<ScanOptions, 'start' | 'end' | 'limit'> = {},
+    options: Omit<ScanOptions, keyof KeyRange | 'limit'> = {},
   ): Promise<KvPair[][]> {
     const pageSize = options.pageSize ?? Math.max(1, Math.min(eachLimit, MAX_PAGE_SIZE));
-    const all = Array.from(ranges, ownRange);
+    const all = Array.from(ranges, (range) => {
+      RAW_SCAN_OPTIONS.check('raw.batchScan', range);
+      return ownRange(range);
+    });
     const shared = { ...options };
     const found: KvPair[][] = [];
     for (let i = 0; i < all.length; i += SCANS_AT_A_TIME) {
@@ -242,17 +265,6 @@ export class RawClient {
 
   #storeKey(key: Bytes): Uint8Array {
     return this.#keys.storeKey(toBytes(key));
-  }
-
-  #range({ start, end }: { readonly start?: Bytes; readonly end?: Bytes }): StoreRange {
-    const range = {
-      start: start === undefined ? this.#keys.start : this.#storeKey(start),
-      end: end === undefined || end.length === 0 ? this.#keys.end : this.#storeKey(end),
-    };
-    if (range.end.length > 0 && Buffer.compare(range.start, range.end) > 0) {
-      throw new InvalidArgumentError('the start of a range must not be after its end');
-    }
-    return range;
   }
 
   /** HOT: one call object, one promise. */

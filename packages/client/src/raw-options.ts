@@ -1,5 +1,8 @@
 /** What raw calls take: keys, values and options, and how they are checked. */
+import { prefixEnd } from '@tessera/base';
 import { InvalidArgumentError } from './errors.ts';
+import type { StoreRange } from './fan-out.ts';
+import type { KeySpace } from './key-space.ts';
 import type { CallOptions } from './router.ts';
 
 /** A string is its UTF-8. */
@@ -25,6 +28,8 @@ export interface PutOptions extends WriteOptions {
 
 /** Half open. */
 export interface RangeOptions extends RawOptions {
+  /** Only the keys that start with this prefix. With `start` or `end`, only those that are also in that range. */
+  readonly prefix?: Bytes;
   /** Inclusive. Default: the first key. */
   readonly start?: Bytes;
   /** Exclusive. Default: after the last key. */
@@ -65,11 +70,32 @@ export function isByteArray(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && (value as Uint8Array).BYTES_PER_ELEMENT === 1;
 }
 
+export type KeyRange = Pick<RangeOptions, 'prefix' | 'start' | 'end'>;
+
+/** Converts a range of the application's keys to store keys. Throws InvalidArgumentError if it is reversed. */
+export function rangeOf(keys: KeySpace, { prefix, start, end }: KeyRange): StoreRange {
+  const range = {
+    start: start === undefined ? keys.start : keys.storeKey(toBytes(start)),
+    end: end === undefined || end.length === 0 ? keys.end : keys.storeKey(toBytes(end)),
+  };
+  if (range.end.length > 0 && Buffer.compare(range.start, range.end) > 0) {
+    throw new InvalidArgumentError('the start of a range must not be after its end');
+  }
+  if (prefix === undefined) return range;
+  const first = keys.storeKey(toBytes(prefix));
+  const after = prefixEnd(first);
+  const lower = Buffer.compare(first, range.start) > 0 ? first : range.start;
+  const isCut = after.length > 0 && (range.end.length === 0 || Buffer.compare(after, range.end) < 0);
+  const upper = isCut ? after : range.end;
+  return { start: lower, end: upper.length > 0 && Buffer.compare(lower, upper) > 0 ? lower : upper };
+}
+
 /** Copies the options of a scan, which are not read until its first page is requested. */
-export function ownRange<O extends Pick<RangeOptions, 'start' | 'end'>>(options: O): O {
-  const { start, end } = options;
+export function ownRange<O extends KeyRange>(options: O): O {
+  const { prefix, start, end } = options;
   return {
     ...options,
+    ...(isByteArray(prefix) && { prefix: toBytes(prefix) }),
     ...(isByteArray(start) && { start: toBytes(start) }),
     ...(isByteArray(end) && { end: toBytes(end) }),
   };

@@ -11,6 +11,7 @@
 import { join } from 'node:path';
 import { type Logger, silentLogger, TesseraError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect } from '@tessera/client';
+import { OptionCheck } from '@tessera/client/option-check';
 import { DiskError, type Env, makeDurableDirectory } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
 import { createNodeEnv, warnProgram } from '@tessera/env/node';
@@ -54,6 +55,20 @@ export class EmbeddedError extends TesseraError {
   }
 }
 
+const OPTIONS = new OptionCheck<EmbeddedOptions>({
+  timeoutMs: true,
+  maxInFlight: true,
+  keyspace: true,
+  signal: true,
+  apiVersion: true,
+  enableTtl: true,
+  keepVersionsMs: true,
+  storeConfig: true,
+  onFailure: true,
+  log: true,
+  env: true,
+});
+
 // These addresses exist only on the database's own in-memory network.
 const PD_ADDRESS = '127.0.0.1:2379';
 const STORE_ADDRESS = '127.0.0.1:20160';
@@ -63,6 +78,7 @@ const STORE_ADDRESS = '127.0.0.1:20160';
  * Rejects with {@link EmbeddedError}, or with ConfigError for an invalid `storeConfig`, and leaves nothing running.
  */
 export async function openEmbedded(directory: string, options: EmbeddedOptions = {}): Promise<Client> {
+  OPTIONS.check('openEmbedded', options);
   const outer = options.env ?? createNodeEnv({ log: options.log ?? silentLogger });
   const env: Env = { ...outer, network: new MemoryNetwork(outer.tasks, outer.memory) };
   await using parts = new AsyncDisposableStack();

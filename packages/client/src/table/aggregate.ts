@@ -128,7 +128,12 @@ function sumFold(plan: TablePlan, column: Column, isAverage: boolean): Fold {
 
 function foldOf(layout: Layout, plan: TablePlan, wanted: Aggregate<Columns>): Fold {
   if (wanted === 'count') return countFold();
-  const [[name, column]] = Object.entries(wanted) as [[string, string]];
+  const entries = Object.entries(typeof wanted === 'object' ? (wanted ?? {}) : {});
+  const [name = '', column = ''] = entries[0] ?? [];
+  if (entries.length !== 1 || !['sum', 'avg', 'min', 'max'].includes(name)) {
+    const forms = "'count', or one of { sum }, { avg }, { min } and { max } with a column";
+    throw new InvalidArgumentError(`invalid aggregate ${JSON.stringify(wanted)}: expected ${forms}`);
+  }
   if (name === 'sum' || name === 'avg') return sumFold(plan, layout.column(column), name === 'avg');
   return extremumFold(plan, layout.column(column), name === 'max' ? 1 : -1);
 }

@@ -76,26 +76,33 @@ export async function readExisting(
   throw new TableChangedError(name, ['it was dropped']);
 }
 
+/** Replaces the definition of an existing table in a transaction, and returns the new one. */
+export function changeTable(
+  client: TableClient,
+  { name, id }: Pick<StoredTable, 'name' | 'id'>,
+  change: (table: StoredTable) => StoredTable,
+): Promise<StoredTable> {
+  return client.transaction(async (txn) => {
+    const before = await readExisting(txn, name, id);
+    const after = change(before);
+    if (JSON.stringify(after) !== JSON.stringify(before)) await txn.put(keyOf(name), JSON.stringify(after));
+    return after;
+  });
+}
+
 /**
  * Moves indexes to the state `to`, as a compare-and-swap: an index is skipped if its state has changed since `seen`
  * was read. Returns the table as it is afterwards.
  */
 export function changeIndexStates(
   client: TableClient,
-  { name, id }: StoredTable,
+  table: StoredTable,
   seen: readonly StoredIndex[],
   to: IndexState,
 ): Promise<StoredTable> {
-  return client.transaction(async (txn) => {
-    const table = await readExisting(txn, name, id);
-    const isUnchanged = (index: StoredIndex): boolean =>
-      seen.some((one) => one.id === index.id && one.state === index.state && one.epoch === index.epoch);
-    if (!table.indexes.some(isUnchanged)) return table;
-    const indexes = table.indexes.map((index) =>
-      isUnchanged(index) ? { ...index, state: to, epoch: (index.epoch ?? 0) + 1 } : index,
-    );
-    const changed = { ...table, indexes };
-    await txn.put(keyOf(name), JSON.stringify(changed));
-    return changed;
-  });
+  const moved = (index: StoredIndex): StoredIndex =>
+    seen.some((one) => one.id === index.id && one.state === index.state && one.epoch === index.epoch)
+      ? { ...index, state: to, epoch: (index.epoch ?? 0) + 1 }
+      : index;
+  return changeTable(client, table, (before) => ({ ...before, indexes: before.indexes.map(moved) }));
 }

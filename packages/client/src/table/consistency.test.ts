@@ -188,3 +188,20 @@ test('index build: it does not publish the index of a table that was dropped and
   await assert.rejects(run(dropped.indexBuild?.done), TableChangedError);
   await assert.rejects(run(dropped.insert({ id: 1 })), /dropped and created with other columns/);
 });
+
+test('dropIndex: it removes an index, failed or complete, while older snapshots still read it', async (context) => {
+  const { client, run } = await setUp(context);
+  await (await client.table(PLAIN)).insert([1, 2].map((id) => ({ id, a: id, b: 0 })));
+  const table = await client.table(INDEXED);
+  await assert.rejects(run(table.indexBuild?.done), DuplicateRowError);
+  const reader = table.within(await run(client.begin()));
+  assert.deepEqual(await run(Promise.all(['byA', 'byB', 'byC'].map((name) => table.dropIndex(name)))), [true, true, false]);
+  const { entries, incompleteIndexes } = await run(table.check());
+  assert.deepEqual([entries, incompleteIndexes], [0, []]);
+  assert.equal(await run(reader.where({ a: 1 }).count()), 1);
+  // The name is free for an index on other columns.
+  const changed = await run(client.table({ ...PLAIN, indexes: { byB: ['b', 'a'] } }));
+  await run(changed.indexBuild?.done);
+  assert.equal(await run(changed.where({ b: 0 }).count()), 2);
+  assert.equal((await run(changed.check())).entries, 2);
+});

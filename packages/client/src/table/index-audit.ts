@@ -12,6 +12,7 @@ import type { Index, IndexEntry } from './index-entry.ts';
 import type { Layout, Values } from './layout.ts';
 import { LEASE } from './live-table.ts';
 import type { TableClient } from './table-client.ts';
+import { TableChangedError } from './table-errors.ts';
 
 /** Batches start small, so that a small table is never locked as a whole, and double up to the maximum. */
 const FIRST_BATCH_KEYS = 4;
@@ -121,11 +122,13 @@ export function correct(
       const findings = await audit((keys) => txn.batchGetForUpdate(keys));
       const corrections = findings.filter(({ kind }) => kind !== 'duplicate');
       await txn.batchWrite(corrections.map(({ key, value }) => [key, value]));
-      // Entries must not be written after the table was dropped and its key range was deleted.
+      // Entries must not be added to a table or an index that is being dropped, because nothing would delete them.
       txn.limitCommit(layout, async () => {
         const snapshot = await client.snapshot();
-        await readExisting(snapshot, layout.name, layout.id);
-        return snapshot.ts + LEASE;
+        const { indexes } = await readExisting(snapshot, layout.name, layout.id);
+        const isKept = ({ index }: Finding): boolean => indexes.some((one) => one.id === index.id && !one.isDropped);
+        if (corrections.every(isKept)) return snapshot.ts + LEASE;
+        throw new TableChangedError(layout.name, ['one of its indexes was dropped']);
       });
       return findings;
     },

@@ -50,6 +50,10 @@ export function buildIndexes(
   return build;
 }
 
+function needsBuild({ state, isDropped }: StoredIndex): boolean {
+  return state !== 'public' && isDropped !== true;
+}
+
 async function run(
   client: TableClient,
   live: LiveTable,
@@ -59,7 +63,7 @@ async function run(
 ): Promise<void> {
   const failures = new Map<number, DuplicateRowError>();
   for (let table = opened; ; ) {
-    const pending = table.indexes.filter(({ id, state }) => ids.has(id) && state !== 'public' && !failures.has(id));
+    const pending = table.indexes.filter((index) => ids.has(index.id) && needsBuild(index) && !failures.has(index.id));
     if (pending.length === 0) break;
     await live.awaitLeases();
     const deleting = pending.filter(({ state }) => state === 'deleting');
@@ -88,7 +92,7 @@ async function backfill(
     // Another builder may have finished first.
     const { indexes: current } = await readExisting(snapshot, table.name, table.id);
     const indexes = layout.indexes.filter(
-      (index) => !failures.has(index.id) && current.some(({ id, state }) => id === index.id && state !== 'public'),
+      (index) => !failures.has(index.id) && current.some((one) => one.id === index.id && needsBuild(one)),
     );
     if (indexes.length === 0) return;
     const keys = pairs.map(({ key }) => key);

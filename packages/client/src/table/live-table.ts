@@ -65,7 +65,8 @@ export class LiveTable {
   async completeIndexes(layout: Layout, snapshot: Snapshot): Promise<readonly Index[]> {
     const indexes = layout.indexes.filter(({ state }) => state === 'public');
     const known = this.#known;
-    if (indexes.length === 0 || (layout === known.layout && snapshot.ts >= known.sinceTs)) return indexes;
+    const isCovered = layout === known.layout && snapshot.ts >= known.sinceTs && snapshot.ts <= known.ts + LEASE;
+    if (indexes.length === 0 || isCovered) return indexes;
     const then = await readStored(snapshot, this.name);
     if (then?.id !== layout.id) return [];
     return indexes.filter((index) => then.indexes.some(({ id, state }) => id === index.id && state === 'public'));

@@ -1,13 +1,23 @@
 /** Definitions as they are kept, checked, and compared with those that programs have. */
 import { InvalidArgumentError } from '../errors.ts';
+import { advise, OptionCheck } from '../option-check.ts';
 import { CONNECTIVES } from './condition.ts';
 import type { TableDefinition } from './definition.ts';
 import { Layout } from './layout.ts';
 import type { StoredColumn, StoredIndex, StoredTable } from './stored-table.ts';
 import { TableChangedError } from './table-errors.ts';
 
+const DEFINITION = new OptionCheck<TableDefinition>(
+  { name: true, columns: true, primaryKey: true, indexes: true, uniqueIndexes: true },
+  advise(
+    'unique uniques uniqueIndex uniqueIndexes uniqueIndices uniqueKey uniqueKeys uniqueConstraints constraints',
+    "declare unique constraints as uniqueIndexes: { byEmail: ['email'] }",
+  ),
+);
+
 /** Without an id. Throws InvalidArgumentError on what is no table. */
 export function tableOf(definition: TableDefinition): StoredTable {
+  DEFINITION.check('table', definition);
   const { name, columns, primaryKey, indexes = {}, uniqueIndexes = {} } = definition;
   if (name === '') throw new InvalidArgumentError('a table needs a name');
   const reserved = CONNECTIVES.find((word) => word in columns);
@@ -18,6 +28,8 @@ export function tableOf(definition: TableDefinition): StoredTable {
     ...Object.entries(indexes).map(([index, names]) => ({ name: index, isUnique: false, columns: names })),
     ...Object.entries(uniqueIndexes).map(([index, names]) => ({ name: index, isUnique: true, columns: names })),
   ];
+  const invalid = all.find((index) => !Array.isArray(index.columns));
+  if (invalid !== undefined) throw new InvalidArgumentError(`index ${invalid.name}: expected an array of column names`);
   const table: StoredTable = {
     id: 0,
     name,
@@ -64,7 +76,7 @@ export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable 
     columns: [...stored.columns, ...renumbered(stored.columns, columns.added)],
     indexes: [
       ...stored.indexes,
-      ...renumbered(stored.indexes, indexes.added).map((index) => ({ ...index, state: 'deleting' as const })),
+      ...renumbered([...stored.indexes, { id: stored.lastDroppedIndexId ?? 0 }], indexes.added).map((index) => ({ ...index, state: 'deleting' as const })),
     ],
   };
 }
@@ -89,7 +101,7 @@ function compared<T extends StoredColumn | StoredIndex>(
   };
 }
 
-function renumbered<T extends { readonly id: number }>(stored: readonly T[], added: readonly T[]): T[] {
+function renumbered<T extends { readonly id: number }>(stored: readonly { readonly id: number }[], added: readonly T[]): T[] {
   const last = Math.max(0, ...stored.map(({ id }) => id));
   return added.map((one, i) => ({ ...one, id: last + i + 1 }));
 }

@@ -2,10 +2,12 @@
  * Questions to a table. Each method gives a new query; nothing is read before rows are awaited. Stores check the conditions, and sort, cut
  * and aggregate what they have; this side puts the parts together.
  */
+// biome-ignore-all lint/complexity/noArguments: detects surplus arguments without adding them to public signatures
 import { orderOf } from '@tessera/coprocessor/format';
 import * as tipb from '@tessera/proto/tipb';
-import { copyArgument } from '../copy-argument.ts';
+import { copyArgument, isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
+import { checkChoice } from '../option-check.ts';
 import { chooseAccess } from './access.ts';
 import {
   type Aggregates,
@@ -26,7 +28,7 @@ import { readTable } from './table-read.ts';
 
 const { ExecType } = tipb;
 
-export type Direction = 'ascending' | 'descending';
+export type Direction = 'ascending' | 'descending' | 'asc' | 'desc';
 
 export interface Ordering {
   readonly column: Column;
@@ -46,11 +48,20 @@ export interface QueryWorld {
 
 export interface QueryParts {
   readonly conditions: readonly unknown[];
-  readonly order: readonly (readonly [column: string, direction: Direction])[];
+  readonly order: readonly (readonly [column: string, isDescending: boolean])[];
   readonly limit: number;
 }
 
 export const EVERYTHING: QueryParts = { conditions: [], order: [], limit: Number.POSITIVE_INFINITY };
+
+const USE_WHERE = 'use where(), orderBy() and limit() before it';
+
+/** Throws if a JavaScript caller passed a condition, a row or a transaction where the method takes no argument. */
+export function rejectSurplus(method: string, surplus: unknown, advice: string): void {
+  if (typeof surplus !== 'object' || surplus === null) return;
+  if (isPlain(surplus) && Object.keys(surplus).length === 0) return;
+  throw new InvalidArgumentError(`${method}() was given an argument that it does not take; ${advice}`);
+}
 
 export class Query<C extends Columns> {
   readonly #world: QueryWorld;
@@ -63,12 +74,15 @@ export class Query<C extends Columns> {
 
   /** Rows for which the condition holds, and all that were given before. */
   where(condition: Condition<C>): Query<C> {
+    rejectSurplus('where', arguments[1], 'call where() once for each condition');
     return this.#with({ conditions: [...this.#parts.conditions, copyArgument(condition)] });
   }
 
   /** After the columns given before. Nulls come first. Without it rows come in any order. */
   orderBy(column: ColumnName<C>, direction: Direction = 'ascending'): Query<C> {
-    return this.#with({ order: [...this.#parts.order, [column, direction]] });
+    const name = String(direction).toLowerCase();
+    checkChoice('the direction of orderBy', name, ['ascending', 'descending', 'asc', 'desc']);
+    return this.#with({ order: [...this.#parts.order, [column, name.startsWith('desc')]] });
   }
 
   /** At most so many rows. */
@@ -98,6 +112,7 @@ export class Query<C extends Columns> {
 
   /** All rows at once. */
   async all(): Promise<Row<C>[]> {
+    rejectSurplus('all', arguments[0], USE_WHERE);
     const rows: Row<C>[] = [];
     for await (const page of this.pages()) for (const row of page) rows.push(row);
     return rows;
@@ -105,12 +120,14 @@ export class Query<C extends Columns> {
 
   /** Undefined when there is none. */
   async first(): Promise<Row<C> | undefined> {
+    rejectSurplus('first', arguments[0], USE_WHERE);
     return (await this.limit(1).all())[0];
   }
 
   // Numbers
 
   async count(): Promise<number> {
+    rejectSurplus('count', arguments[0], USE_WHERE);
     return (await this.aggregate({ count: 'count' })).count as number;
   }
 
@@ -164,9 +181,7 @@ async function* readRows(
   { conditions, order, limit }: QueryParts,
 ): AsyncGenerator<Values[]> {
   const terms = conditions.flatMap((condition) => termsOf(condition, layout));
-  const ordering = order.map(([name, direction]) => {
-    return { column: layout.column(name), isDescending: direction === 'descending' };
-  });
+  const ordering = order.map(([name, isDescending]) => ({ column: layout.column(name), isDescending }));
   if (limit === 0) return;
   const isSorted = isKeyOrder({ layout, source }, ordering, terms);
   const plan = new TablePlan(layout);

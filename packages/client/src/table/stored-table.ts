@@ -19,6 +19,8 @@ export interface StoredIndex {
   readonly state: IndexState;
   /** Counts the changes of `state`, so that a build notices when the index left a state and returned. Absent: 0. */
   readonly epoch?: number;
+  /** The index is being dropped, so its states are passed in reverse. */
+  readonly isDropped?: true;
   readonly name: string;
   readonly isUnique: boolean;
   readonly columns: readonly string[];
@@ -31,4 +33,6 @@ export interface StoredTable {
   readonly columns: readonly StoredColumn[];
   readonly primaryKey: readonly string[];
   readonly indexes: readonly StoredIndex[];
+  /** The largest id of an index that was dropped. Ids are not reused. */
+  readonly lastDroppedIndexId?: number;
 }

@@ -5,7 +5,8 @@
  */
 import { latin1, toHex } from '@tessera/base';
 import { AbortedError, InvalidArgumentError } from '../errors.ts';
-import { readStored } from './catalog.ts';
+import { OptionCheck } from '../option-check.ts';
+import { readExisting, readStored } from './catalog.ts';
 import { auditEntries, auditRows, batchesOf, correct, type Finding, type Reader } from './index-audit.ts';
 import { Layout, type Values } from './layout.ts';
 import type { TableClient } from './table-client.ts';
@@ -25,6 +26,8 @@ export interface TableCheckOptions {
   /** Stops the check with AbortedError. Repairs that were already made remain. */
   readonly signal?: AbortSignal;
 }
+
+const OPTIONS = new OptionCheck<TableCheckOptions>({ repair: true, signal: true });
 
 /** One inconsistency between the rows of a table and one of its indexes. */
 export interface TableProblem {
@@ -68,11 +71,13 @@ export interface TableCheck {
 export async function checkTable(
   client: TableClient,
   name: string,
-  { repair = false, signal }: TableCheckOptions = {},
+  options: TableCheckOptions = {},
 ): Promise<TableCheck> {
+  OPTIONS.check('table.check', options);
+  const { repair = false, signal } = options;
   const stored = await readStored(await client.snapshot(), name);
   if (stored === undefined) throw new InvalidArgumentError(`table "${name}" does not exist`);
-  const layout = new Layout(stored);
+  const layout = new Layout({ ...stored, indexes: stored.indexes.filter(({ isDropped }) => isDropped !== true) });
   const report = new Report(layout, repair);
   const step = async (read: Reader, audit: (read: Reader) => Promise<Finding[]>): Promise<void> => {
     if (signal?.aborted === true) throw new AbortedError('the table check was aborted', { cause: signal.reason });
@@ -91,9 +96,11 @@ export async function checkTable(
     }
   }
   let rows = 0;
-  const complete = layout.indexes.filter(({ state }) => state === 'public');
   for await (const { snapshot, pairs } of batchesOf(client, rangeOfPrefix(layout.rowPrefix))) {
     rows += pairs.length;
+    // An index that is dropped during the check loses its entries.
+    const { indexes } = await readExisting(snapshot, name, layout.id);
+    const complete = layout.indexes.filter((index) => indexes.some(({ id, state }) => id === index.id && state === 'public'));
     const rowKeys = pairs.map(({ key }) => key);
     await step(
       (keys) => snapshot.batchGet(keys),

@@ -1,4 +1,5 @@
 /** A table: the methods that write rows, on top of those that query them. */
+// biome-ignore-all lint/complexity/noArguments: detects surplus arguments without adding them to public signatures
 import { equalBytes } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { InvalidArgumentError } from '../errors.ts';
@@ -7,15 +8,19 @@ import type { TxnWorld } from '../txn/txn-world.ts';
 import { forgetStored, openStored } from './catalog.ts';
 import type { Columns, Key, NewRow, PrimaryKey, Row, TableDefinition } from './definition.ts';
 import { buildIndexes, type IndexBuild } from './index-build.ts';
+import { dropIndex } from './index-drop.ts';
 import type { Layout, PlainRow, Values } from './layout.ts';
 import { LiveTable } from './live-table.ts';
 import { tableOf } from './migration.ts';
-import { EVERYTHING, Query, type TableView } from './query.ts';
+import { EVERYTHING, Query, rejectSurplus, type TableView } from './query.ts';
 import { RowSource } from './row-source.ts';
 import { duplicate, type RowChange, writeRows } from './row-writer.ts';
 import { checkTable, type TableCheck, type TableCheckOptions } from './table-check.ts';
 import type { TableClient } from './table-client.ts';
 import { rangeOfPrefix } from './table-keys.ts';
+
+const USE_WITHIN = 'use within(txn) for a transaction';
+const USE_ARRAY = `pass several rows as one array, and ${USE_WITHIN}`;
 
 export interface TableWorld {
   readonly client: TableClient;
@@ -73,6 +78,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>> extends Query<C> 
    * violates the primary key or a unique constraint.
    */
   async insert(rows: NewRow<C> | readonly NewRow<C>[]): Promise<void> {
+    rejectSurplus('insert', arguments[1], USE_ARRAY);
     await this.#write(this.#changesOf(rows, true));
   }
 
@@ -81,11 +87,13 @@ export class Table<C extends Columns, P extends PrimaryKey<C>> extends Query<C> 
    * table's definition, because a later version of the application added them, keep their values.
    */
   async upsert(rows: NewRow<C> | readonly NewRow<C>[]): Promise<void> {
+    rejectSurplus('upsert', arguments[1], USE_ARRAY);
     await this.#write(this.#changesOf(rows, false));
   }
 
   /** Changes columns of one row. Returns false if there is no such row. The primary key cannot be changed. */
   async update(key: Key<C, P>, changes: Changes<C>): Promise<boolean> {
+    rejectSurplus('update', arguments[2], USE_WITHIN);
     const handle = this.#handleOf(key);
     const assignments = this.#world.live.cachedLayout.parseChanges(changes as PlainRow);
     const after = (layout: Layout, before: Values | undefined): Values | undefined => {
@@ -100,6 +108,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>> extends Query<C> 
 
   /** Deletes one row. Returns false if there is no such row. */
   async delete(key: Key<C, P>): Promise<boolean> {
+    rejectSurplus('delete', arguments[1], USE_WITHIN);
     return (await this.#write([{ handle: this.#handleOf(key), after: () => undefined }]))[0] as boolean;
   }
 
@@ -109,6 +118,15 @@ export class Table<C extends Columns, P extends PrimaryKey<C>> extends Query<C> 
    */
   check(options: TableCheckOptions = {}): Promise<TableCheck> {
     return checkTable(this.#world.client, this.#world.live.name, options);
+  }
+
+  /**
+   * Drops a secondary index or a unique constraint, complete or not, while the table is in use. It takes about ten
+   * seconds, and resumes if it is called again after an interruption. Returns false if there is no such index. Remove
+   * the index from the definition first, or the next `client.table` builds it again.
+   */
+  dropIndex(name: string): Promise<boolean> {
+    return dropIndex(this.#world.client, this.#world.live, name);
   }
 
   /** Deletes the table with its rows and indexes. It waits a few seconds, until no other client can write to it. */

@@ -7,6 +7,7 @@ import type { CallPlace, Command, ContextExtra, RegionRequest, RegionResponse, R
 import type { ClientError } from '../errors.ts';
 import { fanOutKeys, KEY, type Route, type StoreRange } from '../fan-out.ts';
 import type { KvPair, Page } from '../kv-pair.ts';
+import { CALL_OPTIONS, TXN_SCAN_OPTIONS } from '../known-options.ts';
 import { type Bytes, ownRange, toBytes } from '../raw-options.ts';
 import { type Step, walk, walkPlace, withStop } from '../scan.ts';
 import { type Lock, Locked } from './key-errors.ts';
@@ -42,11 +43,13 @@ export class Snapshot implements ReadMarks {
 
   /** The value; undefined when there is none. */
   get(key: Bytes, options: ReadOptions = {}): Promise<Uint8Array | undefined> {
+    CALL_OPTIONS.check('snapshot.get', options);
     return this.getStoreKey(this.#world.keys.storeKey(toBytes(key)), options);
   }
 
   /** Values in the order of `keys`; undefined where there is none. */
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
+    CALL_OPTIONS.check('snapshot.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#world.keys.storeKey(toBytes(key)));
     const found = await this.getStoreKeys(storeKeys, this.#world.operation('batchGet', options));
     return storeKeys.map((key) => found.get(this.#world.keys.regionKey(key)));
@@ -54,6 +57,7 @@ export class Snapshot implements ReadMarks {
 
   /** Pairs in key order. Leaving the loop early stops fetching. */
   scan(options: TxnScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
+    TXN_SCAN_OPTIONS.check('snapshot.scan', options);
     return this.#scan(ownRange(options));
   }
 

@@ -12,6 +12,7 @@ import type { ContextExtra } from '../call.ts';
 import { InvalidArgumentError, UndeterminedError } from '../errors.ts';
 import type { StoreRange } from '../fan-out.ts';
 import type { KvPair } from '../kv-pair.ts';
+import { BEGIN_OPTIONS, CALL_OPTIONS, LOCK_KEYS_OPTIONS, LOCK_OPTIONS, TXN_PUT_OPTIONS, TXN_SCAN_OPTIONS } from '../known-options.ts';
 import { type Bytes, isByteArray, ownRange, toBytes } from '../raw-options.ts';
 import type { CallOptions } from '../router.ts';
 import { Committer } from './committer.ts';
@@ -101,6 +102,7 @@ export class Transaction {
 
   /** Use `client.begin`. */
   constructor(world: TxnWorld, startTs: bigint, options: BeginOptions) {
+    BEGIN_OPTIONS.check('transaction', options);
     this.#world = world;
     this.startTs = startTs;
     this.isPessimistic = options.pessimistic ?? false;
@@ -129,6 +131,7 @@ export class Transaction {
 
   /** The value; undefined when there is none. */
   async get(key: Bytes, options: ReadOptions = {}): Promise<Uint8Array | undefined> {
+    CALL_OPTIONS.check('txn.get', options);
     const storeKey = this.#start(key);
     const written = this.#buffer.get(storeKey);
     if (written !== undefined) return detached(written.value);
@@ -137,6 +140,7 @@ export class Transaction {
 
   /** Values in the order of `keys`; undefined where there is none. */
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
+    CALL_OPTIONS.check('txn.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
     const unknown = storeKeys.filter((key) => this.#buffer.get(key) === undefined);
     const found = await this.#snapshot.getStoreKeys(unknown, this.#operation('batchGet', options));
@@ -145,6 +149,7 @@ export class Transaction {
 
   /** Pairs in key order, with what this transaction has written. Leaving the loop early stops fetching. */
   scan(options: TxnScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
+    TXN_SCAN_OPTIONS.check('txn.scan', options);
     return this.#scan(ownRange(options));
   }
 
@@ -178,6 +183,7 @@ export class Transaction {
 
   /** In pessimistic transactions this locks the key, as all writes do. */
   async put(key: Bytes, value: Bytes, options: LockOptions = {}): Promise<void> {
+    TXN_PUT_OPTIONS.check('txn.put', options);
     const storeKey = this.#start(key);
     const bytes = own(value);
     await this.#write([storeKey], {}, options, () => this.#buffer.put(storeKey, bytes));
@@ -185,6 +191,7 @@ export class Transaction {
 
   /** As many puts, with one round of locking. */
   async batchPut(pairs: Iterable<readonly [Bytes, Bytes]>, options: LockOptions = {}): Promise<void> {
+    TXN_PUT_OPTIONS.check('txn.batchPut', options);
     const writes = Array.from(pairs, ([key, value]) => ({ key: this.#start(key), value: own(value) }));
     await this.#writeAll(writes, options);
   }
@@ -221,6 +228,7 @@ export class Transaction {
    * optimistic ones.
    */
   async insert(key: Bytes, value: Bytes, options: LockOptions = {}): Promise<void> {
+    TXN_PUT_OPTIONS.check('txn.insert', options);
     const storeKey = this.#start(key);
     const bytes = own(value);
     const isBuffered = this.#buffer.get(storeKey) !== undefined;
@@ -232,6 +240,7 @@ export class Transaction {
 
   /** Deleting a key that is not there succeeds. */
   async delete(key: Bytes, options: LockOptions = {}): Promise<void> {
+    LOCK_OPTIONS.check('txn.delete', options);
     const storeKey = this.#start(key);
     await this.#write([storeKey], {}, options, () => this.#buffer.delete(storeKey));
   }
@@ -243,6 +252,7 @@ export class Transaction {
    * (optimistic: WriteConflictError).
    */
   async lockKeys(keys: Iterable<Bytes>, options: LockKeysOptions = {}): Promise<void> {
+    LOCK_KEYS_OPTIONS.check('txn.lockKeys', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
     await this.#lock(storeKeys, { isShared: options.shared === true }, options);
   }
@@ -272,6 +282,7 @@ export class Transaction {
     isShared: boolean,
     options: LockOptions,
   ): Promise<(Uint8Array | undefined)[]> {
+    LOCK_OPTIONS.check('a locking read', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
     const values = await this.#lock(storeKeys, { returnValues: true, isShared }, options);
     if (!this.isPessimistic) {
@@ -289,6 +300,7 @@ export class Transaction {
    * committed or not. Waits for writes that nobody has awaited: they belong to it.
    */
   async commit(options: CallOptions = {}): Promise<bigint> {
+    CALL_OPTIONS.check('txn.commit', options);
     while (this.#underWay.size > 0) await Promise.allSettled(this.#underWay);
     this.#check();
     const { held } = this.#locks;

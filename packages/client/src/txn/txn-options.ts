@@ -3,16 +3,19 @@ import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { CommandPri, IsolationLevel } from '@tessera/proto/kvrpcpb';
 import type { ContextExtra, ReplicaChoice } from '../call.ts';
 import { InvalidArgumentError } from '../errors.ts';
-import type { StoreRange } from '../fan-out.ts';
-import type { KeySpace } from '../key-space.ts';
-import { type Bytes, pagingOf, toBytes } from '../raw-options.ts';
+import { checkChoice } from '../option-check.ts';
+import { type Bytes, pagingOf } from '../raw-options.ts';
 import type { CallOptions } from '../router.ts';
+
+export { rangeOf } from '../raw-options.ts';
 
 /** Of reads of a transaction or a snapshot. */
 export type ReadOptions = CallOptions;
 
 /** Of scans of a transaction or a snapshot. */
 export interface TxnScanOptions extends ReadOptions {
+  /** Only the keys that start with this prefix. With `start` or `end`, only those that are also in that range. */
+  readonly prefix?: Bytes;
   /** Inclusive. Default: the first key. */
   readonly start?: Bytes;
   /** Exclusive. Default: after the last key. */
@@ -75,12 +78,14 @@ const PRIORITIES: Readonly<Record<Priority, kvrpcpb.CommandPri>> = {
 /** Undefined when there is nothing to say: requests then share the context of their region. */
 export function extraOf({ priority = 'normal', isolation = 'SI', notFillCache = false }: SnapshotOptions) {
   if (PRIORITIES[priority] === undefined) throw new InvalidArgumentError(`no such priority: "${priority}"`);
+  if (isolation !== 'SI') checkChoice('isolation', isolation, ['SI', 'RC']);
   if (priority === 'normal' && isolation === 'SI' && !notFillCache) return undefined;
   const isolationLevel = isolation === 'RC' ? IsolationLevel.RC : IsolationLevel.SI;
   return { priority: PRIORITIES[priority], isolationLevel, notFillCache } satisfies ContextExtra;
 }
 
 export function readingOf({ replicaRead, staleRead = false }: SnapshotOptions): ReplicaChoice | undefined {
+  if (replicaRead !== undefined) checkChoice('replicaRead', replicaRead, ['leader', 'follower', 'any']);
   if (staleRead) return { replica: replicaRead ?? 'any', stale: true };
   return replicaRead === undefined || replicaRead === 'leader' ? undefined : { replica: replicaRead, stale: false };
 }
@@ -88,16 +93,4 @@ export function readingOf({ replicaRead, staleRead = false }: SnapshotOptions): 
 export function pageSizeOf({ pageSize, limit }: TxnScanOptions): number {
   return pagingOf({ ...(pageSize === undefined ? {} : { pageSize }), ...(limit === undefined ? {} : { limit }) })
     .pageSize;
-}
-
-/** In store keys. */
-export function rangeOf(keys: KeySpace, { start, end }: Pick<TxnScanOptions, 'start' | 'end'>): StoreRange {
-  const range = {
-    start: start === undefined ? keys.start : keys.storeKey(toBytes(start)),
-    end: end === undefined || end.length === 0 ? keys.end : keys.storeKey(toBytes(end)),
-  };
-  if (range.end.length > 0 && Buffer.compare(range.start, range.end) > 0) {
-    throw new InvalidArgumentError('the start of a range must not be after its end');
-  }
-  return range;
 }

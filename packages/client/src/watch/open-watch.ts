@@ -4,6 +4,7 @@ import { physicalMsOf } from '@tessera/codec';
 import type { Env } from '@tessera/env';
 import { AbortedError, InvalidArgumentError } from '../errors.ts';
 import type { KeySpace } from '../key-space.ts';
+import { WATCH_OPTIONS } from '../known-options.ts';
 import { toBytes } from '../raw-options.ts';
 import type { Router } from '../router.ts';
 import { resolveLocks } from '../txn/gc.ts';
@@ -57,6 +58,7 @@ function open<C extends RawChange>(
   resolve: WatcherOptions['resolveLocks'],
   options: WatchOptions,
 ): Watch<C> {
+  WATCH_OPTIONS.check('watch', options);
   const { from, order = 'commit', previous = false, maxBufferBytes = DEFAULT_BUFFER_BYTES, signal } = options;
   const given = from === undefined ? undefined : placeOf(from);
   const range = rangeOf(keys, options);
