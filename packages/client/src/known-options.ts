@@ -14,9 +14,13 @@ const RANGE = { prefix: true, start: true, end: true } as const;
 const SCAN = { ...RANGE, limit: true, reverse: true, keyOnly: true, pageSize: true } as const;
 const READ = { replicaRead: true, staleRead: true, priority: true, isolation: true, notFillCache: true } as const;
 
-const TTL_NAMES = 'ttl ttlSeconds ttlSecs ttlMs ex px expire expires expiry expireIn expiresIn expireAt expiresAt expirationTtl';
+const TTL_NAMES =
+  'ttl ttlSeconds ttlSecs ttlMs ex px expire expires expiry expireIn expiresIn expireAt expiresAt expirationTtl';
 const CONDITION_NAMES = 'nx xx ifNotExists ifAbsent ifExists';
-const BOUNDS = advise('startKey endKey gt gte lt lte to key keyPrefix startsWith range', 'use prefix, or start and end');
+const BOUNDS = advise(
+  'startKey endKey gt gte lt lte to key keyPrefix startsWith range',
+  'use prefix, or start and end',
+);
 const SCAN_ADVICE = {
   ...BOUNDS,
   ...advise('from after before cursor offset skip', 'use start (inclusive) and end (exclusive)'),

@@ -1,6 +1,5 @@
 /** Arguments from JavaScript are honored, rejected or reported, but never silently ignored. */
 import assert from 'node:assert/strict';
-// biome-ignore lint/style/noRestrictedImports: warnings are emitted on the process
 import process from 'node:process';
 import { test } from 'node:test';
 import { fromUtf8 } from '@tessera/base';

@@ -31,7 +31,8 @@ export class OptionCheck<O> {
       if (this.#rejected.size === 0) return;
       throw new InvalidArgumentError(`${method}: expected an object with options, not ${String(options)}`);
     }
-    if (ArrayBuffer.isView(options)) throw new InvalidArgumentError(`${method}: expected an object with options, not bytes`);
+    if (ArrayBuffer.isView(options))
+      throw new InvalidArgumentError(`${method}: expected an object with options, not bytes`);
     for (const name in options) {
       if (!this.#known.has(name) && options[name] !== undefined) this.#unknown(method, name);
     }
@@ -44,7 +45,8 @@ export class OptionCheck<O> {
     if (warned.has(id) || warned.size >= WARNINGS_MAX) return;
     warned.add(id);
     const nearest = nearestKey(name, this.#known);
-    const hint = nearest === undefined ? `the options are ${[...this.#known].join(', ')}` : `did you mean "${nearest}"?`;
+    const hint =
+      nearest === undefined ? `the options are ${[...this.#known].join(', ')}` : `did you mean "${nearest}"?`;
     warnProgram(`${method}: the unknown option "${name}" is ignored; ${hint}`);
   }
 }

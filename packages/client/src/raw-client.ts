@@ -14,8 +14,14 @@ import type { Command, RegionRequest, RegionResponse } from './call.ts';
 import { InvalidArgumentError } from './errors.ts';
 import { fanOutKeys, fanOutRange, KEY, PAIR, type Route, type StorePair, type StoreRange } from './fan-out.ts';
 import type { KeySpace } from './key-space.ts';
+import {
+  RAW_OPTIONS,
+  RAW_PUT_OPTIONS,
+  RAW_RANGE_OPTIONS,
+  RAW_SCAN_OPTIONS,
+  RAW_WRITE_OPTIONS,
+} from './known-options.ts';
 import type { KvPair } from './kv-pair.ts';
-import { RAW_OPTIONS, RAW_PUT_OPTIONS, RAW_RANGE_OPTIONS, RAW_SCAN_OPTIONS, RAW_WRITE_OPTIONS } from './known-options.ts';
 import { AtomicBatch } from './raw-atomic.ts';
 import { type Checksum, type CompareAndSwapResult, type RawCommands, rawCommands } from './raw-commands.ts';
 import {

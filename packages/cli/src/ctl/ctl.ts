@@ -15,6 +15,7 @@ const SUBCOMMANDS: Subcommands = {
   'replication-mode': async () => (await import('./replication-mode.ts')).replicationModeCommand(),
   balance: async () => (await import('./balance.ts')).balanceCommand(),
   raw: async () => (await import('./raw.ts')).rawCommand(),
+  table: async () => (await import('./table.ts')).tableCommand(),
   trace: async () => (await import('./trace.ts')).traceCommand(),
   watch: async () => (await import('./watch.ts')).watchCommand(),
   unsafe: async () => (await import('./unsafe.ts')).unsafeCommand(),

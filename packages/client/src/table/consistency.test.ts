@@ -195,7 +195,11 @@ test('dropIndex: it removes an index, failed or complete, while older snapshots 
   const table = await client.table(INDEXED);
   await assert.rejects(run(table.indexBuild?.done), DuplicateRowError);
   const reader = table.within(await run(client.begin()));
-  assert.deepEqual(await run(Promise.all(['byA', 'byB', 'byC'].map((name) => table.dropIndex(name)))), [true, true, false]);
+  assert.deepEqual(await run(Promise.all(['byA', 'byB', 'byC'].map((name) => table.dropIndex(name)))), [
+    true,
+    true,
+    false,
+  ]);
   const { entries, incompleteIndexes } = await run(table.check());
   assert.deepEqual([entries, incompleteIndexes], [0, []]);
   assert.equal(await run(reader.where({ a: 1 }).count()), 1);

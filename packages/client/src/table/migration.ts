@@ -76,7 +76,10 @@ export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable 
     columns: [...stored.columns, ...renumbered(stored.columns, columns.added)],
     indexes: [
       ...stored.indexes,
-      ...renumbered([...stored.indexes, { id: stored.lastDroppedIndexId ?? 0 }], indexes.added).map((index) => ({ ...index, state: 'deleting' as const })),
+      ...renumbered([...stored.indexes, { id: stored.lastDroppedIndexId ?? 0 }], indexes.added).map((index) => ({
+        ...index,
+        state: 'deleting' as const,
+      })),
     ],
   };
 }
@@ -101,7 +104,10 @@ function compared<T extends StoredColumn | StoredIndex>(
   };
 }
 
-function renumbered<T extends { readonly id: number }>(stored: readonly { readonly id: number }[], added: readonly T[]): T[] {
+function renumbered<T extends { readonly id: number }>(
+  stored: readonly { readonly id: number }[],
+  added: readonly T[],
+): T[] {
   const last = Math.max(0, ...stored.map(({ id }) => id));
   return added.map((one, i) => ({ ...one, id: last + i + 1 }));
 }

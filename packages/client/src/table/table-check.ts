@@ -100,7 +100,9 @@ export async function checkTable(
     rows += pairs.length;
     // An index that is dropped during the check loses its entries.
     const { indexes } = await readExisting(snapshot, name, layout.id);
-    const complete = layout.indexes.filter((index) => indexes.some(({ id, state }) => id === index.id && state === 'public'));
+    const complete = layout.indexes.filter((index) =>
+      indexes.some(({ id, state }) => id === index.id && state === 'public'),
+    );
     const rowKeys = pairs.map(({ key }) => key);
     await step(
       (keys) => snapshot.batchGet(keys),

@@ -11,8 +11,15 @@ import { copyBytes, latin1, prefixEnd } from '@tessera/base';
 import type { ContextExtra } from '../call.ts';
 import { InvalidArgumentError, UndeterminedError } from '../errors.ts';
 import type { StoreRange } from '../fan-out.ts';
+import {
+  BEGIN_OPTIONS,
+  CALL_OPTIONS,
+  LOCK_KEYS_OPTIONS,
+  LOCK_OPTIONS,
+  TXN_PUT_OPTIONS,
+  TXN_SCAN_OPTIONS,
+} from '../known-options.ts';
 import type { KvPair } from '../kv-pair.ts';
-import { BEGIN_OPTIONS, CALL_OPTIONS, LOCK_KEYS_OPTIONS, LOCK_OPTIONS, TXN_PUT_OPTIONS, TXN_SCAN_OPTIONS } from '../known-options.ts';
 import { type Bytes, isByteArray, ownRange, toBytes } from '../raw-options.ts';
 import type { CallOptions } from '../router.ts';
 import { Committer } from './committer.ts';
