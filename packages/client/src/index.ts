@@ -25,8 +25,16 @@ export * from './table/table-errors.ts';
 export type { GcOptions, GcResult, ResolveLocksOptions } from './txn/gc.ts';
 export type { RunOptions } from './txn/run-transaction.ts';
 export type { Snapshot } from './txn/snapshot.ts';
-export type { LockKeysOptions, LockOptions, Transaction, TransactionState } from './txn/transaction.ts';
+export type { Transaction, TransactionState } from './txn/transaction.ts';
 export * from './txn/txn-errors.ts';
-export type { BeginOptions, Priority, ReadOptions, SnapshotOptions, TxnScanOptions } from './txn/txn-options.ts';
+export type {
+  BeginOptions,
+  LockKeysOptions,
+  LockOptions,
+  Priority,
+  ReadOptions,
+  SnapshotOptions,
+  TxnScanOptions,
+} from './txn/txn-options.ts';
 export type { Change, DeleteChange, DeleteRangeChange, GapChange, PutChange, RawChange } from './watch/change.ts';
 export type { Watch, WatchOptions, WatchRange } from './watch/watch.ts';

@@ -2,9 +2,7 @@
 import { advise, OptionCheck } from './option-check.ts';
 import type { PutOptions, RangeOptions, RawOptions, ScanOptions, WriteOptions } from './raw-options.ts';
 import type { CallOptions } from './router.ts';
-import type { RunOptions } from './txn/run-transaction.ts';
-import type { LockKeysOptions, LockOptions } from './txn/transaction.ts';
-import type { SnapshotOptions, TxnScanOptions } from './txn/txn-options.ts';
+import type { BeginOptions, LockKeysOptions, LockOptions, SnapshotOptions, TxnScanOptions } from './txn/txn-options.ts';
 import type { WatchOptions } from './watch/watch.ts';
 
 const CALL = { timeoutMs: true, signal: true } as const;
@@ -47,7 +45,7 @@ export const TXN_PUT_OPTIONS = new OptionCheck<LockOptions>(LOCK, {
   ...advise(CONDITION_NAMES, 'use insert, or read the key in the same transaction'),
 });
 export const SNAPSHOT_OPTIONS = new OptionCheck<SnapshotOptions & CallOptions>({ ...CALL, ...READ });
-export const BEGIN_OPTIONS = new OptionCheck<RunOptions & SnapshotOptions>({
+export const BEGIN_OPTIONS = new OptionCheck<BeginOptions & SnapshotOptions & { maxAttempts?: number }>({
   ...LOCK,
   ...READ,
   pessimistic: true,

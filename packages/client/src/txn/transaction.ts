@@ -33,6 +33,8 @@ import { TransactionEndedError } from './txn-errors.ts';
 import {
   type BeginOptions,
   extraOf,
+  type LockKeysOptions,
+  type LockOptions,
   type ReadOptions,
   rangeOf,
   readingOf,
@@ -45,21 +47,6 @@ const DEFAULT_MAX_BYTES = 100 * 1024 * 1024;
 
 /** `undetermined`: the commit was sent, its answer was lost, and the cluster could not be asked. */
 export type TransactionState = 'active' | 'committing' | 'committed' | 'rolled back' | 'undetermined';
-
-/** Of what may wait for locks. */
-export interface LockOptions extends CallOptions {
-  /** Instead of the transaction's. */
-  readonly lockWaitMs?: number;
-}
-
-/** Of {@link Transaction.lockKeys}. */
-export interface LockKeysOptions extends LockOptions {
-  /**
-   * Other transactions may lock these keys in share mode too, and nobody may write them, this transaction included. For pessimistic
-   * transactions that have written or locked another key before; optimistic ones take it for an ordinary lock. Default false.
-   */
-  readonly shared?: boolean;
-}
 
 /** A put, or a deletion if the value is undefined. */
 export interface PendingWrite {

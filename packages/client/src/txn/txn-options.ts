@@ -69,6 +69,21 @@ export interface BeginOptions extends Omit<SnapshotOptions, 'staleRead' | 'isola
   readonly maxTxnBytes?: number;
 }
 
+/** Options of calls that may wait for a lock. */
+export interface LockOptions extends CallOptions {
+  /** Overrides the transaction's `lockWaitMs` for this call. */
+  readonly lockWaitMs?: number;
+}
+
+/** Options of `Transaction.lockKeys`. */
+export interface LockKeysOptions extends LockOptions {
+  /**
+   * Other transactions may lock these keys in share mode too, and nobody may write them, this transaction included. For pessimistic
+   * transactions that have written or locked another key before; optimistic ones take it for an ordinary lock. Default false.
+   */
+  readonly shared?: boolean;
+}
+
 const PRIORITIES: Readonly<Record<Priority, kvrpcpb.CommandPri>> = {
   low: CommandPri.Low,
   normal: CommandPri.Normal,
