@@ -165,6 +165,8 @@ export function templates(uploads: Uploads): Record<string, Template> {
     'eraftpb.SnapshotMetadata': (g) => ({ index: g.raftLog.lastIndex + g.random.int(0, 5), term: g.raftLog.term }),
     // PD allocates the id of a new region, so a committed split never names one that exists.
     'raft_cmdpb.SplitRequest': (g) => ({ new_region_id: g.random.int(1_000_000, 2_000_000_000) }),
+    // An entry holds a command, which can hold entries. Empty ones end the recursion.
+    'raft_cmdpb.CommitMergeRequest': (g) => ({ entries: g.random.chance(0.5) ? [new Uint8Array(0)] : undefined }),
     'eraftpb.ConfState': (g) => only({ voters: regionOf(g)?.region?.peers.map(({ id }) => id) }),
     'metapb.RegionEpoch': (g) => {
       const { confVer = 0, version = 0 } = regionOf(g)?.region?.regionEpoch ?? {};

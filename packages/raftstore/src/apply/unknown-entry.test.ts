@@ -65,6 +65,23 @@ test('apply: a peer stops before an entry that it can not carry out, tells its i
   await stores.close();
 });
 
+test('apply: a malformed admin command halts its replica, not the store', async () => {
+  const commands = [
+    { cmdType: AdminCmdType.CompactLog },
+    { cmdType: AdminCmdType.BatchSplit },
+    { cmdType: AdminCmdType.PrepareMerge, prepareMerge: { minIndex: 0 } },
+    { cmdType: AdminCmdType.CommitMerge, commitMerge: { source: { id: 99 } } },
+  ];
+  for (const adminRequest of commands) {
+    const stores = await TestStores.open({ count: 1 });
+    const leader = must(stores.leader(1), 'a leader');
+    const index = await propose(stores, leader, { adminRequest });
+    assert.equal(leader.halted?.index, index);
+    assert.equal(stores.nodeOf(leader).store.stopped, false);
+    await stores.close();
+  }
+});
+
 test('apply: a peer that stopped takes the state of a leader that did not, and goes on', async () => {
   const stores = await TestStores.open({ count: 3 });
   const leader = must(stores.leader(1), 'a leader');
