@@ -247,6 +247,8 @@ class Episode {
     if (random.chance(0.95)) stream.halfClose();
     await this.#loop.until(() => outcome !== undefined, random.chance(0.05) ? 0 : CALL_MS);
     stream.cancel();
+    // A range deletion can outlive its call. It must finish before the probe writes a key in its range.
+    if (/DeleteRange|BatchCommands/.test(target.name)) await this.#loop.until(() => false, 1000);
     return outcome ?? [true, 'cancelled'];
   }
 

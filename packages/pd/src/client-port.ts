@@ -1,7 +1,8 @@
 /** The port of the clients: gRPC and the HTTP API side by side, with or without TLS. */
 import { must } from '@tessera/base';
 import type { Env, HttpResponse } from '@tessera/env';
-import { DEFAULT_LIMITS, GrpcServer, type MethodEntry } from '@tessera/grpc';
+import { DEFAULT_BUDGET, DEFAULT_LIMITS, GrpcServer, type MethodEntry } from '@tessera/grpc';
+import { PD } from '@tessera/proto/pdpb';
 import { checkUrl, splitUrls } from './config/config.ts';
 import type { PdConfig } from './config/items.ts';
 import type { UserRequest } from './http/router.ts';
@@ -13,6 +14,9 @@ import type { Users } from './users/users.ts';
  * loop with what nobody has asked for yet: timestamps wait for it.
  */
 const STREAM_WINDOW_BYTES = 256 * 1024;
+
+/** During unsafe recovery a store heartbeat reports every replica of the store, with about fifteen elements for each. */
+const STORE_REPORT_BUDGET = { ...DEFAULT_BUDGET, elements: 4 * DEFAULT_BUDGET.elements };
 
 export interface ClientPort {
   readonly server: GrpcServer;
@@ -51,6 +55,7 @@ export async function openClientPort({
       streamWindowBytes: Math.min(STREAM_WINDOW_BYTES, DEFAULT_LIMITS.streamWindowBytes),
     },
     authorize: ({ peerCommonName }) => refuseCommonName(config, peerCommonName),
+    budgetOf: (path) => (path === PD.StoreHeartbeat.path ? STORE_REPORT_BUDGET : undefined),
     admit: users?.grpc.admit,
     route,
   });
