@@ -38,7 +38,7 @@ test('observers: raw keys of API V1 in any column family disturb none of them, b
     await put(db, 'a');
     assert.deepEqual(await nextChanges(watch, 1), ['a=v']);
     const bytes = (): Uint8Array => random.fill(new Uint8Array(random.int(1, 30)));
-    for (const cf of ['default', 'write']) {
+    for (const cf of ['default', 'lock', 'write']) {
       const keys = [utf8('r'), utf8('row1'), ...Array.from({ length: 60 }, bytes)];
       await db.raw.batchPut(
         keys.map((key) => [key, bytes()] as const),

@@ -8,6 +8,7 @@ import { compareBytes, copyBytes, must } from '@tessera/base';
 import {
   decodeLock,
   decodeWriteRecord,
+  isTxnKey,
   isVisibleThroughFence,
   TIMESTAMP_BYTES,
   timestampOfKey,
@@ -18,7 +19,7 @@ import { CF, runRead } from '@tessera/engine';
 import { mvcc, type RegionSnapshot } from '@tessera/storage';
 import { ChangeRow, COMMITTED, DELETE, PREWRITE, PUT } from './change-row.ts';
 import { rawVersion } from './raw-changes.ts';
-import { isTxnKey, LockTable, lockedSince } from './txn-changes.ts';
+import { LockTable, lockedSince } from './txn-changes.ts';
 
 /** A page ends at this size or after this many versions, which takes about a millisecond. */
 const PAGE_BYTES = 128 * 1024;

@@ -14,6 +14,7 @@ import {
   CodecError,
   decodeLock,
   decodeWriteRecord,
+  isTxnKey,
   type LockRecord,
   TIMESTAMP_BYTES,
   timestampOfKey,
@@ -22,23 +23,6 @@ import {
 } from '@tessera/codec';
 import { BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor, CF } from '@tessera/engine';
 import { ChangeRow, COMMIT, COMMITTED, DELETE, PREWRITE, PUT, ROLLBACK } from './change-row.ts';
-
-/** A memcomparable key consists of groups of eight bytes, each followed by a marker that is 0xff except in the last. */
-const GROUP_BYTES = 9;
-
-/**
- * Whether `bytes[start, end)` has the layout of a transactional data key. In API V1, raw keys of any form can be stored
- * in every column family, and they are not changes of transactions.
- */
-export function isTxnKey(bytes: Uint8Array, start: number, end: number): boolean {
-  const length = end - start - 1;
-  if (length <= 0 || length % GROUP_BYTES !== 0) return false;
-  for (let at = start + GROUP_BYTES; at < end - 1; at += GROUP_BYTES) if (bytes[at] !== 0xff) return false;
-  const padding = 0xff - (bytes[end - 1] as number);
-  if (padding === 0 || padding >= GROUP_BYTES) return false;
-  for (let at = end - 1 - padding; at < end - 1; at++) if (bytes[at] !== 0) return false;
-  return true;
-}
 
 /** Returns the timestamp from which no other transaction can commit to the locked key. */
 export function lockedSince({ startTs, forUpdateTs }: LockRecord): bigint {

@@ -7,6 +7,7 @@
  */
 import {
   encodeWriteRecord,
+  isTxnKey,
   LogEvents,
   RAW_KEY_BYTE,
   SHORT_VALUE_BYTES_MAX,
@@ -20,7 +21,6 @@ import { BATCH_PUT, BatchCursor, CF } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import type { ChangeListener } from '@tessera/raftstore';
 import { type ChangeRow, COMMITTED, PUT } from '../feed/change-row.ts';
-import { isTxnKey } from '../feed/txn-changes.ts';
 
 /** The changes of one region since the last `take`. */
 export interface LoggedChanges {
