@@ -22,6 +22,8 @@ export interface StoreInfo {
   readonly lastHeartbeatMs: number;
   /** Monotonic time of the last heartbeat, or of PD's start: what ages are measured from. */
   readonly seenMs: number;
+  /** The free space in the most recent heartbeats, oldest first. */
+  readonly recentAvailableBytes: readonly number[];
   /** 0n until reported. */
   readonly minResolvedTs: bigint;
 }
@@ -40,6 +42,8 @@ const LABEL_VALUE = /^[-A-Za-z0-9_./]*$/;
 /** Sanity: PD holds all stores in memory and answers them in one message. */
 const MAX_LABELS = 64;
 const MAX_STORES = 10_000;
+/** Five minutes at the default heartbeat interval, which outlasts the temporary files of a compaction or a snapshot. */
+const AVAILABLE_SAMPLES = 30;
 
 export class Stores {
   readonly #storage: PdStorage;
@@ -67,6 +71,7 @@ export class Stores {
       lastHeartbeatMs: 0,
       seenMs: this.#clock.monotonicMs(),
       minResolvedTs: 0n,
+      recentAvailableBytes: [],
       ...known,
       meta,
     });
@@ -84,7 +89,7 @@ export class Stores {
   }
 
   view(store: StoreInfo): StoreView {
-    const { meta, stats } = store;
+    const { meta, stats, recentAvailableBytes: recent } = store;
     const weights = this.settings.weightsOf(meta.id);
     return {
       id: meta.id,
@@ -94,6 +99,7 @@ export class Stores {
       silentMs: this.#clock.monotonicMs() - store.seenMs,
       capacityBytes: stats?.capacity ?? 0,
       availableBytes: stats?.available ?? 0,
+      ...(recent.length > 0 && { availableRange: { minBytes: Math.min(...recent), maxBytes: Math.max(...recent) } }),
       usedBytes: stats?.usedSize ?? 0,
       sendingSnapshots: stats?.sendingSnapCount ?? 0,
       receivingSnapshots: (stats?.receivingSnapCount ?? 0) + (stats?.applyingSnapCount ?? 0),
@@ -215,6 +221,7 @@ export class Stores {
       ...store,
       meta: { ...store.meta, lastHeartbeat: BigInt(Math.floor(nowMs)) * 1_000_000n },
       stats,
+      recentAvailableBytes: [...store.recentAvailableBytes.slice(1 - AVAILABLE_SAMPLES), stats.available],
       lastHeartbeatMs: nowMs,
       seenMs: this.#clock.monotonicMs(),
     };

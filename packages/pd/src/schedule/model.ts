@@ -28,6 +28,8 @@ export interface StoreView {
   readonly silentMs: number;
   readonly capacityBytes: number;
   readonly availableBytes: number;
+  /** The least and the most free space of the last minutes. Absent if only the current value is known. */
+  readonly availableRange?: { readonly minBytes: number; readonly maxBytes: number };
   readonly usedBytes: number;
   readonly sendingSnapshots: number;
   /** With those being applied. */

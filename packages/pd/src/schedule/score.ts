@@ -4,6 +4,7 @@ import type { PdConfig } from '../config/items.ts';
 import type { StoreInfluence } from './influence.ts';
 import type { StoreView } from './model.ts';
 
+const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 /** A weight of zero means "as little as possible"; this keeps the score finite. */
 const MIN_WEIGHT = 1e-6;
@@ -30,6 +31,39 @@ export function regionScore({ store, load, influence }: Load, config: PdConfig, 
       ? scoreV1(sizeMib, capacityGib, availableGib, config)
       : scoreV2(sizeMib, capacityGib, availableGib, config['schedule.low-space-ratio']);
   return score / Math.max(store.regionWeight, MIN_WEIGHT);
+}
+
+/** Free space differs by about this share of the capacity between equally loaded stores, because of logs and caches. */
+const NOISE_RATIO = 0.01;
+const NOISE_BYTES_MAX = 512 * MIB;
+/** Moves for free space need a larger difference than moves for size may leave, so that neither undoes the other. */
+const HYSTERESIS = 3;
+
+/**
+ * Whether moving `deltaMib` from `source` to `target` leaves the target no more loaded than the source. When space is
+ * scarce, a few MiB of free space outweigh any region size in the score. So free space justifies a move only if the
+ * difference has lasted for minutes, exceeds the noise, and remains after this move and those in progress. Stores
+ * whose free space is about equal are compared by size.
+ */
+export function isWorthMoving(source: Load, target: Load, config: PdConfig, deltaMib: number): boolean {
+  const capacityBytes = Math.min(source.store.capacityBytes, target.store.capacityBytes);
+  const noiseBytes = Math.min(NOISE_RATIO * capacityBytes, NOISE_BYTES_MAX);
+  const freedBytes = (deltaMib - source.influence.regionSizeMib) * MIB;
+  const takenBytes = (deltaMib + target.influence.regionSizeMib) * MIB;
+  const isTargetLower = (sourceBytes: number, targetBytes: number): boolean =>
+    regionScore(withAvailable(target, targetBytes), config, deltaMib) <=
+    regionScore(withAvailable(source, sourceBytes), config, -deltaMib);
+  const sourceAtBest = (source.store.availableRange?.maxBytes ?? source.store.availableBytes) + freedBytes;
+  const targetAtWorst = (target.store.availableRange?.minBytes ?? target.store.availableBytes) - takenBytes;
+  if (isTargetLower(sourceAtBest, targetAtWorst - HYSTERESIS * noiseBytes)) return true;
+  const targetBytes = target.store.availableBytes - takenBytes;
+  const sourceBytes = source.store.availableBytes + freedBytes;
+  const commonBytes = Math.min(sourceBytes, targetBytes);
+  return targetBytes >= sourceBytes - noiseBytes && isTargetLower(commonBytes, commonBytes);
+}
+
+function withAvailable(load: Load, availableBytes: number): Load {
+  return { ...load, store: { ...load.store, availableBytes: Math.max(0, availableBytes) } };
 }
 
 /** Below this room, stores fill up faster than they can be drained, however large the disk. */

@@ -16,7 +16,7 @@ import type { Influence } from './influence.ts';
 import type { Affinity, RegionLabels, SchedulePorts, StoreView } from './model.ts';
 import { isReplicated, peerOn } from './model.ts';
 import type { OperatorKind } from './operator.ts';
-import { type Load, leaderScore, regionScore } from './score.ts';
+import { isWorthMoving, type Load, leaderScore, regionScore } from './score.ts';
 import type { SplitMarks } from './split-marks.ts';
 import { votersOf } from './steps.ts';
 import type { LimitClass, StoreLimits } from './store-limits.ts';
@@ -291,6 +291,11 @@ export class View {
 
   regionScore(store: StoreView, deltaMib = 0): number {
     return regionScore(this.#load(store), this.config, deltaMib);
+  }
+
+  /** Whether moving that many MiB of regions between the stores improves the balance. */
+  isWorthMoving(source: StoreView, target: StoreView, deltaMib: number): boolean {
+    return isWorthMoving(this.#load(source), this.#load(target), this.config, deltaMib);
   }
 
   leaderScore(store: StoreView, delta = 0): number {

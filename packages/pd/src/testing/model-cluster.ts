@@ -30,6 +30,10 @@ export interface ModelStore {
   offline: boolean;
   lastBeatMs: number;
   slowScore: number;
+  /** Default 1000 GiB. */
+  capacityBytes?: number;
+  /** Disk space that is used by something other than regions. */
+  overheadBytes?: number;
   isStopping?: boolean;
   slowTrend?: SlowTrend;
   /** A label says that it is to lead nothing. */
@@ -229,8 +233,8 @@ export class ModelCluster {
           slowScore: store.slowScore,
           isStopping: store.isStopping === true,
           slowTrend: store.slowTrend,
-          capacityBytes: 1000 * GIB,
-          availableBytes: 1000 * GIB - (used.get(store.id) ?? 0) * 2 ** 20,
+          capacityBytes: store.capacityBytes ?? 1000 * GIB,
+          availableBytes: (store.capacityBytes ?? 1000 * GIB) - (store.overheadBytes ?? 0) - (used.get(store.id) ?? 0) * 2 ** 20,
         }),
       );
   }

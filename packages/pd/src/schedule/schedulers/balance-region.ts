@@ -29,10 +29,10 @@ export class BalanceRegion implements Scheduler {
     const scores = new Map(stores.map((store) => [store.id, view.regionScore(store)]));
     const score = (store: StoreView): number => scores.get(store.id) ?? 0;
     const sources = [...stores].sort((a, b) => score(b) - score(a) || a.id - b.id);
-    const lowest = Math.min(...scores.values());
     let why: string | undefined;
     for (const source of sources) {
-      if (score(source) <= lowest) break;
+      const deltaMib = tolerance(view, source);
+      if (!stores.some((target) => target !== source && view.isWorthMoving(source, target, deltaMib))) continue;
       const refused = this.#moveFrom(run, source);
       if (refused === undefined) return '';
       why ??= refused;
@@ -81,14 +81,13 @@ function bestTarget(view: View, region: RegionInfo, source: StoreView): StoreVie
   const { others, place } = seat;
   const isolation = view.isolation(source, others, place);
   const deltaMib = Math.max(region.stats.approximateSizeMib, tolerance(view, source));
-  const sourceAfter = view.regionScore(source, -deltaMib);
   let best: StoreView | undefined;
   let bestScore = Number.POSITIVE_INFINITY;
   for (const store of view.stores) {
     if (view.refusesRegion(store, region, others, place) !== undefined) continue;
     if (view.isolation(store, others, place) < isolation) continue;
     const score = view.regionScore(store, deltaMib);
-    if (score > sourceAfter || score >= bestScore) continue;
+    if (score >= bestScore || !view.isWorthMoving(source, store, deltaMib)) continue;
     best = store;
     bestScore = score;
   }
