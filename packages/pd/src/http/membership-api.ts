@@ -8,7 +8,10 @@ export function registerMembershipApi(router: Router, pd: PdContext): void {
   const { group, membership } = pd;
   const byName = ({ params }: RouteRequest): bigint => {
     const name = params['name'] ?? '';
-    const member = group.members.find((one) => one.name === name);
+    const [member, ...namesakes] = group.members.filter((one) => one.name === name);
+    if (namesakes.length > 0) {
+      throw new HttpError(400, `several members are named ${name}: remove the duplicate by its id first`);
+    }
     if (member === undefined) throw new HttpError(404, `not found, pd: ${name}`);
     return member.memberId;
   };

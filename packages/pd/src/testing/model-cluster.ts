@@ -234,7 +234,8 @@ export class ModelCluster {
           isStopping: store.isStopping === true,
           slowTrend: store.slowTrend,
           capacityBytes: store.capacityBytes ?? 1000 * GIB,
-          availableBytes: (store.capacityBytes ?? 1000 * GIB) - (store.overheadBytes ?? 0) - (used.get(store.id) ?? 0) * 2 ** 20,
+          availableBytes:
+            (store.capacityBytes ?? 1000 * GIB) - (store.overheadBytes ?? 0) - (used.get(store.id) ?? 0) * 2 ** 20,
         }),
       );
   }

@@ -7,7 +7,14 @@ const MIB = 2 ** 20;
 
 function smallDisks(regionMib: number): ModelCluster {
   const stores = ['a', 'b', 'c', 'd'];
-  const cluster = new ModelCluster({ seed: 1, stores, regions: 24, initial: [1, 2, 3], sizeMib: () => regionMib, stepMs: 500 });
+  const cluster = new ModelCluster({
+    seed: 1,
+    stores,
+    regions: 24,
+    initial: [1, 2, 3],
+    sizeMib: () => regionMib,
+    stepMs: 500,
+  });
   for (const store of cluster.stores.values()) store.capacityBytes = 20 * 1024 * MIB;
   cluster.schedule('balance-region-scheduler');
   return cluster;
