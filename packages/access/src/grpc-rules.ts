@@ -25,18 +25,8 @@ import { type RawAtomicRequest, Tessera, UserList } from '@tessera/proto/tessera
 import { Tikv } from '@tessera/proto/tikvpb';
 import { TraceRecordPubSub } from '@tessera/proto/tracepb';
 import { covers, type KeyRange, type Need, type Role, type Rule } from './decision.ts';
-import {
-  between,
-  encodedBetween,
-  mutations,
-  ofParts,
-  one,
-  plans,
-  ranges,
-  rawWrite,
-  scanned,
-  several,
-} from './key-ranges.ts';
+import { between, encodedBetween, mutations, ofParts, one, ranges, rawWrite, scanned, several } from './key-ranges.ts';
+import { plans } from './plan-keys.ts';
 
 /** What a rule knows of requests that name keys. */
 export interface KeyedRequest<Q = object> {

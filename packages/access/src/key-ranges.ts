@@ -54,18 +54,6 @@ export const scanned = (request: Bounds & { readonly reverse: boolean }): KeyRan
 export const ranges = (request: { readonly ranges: readonly Bounds[]; readonly reverse?: boolean }): KeyRange[] =>
   request.ranges.flatMap((range) => scanned({ ...range, reverse: request.reverse === true }));
 
-interface PlanRanges {
-  readonly ranges: readonly { readonly start: Bytes; readonly end: Bytes }[];
-}
-
-const planned = ({ ranges: parts }: PlanRanges): KeyRange[] => parts.map(({ start, end }) => ({ start, end }));
-
-/** A plan, and those for other regions that come with it. */
-export const plans = (request: PlanRanges & { readonly tasks: readonly PlanRanges[] }): KeyRange[] => [
-  ...planned(request),
-  ...request.tasks.flatMap(planned),
-];
-
 /** Borders in the form of region borders; what is not of that form is all keys. */
 export const encodedBetween = ({ startKey, endKey }: Bounds): KeyRange[] => {
   try {
