@@ -87,10 +87,10 @@ export class TablePlan {
         return this.#test(term.column, term.operator, term.values);
       default: {
         const isAnd = term.kind === 'and';
-        const [first, ...rest] = term.terms.map((part) => this.#expression(part));
-        return rest.reduce(
-          (all, next) => call(isAnd ? 'LogicalAnd' : 'LogicalOr', [all, next]),
-          first ?? int(isAnd ? 1n : 0n),
+        if (term.terms.length === 0) return int(isAnd ? 1n : 0n);
+        return balanced(
+          isAnd ? 'LogicalAnd' : 'LogicalOr',
+          term.terms.map((part) => this.#expression(part)),
         );
       }
     }
@@ -114,6 +114,13 @@ export class TablePlan {
         return call(`${SIGNATURES[operator]}${name}`, args, type.collate);
     }
   }
+}
+
+/** Joins operands as a balanced tree. A chain of many operands would exceed the nesting limit of a plan. */
+function balanced(signature: string, operands: readonly tipb.ExprInit[]): tipb.ExprInit {
+  if (operands.length === 1) return operands[0] as tipb.ExprInit;
+  const half = Math.ceil(operands.length / 2);
+  return call(signature, [balanced(signature, operands.slice(0, half)), balanced(signature, operands.slice(half))]);
 }
 
 function call(signature: string, children: readonly tipb.ExprInit[], collate = 0): tipb.ExprInit {
