@@ -105,7 +105,7 @@ const EXACT_FIELDS: ReadonlySet<string> = new Set(['metapb.RegionEpoch.version']
 
 /** Ids that belong to TiDB and TiFlash, or that nothing in Tessera reads. */
 const UNUSED_IDS =
-  /^(mpp|disaggregated)\.|\.(stmt_id|shard_id|tablet_index|voter_replicated_index)$|^(kvrpcpb|coprocessor)\..*(table|index)_id$/;
+  /^(mpp|disaggregated|tipb)\.|\.(stmt_id|shard_id|tablet_index|voter_replicated_index)$|^(kvrpcpb|coprocessor)\..*(table|index)_id$/;
 
 /** `field` is the full protobuf name, such as `kvrpcpb.GetRequest.version`. */
 export function u64Policy(field: string): U64Policy {

@@ -1,7 +1,9 @@
 /** ADMIN CHECKSUM TABLE: of the keys and values as they are, or as they would be in the table that they were restored from. */
+
 import { concatBytes, startsWith } from '@tessera/base';
 import { Crc64Xor } from '@tessera/codec';
 import * as tipb from '@tessera/proto/tipb';
+import { type Budget, ITEM_UNITS, type Work } from './budget.ts';
 import { QueryError } from './eval-error.ts';
 import type { RowReader } from './executors/range-scanner.ts';
 import type { RowTask } from './row-task.ts';
@@ -10,8 +12,10 @@ export class Checksum implements RowTask {
   readonly #sum = new Crc64Xor();
   readonly #old: Uint8Array;
   readonly #new: Uint8Array;
+  readonly #budget: Budget;
 
-  constructor({ algorithm, rule }: tipb.ChecksumRequest) {
+  constructor({ algorithm, rule }: tipb.ChecksumRequest, budget: Budget) {
+    this.#budget = budget;
     if ((algorithm ?? 0) !== tipb.ChecksumAlgorithm.Crc64_Xor) {
       throw new QueryError(`unknown checksum algorithm ${algorithm}`);
     }
@@ -19,9 +23,11 @@ export class Checksum implements RowTask {
     this.#new = rule?.newPrefix ?? new Uint8Array(0);
   }
 
-  add({ key, value }: RowReader): void {
-    if (!startsWith(key, this.#new)) throw new QueryError(`Wrong prefix expect: [${this.#new.join(', ')}]`);
+  *add({ key, value }: RowReader): Work<void> {
+    if (!startsWith(key, this.#new))
+      throw new QueryError(`Wrong prefix expect: [${this.#new.subarray(0, 256).join(', ')}]`);
     this.#sum.add(concatBytes(this.#old, key.subarray(this.#new.length)), value);
+    if (this.#budget.spend(ITEM_UNITS + this.#old.length + key.length + value.length)) yield;
   }
 
   finish(): Uint8Array {

@@ -1,5 +1,7 @@
 /** What of a request decides how its expressions evaluate: flags, SQL mode, time zone; and the warnings so far. */
+
 import type * as tipb from '@tessera/proto/tipb';
+import { Budget, type Reserve } from './budget.ts';
 import { TimeZone } from './data/time-zone.ts';
 import { dataTruncated, divisionByZero, EvaluationError, type QueryError } from './eval-error.ts';
 
@@ -37,13 +39,22 @@ export interface EvalConfig {
   readonly nowMs: () => number;
   /** Uniform in [0, 2^32), for functions that want chance. */
   readonly randomU32: () => number;
+  /** The budget that all evaluation contexts of the request share. */
+  readonly budget: Budget;
 }
 
+/** The work of creating an error object, and the memory of one that is kept, including its stack trace. */
+const WARNING_UNITS = 1024;
+const WARNING_BYTES = 1024;
 const DEFAULT_WARNINGS_MAX = 64;
 const DEFAULT_DIV_PRECISION_INCREMENT = 4;
 
 /** Throws {@link EvaluationError} when the time zone is unknown. */
-export function configOf(request: tipb.DAGRequest, world: Pick<EvalConfig, 'nowMs' | 'randomU32'>): EvalConfig {
+export function configOf(
+  request: tipb.DAGRequest,
+  { nowMs, randomU32 }: Pick<EvalConfig, 'nowMs' | 'randomU32'>,
+  reserve?: Reserve,
+): EvalConfig {
   const { timeZoneName = '', timeZoneOffset } = request;
   let timeZone = TimeZone.utc;
   if (timeZoneName !== '') timeZone = TimeZone.named(timeZoneName);
@@ -54,18 +65,22 @@ export function configOf(request: tipb.DAGRequest, world: Pick<EvalConfig, 'nowM
     timeZone,
     warningsMax: request.maxWarningCount ?? DEFAULT_WARNINGS_MAX,
     divPrecisionIncrement: request.divPrecisionIncrement ?? DEFAULT_DIV_PRECISION_INCREMENT,
-    ...world,
+    nowMs,
+    randomU32,
+    budget: new Budget(reserve),
   };
 }
 
 export class EvalContext {
   readonly config: EvalConfig;
+  readonly budget: Budget;
   /** The first ones; {@link warningCount} has all. */
   readonly warnings: QueryError[] = [];
   warningCount = 0;
 
   constructor(config: EvalConfig) {
     this.config = config;
+    this.budget = config.budget;
   }
 
   has(flag: number): boolean {
@@ -86,7 +101,10 @@ export class EvalContext {
 
   warn(error: QueryError): void {
     this.warningCount++;
-    if (this.warnings.length < this.config.warningsMax) this.warnings.push(error);
+    this.budget.spend(WARNING_UNITS);
+    if (this.warnings.length >= this.config.warningsMax) return;
+    this.budget.hold(WARNING_BYTES + error.message.length);
+    this.warnings.push(error);
   }
 
   /** A value lost a part of itself. Throws, warns, or does nothing, as the statement wants it. */
@@ -127,8 +145,17 @@ export class EvalContext {
    */
   collect(step: EvalContext): void {
     this.warningCount += step.warningCount;
-    const room = this.config.warningsMax - this.warnings.length;
-    this.warnings.push(...step.warnings.slice(0, Math.max(0, room)));
-    step.warnings.length = 0;
+    for (const warning of step.takeWarnings()) {
+      if (this.warnings.length >= this.config.warningsMax) break;
+      this.budget.hold(WARNING_BYTES + warning.message.length);
+      this.warnings.push(warning);
+    }
+  }
+
+  /** Removes the stored warnings and returns them. The count is unchanged. */
+  takeWarnings(): QueryError[] {
+    const warnings = this.warnings.splice(0);
+    for (const { message } of warnings) this.budget.hold(-WARNING_BYTES - message.length);
+    return warnings;
   }
 }

@@ -1,5 +1,7 @@
 /** Runs a plan and answers in messages of some rows each, which the caller sends as they come: `CoprocessorStream`. */
+
 import * as tipb from '@tessera/proto/tipb';
+import { sliced, type Work } from './budget.ts';
 import { type DagOptions, openDag, shownWarnings } from './dag.ts';
 import { ByteSink } from './data/byte-sink.ts';
 import { EvaluationError, QueryError } from './eval-error.ts';
@@ -23,11 +25,13 @@ export interface StreamStep {
 export class DagStream {
   readonly #open: ReturnType<typeof openDag>;
   readonly #rowsData = new ByteSink();
+  readonly #slice: () => StreamStep | undefined;
   #rows = 0;
 
   /** Throws {@link QueryError} when the request is none that can run. */
   constructor(data: Uint8Array, options: DagOptions) {
     this.#open = openDag(data, options);
+    this.#slice = sliced(this.#open.context.budget, () => this.#batch());
     if (this.#open.plan.lookUps.size > 0) {
       throw new QueryError('Intermediate result is not supported in streaming request');
     }
@@ -36,7 +40,7 @@ export class DagStream {
   /** Runs a batch. A miss of the reader passes through, and the step is then repeated. */
   step(): StreamStep {
     try {
-      return this.#step();
+      return this.#slice() ?? { isLast: false };
     } catch (thrown) {
       if (!(thrown instanceof EvaluationError)) throw thrown;
       const error = { code: thrown.number, msg: thrown.reason };
@@ -44,10 +48,10 @@ export class DagStream {
     }
   }
 
-  #step(): StreamStep {
+  *#batch(): Work<StreamStep> {
     const { plan, request, encoding } = this.#open;
-    const batch = plan.root.nextBatch(MESSAGE_ROWS - this.#rows);
-    if (batch.rows.length > 0) batch.writeDatums(request.outputOffsets, encoding, this.#rowsData);
+    const batch = yield* plan.root.nextBatch(MESSAGE_ROWS - this.#rows);
+    if (batch.rows.length > 0) yield* batch.writeDatums(request.outputOffsets, encoding, this.#rowsData);
     this.#rows += batch.rows.length;
     const { isLast } = batch;
     if (!isLast && this.#rows < MESSAGE_ROWS) return { isLast };
@@ -62,8 +66,9 @@ export class DagStream {
       warnings: shownWarnings(context),
       warningCount: context.warningCount,
     };
-    context.warnings.length = 0;
+    context.takeWarnings();
     context.warningCount = 0;
+    context.budget.hold(-this.#rowsData.length);
     this.#rowsData.clear();
     this.#rows = 0;
     return { data: tipb.StreamResponse.encode(response), range: plan.scanner.takeRange() };

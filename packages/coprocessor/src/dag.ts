@@ -1,12 +1,18 @@
 /** Runs a plan to its end, or to the end of a page, and encodes what comes out. */
+
 import * as tipb from '@tessera/proto/tipb';
+import { type Reserve, sliced, type Work } from './budget.ts';
+import { checkPlan, decodeMessage } from './check-plan.ts';
 import { configOf, type EvalConfig, EvalContext } from './context.ts';
 import { ByteSink } from './data/byte-sink.ts';
 import { ErrorNumber, EvaluationError, QueryError } from './eval-error.ts';
 import { buildPlan, nameOf, type Plan } from './executors/plan.ts';
 import type { KeyRange, RowReader } from './executors/range-scanner.ts';
 import { type LeftEntries, leftEntries } from './left-entries.ts';
+import { LimitError } from './limits.ts';
 
+/** The memory of one expression node, both decoded and built. */
+const NODE_BYTES = 512;
 const FIRST_BATCH_ROWS = 32;
 const BATCH_ROWS_MAX = 1024;
 /** Of a batch that is read and encoded in parts: some hundred microseconds. */
@@ -28,6 +34,8 @@ export interface DagOptions {
   readonly pagingSize: number;
   /** Whether the reader has the row of a key outside of the ranges; absent: such rows are not looked up. */
   readonly holds?: ((key: Uint8Array) => boolean) | undefined;
+  /** Reserves the memory that the request uses. If it is absent, memory is unlimited. */
+  readonly reserve?: Reserve | undefined;
   readonly world: Pick<EvalConfig, 'nowMs' | 'randomU32'> & { readonly monotonicMs: () => number } & {
     /** Hears of each step of a plan that is run. */
     readonly runs?: ((step: string) => void) | undefined;
@@ -49,12 +57,21 @@ interface OpenDag {
 }
 
 /** Throws {@link QueryError} when the request is none that can run. */
-export function openDag(data: Uint8Array, { ranges, reader, world, pagingSize, holds }: DagOptions): OpenDag {
-  const request = tipb.DAGRequest.decode(data);
-  const config = configOf(request, world);
+export function openDag(data: Uint8Array, { ranges, reader, world, pagingSize, holds, reserve }: DagOptions): OpenDag {
+  const request = decodeMessage(tipb.DAGRequest, data);
+  const nodes = checkPlan(request);
+  const config = configOf(request, world, reserve);
+  // A plan is built in a single slice. Optional work, such as compiling patterns, is deferred once that is used up.
+  config.budget.beginSlice();
+  config.budget.hold(nodes * NODE_BYTES);
   const context = new EvalContext(config);
   const plan = buildPlan(request.executors, {
-    ...{ ranges, reader, context, nowMs: world.monotonicMs, pagingSize, holds },
+    ranges,
+    reader,
+    context,
+    nowMs: world.monotonicMs,
+    pagingSize,
+    holds,
     outputOffsets: request.outputOffsets,
   });
   if (world.runs !== undefined) for (const executor of request.executors) world.runs(nameOf(executor));
@@ -89,8 +106,7 @@ export class DagRun {
   #asked = 0;
   #sink = new ByteSink();
   #rows = 0;
-  /** Of all chunks. */
-  answerBytes = 0;
+  readonly #slice: () => DagAnswer | undefined;
 
   /** Throws {@link QueryError} when the request is none that can run. */
   constructor(data: Uint8Array, options: DagOptions) {
@@ -100,6 +116,7 @@ export class DagRun {
     this.#plan = plan;
     this.#context = context;
     this.#encoding = encoding;
+    this.#slice = sliced(context.budget, () => this.#batch());
     const { schema } = plan.root;
     this.#left = leftEntries(this.#request, this.#plan);
     const isEncodable = request.outputOffsets.every((offset) => schema[offset]?.evalTypeOrNone !== undefined);
@@ -116,27 +133,26 @@ export class DagRun {
   /** Runs one batch; undefined: there is more to do. A miss of the reader passes through, and the step is then repeated. */
   step(): DagAnswer | undefined {
     try {
-      return this.#step();
+      return this.#slice();
     } catch (error) {
-      if (!(error instanceof QueryError)) throw error;
+      if (!(error instanceof QueryError) || error instanceof LimitError) throw error;
       return { response: errorResponse(error), range: undefined };
     }
   }
 
-  #step(): DagAnswer | undefined {
+  *#batch(): Work<DagAnswer | undefined> {
     const rows = this.#inParts ? Math.min(PART_ROWS, this.#batchRows - this.#asked) : this.#batchRows;
-    const batch = this.#plan.root.nextBatch(rows);
+    const batch = yield* this.#plan.root.nextBatch(rows);
     this.#asked += rows;
-    for (const left of this.#left) this.#rows += left.encode(this.#encoding);
+    for (const left of this.#left) this.#rows += yield* left.encode(this.#encoding);
     if (batch.rows.length > 0) {
-      if (this.#inChunks) batch.writeChunk(this.#request.outputOffsets, this.#encoding, this.#sink);
-      else batch.writeDatums(this.#request.outputOffsets, this.#encoding, this.#sink);
+      if (this.#inChunks) yield* batch.writeChunk(this.#request.outputOffsets, this.#encoding, this.#sink);
+      else yield* batch.writeDatums(this.#request.outputOffsets, this.#encoding, this.#sink);
       this.#rows += batch.rows.length;
     }
     if (this.#asked < this.#batchRows && !batch.isLast) return undefined;
     this.#asked = 0;
     if (this.#sink.length > 0) {
-      this.answerBytes += this.#sink.length;
       this.#chunks.push({ rowsData: this.#sink.take() });
       this.#sink = new ByteSink();
     }

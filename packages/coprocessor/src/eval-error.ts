@@ -4,11 +4,19 @@
  */
 import { TesseraError } from '@tessera/base';
 
+/** Messages quote the offending value, which may be megabytes long. */
+const MESSAGE_LENGTH_MAX = 2048;
+
+/** The result is a copy, because a substring would keep the whole original string alive. */
+function shortened(message: string): string {
+  return message.length <= MESSAGE_LENGTH_MAX ? message : `${Buffer.from(message.slice(0, MESSAGE_LENGTH_MAX))}...`;
+}
+
 export class QueryError extends TesseraError {
   override name = 'QueryError';
 
   constructor(message: string, code = 'KV:Coprocessor:Request') {
-    super(code, message);
+    super(code, shortened(message));
   }
 }
 
@@ -39,7 +47,7 @@ export class EvaluationError extends QueryError {
   constructor(number: number, reason: string) {
     super(`evaluation failed: ${reason}`, 'KV:Coprocessor:Eval');
     this.number = number;
-    this.reason = reason;
+    this.reason = shortened(reason);
   }
 
   get isOverflow(): boolean {

@@ -2,13 +2,18 @@
  * How tables are stored and how plans and answers spell values, for programs that write tables and ask for them. Timestamps are in
  * UTC.
  */
+
+import { fromUtf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
+import { Budget, complete } from './budget.ts';
 import { EvalContext } from './context.ts';
 import type { ByteSink } from './data/byte-sink.ts';
 import { ByteSink as Sink } from './data/byte-sink.ts';
 import { collationOf } from './data/collation.ts';
 import { DatumFlag, datumEnd, decodeDatum, encodeDatum } from './data/datum.ts';
 import type { Decimal } from './data/decimal.ts';
+import type { Json } from './data/json.ts';
+import { jsonToText, parseJsonText } from './data/json-text.ts';
 import { RowV2 } from './data/row-v2.ts';
 import { type RowColumn, writeRowV2 } from './data/row-v2-writer.ts';
 import { TimeZone } from './data/time-zone.ts';
@@ -21,15 +26,21 @@ export { Decimal } from './data/decimal.ts';
 export { parseDecimal, shownText } from './data/decimal-conversion.ts';
 export { Duration } from './data/duration.ts';
 export type { Json } from './data/json.ts';
-export { parseJson, textOfJson } from './data/json-text.ts';
+
 export { orderOf } from './data/order.ts';
 export { Time } from './data/time.ts';
 export { ColumnType, FieldType, TypeFlag } from './field-type.ts';
 export type { Value } from './value.ts';
 
 const CONTEXT = new EvalContext({
-  ...{ flags: 0, sqlMode: 0, timeZone: TimeZone.utc, warningsMax: 0, divPrecisionIncrement: 4 },
-  ...{ nowMs: () => 0, randomU32: () => 0 },
+  flags: 0,
+  sqlMode: 0,
+  timeZone: TimeZone.utc,
+  warningsMax: 0,
+  divPrecisionIncrement: 4,
+  nowMs: () => 0,
+  randomU32: () => 0,
+  budget: new Budget(),
 });
 
 /** A row of format 2. */
@@ -85,4 +96,14 @@ export function* readRows(data: Uint8Array, types: readonly FieldType[]): Genera
       return decodeDatum(data, start, at, type, type.evalType, CONTEXT);
     });
   }
+}
+
+/** Parses JSON text into the binary form. Throws {@link QueryError} if the text is invalid. */
+export function parseJson(text: string): Json {
+  return complete(parseJsonText(text, new Budget()));
+}
+
+/** Formats a JSON value as MySQL does. */
+export function textOfJson(json: Json): string {
+  return fromUtf8(complete(jsonToText(json, new Budget())));
 }

@@ -2,7 +2,8 @@
  * Tables in a keyspace of API V2: an `x` and the number of the keyspace stand before their keys, which are then as everywhere. Plans see
  * them without.
  */
-import { concatBytes } from '@tessera/base';
+import { concatBytes, startsWith, toHex } from '@tessera/base';
+import { QueryError } from './eval-error.ts';
 import type { KeyRange, RowBlock, RowReader } from './executors/range-scanner.ts';
 
 const KEYSPACE = 0x78;
@@ -13,7 +14,16 @@ export function keyspaceOf(key: Uint8Array | undefined): Uint8Array | undefined 
   return key?.[0] === KEYSPACE && key.length >= PREFIX_BYTES ? key.subarray(0, PREFIX_BYTES) : undefined;
 }
 
-export function withoutKeyspace({ start, end }: KeyRange): KeyRange {
+/**
+ * Throws {@link QueryError} if the range is in another keyspace. The reader prepends one prefix to every range, so it
+ * would otherwise read keys that the request does not name and that no permission check has seen.
+ */
+export function withoutKeyspace(prefix: Uint8Array, { start, end }: KeyRange): KeyRange {
+  if (!startsWith(start, prefix) || !startsWith(end, prefix)) {
+    throw new QueryError(
+      `the range [${toHex(start)}, ${toHex(end)}) is outside keyspace ${toHex(prefix)} of the first range; send one request for each keyspace`,
+    );
+  }
   return { start: start.subarray(PREFIX_BYTES), end: end.subarray(PREFIX_BYTES) };
 }
 

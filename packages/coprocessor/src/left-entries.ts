@@ -1,5 +1,7 @@
 /** Entries of indexes whose rows are not in the store, as the request wants them: one output for each look-up. */
+
 import * as tipb from '@tessera/proto/tipb';
+import type { Work } from './budget.ts';
 import type { EvalContext } from './context.ts';
 import { ByteSink } from './data/byte-sink.ts';
 import { QueryError } from './eval-error.ts';
@@ -25,12 +27,12 @@ export class LeftEntries {
   }
 
   /** Takes over what was left since the last call; returns how many entries that were. */
-  encode(context: EvalContext): number {
+  *encode(context: EvalContext): Work<number> {
     let count = 0;
     for (const batch of this.#lookUp.takeLeft()) {
       const sink = new ByteSink();
-      if (this.encodeType === tipb.EncodeType.TypeChunk) batch.writeChunk(this.#offsets, context, sink);
-      else batch.writeDatums(this.#offsets, context, sink);
+      if (this.encodeType === tipb.EncodeType.TypeChunk) yield* batch.writeChunk(this.#offsets, context, sink);
+      else yield* batch.writeDatums(this.#offsets, context, sink);
       this.chunks.push({ rowsData: sink.take() });
       count += batch.rows.length;
     }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tipb from '@tessera/proto/tipb';
 import fc from 'fast-check';
+import { complete } from './budget.ts';
 import { configOf, EvalContext } from './context.ts';
 import { ByteSink } from './data/byte-sink.ts';
 import type { Decimal } from './data/decimal.ts';
@@ -67,7 +68,9 @@ function planOf({
       ...steps.map(({ executor }) => executor),
     ],
     outputOffsets: [...kindsOf(steps).keys()],
-    ...{ encodeType, collectExecutionSummaries: true, collectRangeCounts: true },
+    encodeType,
+    collectExecutionSummaries: true,
+    collectRangeCounts: true,
   });
 }
 
@@ -162,8 +165,8 @@ test('plans: it does not matter how many rows a batch has', () => {
       const { root } = buildPlan(request.executors, { ...asked, context, nowMs: () => 0, pagingSize: 0 });
       const sink = new ByteSink();
       for (let isLast = false; !isLast; ) {
-        const batch = root.nextBatch(sizes.next().value);
-        batch.writeDatums(request.outputOffsets, context, sink);
+        const batch = complete(root.nextBatch(sizes.next().value));
+        complete(batch.writeDatums(request.outputOffsets, context, sink));
         isLast = batch.isLast;
       }
       assert.deepEqual(rowsOf([{ rowsData: sink.take() }], steps), expected(table.rows, steps));

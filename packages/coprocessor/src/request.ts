@@ -1,7 +1,10 @@
 /** A request to the coprocessor: a plan, statistics or a checksum. */
+
 import { concatBytes } from '@tessera/base';
 import * as tipb from '@tessera/proto/tipb';
 import { analyze, type Step } from './analyze/index.ts';
+import { Budget, sliced } from './budget.ts';
+import { decodeMessage } from './check-plan.ts';
 import { Checksum } from './checksum.ts';
 import { EvalContext } from './context.ts';
 import { type DagOptions, DagRun } from './dag.ts';
@@ -22,8 +25,6 @@ export interface CoprocessorAnswer {
 }
 
 export interface CoprocessorRun {
-  /** What the answer has come to so far. */
-  readonly answerBytes: number;
   /** What it may read beside its ranges: rows of tables whose index it reads. */
   readonly alsoReads: readonly KeyRange[];
   /**
@@ -35,7 +36,7 @@ export interface CoprocessorRun {
 
 function stepped(step: Step): CoprocessorRun {
   return {
-    ...{ answerBytes: 0, alsoReads: [] },
+    alsoReads: [],
     step: () => {
       const data = step();
       return data && { data };
@@ -52,9 +53,7 @@ export function openRequest(type: number, data: Uint8Array, options: DagOptions)
   const run = open(type, data, insideOf(keyspace, options));
   return {
     alsoReads: run.alsoReads.map((range) => withKeyspace(keyspace, range)),
-    get answerBytes() {
-      return run.answerBytes;
-    },
+
     step: () => {
       const answer = run.step();
       return answer?.range === undefined ? answer : { ...answer, range: withKeyspace(keyspace, answer.range) };
@@ -66,7 +65,7 @@ function insideOf(keyspace: Uint8Array, options: DagOptions): DagOptions {
   const { ranges, reader, holds } = options;
   return {
     ...options,
-    ranges: ranges.map(withoutKeyspace),
+    ranges: ranges.map((range) => withoutKeyspace(keyspace, range)),
     reader: new KeyspaceRows(keyspace, reader),
     holds: holds && ((key) => holds(concatBytes(keyspace, key))),
   };
@@ -88,14 +87,11 @@ export function openStream(type: number, data: Uint8Array, options: DagOptions):
 }
 
 function open(type: number, data: Uint8Array, options: DagOptions): CoprocessorRun {
-  const { ranges, reader, world } = options;
+  const { ranges, reader, world, reserve } = options;
   switch (type) {
     case RequestType.dag: {
       const run = new DagRun(data, options);
       return {
-        get answerBytes() {
-          return run.answerBytes;
-        },
         alsoReads: run.alsoReads,
         step: () => {
           const answer = run.step();
@@ -105,12 +101,15 @@ function open(type: number, data: Uint8Array, options: DagOptions): CoprocessorR
     }
     case RequestType.analyze: {
       const config = { flags: 0, sqlMode: 0, timeZone: TimeZone.utc, warningsMax: 0, divPrecisionIncrement: 4 };
-      return stepped(analyze(data, ranges, reader, new EvalContext({ ...config, ...world })));
+      return stepped(
+        analyze(data, ranges, reader, new EvalContext({ ...config, ...world, budget: new Budget(reserve) })),
+      );
     }
     case RequestType.checksum: {
-      const task = new Checksum(tipb.ChecksumRequest.decode(data));
-      const scanner = new RangeScanner(reader, ranges, false, false);
-      return stepped(() => stepRows(task, scanner, reader));
+      const budget = new Budget(reserve);
+      const task = new Checksum(decodeMessage(tipb.ChecksumRequest, data), budget);
+      const scanner = new RangeScanner(reader, ranges, false, false, budget);
+      return stepped(sliced(budget, () => stepRows(task, scanner, reader)));
     }
     default:
       throw new QueryError(`unsupported tp ${type}`);

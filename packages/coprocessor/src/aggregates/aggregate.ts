@@ -6,6 +6,8 @@ import type { FieldType } from '../field-type.ts';
 import type { Value } from '../value.ts';
 
 export interface AggregateState {
+  /** The memory that the state holds in the budget for an input value that it keeps. */
+  readonly heldBytes?: number;
   add(value: Value | null, context: EvalContext): void;
   /** The first `count` values at once, where that is quicker. */
   addMany?(values: Vector, count: number, context: EvalContext): void;

@@ -1,5 +1,7 @@
 /** The aggregate functions of a plan. */
+
 import * as tipb from '@tessera/proto/tipb';
+import type { Budget } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import type { EnumValue } from '../data/enum.ts';
 import { type Order, orderOf } from '../data/order.ts';
@@ -33,18 +35,22 @@ interface Built {
   readonly begin: () => AggregateState;
 }
 
-type Build = (returns: FieldType, argument: Expression) => Built;
+type Build = (returns: FieldType, argument: Expression, budget: Budget) => Built;
 
 function unexpected(returns: FieldType): QueryError {
   return new QueryError(`Unexpected return field type ${returns.typeName}`);
 }
 
 /** Integers are added as decimals, all that is no number as doubles. */
-function summed(returns: FieldType, argument: Expression): { argument: Expression; arithmetic: Arithmetic<never> } {
+function summed(
+  returns: FieldType,
+  argument: Expression,
+  budget: Budget,
+): { argument: Expression; arithmetic: Arithmetic<never> } {
   const { evalType, type } = argument.type;
   let cast = argument;
-  if (evalType === 'Int') cast = castTo(argument, type === ColumnType.Bit ? REAL : DECIMAL);
-  else if (evalType !== 'Decimal' && evalType !== 'Real') cast = castTo(argument, REAL);
+  if (evalType === 'Int') cast = castTo(argument, type === ColumnType.Bit ? REAL : DECIMAL, budget);
+  else if (evalType !== 'Decimal' && evalType !== 'Real') cast = castTo(argument, REAL, budget);
   if (cast.type.evalType !== returns.evalType) throw unexpected(returns);
   const arithmetic = (returns.evalType === 'Decimal' ? DECIMALS : REALS) as unknown as Arithmetic<never>;
   return { argument: cast, arithmetic };
@@ -52,8 +58,8 @@ function summed(returns: FieldType, argument: Expression): { argument: Expressio
 
 const sum =
   (withCount: boolean): Build =>
-  (returns, given) => {
-    const { argument, arithmetic } = summed(returns, given);
+  (returns, given, budget) => {
+    const { argument, arithmetic } = summed(returns, given, budget);
     const { evalType, type, isUnsigned } = given.type;
     if (evalType === 'Int' && type !== ColumnType.Bit) {
       const columns = withCount ? [COUNT, returns] : [returns];
@@ -64,15 +70,15 @@ const sum =
 
 const variance =
   (isSample: boolean): Build =>
-  (returns, given) => {
-    const { argument, arithmetic } = summed(returns, given);
+  (returns, given, budget) => {
+    const { argument, arithmetic } = summed(returns, given, budget);
     return { columns: [COUNT, returns, returns], argument, begin: () => new Variance(arithmetic, isSample) };
   };
 
 const bits =
   (first: bigint, fold: (a: bigint, b: bigint) => bigint): Build =>
-  (returns, given) => {
-    const argument = given.type.evalType === 'Int' ? given : castTo(given, INTEGER);
+  (returns, given, budget) => {
+    const argument = given.type.evalType === 'Int' ? given : castTo(given, INTEGER, budget);
     return { columns: [returns], argument, begin: () => new BitFold(first, fold) };
   };
 
@@ -127,5 +133,5 @@ export function buildAggregate(node: tipb.Expr, schema: readonly FieldType[], co
     const flaw = `Expect 1 parameter, but got ${node.children.length}`;
     throw new QueryError(`Aggregation function meet blacklist expr type ${name}: ${flaw}`);
   }
-  return build(FieldType.of(node.fieldType), buildExpression(child, schema, context));
+  return build(FieldType.of(node.fieldType), buildExpression(child, schema, context), context.budget);
 }

@@ -1,6 +1,8 @@
 /** States of the aggregate functions. */
+import type { EvalContext } from '../context.ts';
 import { IntColumn } from '../data/column.ts';
 import type { Order } from '../data/order.ts';
+import { memoryBytes } from '../data/value-size.ts';
 import { overflow } from '../eval-error.ts';
 import { ChosenRows, ConstantVector, type Vector } from '../expression/vector.ts';
 import type { Value } from '../value.ts';
@@ -30,8 +32,13 @@ export class Count implements AggregateState {
 export class First implements AggregateState {
   #first: Value | null | undefined;
 
-  add(value: Value | null): void {
-    if (this.#first === undefined) this.#first = value;
+  heldBytes = 0;
+
+  add(value: Value | null, { budget }: EvalContext): void {
+    if (this.#first !== undefined) return;
+    this.#first = value;
+    this.heldBytes = memoryBytes(value);
+    budget.hold(this.heldBytes);
   }
 
   result(): (Value | null)[] {
@@ -44,15 +51,21 @@ export class Extremum implements AggregateState {
   readonly #order: Order;
   readonly #sign: number;
   #found: Value | null = null;
+  heldBytes = 0;
 
   constructor(order: Order, sign: number) {
     this.#order = order;
     this.#sign = sign;
   }
 
-  add(value: Value | null): void {
+  add(value: Value | null, { budget }: EvalContext): void {
     if (value === null) return;
-    if (this.#found === null || this.#order(value, this.#found) * this.#sign > 0) this.#found = value;
+    budget.spend(this.heldBytes);
+    if (this.#found !== null && this.#order(value, this.#found) * this.#sign <= 0) return;
+    this.#found = value;
+    const bytes = memoryBytes(value);
+    budget.hold(bytes - this.heldBytes);
+    this.heldBytes = bytes;
   }
 
   result(): (Value | null)[] {

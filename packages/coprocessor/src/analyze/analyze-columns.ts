@@ -1,12 +1,15 @@
 /** ANALYZE of columns: a sample of each column's values and sketches of all. */
+
 import { must } from '@tessera/base';
 import * as tipb from '@tessera/proto/tipb';
+import { type Budget, OBJECT_BYTES, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import type { Executor } from '../executors/executor.ts';
 import type { FieldType } from '../field-type.ts';
 import { HandleStatistics } from './analyze-index.ts';
 import { datumsOf, isNull, sketchedDatum } from './datums.ts';
 import { Histogram } from './histogram.ts';
+import { murmur3 } from './murmur3.ts';
 import { CmSketch, FmSketch } from './sketches.ts';
 
 const STEP_ROWS = 1024;
@@ -25,32 +28,41 @@ class ColumnSample {
   #count = 0;
   #bytes = 0;
 
-  constructor({ sampleSize = 0, sketchSize = 0, cmsketchDepth, cmsketchWidth }: tipb.AnalyzeColumnsReq) {
-    this.#sizeMax = sampleSize;
-    this.#distinct = new FmSketch(sketchSize);
-    this.#counts = CmSketch.of(cmsketchDepth, cmsketchWidth);
+  constructor(request: tipb.AnalyzeColumnsReq, budget: Budget) {
+    this.#sizeMax = request.sampleSize ?? 0;
+    this.#distinct = new FmSketch(request.sketchSize ?? 0, budget);
+    this.#counts = CmSketch.of(request, budget);
   }
 
-  add(datum: Uint8Array, context: EvalContext): void {
+  *add(datum: Uint8Array, context: EvalContext): Work<void> {
+    const { budget } = context;
     if (isNull(datum)) {
       this.#nulls++;
       return;
     }
     this.#count++;
-    this.#distinct.insert(datum);
-    this.#counts?.insert(datum);
+    const hash = yield* murmur3(datum, budget);
+    this.#distinct.insert(hash);
+    this.#counts?.insert(hash);
     this.#bytes += datum.length - 1;
-    if (this.#samples.length < this.#sizeMax) this.#samples.push(datum);
-    else if (below(this.#count, context) < this.#sizeMax) {
-      this.#samples.splice(below(this.#sizeMax, context), 1);
+    if (this.#samples.length < this.#sizeMax) {
+      budget.hold(OBJECT_BYTES + datum.length);
       this.#samples.push(datum);
+    } else if (below(this.#count, context) < this.#sizeMax) {
+      const replaced = below(this.#sizeMax, context);
+      budget.hold(datum.length - (this.#samples[replaced] as Uint8Array).length);
+      this.#samples[replaced] = datum;
     }
   }
 
   toMessage(): tipb.SampleCollectorInit {
     return {
-      ...{ nullCount: this.#nulls, count: this.#count, totalSize: this.#bytes },
-      ...{ samples: this.#samples, fmSketch: this.#distinct.toMessage(), cmSketch: this.#counts?.toMessage() },
+      nullCount: this.#nulls,
+      count: this.#count,
+      totalSize: this.#bytes,
+      samples: this.#samples,
+      fmSketch: this.#distinct.toMessage(),
+      cmSketch: this.#counts?.toMessage(),
     };
   }
 }
@@ -70,30 +82,36 @@ export class AnalyzeColumns {
     this.#context = context;
     this.#hasIntHandle = must(request.columnsInfo[0], 'a scan has columns').pkHandle === true;
     const columns = request.columnsInfo.slice(this.#hasIntHandle ? 1 : 0);
-    this.#columns = columns.map(() => new ColumnSample(request));
-    this.#handle = new Histogram(request.bucketSize ?? 0);
+    this.#columns = columns.map(() => new ColumnSample(request, context.budget));
+    this.#handle = new Histogram(request.bucketSize ?? 0, context.budget);
     this.#primaryColumns = request.primaryColumnIds.length;
-    this.#primary = isMixed ? new HandleStatistics(request) : undefined;
+    this.#primary = isMixed ? new HandleStatistics(request, context) : undefined;
   }
 
   /** The answer, encoded; undefined: there is more to do. */
-  step(): Uint8Array | undefined {
-    const batch = this.#source.nextBatch(STEP_ROWS);
+  *step(): Work<Uint8Array | undefined> {
+    const batch = yield* this.#source.nextBatch(STEP_ROWS);
     const types = batch.schema.slice(this.#hasIntHandle ? 1 : 0);
     for (const row of batch.rows) {
-      const datums = datumsOf(batch, row, this.#context);
+      this.#context.budget.scratchBytes = 0;
+      const datums = yield* datumsOf(batch, row, this.#context);
       if (this.#hasIntHandle) this.#handle.append(must(datums.shift(), 'the handle'));
-      this.#primary?.add(datums.slice(0, this.#primaryColumns));
+      if (this.#primary !== undefined) yield* this.#primary.add(datums.slice(0, this.#primaryColumns));
       for (const [i, column] of this.#columns.entries()) {
         const datum = sketchedDatum(datums[i] as Uint8Array, types[i] as FieldType, this.#context);
-        column.add(datum, this.#context);
+        yield* column.add(datum, this.#context);
       }
     }
-    return batch.isLast ? this.#finish() : undefined;
+    return batch.isLast ? yield* this.#finish() : undefined;
   }
 
-  #finish(): Uint8Array {
-    const columnsResp = { collectors: this.#columns.map((one) => one.toMessage()), pkHist: this.#handle.toMessage() };
+  *#finish(): Work<Uint8Array> {
+    const collectors: tipb.SampleCollectorInit[] = [];
+    for (const column of this.#columns) {
+      collectors.push(column.toMessage());
+      if (this.#context.budget.spend(0)) yield;
+    }
+    const columnsResp = { collectors, pkHist: this.#handle.toMessage() };
     if (this.#primary === undefined) return tipb.AnalyzeColumnsResp.encode(columnsResp);
     return tipb.AnalyzeMixedResp.encode({ columnsResp, indexResp: this.#primary.result() });
   }

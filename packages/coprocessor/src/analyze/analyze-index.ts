@@ -1,16 +1,23 @@
 /** ANALYZE of an index, or of the clustered primary key: it reads the keys in order. */
-import { concatBytes, copyBytes, equalBytes } from '@tessera/base';
+
+import { copyBytes, equalBytes, Heap } from '@tessera/base';
 import * as tipb from '@tessera/proto/tipb';
+import { type Budget, OBJECT_BYTES, type Work } from '../budget.ts';
+
+import type { EvalContext } from '../context.ts';
 import { datumEnd } from '../data/datum.ts';
+import { joinBytes } from '../data/value-writer.ts';
 import { QueryError } from '../eval-error.ts';
 import type { RowReader } from '../executors/range-scanner.ts';
 import { handleStart, indexColumnsStart } from '../executors/table-keys.ts';
 import type { RowTask } from '../row-task.ts';
 import { Histogram } from './histogram.ts';
+import { type Hash128, murmur3 } from './murmur3.ts';
 import { CmSketch, FmSketch } from './sketches.ts';
 
 interface Frequent {
   readonly data: Uint8Array;
+  readonly hash: Hash128;
   count: number;
 }
 
@@ -22,43 +29,48 @@ export class AnalyzeIndex implements RowTask {
   readonly #counts: CmSketch | undefined;
   readonly #distinct: FmSketch;
   #current: Frequent | undefined;
-  #frequent: Frequent[] = [];
+  /** The top of the heap is the least frequent value. */
+  readonly #frequent = new Heap<Frequent>((a, b) => (a.count - b.count || Buffer.compare(a.data, b.data)) < 0);
+  readonly #budget: Budget;
 
-  constructor(request: tipb.AnalyzeIndexReq, isHandle: boolean) {
-    const { version = 1, bucketSize = 0, cmsketchDepth, cmsketchWidth, sketchSize = 0 } = request;
+  constructor(request: tipb.AnalyzeIndexReq, isHandle: boolean, budget: Budget) {
+    const { version = 1, bucketSize = 0, sketchSize = 0 } = request;
+    this.#budget = budget;
     if (version !== 1 && version !== 2) throw new QueryError(`Unknown analyze version: ${version}`);
     this.#request = request;
     this.#isHandle = isHandle;
     this.#hasTopN = version === 2;
-    this.#histogram = new Histogram(bucketSize, version === 2);
-    this.#counts = CmSketch.of(cmsketchDepth, cmsketchWidth);
-    this.#distinct = new FmSketch(sketchSize);
+    this.#histogram = new Histogram(bucketSize, budget, version === 2);
+    this.#counts = CmSketch.of(request, budget);
+    this.#distinct = new FmSketch(sketchSize, budget);
   }
 
-  add({ key }: RowReader): void {
+  *add({ key }: RowReader): Work<void> {
+    const budget = this.#budget;
     const start = this.#isHandle ? handleStart(key) : indexColumnsStart(key);
     let end = start;
     for (let i = 0; i < (this.#request.numColumns ?? 0); i++) {
       if (end === key.length) throw new QueryError(`${i}th column is missing in datum buffer`);
       end = datumEnd(key, end);
-      this.#counts?.insert(key.subarray(start, end));
+      this.#counts?.insert(yield* murmur3(key.subarray(start, end), budget));
     }
     const data = copyBytes(key.subarray(start, end));
-    this.#distinct.insert(data);
+    const hash = yield* murmur3(data, budget);
+    this.#distinct.insert(hash);
     this.#histogram.append(data);
     if (!this.#hasTopN) return;
     if (this.#current !== undefined && equalBytes(this.#current.data, data)) this.#current.count++;
     else {
       this.#finishValue();
-      this.#current = { data, count: 1 };
+      this.#current = { data, hash, count: 1 };
     }
   }
 
   #finishValue(): void {
     if (this.#current === undefined) return;
-    const frequent = [...this.#frequent, this.#current];
-    frequent.sort((a, b) => b.count - a.count || Buffer.compare(b.data, a.data));
-    this.#frequent = frequent.slice(0, this.#request.topNSize ?? 0);
+    this.#frequent.push(this.#current);
+    const evicted = this.#frequent.size > (this.#request.topNSize ?? 0) ? this.#frequent.pop() : undefined;
+    this.#budget.hold(this.#current.data.length + (evicted === undefined ? 3 * OBJECT_BYTES : -evicted.data.length));
   }
 
   finish(): Uint8Array {
@@ -67,7 +79,8 @@ export class AnalyzeIndex implements RowTask {
 
   result(): tipb.AnalyzeIndexRespInit {
     this.#finishValue();
-    for (const { data, count } of this.#frequent) this.#counts?.moveToTopN(data, count);
+    const frequent = Array.from({ length: this.#frequent.size }, () => this.#frequent.pop() as Frequent);
+    for (const { data, hash, count } of frequent.reverse()) this.#counts?.moveToTopN(data, hash, count);
     return {
       hist: this.#histogram.toMessage(),
       cms: this.#counts?.toMessage(),
@@ -82,16 +95,27 @@ export class HandleStatistics {
   readonly #counts: CmSketch | undefined;
   readonly #distinct: FmSketch;
 
-  constructor({ bucketSize = 0, cmsketchDepth, cmsketchWidth, sketchSize = 0 }: tipb.AnalyzeColumnsReq) {
-    this.#histogram = new Histogram(bucketSize);
-    this.#counts = CmSketch.of(cmsketchDepth, cmsketchWidth);
-    this.#distinct = new FmSketch(sketchSize);
+  readonly #context: EvalContext;
+
+  constructor(request: tipb.AnalyzeColumnsReq, context: EvalContext) {
+    const { bucketSize = 0, sketchSize = 0 } = request;
+    const { budget } = context;
+    this.#context = context;
+    this.#histogram = new Histogram(bucketSize, budget);
+    this.#counts = CmSketch.of(request, budget);
+    this.#distinct = new FmSketch(sketchSize, budget);
   }
 
-  add(datums: readonly Uint8Array[]): void {
-    for (let count = 1; count <= datums.length; count++) this.#counts?.insert(concatBytes(...datums.slice(0, count)));
-    const data = concatBytes(...datums);
-    this.#distinct.insert(data);
+  *add(datums: readonly Uint8Array[]): Work<void> {
+    const { budget } = this.#context;
+    const data = joinBytes(datums, budget);
+    let end = 0;
+    for (const { length } of datums) {
+      end += length;
+      this.#counts?.insert(yield* murmur3(data.subarray(0, end), budget));
+    }
+    const hash = yield* murmur3(data, budget);
+    this.#distinct.insert(hash);
     this.#histogram.append(data);
   }
 

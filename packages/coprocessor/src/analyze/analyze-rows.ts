@@ -1,10 +1,14 @@
 /** ANALYZE with whole rows as samples, which is what TiDB has done since 5.3. */
-import { concatBytes } from '@tessera/base';
+
 import * as tipb from '@tessera/proto/tipb';
+import type { Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
+import { joinBytes } from '../data/value-writer.ts';
+import { QueryError } from '../eval-error.ts';
 import type { Executor } from '../executors/executor.ts';
 import type { FieldType } from '../field-type.ts';
-import { datumsOf, isNull, sortKeyOf } from './datums.ts';
+import { checkLimit } from '../limits.ts';
+import { bytesOfDatums, datumsOf, isNull, sortKeyOf } from './datums.ts';
 import { murmur3 } from './murmur3.ts';
 import { FmSketch } from './sketches.ts';
 
@@ -25,15 +29,19 @@ class Reservoir {
     this.#sizeMax = sizeMax;
   }
 
-  add(sample: Sample): void {
+  /** Returns the sample that is discarded, which may be the new one. */
+  add(sample: Sample): Sample | undefined {
     const heap = this.#samples;
     if (heap.length < this.#sizeMax) {
       heap.push(sample);
       this.#rise(heap.length - 1);
-    } else if ((heap[0] as Sample).weight < sample.weight) {
-      heap[0] = sample;
-      this.#sink();
+      return undefined;
     }
+    const lightest = heap[0] as Sample;
+    if (lightest.weight >= sample.weight) return sample;
+    heap[0] = sample;
+    this.#sink();
+    return lightest;
   }
 
   #swap(a: number, b: number): void {
@@ -94,11 +102,17 @@ export class AnalyzeRows {
     this.#context = context;
     this.#sampleRate = sampleRate;
     this.#reservoir = sampleSize > 0 ? new Reservoir(sampleSize) : undefined;
-    const none = (): Totals => ({ nulls: 0, bytes: 0, distinct: new FmSketch(sketchSize) });
+    const none = (): Totals => ({ nulls: 0, bytes: 0, distinct: new FmSketch(sketchSize, context.budget) });
     const columns = columnsInfo.map(none);
     this.#columns = columns;
     this.#groups = columnGroups.map(({ columnOffsets }) => {
       const offsets = columnOffsets.map(Number);
+      const invalid = offsets.find((offset) => columns[offset] === undefined);
+      if (invalid !== undefined) {
+        throw new QueryError(
+          `a column group refers to column ${invalid}, but the request has ${columns.length} columns`,
+        );
+      }
       // A group of one column has the counts of that column.
       const totals = offsets.length === 1 ? columns[offsets[0] as number] : undefined;
       return { offsets, totals: totals ?? none() };
@@ -106,48 +120,73 @@ export class AnalyzeRows {
   }
 
   /** The answer, encoded; undefined: there is more to do. */
-  step(): Uint8Array | undefined {
-    const batch = this.#source.nextBatch(STEP_ROWS);
-    for (const row of batch.rows) this.#add(datumsOf(batch, row, this.#context), batch.schema);
+  *step(): Work<Uint8Array | undefined> {
+    const batch = yield* this.#source.nextBatch(STEP_ROWS);
+    for (const row of batch.rows) {
+      this.#context.budget.scratchBytes = 0;
+      yield* this.#add(yield* datumsOf(batch, row, this.#context), batch.schema);
+    }
     return batch.isLast ? this.#finish() : undefined;
   }
 
-  #add(row: readonly Uint8Array[], schema: readonly FieldType[]): void {
+  *#add(row: readonly Uint8Array[], schema: readonly FieldType[]): Work<void> {
+    const { budget } = this.#context;
     this.#count++;
-    const keys = row.map((datum, i) => sortKeyOf(datum, schema[i] as FieldType, this.#context) ?? datum);
+    const keys: Uint8Array[] = [];
+    for (const [i, datum] of row.entries()) {
+      const key = sortKeyOf(datum, schema[i] as FieldType, this.#context) ?? datum;
+      keys.push(key);
+      budget.allocate(key.length);
+      if (budget.spend(datum.length)) yield;
+    }
     for (const { offsets, totals } of this.#groups) {
       if (offsets.length === 1) continue;
       for (const i of offsets) totals.bytes += (row[i] as Uint8Array).length - 1;
-      totals.distinct.insertHash(murmur3(concatBytes(...offsets.map((i) => keys[i] as Uint8Array))));
+      const joined = joinBytes(
+        offsets.map((i) => keys[i] as Uint8Array),
+        budget,
+      );
+      totals.distinct.insert(yield* murmur3(joined, budget));
+      budget.scratchBytes -= joined.length;
     }
     for (const [i, totals] of this.#columns.entries()) {
       if (isNull(row[i] as Uint8Array)) {
         totals.nulls++;
         continue;
       }
-      totals.distinct.insert(keys[i] as Uint8Array);
+      totals.distinct.insert(yield* murmur3(keys[i] as Uint8Array, budget));
       totals.bytes += (row[i] as Uint8Array).length - 1;
     }
     this.#sample(row);
   }
 
   #sample(row: readonly Uint8Array[]): void {
-    const { randomU32 } = this.#context.config;
+    const { randomU32, budget } = this.#context.config;
     if (this.#reservoir === undefined) {
-      if (randomU32() / 2 ** 32 < this.#sampleRate) this.#chosen.push({ weight: 0, row });
+      if (!(randomU32() / 2 ** 32 < this.#sampleRate)) return;
+      budget.hold(bytesOfDatums(row));
+      this.#chosen.push({ weight: 0, row });
       return;
     }
     const weight = (randomU32() >>> 11) * 2 ** 32 + randomU32();
-    this.#reservoir.add({ weight, row });
+    const discarded = this.#reservoir.add({ weight, row });
+    budget.hold(bytesOfDatums(row) - (discarded === undefined ? 0 : bytesOfDatums(discarded.row)));
   }
 
   #finish(): Uint8Array {
     const all = [...this.#columns, ...this.#groups.map(({ totals }) => totals)];
+    // Groups of one column repeat that column's sketch, so the response can be much larger than the state.
+    checkLimit(
+      'analyzeCounters',
+      all.reduce((entries, { distinct }) => entries + distinct.size, 0),
+    );
     const samples = this.#reservoir?.samples ?? this.#chosen;
     return tipb.AnalyzeColumnsResp.encode({
       rowCollector: {
-        ...{ count: this.#count, nullCounts: all.map(({ nulls }) => nulls) },
-        ...{ totalSize: all.map(({ bytes }) => bytes), fmSketch: all.map(({ distinct }) => distinct.toMessage()) },
+        count: this.#count,
+        nullCounts: all.map(({ nulls }) => nulls),
+        totalSize: all.map(({ bytes }) => bytes),
+        fmSketch: all.map(({ distinct }) => distinct.toMessage()),
         samples: samples.map(({ weight, row }) => ({ row, weight: weight === 0 ? undefined : weight })),
       },
     });

@@ -1,4 +1,4 @@
-/** Columns of scanned rows as datums, and what sketches take of them. */
+import { ITEM_UNITS, OBJECT_BYTES, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import { ByteSink } from '../data/byte-sink.ts';
 import { ByteSource } from '../data/byte-source.ts';
@@ -9,14 +9,27 @@ import type { Batch } from '../expression/batch.ts';
 import type { FieldType } from '../field-type.ts';
 
 /** Of the row at place `row` of the table scan. */
-export function datumsOf(batch: Batch, row: number, context: EvalContext): Uint8Array[] {
-  return batch.columns.map((column, i) => {
-    if (column instanceof DatumColumn) return column.datum(row).slice();
-    const type = batch.schema[i] as FieldType;
-    const sink = new ByteSink();
-    encodeDatum(column.get(row), type, type.evalType, context, sink);
-    return sink.take();
-  });
+export function* datumsOf(batch: Batch, row: number, context: EvalContext): Work<Uint8Array[]> {
+  const datums: Uint8Array[] = [];
+  for (const [i, column] of batch.columns.entries()) {
+    let datum: Uint8Array;
+    if (column instanceof DatumColumn) datum = column.datum(row).slice();
+    else {
+      const type = batch.schema[i] as FieldType;
+      const sink = new ByteSink();
+      encodeDatum(column.get(row), type, type.evalType, context, sink);
+      datum = sink.take();
+    }
+    datums.push(datum);
+    context.budget.allocate(OBJECT_BYTES + datum.length);
+    if (context.budget.spend(ITEM_UNITS + datum.length)) yield;
+  }
+  return datums;
+}
+
+/** Returns the memory that a list of datums occupies. */
+export function bytesOfDatums(datums: readonly Uint8Array[]): number {
+  return datums.reduce((bytes, { length }) => bytes + OBJECT_BYTES + length, OBJECT_BYTES);
 }
 
 export function isNull(datum: Uint8Array): boolean {

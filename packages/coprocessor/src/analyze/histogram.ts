@@ -1,6 +1,8 @@
 /** A histogram of values that come in order: each bucket has about as many. */
+
 import { equalBytes } from '@tessera/base';
 import type * as tipb from '@tessera/proto/tipb';
+import { type Budget, OBJECT_BYTES } from '../budget.ts';
 
 interface Bucket {
   /** Of this bucket and all before it. */
@@ -13,6 +15,8 @@ interface Bucket {
   distinct: number;
 }
 
+const BUCKET_BYTES = 3 * OBJECT_BYTES;
+
 export class Histogram {
   readonly #bucketsMax: number;
   readonly #countsDistinct: boolean;
@@ -20,7 +24,10 @@ export class Histogram {
   #distinct = 0;
   #perBucket = 1;
 
-  constructor(bucketsMax: number, countsDistinct = false) {
+  readonly #budget: Budget;
+
+  constructor(bucketsMax: number, budget: Budget, countsDistinct = false) {
+    this.#budget = budget;
     this.#bucketsMax = bucketsMax;
     this.#countsDistinct = countsDistinct;
   }
@@ -43,12 +50,14 @@ export class Histogram {
     const open = this.#buckets.at(-1);
     const one = this.#countsDistinct ? 1 : 0;
     if (open !== undefined && !this.#isLastFull) {
+      this.#budget.hold(value.length - open.upper.length);
       open.upper = value;
       open.count++;
       open.repeats = 1;
       open.distinct += one;
       return;
     }
+    this.#budget.hold(BUCKET_BYTES + 2 * value.length);
     this.#buckets.push({ count: (open?.count ?? 0) + 1, lower: value, upper: value, repeats: 1, distinct: one });
   }
 
@@ -57,6 +66,7 @@ export class Histogram {
     const merged: Bucket[] = [];
     for (let i = 0; i < this.#buckets.length; i += 2) {
       const [left, right] = this.#buckets.slice(i, i + 2) as [Bucket, Bucket?];
+      if (right !== undefined) this.#budget.hold(-BUCKET_BYTES - left.upper.length - right.lower.length);
       merged.push(
         right === undefined ? left : { ...right, lower: left.lower, distinct: left.distinct + right.distinct },
       );
@@ -69,8 +79,11 @@ export class Histogram {
     return {
       ndv: this.#distinct,
       buckets: this.#buckets.map(({ count, lower, upper, repeats, distinct }) => ({
-        ...{ count: count, lowerBound: lower, upperBound: upper },
-        ...{ repeats: repeats, ndv: distinct },
+        count: count,
+        lowerBound: lower,
+        upperBound: upper,
+        repeats: repeats,
+        ndv: distinct,
       })),
     };
   }

@@ -1,4 +1,5 @@
 /** MurmurHash3 for 64-bit machines, 128 bits, seed 0: what sketches of TiDB hash with. */
+import type { Budget, Work } from '../budget.ts';
 
 const C1 = 0x87c3_7b91_1142_53d5n;
 const C2 = 0x4cf5_ad43_2745_937fn;
@@ -17,7 +18,10 @@ function mix(value: bigint): bigint {
 
 export type Hash128 = readonly [first: bigint, second: bigint];
 
-export function murmur3(bytes: Uint8Array): Hash128 {
+/** The work of hashing one block with bigint arithmetic. */
+const BLOCK_UNITS = 256;
+
+export function* murmur3(bytes: Uint8Array, budget: Budget): Work<Hash128> {
   const data = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const whole = data.length - (data.length % BLOCK);
   let [a, b] = [0n, 0n];
@@ -26,7 +30,9 @@ export function murmur3(bytes: Uint8Array): Hash128 {
     a = u64((rotate(a, 27n) + b) * 5n + 0x52dc_e729n);
     b ^= u64(rotate(u64(data.readBigUInt64LE(at + 8) * C2), 33n) * C1);
     b = u64((rotate(b, 31n) + a) * 5n + 0x3849_5ab5n);
+    if (budget.spend(BLOCK_UNITS)) yield;
   }
+  if (budget.spend(BLOCK_UNITS)) yield;
   if (whole < data.length) {
     const tail = Buffer.alloc(BLOCK);
     data.copy(tail, 0, whole);

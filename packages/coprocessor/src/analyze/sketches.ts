@@ -1,27 +1,35 @@
 /** Sketches: how many different values there are, and how often each comes, in little memory. */
+
 import type * as tipb from '@tessera/proto/tipb';
-import { type Hash128, murmur3 } from './murmur3.ts';
+import { type Budget, ITEM_UNITS, OBJECT_BYTES } from '../budget.ts';
+import type { Hash128 } from './murmur3.ts';
 
 /** Flajolet-Martin: keeps hashes that end in so many zeros that few enough remain. */
 export class FmSketch {
   readonly #sizeMax: number;
   #mask = 0n;
-  #hashes = new Set<bigint>();
+  readonly #hashes = new Set<bigint>();
+  readonly #budget: Budget;
 
-  constructor(sizeMax: number) {
+  constructor(sizeMax: number, budget: Budget) {
     this.#sizeMax = sizeMax;
+    this.#budget = budget;
   }
 
-  insert(bytes: Uint8Array): void {
-    this.insertHash(murmur3(bytes));
-  }
-
-  insertHash([hash]: Hash128): void {
+  insert([hash]: Hash128): void {
     if ((hash & this.#mask) !== 0n) return;
+    const before = this.#hashes.size;
     this.#hashes.add(hash);
-    if (this.#hashes.size <= this.#sizeMax) return;
-    this.#mask = (this.#mask << 1n) | 1n;
-    this.#hashes = new Set([...this.#hashes].filter((one) => (one & this.#mask) === 0n));
+    if (this.#hashes.size > this.#sizeMax) {
+      this.#mask = BigInt.asUintN(64, (this.#mask << 1n) | 1n);
+      this.#budget.spend(ITEM_UNITS * before);
+      for (const one of this.#hashes) if ((one & this.#mask) !== 0n) this.#hashes.delete(one);
+    }
+    this.#budget.hold(HASH_BYTES * (this.#hashes.size - before));
+  }
+
+  get size(): number {
+    return this.#hashes.size;
   }
 
   toMessage(): tipb.FMSketchInit {
@@ -29,6 +37,10 @@ export class FmSketch {
   }
 }
 
+/** The memory of a bigint in a set. */
+const HASH_BYTES = 64;
+/** The memory of a counter: four bytes in the sketch and eight in the response. */
+const COUNTER_BYTES = 12;
 const COUNTER_MAX = 2 ** 32 - 1;
 
 /** Count-min: each row counts a value at a place of its own; the smallest count is the nearest. */
@@ -37,35 +49,43 @@ export class CmSketch {
   readonly #width: bigint;
   readonly #topN: tipb.CMSketchTopNInit[] = [];
 
-  constructor(depth: number, width: number) {
+  readonly #budget: Budget;
+
+  constructor(depth: number, width: number, budget: Budget) {
+    budget.hold(depth * (OBJECT_BYTES + COUNTER_BYTES * width));
+    this.#budget = budget;
     this.#rows = Array.from({ length: depth }, () => new Uint32Array(width));
     this.#width = BigInt(width);
   }
 
   /** Undefined: the request wants none. */
-  static of(depth = 0, width = 0): CmSketch | undefined {
-    return depth === 0 || width === 0 ? undefined : new CmSketch(depth, width);
+  static of(
+    { cmsketchDepth = 0, cmsketchWidth = 0 }: tipb.AnalyzeIndexReq | tipb.AnalyzeColumnsReq,
+    budget: Budget,
+  ): CmSketch | undefined {
+    return cmsketchDepth === 0 || cmsketchWidth === 0 ? undefined : new CmSketch(cmsketchDepth, cmsketchWidth, budget);
   }
 
-  #change(bytes: Uint8Array, by: number): void {
-    const [first, second] = murmur3(bytes);
+  #change([first, second]: Hash128, by: number): void {
+    this.#budget.spend(ITEM_UNITS * this.#rows.length);
     for (const [i, row] of this.#rows.entries()) {
       const place = Number(BigInt.asUintN(64, first + second * BigInt(i)) % this.#width);
       row[place] = Math.max(0, Math.min(COUNTER_MAX, (row[place] as number) + by));
     }
   }
 
-  insert(bytes: Uint8Array): void {
-    this.#change(bytes, 1);
+  insert(hash: Hash128): void {
+    this.#change(hash, 1);
   }
 
   /** Counts a frequent value exactly, and no longer in the sketch. */
-  moveToTopN(data: Uint8Array, count: number): void {
-    this.#change(data, -count);
+  moveToTopN(data: Uint8Array, hash: Hash128, count: number): void {
+    this.#change(hash, -count);
     this.#topN.push({ data, count });
   }
 
   toMessage(): tipb.CMSketchInit {
+    this.#budget.spend(this.#rows.length * Number(this.#width));
     return { rows: this.#rows.map((row) => ({ counters: Array.from(row) })), topN: this.#topN };
   }
 }

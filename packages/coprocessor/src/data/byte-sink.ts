@@ -3,9 +3,14 @@
 const FIRST_BYTES = 1024;
 
 export class ByteSink {
-  bytes: Uint8Array = new Uint8Array(FIRST_BYTES);
+  bytes: Uint8Array;
   length = 0;
-  #view = new DataView(this.bytes.buffer);
+  #view: DataView;
+
+  constructor(capacity = FIRST_BYTES) {
+    this.bytes = new Uint8Array(capacity);
+    this.#view = new DataView(this.bytes.buffer);
+  }
 
   /** Makes room for `count` bytes more. */
   reserve(count: number): void {

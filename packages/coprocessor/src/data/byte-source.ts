@@ -35,11 +35,12 @@ export class ByteSource {
   }
 
   u16le(): number {
-    return this.#view.getUint16(this.#take(2), true);
+    const at = this.#take(2);
+    return (this.bytes[at] as number) | ((this.bytes[at + 1] as number) << 8);
   }
 
   u32le(): number {
-    return this.#view.getUint32(this.#take(4), true);
+    return this.u16le() + this.u16le() * 0x1_0000;
   }
 
   u64be(): bigint {

@@ -70,7 +70,9 @@ export function partsOfSeconds(seconds: number): DateParts & ClockParts {
   const rest = seconds - day * DAY_SECONDS;
   return {
     ...dateOfEpochDay(day),
-    ...{ hour: Math.trunc(rest / 3600), minute: Math.trunc(rest / 60) % 60, second: rest % 60 },
+    hour: Math.trunc(rest / 3600),
+    minute: Math.trunc(rest / 60) % 60,
+    second: rest % 60,
   };
 }
 

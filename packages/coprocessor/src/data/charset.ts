@@ -1,9 +1,12 @@
 /** Character sets. Stores keep texts in UTF-8, whatever their character set is. */
 
+import { isAscii } from 'node:buffer';
 import { utf8 } from '@tessera/base';
+import type { Budget, Work } from '../budget.ts';
 import { ErrorNumber, EvaluationError, QueryError } from '../eval-error.ts';
-import { decodeGb18030, encodeGb18030 } from './gb18030.ts';
-import { strictText, validUtf8End } from './utf8.ts';
+import { decodeGb18030, encodeGb18030, gb18030LengthAt } from './gb18030.ts';
+import { checkedUtf8, decodeUtf8, validUtf8End } from './utf8.ts';
+import { mapChunks } from './value-writer.ts';
 import { Weights } from './weights.ts';
 import { GBK } from './weights-data.ts';
 
@@ -23,33 +26,46 @@ function codeInGbk(character: string): readonly number[] {
   return code > 0xff ? [code >>> 8, code & 0xff] : [code];
 }
 
+const encodeGbk = (text: string): Uint8Array => Uint8Array.from(Array.from(text).flatMap(codeInGbk));
+
 /** From UTF-8. Throws {@link QueryError} when it is none. */
-export function encodeCharset(bytes: Uint8Array, charset: string): Uint8Array {
-  if (charset === 'gbk') return Uint8Array.from(Array.from(strictText(bytes)).flatMap(codeInGbk));
-  if (charset === 'gb18030') return encodeGb18030(strictText(bytes));
+export function* encodeCharset(bytes: Uint8Array, charset: string, budget: Budget): Work<Uint8Array> {
+  if (charset === 'gbk' || charset === 'gb18030') {
+    const encode = charset === 'gbk' ? encodeGbk : encodeGb18030;
+    return yield* mapChunks(checkedUtf8(bytes), budget, (chunk) => encode(decodeUtf8(chunk)));
+  }
   checkCharset(charset);
   return bytes;
 }
 
 /** To UTF-8. Throws {@link EvaluationError} when the bytes are no text of the character set. */
-export function decodeCharset(bytes: Uint8Array, charset: string): Uint8Array {
-  if (charset === 'gbk') {
-    if (hasLone80(bytes)) throw cannotConvert(bytes, charset);
-    try {
-      return utf8(new TextDecoder('gbk', { fatal: true }).decode(bytes));
-    } catch {
-      throw cannotConvert(bytes, charset);
-    }
-  }
-  if (charset === 'gb18030') {
-    const text = decodeGb18030(bytes);
-    if (text === undefined) throw cannotConvert(bytes, charset);
-    return utf8(text);
+export function* decodeCharset(bytes: Uint8Array, charset: string, budget: Budget): Work<Uint8Array> {
+  if (charset === 'gbk' || charset === 'gb18030') {
+    const convert = (chunk: Uint8Array): Uint8Array => {
+      const text = charset === 'gbk' ? decodeGbk(chunk) : decodeGb18030(chunk);
+      if (text === undefined) throw cannotConvert(bytes, charset);
+      return utf8(text);
+    };
+    // A GBK character is also a GB18030 character, so the boundaries are the same.
+    return yield* mapChunks(bytes, budget, convert, (start, near) => {
+      let end = start;
+      while (end < near) end += gb18030LengthAt(bytes, end) || 1;
+      return end;
+    });
   }
   checkCharset(charset);
-  const isText = charset === 'ascii' ? bytes.every((byte) => byte < 0x80) : validUtf8End(bytes) === bytes.length;
+  const isText = charset === 'ascii' ? isAscii(bytes) : validUtf8End(bytes) === bytes.length;
   if (charset !== 'binary' && !isText) throw cannotConvert(bytes, charset);
   return bytes;
+}
+
+function decodeGbk(bytes: Uint8Array): string | undefined {
+  if (hasLone80(bytes)) return undefined;
+  try {
+    return new TextDecoder('gbk', { fatal: true }).decode(bytes);
+  } catch {
+    return undefined;
+  }
 }
 
 /** Decoders take this byte for a euro sign; GBK has none. */

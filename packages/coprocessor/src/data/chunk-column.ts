@@ -3,6 +3,7 @@
  *
  *   rows u32 | nulls u32 | bitmap of rows that are not null, when some are | offsets i64 x (rows + 1), of texts | values
  */
+import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
 import { ColumnType, type FieldType } from '../field-type.ts';
 import type { Value } from '../value.ts';
 import { ByteSink } from './byte-sink.ts';
@@ -39,18 +40,21 @@ function fixedBytes(type: number): number {
   }
 }
 
-export function writeChunkColumn(
+/** Appends a column to `out` and charges its size to the held memory of the budget. */
+export function* writeChunkColumn(
   column: Column,
   rows: readonly number[] | Int32Array,
   type: FieldType,
   out: ByteSink,
-): void {
+  budget: Budget,
+): Work<void> {
   const fixed = fixedBytes(type.type);
   const data = new ByteSink();
   const ends: number[] = [0];
   const bitmap = new Uint8Array((rows.length + 7) >>> 3);
   let nulls = 0;
   for (let i = 0; i < rows.length; i++) {
+    const before = data.length;
     const value = column.get(rows[i] as number);
     if (value === null) {
       nulls++;
@@ -60,6 +64,9 @@ export function writeChunkColumn(
       writeValue(value, type, data);
     }
     if (fixed === 0) ends.push(data.length);
+    const bytes = data.length - before + (fixed === 0 ? 8 : 0);
+    budget.hold(bytes);
+    if (budget.spend(ITEM_UNITS + bytes)) yield;
   }
   out.u32le(rows.length);
   out.u32le(nulls);
@@ -106,7 +113,7 @@ function writeValue(value: Value, type: FieldType, out: ByteSink): void {
 function writeBits(value: bigint, type: FieldType, out: ByteSink): void {
   const whole = new ByteSink();
   whole.u64be(value);
-  out.raw(whole.bytes, Math.trunc((64 - type.length) / 8), 8);
+  out.raw(whole.bytes, Math.min(8, Math.max(0, Math.trunc((64 - type.length) / 8))), 8);
 }
 
 /** The bytes of each value; undefined: null. */

@@ -1,10 +1,12 @@
 /** Orders of texts. */
+
 import { QueryError } from '../eval-error.ts';
 import type { FieldType } from '../field-type.ts';
-import { encodeGb18030, gb18030Code, placeOfFourBytes } from './gb18030.ts';
+import { checkLimit } from '../limits.ts';
+import { gb18030Code, placeOfFourBytes } from './gb18030.ts';
 import { upperGb18030 } from './gb18030-case.ts';
 import { PINYIN_ORDER } from './pinyin-order.ts';
-import { codePoints, INVALID } from './utf8.ts';
+import { characterAt, characterStart, INVALID, widthOf } from './utf8.ts';
 import { Weights } from './weights.ts';
 import { GBK, GBK_CHINESE_CI, GENERAL_CI, UNICODE_4, UNICODE_9 } from './weights-data.ts';
 
@@ -12,16 +14,20 @@ export interface Collation {
   compare(a: Uint8Array, b: Uint8Array): number;
   /** Bytes that are the same for texts that count as equal. */
   sortKey(text: Uint8Array): Uint8Array;
+  /** Returns bytes whose binary order is the order of {@link compare}. They are never stored or sent. */
+  orderKey(text: Uint8Array): Uint8Array;
   /** Letters are the same in upper and lower case, also for functions that look for a text in another. */
   readonly ignoresCase: boolean;
-  /** What LIKE compares: bytes, characters, or characters as {@link isAlike} says. */
-  readonly like: 'bytes' | 'characters' | 'alike';
+  /** Whether LIKE matches single bytes or characters. */
+  readonly like: 'bytes' | 'characters';
   /** ORD takes one byte for a character. */
   readonly hasBytes?: boolean;
-  isAlike(a: number, b: number): boolean;
+  /** Returns a non-negative integer that is equal for exactly the characters that LIKE treats as equal. */
+  likeClass(character: number): number;
 }
 
-const same = (a: number, b: number): boolean => a === b;
+const itself = <T>(value: T): T => value;
+const CODE_POINTS = 0x11_0000;
 
 function withoutEndingSpaces(text: Uint8Array): Uint8Array {
   let end = text.length;
@@ -31,11 +37,12 @@ function withoutEndingSpaces(text: Uint8Array): Uint8Array {
 
 const binary: Collation = {
   compare: (a, b) => Buffer.compare(a, b),
-  sortKey: (text) => text,
+  sortKey: itself,
+  orderKey: itself,
   ignoresCase: false,
   like: 'bytes',
   hasBytes: true,
-  isAlike: same,
+  likeClass: itself,
 };
 
 const utf8Binary: Collation = { ...binary, like: 'characters', hasBytes: false };
@@ -45,6 +52,7 @@ const padded: Collation = {
   ...utf8Binary,
   compare: (a, b) => Buffer.compare(withoutEndingSpaces(a), withoutEndingSpaces(b)),
   sortKey: withoutEndingSpaces,
+  orderKey: withoutEndingSpaces,
 };
 
 interface WeightOptions {
@@ -58,72 +66,134 @@ interface WeightOptions {
   beyond(character: number): readonly number[];
   /** What counts instead of bytes that are no character; undefined: the text ends there. */
   readonly invalid?: number;
+  /** Returns true if LIKE matches a character with these weights only to itself. */
+  isOpaqueToLike?(weights: ArrayLike<number>): boolean;
 }
 
 const BMP = 0x1_0000;
 
+/** Collects a sort key. A key is built without yielding, so all keys share one buffer. */
+class KeyBuffer {
+  static readonly #KEPT_BYTES = 64 * 1024;
+  #bytes = new Uint8Array(KeyBuffer.#KEPT_BYTES);
+  #length = 0;
+
+  begin(): void {
+    this.#length = 0;
+  }
+
+  /** Appends the lowest `width` bytes of a weight in big-endian order. */
+  push(weight: number, width: number): void {
+    if (this.#length + width > this.#bytes.length) this.#grow(this.#length + width);
+    for (let shift = 8 * (width - 1); shift >= 0; shift -= 8) this.#bytes[this.#length++] = weight >>> shift;
+  }
+
+  take(): Uint8Array {
+    const key = this.#bytes.slice(0, this.#length);
+    if (this.#bytes.length > KeyBuffer.#KEPT_BYTES) this.#bytes = new Uint8Array(KeyBuffer.#KEPT_BYTES);
+    return key;
+  }
+
+  #grow(needed: number): void {
+    checkLimit('valueBytes', needed);
+    const grown = new Uint8Array(2 * this.#bytes.length);
+    grown.set(this.#bytes);
+    this.#bytes = grown;
+  }
+}
+
+const keyBuffer = new KeyBuffer();
+const FIRST_PREFIX_BYTES = 64;
+
+/** Compares by the keys of growing prefixes, so that the cost depends on where the strings differ. */
+function compareByKeys(a: Uint8Array, b: Uint8Array, keyOf: (text: Uint8Array) => Uint8Array): number {
+  if (Buffer.compare(a, b) === 0) return 0;
+  for (let bytes = FIRST_PREFIX_BYTES; 8 * bytes < Math.max(a.length, b.length); bytes *= 8) {
+    const first = keyOf(a.subarray(0, characterStart(a, bytes)));
+    const second = keyOf(b.subarray(0, characterStart(b, bytes)));
+    const common = Math.min(first.length, second.length);
+    const order = Buffer.compare(first.subarray(0, common), second.subarray(0, common));
+    if (order !== 0) return order;
+  }
+  return Buffer.compare(keyOf(a), keyOf(b));
+}
+
+/** Caches a function of a character. The function's results must be below 2^32 - 1. */
+function cached(compute: (character: number) => number): (character: number) => number {
+  let results: Uint32Array | undefined;
+  return (character) => {
+    results ??= new Uint32Array(CODE_POINTS);
+    return (results[character] ||= compute(character) + 1) - 1;
+  };
+}
+
 /** Sorts by a table of weights. */
 class WeightCollation implements Collation {
   readonly ignoresCase: boolean;
-  readonly like: 'characters' | 'alike';
+  readonly like = 'characters';
   readonly #options: WeightOptions;
   #table: Weights | undefined;
+  /** Maps a sequence of weights to the first character seen that has it. */
+  readonly #classes = new Map<string, number>();
 
   constructor(options: WeightOptions) {
     this.#options = options;
     this.ignoresCase = options.ignoresCase ?? true;
-    this.like = this.ignoresCase ? 'alike' : 'characters';
   }
 
-  #weights(character: number): Uint16Array | readonly number[] {
-    const { packed, characters = BMP, beyond } = this.#options;
-    this.#table ??= new Weights(packed, characters);
-    return character < characters ? this.#table.of(character) : beyond(character);
+  get #weights(): Weights {
+    return (this.#table ??= new Weights(this.#options.packed, this.#options.characters ?? BMP));
   }
 
   sortKey(text: Uint8Array): Uint8Array {
-    const { isPadded = true, isNarrow = false, invalid } = this.#options;
-    const key: number[] = [];
-    for (const character of codePoints(isPadded ? withoutEndingSpaces(text) : text)) {
+    const { isPadded = true, isNarrow = false, invalid, beyond } = this.#options;
+    const { all, starts, characters } = this.#weights;
+    const bytes = isPadded ? withoutEndingSpaces(text) : text;
+    const narrowMax = isNarrow ? 0xff : -1;
+    keyBuffer.begin();
+    for (let at = 0; at < bytes.length; ) {
+      const character = characterAt(bytes, at);
+      at += widthOf(character);
       const taken = character === INVALID ? invalid : character;
       if (taken === undefined) break;
-      for (const weight of this.#weights(taken)) {
-        if (!isNarrow || weight > 0xff) key.push(weight >>> 8);
-        key.push(weight & 0xff);
+      if (taken >= characters) {
+        for (const weight of beyond(taken)) keyBuffer.push(weight, weight > narrowMax ? 2 : 1);
+        continue;
+      }
+      for (let i = starts[taken] as number; i < (starts[taken + 1] as number); i++) {
+        const weight = all[i] as number;
+        keyBuffer.push(weight, weight > narrowMax ? 2 : 1);
       }
     }
-    return Uint8Array.from(key);
+    return keyBuffer.take();
   }
 
-  compare(a: Uint8Array, b: Uint8Array): number {
-    return Buffer.compare(a, b) === 0 ? 0 : Buffer.compare(this.sortKey(a), this.sortKey(b));
-  }
+  readonly orderKey = (text: Uint8Array): Uint8Array => this.sortKey(text);
 
-  isAlike(a: number, b: number): boolean {
-    if (a === b) return true;
-    const first = this.#weights(a);
-    const second = this.#weights(b);
-    return first.length === second.length && first.every((weight, i) => weight === second[i]);
-  }
+  readonly compare = (a: Uint8Array, b: Uint8Array): number => compareByKeys(a, b, this.orderKey);
+
+  readonly likeClass = cached((character) => {
+    const { beyond, isOpaqueToLike } = this.#options;
+    if (!this.ignoresCase) return character;
+    const isInTable = character < this.#weights.characters;
+    const weights = isInTable ? this.#weights.of(character) : beyond(character);
+    // Several weights for a character outside the table are derived from its code point, so they are unique.
+    if ((!isInTable && weights.length > 1) || isOpaqueToLike?.(weights) === true) return character;
+    const key = weights.join();
+    if (!this.#classes.has(key)) this.#classes.set(key, character);
+    return this.#classes.get(key) as number;
+  });
 }
 
-/** The weight of characters that a table has no place for. */
+/** The weight of characters that are outside a table. */
 const UNKNOWN = 0xfffd;
 
-/** Unicode 4 has long and unknown weights that LIKE does not look into. */
-class Unicode4Collation extends WeightCollation {
-  override isAlike(a: number, b: number): boolean {
-    return a === b || (a < BMP && b < BMP && this.#isPlain(a) && super.isAlike(a, b));
-  }
-
-  #isPlain(character: number): boolean {
-    const key = this.sortKey(Buffer.from(String.fromCodePoint(character)));
-    return key.length <= 8 && !(key.length === 2 && key[0] === 0xff && key[1] === 0xfd);
-  }
-}
-
 const generalCi = new WeightCollation({ packed: GENERAL_CI, beyond: () => [UNKNOWN] });
-const unicodeCi = new Unicode4Collation({ packed: UNICODE_4, beyond: () => [UNKNOWN] });
+const unicodeCi = new WeightCollation({
+  packed: UNICODE_4,
+  beyond: () => [UNKNOWN],
+  isOpaqueToLike: (weights) => weights.length > 4 || (weights.length === 1 && weights[0] === UNKNOWN),
+});
 const unicode9 = new WeightCollation({
   packed: UNICODE_9,
   characters: 0x2_cea1,
@@ -140,23 +210,35 @@ class Gb18030Binary implements Collation {
   readonly ignoresCase = false;
   readonly like = 'bytes';
 
+  readonly likeClass = itself;
+
   sortKey(text: Uint8Array): Uint8Array {
-    return encodeGb18030(decodeKnown(withoutEndingSpaces(text)));
+    return keyOfWeights(text, codeOf, bytesOfWeight);
   }
 
-  compare(a: Uint8Array, b: Uint8Array): number {
-    const [first, second] = [a, b].map((text) => Array.from(codePoints(withoutEndingSpaces(text)), codeOf));
-    const [one = [], other = []] = [first, second];
-    for (let i = 0; i < one.length && i < other.length; i++) {
-      const difference = (one[i] as number) - (other[i] as number);
-      if (difference !== 0) return difference;
-    }
-    return one.length - other.length;
-  }
+  readonly orderKey = (text: Uint8Array): Uint8Array => keyOfWeights(text, codeOf, () => 4);
 
-  isAlike(a: number, b: number): boolean {
-    return a === b;
+  readonly compare = (a: Uint8Array, b: Uint8Array): number => compareByKeys(a, b, this.orderKey);
+}
+
+const bytesOfWeight = (weight: number): number => (weight > 0xffff ? 4 : weight > 0xff ? 2 : 1);
+
+/** Builds a key from one weight for each character. The string ends at a character that has no weight. */
+function keyOfWeights(
+  text: Uint8Array,
+  weightOf: (character: number) => number | undefined,
+  bytesOf: (weight: number) => number,
+): Uint8Array {
+  const bytes = withoutEndingSpaces(text);
+  keyBuffer.begin();
+  for (let at = 0; at < bytes.length; ) {
+    const character = characterAt(bytes, at);
+    at += widthOf(character);
+    const weight = weightOf(character);
+    if (weight === undefined) break;
+    keyBuffer.push(weight, bytesOf(weight));
   }
+  return keyBuffer.take();
 }
 
 /**
@@ -165,35 +247,32 @@ class Gb18030Binary implements Collation {
  */
 class Gb18030Chinese implements Collation {
   readonly ignoresCase = true;
-  readonly like = 'alike';
+  readonly like = 'characters';
   #places: ReadonlyMap<number, number> | undefined;
 
-  #weight(character: number): number {
+  readonly #weight = cached((character) => {
     this.#places ??= new Map(Array.from(PINYIN_ORDER, (one, i) => [one.codePointAt(0) as number, i + 1]));
     const place = this.#places.get(character);
     if (place !== undefined) return PINYIN_WEIGHTS + place;
     const code = gb18030Code(upperGb18030(character));
     return code <= 0xffff ? code : LONG_WEIGHTS + placeOfFourBytes(code);
-  }
+  });
 
   sortKey(text: Uint8Array): Uint8Array {
-    const key: number[] = [];
-    for (const character of codePoints(withoutEndingSpaces(text))) {
-      if (character === INVALID) break;
-      const weight = this.#weight(character);
-      if (weight > 0xffff) key.push(weight >>> 24, (weight >>> 16) & 0xff);
-      if (weight > 0xff) key.push((weight >>> 8) & 0xff);
-      key.push(weight & 0xff);
-    }
-    return Uint8Array.from(key);
+    return keyOfWeights(
+      text,
+      (character) => (character === INVALID ? undefined : this.#weight(character)),
+      bytesOfWeight,
+    );
   }
 
-  compare(a: Uint8Array, b: Uint8Array): number {
-    return Buffer.compare(a, b) === 0 ? 0 : Buffer.compare(this.sortKey(a), this.sortKey(b));
-  }
+  readonly orderKey = (text: Uint8Array): Uint8Array => this.sortKey(text);
 
-  isAlike(a: number, b: number): boolean {
-    return a === b || this.#weight(a) === this.#weight(b);
+  readonly compare = (a: Uint8Array, b: Uint8Array): number => compareByKeys(a, b, this.orderKey);
+
+  /** All weights of four bytes begin with 0xff, so they stay distinct without their highest bit. */
+  likeClass(character: number): number {
+    return this.#weight(character) & 0x7fff_ffff;
   }
 }
 
@@ -201,12 +280,6 @@ const PINYIN_WEIGHTS = 0xffa0_0000;
 const LONG_WEIGHTS = 0xff00_0000;
 
 const codeOf = (character: number): number => gb18030Code(character === INVALID ? QUESTION_MARK : character);
-
-function decodeKnown(text: Uint8Array): string {
-  return Array.from(codePoints(text), (character) =>
-    String.fromCodePoint(character === INVALID ? QUESTION_MARK : character),
-  ).join('');
-}
 
 /** By MySQL's numbers; negative ones, which clusters with new collations have, know letters and spaces. */
 const COLLATIONS: ReadonlyMap<number, Collation> = new Map<number, Collation>([

@@ -2,12 +2,15 @@
  * Columns of a batch. Numbers lie in typed arrays, other values in a list. A scanned column stays as its datums lie in the
  * table until somebody computes with it; one that is only returned is copied as it is.
  */
+
 import { assert } from '@tessera/base';
+import { ITEM_UNITS, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import type { EvalType, FieldType } from '../field-type.ts';
 import type { Value } from '../value.ts';
 import { ByteSink } from './byte-sink.ts';
 import { decodeDatum } from './datum.ts';
+import { memoryBytes } from './value-size.ts';
 
 export interface Column {
   readonly length: number;
@@ -21,6 +24,8 @@ export interface ColumnBuilder extends Column {
 }
 
 const FIRST_ROWS = 32;
+/** The memory of a {@link DatumColumn} without rows. */
+export const EMPTY_COLUMN_BYTES = 1024;
 
 export const SIGN_BIT = 0x8000_0000;
 
@@ -183,7 +188,7 @@ export class DatumColumn {
   }
 
   /** The values of `rows`; all others are null. */
-  decode(type: FieldType, context: EvalContext, rows: readonly number[] | Int32Array): Column {
+  *decode(type: FieldType, context: EvalContext, rows: readonly number[] | Int32Array): Work<Column> {
     const { evalType } = type;
     const column = newColumn(evalType, this.length);
     const wanted = new Uint8Array(this.length);
@@ -194,6 +199,9 @@ export class DatumColumn {
           ? decodeDatum(this.sink.bytes, this.startOf(row), this.ends[row] as number, type, evalType, context)
           : null;
       column.push(value);
+      const bytes = memoryBytes(value);
+      context.budget.holdForBatch(bytes);
+      if (context.budget.spend(ITEM_UNITS + bytes)) yield;
     }
     return column;
   }

@@ -6,10 +6,12 @@
  *   1 bytes in groups 4 unsigned int, 8 bytes        9 unsigned, variable 20 vector
  *   2 bytes           5 double, 8 bytes that order   6 decimal            7 duration, as int
  */
+
 import { decodeBytes, encodedBytesEnd } from '@tessera/codec';
 import type { EvalContext } from '../context.ts';
 import { invalidData } from '../eval-error.ts';
 import { ColumnType, type EvalType, type FieldType } from '../field-type.ts';
+import { checkLimit } from '../limits.ts';
 import type { Value } from '../value.ts';
 import type { ByteSink } from './byte-sink.ts';
 import { ByteSource, orderedBitsOfF64 } from './byte-source.ts';
@@ -161,7 +163,10 @@ function decodeEnum(source: ByteSource, flag: number, type: FieldType): EnumValu
 /** A count of numbers and the numbers; nothing at all is an empty vector. */
 export function readVector(source: ByteSource): Float32Array {
   if (source.left === 0) return new Float32Array(0);
-  const values = new Float32Array(source.u32le());
+  const dimensions = source.u32le();
+  if (4 * dimensions > source.left) throw invalidData('unexpected end of data');
+  checkLimit('vectorDimensions', dimensions);
+  const values = new Float32Array(dimensions);
   for (let i = 0; i < values.length; i++) values[i] = source.f32le();
   return values;
 }

@@ -1,9 +1,10 @@
 /** Decimals from and to integers, reals and texts. */
-import { invalidData, QueryError } from '../eval-error.ts';
 
+import { invalidData, QueryError } from '../eval-error.ts';
 import { Decimal, type DecimalResult, DIGITS_MAX, WORD_BASE, WORD_DIGITS, WORDS, wordsOf } from './decimal.ts';
 import { largestDecimal } from './decimal-arithmetic.ts';
 import { roundDecimal, shiftDecimal } from './decimal-rounding.ts';
+import { boundedInteger } from './digits.ts';
 import type { Loss, Lossy } from './lossy.ts';
 import { plainTextOfReal } from './real.ts';
 
@@ -102,7 +103,7 @@ export function parseDecimal(text: string): DecimalResult | undefined {
 /** 0 when there is no number; undefined: it is beyond 64 bits. */
 function exponentOf(text: string): number | undefined {
   const digits = /^[ \t]*([-+]?\d+)/.exec(text)?.[1] ?? '0';
-  const exponent = BigInt(digits.replace('+', ''));
+  const exponent = boundedInteger(digits);
   return exponent > I64_MAX || exponent < I64_MIN ? undefined : Number(exponent);
 }
 

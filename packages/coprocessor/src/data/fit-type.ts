@@ -1,13 +1,14 @@
 /** Values made to fit the lengths of a type, as casts do it: decimals, reals and texts. */
+
 import { type EvalContext, Flag } from '../context.ts';
-import { constantOverflow, dataTooLong, dataTruncated, mBiggerThanD, overflow } from '../eval-error.ts';
+import { constantOverflow, dataTooLong, dataTruncated, invalidData, mBiggerThanD, overflow } from '../eval-error.ts';
 import { ColumnType, type FieldType } from '../field-type.ts';
-import { Decimal } from './decimal.ts';
+import { Decimal, DIGITS_MAX } from './decimal.ts';
 import { largestDecimal } from './decimal-arithmetic.ts';
 import { roundDecimal } from './decimal-rounding.ts';
 import { settled } from './lossy.ts';
 import { plainTextOfReal, powerOfTen, roundHalfAway } from './real.ts';
-import { decodeUtf8 } from './utf8.ts';
+import { characterAt, widthOf } from './utf8.ts';
 
 /** A length or count of digits that a type does not say. */
 const UNSPECIFIED = -1;
@@ -20,6 +21,7 @@ export function fitDecimal(value: Decimal, { length, decimal, isUnsigned }: Fiel
     if (length < decimal) throw mBiggerThanD();
     const error = (): ReturnType<typeof overflow> => overflow('Decimal', `(${length}, ${decimal})`);
     if (!value.isZero && value.intDigitsNeeded > length - decimal) {
+      if (length > DIGITS_MAX || decimal < 0) throw invalidData(`DECIMAL(${length}, ${decimal}) is not a valid type`);
       context.overflowed(error());
       fitted = largestDecimal(length, decimal, value.isNegative);
     } else if (value.fracDigits !== decimal) {
@@ -63,6 +65,7 @@ export function fitText(text: Uint8Array, type: FieldType, context: EvalContext)
     return text.subarray(0, length);
   }
   if (type.type !== ColumnType.String || !type.isBinaryString || text.length >= length) return text;
+  context.budget.allocateValue(length);
   const filled = new Uint8Array(length);
   filled.set(text);
   return filled;
@@ -75,9 +78,10 @@ function tooLong(length: number, count: number): ReturnType<typeof dataTooLong> 
 function cutCharacters(text: Uint8Array, length: number, context: EvalContext): Uint8Array {
   let count = 0;
   let end = 0;
-  for (const character of decodeUtf8(text)) {
-    // What is no character counts as one byte.
-    if (count++ < length) end += character === '\ufffd' ? 1 : Buffer.byteLength(character);
+  // Each byte that is not valid UTF-8 counts as one character.
+  for (let at = 0; at < text.length; count++) {
+    at += widthOf(characterAt(text, at));
+    if (count < length) end = at;
   }
   if (count <= length) return text;
   context.truncated(tooLong(length, count));

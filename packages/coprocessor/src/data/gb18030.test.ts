@@ -42,7 +42,13 @@ test('gb18030_bin: orders by codes as numbers, without the spaces at the end', (
 test('gb18030_chinese_ci: Chinese characters by pinyin behind all others, letters without their case', () => {
   const chinese = collationOf(new FieldType({ type: ColumnType.VarChar, collate: -248 }));
   const keys = {
-    ...{ 中: 'ffa09bc1', 䦃: 'ffa09e8a', '€': 'a2e3', '\ue7c7': 'ff001d21', ḿ: 'ff001d20', ǹ: 'ff000154', a: '41' },
+    中: 'ffa09bc1',
+    䦃: 'ffa09e8a',
+    '€': 'a2e3',
+    '\ue7c7': 'ff001d21',
+    ḿ: 'ff001d20',
+    ǹ: 'ff000154',
+    a: '41',
   };
   for (const [text, key] of Object.entries(keys))
     assert.equal(Buffer.from(chinese.sortKey(utf8(text))).toString('hex'), key);
@@ -52,7 +58,7 @@ test('gb18030_chinese_ci: Chinese characters by pinyin behind all others, letter
     for (const other of sorted.slice(i + 1))
       assert.ok(chinese.compare(utf8(text), utf8(other)) < 0, `${text} ${other}`);
   }
-  assert.ok(chinese.isAlike(0x61, 0x41) && !chinese.isAlike(0x61, 0x62));
+  assert.ok(chinese.likeClass(0x61) === chinese.likeClass(0x41) && chinese.likeClass(0x61) !== chinese.likeClass(0x62));
 });
 
 test('gb18030: letters without a partner in its table keep their case', () => {

@@ -98,7 +98,7 @@ const isBetween = (byte: number | undefined, least: number, most: number): boole
   byte !== undefined && byte >= least && byte <= most;
 
 /** How many bytes the character has that begins at `at`; 0: there is none. */
-function lengthAt(bytes: Uint8Array, at: number): number {
+export function gb18030LengthAt(bytes: Uint8Array, at: number): number {
   const [first, second, third, fourth] = bytes.subarray(at, at + 4);
   if (isBetween(first, 0, 0x7f)) return 1;
   if (!isBetween(first, 0x81, 0xfe)) return 0;
@@ -112,7 +112,7 @@ export function decodeGb18030(bytes: Uint8Array): string | undefined {
   const otherwise = new Map(OTHERWISE);
   let text = '';
   for (let at = 0; at < bytes.length; ) {
-    const length = lengthAt(bytes, at);
+    const length = gb18030LengthAt(bytes, at);
     if (length === 0) return undefined;
     const character = bytes.subarray(at, at + length);
     const known = otherwise.get(numberOf([...character]));

@@ -1,6 +1,8 @@
 /** What INTERVAL ... HOUR_MINUTE and its like say: months, seconds and parts of seconds. */
+
 import type { EvalContext } from '../context.ts';
 import { datetimeFunctionOverflow, incorrectDatetime, QueryError } from '../eval-error.ts';
+import { boundedInteger } from './digits.ts';
 import { Duration, HOURS_MAX, NANOS_MAX, SECONDS_MAX } from './duration.ts';
 import { FSP_MAX } from './fsp.ts';
 
@@ -94,7 +96,7 @@ export function parseIntervalDuration(text: string, { name, isSingle }: Interval
 
 /** Digits as a number of 64 bits; 0, with a complaint, when they are none. */
 function integer(digits: string, complain: () => void): bigint {
-  const value = /^\+?\d+$/.test(digits) ? BigInt(digits.replace('+', '')) : undefined;
+  const value = /^\+?\d+$/.test(digits) ? boundedInteger(digits) : undefined;
   if (value !== undefined && value <= I64_MAX) return value;
   complain();
   return 0n;
@@ -131,7 +133,7 @@ function parseCombined(text: string, name: string, complain: Complain): Interval
   const wrong = (): void => complain(incorrectDatetime(text));
   const [first, last] = name.split('_') as [Place, Place];
   const trimmed = text.trim();
-  const numbers = trimmed.match(/\d+/g) ?? [];
+  const numbers = trimmed.split(/\D+/, Object.keys(PLACES).length + 2).filter((digits) => digits !== '');
   if (numbers.length > PLACES[last] - PLACES[first] + 1) {
     wrong();
     return NONE;
@@ -149,7 +151,9 @@ function parseCombined(text: string, name: string, complain: Complain): Interval
   if (all.some((value) => value > I64_MAX)) return undefined;
   const sign = trimmed.startsWith('-') ? -1n : 1n;
   return {
-    ...{ months: all[0] * sign, seconds: all[1] * sign, nanos: all[2] * sign },
+    months: all[0] * sign,
+    seconds: all[1] * sign,
+    nanos: all[2] * sign,
     fsp: last === 'MICROSECOND' ? FSP_MAX : 0,
   };
 }

@@ -1,10 +1,13 @@
 /** Finds, changes, merges and compares parts of JSON. */
+
 import { utf8 } from '@tessera/base';
+import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '../budget.ts';
 import { QueryError } from '../eval-error.ts';
 import { type Json, JsonType } from './json.ts';
-import { JSON_NULL, jsonOfArray, jsonOfObject, membersOf } from './json-build.ts';
+import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray } from './json-build.ts';
 import { compareJson } from './json-order.ts';
 import type { ArrayPlace, JsonPath, PathLeg } from './json-path.ts';
+import { nested, type Recursion, recurse } from './json-recursion.ts';
 
 /** Below 0 when it lies before the beginning. */
 function indexOf({ index, fromEnd }: ArrayPlace, count: number): number {
@@ -18,153 +21,251 @@ function isFirst(leg: PathLeg): boolean {
   return !leg.to.fromEnd || leg.to.index === 0;
 }
 
-function childrenAt(json: Json, leg: PathLeg): Json[] {
+/** Returns the indexes `[from, to)` of the children that a leg selects, or 'self' if it selects the value itself. */
+function selected(json: Json, leg: PathLeg): readonly [from: number, to: number] | 'self' {
   if (json.type === JsonType.object) {
-    if (leg.kind === 'keys') return json.children;
-    const place = leg.kind === 'key' ? json.find(utf8(leg.key)) : -1;
-    if (place >= 0) return [json.member(place)];
-    return isFirst(leg) ? [json] : [];
+    if (leg.kind === 'keys') return [0, json.count];
+    const index = leg.kind === 'key' ? json.find(utf8(leg.key)) : -1;
+    if (index >= 0) return [index, index + 1];
   }
-  if (json.type !== JsonType.array) return isFirst(leg) ? [json] : [];
+  if (json.type !== JsonType.array) return isFirst(leg) ? 'self' : [0, 0];
   const { count } = json;
-  if (leg.kind === 'items') return json.children;
-  if (leg.kind === 'item') {
-    const index = indexOf(leg.place, count);
-    return index >= 0 && index < count ? [json.item(index)] : [];
+  if (leg.kind === 'items') return [0, count];
+  if (leg.kind !== 'item' && leg.kind !== 'range') return [0, 0];
+  const from = indexOf(leg.kind === 'item' ? leg.place : leg.from, count);
+  const to = indexOf(leg.kind === 'item' ? leg.place : leg.to, count);
+  return from < 0 || to < 0 ? [0, 0] : [from, Math.min(count, to + 1)];
+}
+
+interface Search {
+  readonly legs: readonly PathLeg[];
+  readonly budget: Budget;
+  /** The pairs of a value and a leg that were visited. Only a path with `**` can reach a pair twice. */
+  readonly visited: Set<number> | undefined;
+  readonly found: (value: Json) => Work<void>;
+}
+
+/** Reports each value that the legs from index `start` on select in `json`, once and in document order. */
+function* search(json: Json, start: number, state: Search): Recursion<void> {
+  const { legs, budget, visited } = state;
+  for (let at = start; ; at++) {
+    const leg = legs[at];
+    if (visited !== undefined && (leg === undefined || leg.kind === 'below')) {
+      const pair = json.value.byteOffset * (legs.length + 1) + at;
+      if (visited.has(pair)) return;
+      budget.allocate(OBJECT_BYTES);
+      visited.add(pair);
+    }
+    if (leg === undefined) return yield* state.found(json);
+    if (budget.spend(ITEM_UNITS + (leg.kind === 'key' ? leg.key.length : 0))) yield;
+    if (leg.kind === 'below') {
+      yield* nested(search(json, at + 1, state));
+      const count = json.isContainer ? json.count : 0;
+      for (let i = 0; i < count; i++) yield* nested(search(json.child(i), at, state));
+      return;
+    }
+    const children = selected(json, leg);
+    if (children === 'self') continue;
+    for (let i = children[0]; i < children[1]; i++) yield* nested(search(json.child(i), at + 1, state));
+    return;
   }
-  if (leg.kind !== 'range') return [];
-  const [from, to] = [indexOf(leg.from, count), indexOf(leg.to, count)];
-  if (from < 0 || to < 0) return [];
-  return json.children.slice(from, to + 1);
 }
 
-/** Each part once, though several ways may lead to it. */
-function found(json: Json, legs: readonly PathLeg[]): Json[] {
-  const [leg, ...rest] = legs;
-  if (leg === undefined) return [json];
-  if (leg.kind !== 'below') return childrenAt(json, leg).flatMap((child) => found(child, rest));
-  const parts = [
-    ...found(json, rest),
-    ...(json.isContainer ? json.children.flatMap((child) => found(child, legs)) : []),
-  ];
-  const seen = new Set<number>();
-  return parts.filter(({ value }) => !seen.has(value.byteOffset) && seen.add(value.byteOffset));
-}
-
-/** What the paths lead to: an array when they could lead to more than one part. */
-export function extractJson(json: Json, paths: readonly JsonPath[]): Json | undefined {
-  const parts = paths.flatMap(({ legs }) => found(json, legs));
-  if (parts.length === 0) return undefined;
+/** Returns what the paths select, wrapped in an array if they could select several values. */
+export function* extractJson(json: Json, paths: readonly JsonPath[], budget: Budget): Work<Json | undefined> {
   const mayBeMany = paths.length > 1 || paths.some(({ hasAsterisk, hasRange }) => hasAsterisk || hasRange);
-  return mayBeMany ? jsonOfArray(parts) : parts[0];
+  const array = mayBeMany ? new JsonArrayBuilder(budget) : undefined;
+  let last: Json | undefined;
+  function* found(value: Json): Work<void> {
+    last = value;
+    if (array !== undefined) yield* array.add(value);
+  }
+  for (const { legs } of paths) {
+    const visited = legs.some(({ kind }) => kind === 'below') ? new Set<number>() : undefined;
+    yield* recurse(search(json, 0, { legs, budget, visited, found }), budget);
+    budget.allocate(-OBJECT_BYTES * (visited?.size ?? 0));
+  }
+  return last === undefined ? undefined : (array?.finish() ?? last);
 }
 
 /** `set` does both of the others: `insert` where there is nothing, `replace` where there is something. */
 export type Change = 'set' | 'insert' | 'replace';
 
-function changed(json: Json, legs: readonly PathLeg[], value: Json, change: Change): Json {
-  const [leg, ...rest] = legs;
-  if (leg === undefined) return change === 'insert' ? json : value;
-  const isLast = rest.length === 0;
-  if (leg.kind === 'key') {
-    if (json.type !== JsonType.object) return json;
-    const members = membersOf(json);
-    const old = members.get(leg.key);
-    if (old === undefined && (!isLast || change === 'replace')) return json;
-    members.set(leg.key, old === undefined ? value : changed(old, rest, value, change));
-    return jsonOfObject(members);
-  }
-  if (leg.kind !== 'item') return json;
-  if (json.type !== JsonType.array) {
-    if (isFirst(leg)) return changed(json, rest, value, change);
-    // Behind a single value comes the second item of an array of both.
-    const isBehind = isLast && change !== 'replace' && !leg.place.fromEnd;
-    return isBehind ? jsonOfArray([json, value]) : json;
-  }
-  const items = json.children;
-  const index = indexOf(leg.place, items.length);
-  if (index >= 0 && index < items.length) items[index] = changed(items[index] as Json, rest, value, change);
-  else if (isLast && change !== 'replace' && index >= 0) items.push(value);
-  else return json;
-  return jsonOfArray(items);
+/** Returns a copy of an object in which a member is set, or removed if `value` is undefined. */
+function* withMember(object: Json, key: string, value: Json | undefined, budget: Budget): Work<Json> {
+  const members = yield* JsonObjectBuilder.of(object, budget);
+  if (value === undefined) members.delete(key);
+  else yield* members.set(key, value);
+  return yield* members.finish();
 }
 
-export function changeJson(json: Json, path: JsonPath, value: Json, change: Change): Json {
-  if (path.hasAsterisk || path.hasRange) throw new QueryError('Invalid path expression');
-  return changed(json, path.legs, value, change);
+/** Returns a copy of an array in which an element is replaced, appended, or removed if `value` is undefined. */
+function* withItem(array: Json, index: number, value: Json | undefined, budget: Budget): Work<Json> {
+  const items = new JsonArrayBuilder(budget);
+  yield* items.addItems(array, 0, Math.min(index, array.count));
+  if (value !== undefined) yield* items.add(value);
+  yield* items.addItems(array, index + 1);
+  return items.finish();
 }
 
-function without(json: Json, [leg, ...rest]: readonly PathLeg[]): Json {
+function memberNamed(object: Json, key: string): Json | undefined {
+  const index = object.find(utf8(key));
+  return index < 0 ? undefined : object.member(index);
+}
+
+export function changeJson(
+  document: Json,
+  { legs, hasAsterisk, hasRange }: JsonPath,
+  value: Json,
+  change: Change,
+  budget: Budget,
+): Work<Json> {
+  if (hasAsterisk || hasRange) throw new QueryError('Invalid path expression');
+  function* changed(json: Json, at: number): Recursion<Json> {
+    const leg = legs[at];
+    if (leg === undefined) return change === 'insert' ? json : value;
+    const mayAdd = at === legs.length - 1 && change !== 'replace';
+    if (leg.kind === 'key') {
+      if (json.type !== JsonType.object) return json;
+      const old = memberNamed(json, leg.key);
+      if (old === undefined && !mayAdd) return json;
+      return yield* withMember(json, leg.key, old === undefined ? value : yield* nested(changed(old, at + 1)), budget);
+    }
+    if (leg.kind !== 'item') return json;
+    if (json.type !== JsonType.array) {
+      if (isFirst(leg)) return yield* nested(changed(json, at + 1));
+      // Adding an element after a value that is not an array creates an array of both.
+      return mayAdd && !leg.place.fromEnd ? yield* jsonOfArray([json, value], budget) : json;
+    }
+    const index = indexOf(leg.place, json.count);
+    if (index < 0 || (index >= json.count && !mayAdd)) return json;
+    return yield* withItem(
+      json,
+      index,
+      index < json.count ? yield* nested(changed(json.item(index), at + 1)) : value,
+      budget,
+    );
+  }
+  return recurse(changed(document, 0), budget);
+}
+
+function* without(json: Json, legs: readonly PathLeg[], at: number, budget: Budget): Recursion<Json> {
+  const leg = legs[at];
+  const isLast = at === legs.length - 1;
   if (leg?.kind === 'key' && json.type === JsonType.object) {
-    const members = membersOf(json);
-    const old = members.get(leg.key);
+    const old = memberNamed(json, leg.key);
     if (old === undefined) return json;
-    if (rest.length === 0) members.delete(leg.key);
-    else members.set(leg.key, without(old, rest));
-    return jsonOfObject(members);
+    return yield* withMember(
+      json,
+      leg.key,
+      isLast ? undefined : yield* nested(without(old, legs, at + 1, budget)),
+      budget,
+    );
   }
   if (leg?.kind !== 'item' || json.type !== JsonType.array) return json;
-  const items = json.children;
-  const index = indexOf(leg.place, items.length);
-  if (index < 0 || index >= items.length) return json;
-  if (rest.length === 0) items.splice(index, 1);
-  else items[index] = without(items[index] as Json, rest);
-  return jsonOfArray(items);
+  const index = indexOf(leg.place, json.count);
+  if (index < 0 || index >= json.count) return json;
+  return yield* withItem(
+    json,
+    index,
+    isLast ? undefined : yield* nested(without(json.item(index), legs, at + 1, budget)),
+    budget,
+  );
 }
 
-export function removeFromJson(json: Json, paths: readonly JsonPath[]): Json {
+export function* removeFromJson(json: Json, paths: readonly JsonPath[], budget: Budget): Work<Json> {
   if (paths.some(({ legs, hasAsterisk, hasRange }) => legs.length === 0 || hasAsterisk || hasRange)) {
     throw new QueryError('Invalid path expression');
   }
-  return paths.reduce((left, { legs }) => without(left, legs), json);
+  let left = json;
+  for (const { legs } of paths) left = yield* recurse(without(left, legs, 0, budget), budget);
+  return left;
 }
 
-/** Neighbouring objects become one, then all that is left one array. */
-export function mergeJson(values: readonly Json[]): Json {
-  const parts: Json[] = [];
-  for (const value of values) {
-    const last = parts.at(-1);
-    if (last?.type === JsonType.object && value.type === JsonType.object)
-      parts[parts.length - 1] = mergeObjects(last, value);
-    else parts.push(value);
+/** JSON_MERGE: merges adjacent objects, and then concatenates the remaining values into one array. */
+export function mergeJson(values: readonly Json[], budget: Budget): Work<Json> {
+  return recurse(merged(values, budget), budget);
+}
+
+function* merged(values: readonly Json[], budget: Budget): Recursion<Json> {
+  const array = new JsonArrayBuilder(budget);
+  for (let start = 0; start < values.length; ) {
+    let part = values[start] as Json;
+    let end = start + 1;
+    if (part.type === JsonType.object && values[end]?.type === JsonType.object) {
+      const members = yield* JsonObjectBuilder.of(part, budget);
+      for (let next = values[end]; next?.type === JsonType.object; next = values[++end]) {
+        for (let i = 0; i < next.count; i++) {
+          const key = next.key(i);
+          const old = members.get(key);
+          yield* members.set(
+            key,
+            old === undefined ? next.member(i) : yield* nested(merged([old, next.member(i)], budget)),
+          );
+        }
+      }
+      part = yield* members.finish();
+    }
+    if (start === 0 && end === values.length) return part;
+    yield* part.type === JsonType.array ? array.addItems(part) : array.add(part);
+    start = end;
   }
-  if (parts.length === 1) return parts[0] as Json;
-  return jsonOfArray(parts.flatMap((part) => (part.type === JsonType.array ? part.children : [part])));
+  return array.finish();
 }
 
-function mergeObjects(a: Json, b: Json): Json {
-  const members = membersOf(a);
-  for (const [key, value] of membersOf(b)) {
-    const old = members.get(key);
-    members.set(key, old === undefined ? value : mergeJson([old, value]));
-  }
-  return jsonOfObject(members);
+/** JSON_MERGE_PATCH (RFC 7396): members of the patch replace those of the target, and a null removes them. */
+export function patchJson(target: Json, patch: Json, budget: Budget): Work<Json> {
+  return recurse(patched(target, patch, budget), budget);
 }
 
-/** RFC 7396: members of the patch replace those of the target, and null removes them. */
-export function patchJson(target: Json, patch: Json): Json {
+function* patched(target: Json, patch: Json, budget: Budget): Recursion<Json> {
   if (patch.type !== JsonType.object) return patch;
-  const members = target.type === JsonType.object ? membersOf(target) : new Map<string, Json>();
-  for (const [key, value] of membersOf(patch)) {
+  const members = yield* JsonObjectBuilder.of(target, budget);
+  for (let i = 0; i < patch.count; i++) {
+    const key = patch.key(i);
+    const value = patch.member(i);
+    if (budget.spend(ITEM_UNITS + key.length)) yield;
     if (value.isNull) members.delete(key);
-    else members.set(key, patchJson(members.get(key) ?? JSON_NULL, value));
+    else yield* members.set(key, yield* nested(patched(members.get(key) ?? JSON_NULL, value, budget)));
   }
-  return jsonOfObject(members);
+  return yield* members.finish();
 }
 
-export function containsJson(json: Json, target: Json): boolean {
+/** JSON_CONTAINS. For two arrays the cost is the product of their lengths. */
+export function containsJson(json: Json, target: Json, budget: Budget): Work<boolean> {
+  return recurse(contains(json, target, budget), budget);
+}
+
+function* contains(json: Json, target: Json, budget: Budget): Recursion<boolean> {
   if (json.type === JsonType.object) {
     if (target.type !== JsonType.object) return false;
-    return [...membersOf(target)].every(([key, value]) => {
-      const place = json.find(utf8(key));
-      return place >= 0 && containsJson(json.member(place), value);
-    });
+    for (let i = 0; i < target.count; i++) {
+      const key = target.keyBytes(i);
+      budget.spend(key.length);
+      const index = json.find(key);
+      if (index < 0 || !(yield* nested(contains(json.member(index), target.member(i), budget)))) return false;
+    }
+    return true;
   }
-  if (json.type !== JsonType.array) return compareJson(json, target) === 0;
-  if (target.type === JsonType.array) return target.children.every((item) => containsJson(json, item));
-  return json.children.some((item) => containsJson(item, target));
+  if (json.type !== JsonType.array) {
+    budget.spend(Math.min(json.value.length, target.value.length));
+    return compareJson(json, target) === 0;
+  }
+  if (target.type === JsonType.array) {
+    for (let i = 0; i < target.count; i++) if (!(yield* nested(contains(json, target.item(i), budget)))) return false;
+    return true;
+  }
+  for (let i = 0; i < json.count; i++) if (yield* nested(contains(json.item(i), target, budget))) return true;
+  return false;
 }
 
-export function depthOfJson(json: Json): number {
-  return 1 + (json.isContainer ? Math.max(0, ...json.children.map(depthOfJson)) : 0);
+export function depthOfJson(json: Json, budget: Budget): Work<number> {
+  return recurse(depthOf(json), budget);
+}
+
+function* depthOf(json: Json): Recursion<number> {
+  let deepest = 0;
+  const count = json.isContainer ? json.count : 0;
+  for (let i = 0; i < count; i++) deepest = Math.max(deepest, yield* nested(depthOf(json.child(i))));
+  return 1 + deepest;
 }

@@ -1,4 +1,7 @@
 /** The order of values of JSON: by kind first, then within it. */
+
+import { invalidData } from '../eval-error.ts';
+import { checkLimit } from '../limits.ts';
 import { type Json, JsonType, LITERAL_TRUE } from './json.ts';
 
 const RANKS = new Map<number, number>([
@@ -28,13 +31,41 @@ function compareNumbers(a: Json, b: Json): number {
   return Math.abs(x - y) < Number.EPSILON ? 0 : plain(x, y);
 }
 
+interface OpenArrays {
+  readonly a: Json;
+  readonly b: Json;
+  next: number;
+}
+
+/** The size of an array's entry for one element. */
+const ENTRY_BYTES = 5;
+
+/** Compares element by element, with an explicit stack so that deep arrays cannot overflow the call stack. */
 function compareArrays(a: Json, b: Json): number {
-  const [first, second] = [a.count, b.count];
-  for (let i = 0; i < Math.min(first, second); i++) {
-    const order = compareJson(a.item(i), b.item(i));
-    if (order !== 0) return order;
+  if (Buffer.compare(a.value, b.value) === 0) return 0;
+  const stack: OpenArrays[] = [{ a, b, next: 0 }];
+  // Elements of a corrupt array can share bytes, which would make the comparison exponential.
+  let unvisitedBytes = a.value.length;
+  let compared = 0;
+  for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
+    if (top.next >= Math.min(top.a.count, top.b.count)) {
+      if (top.a.count !== top.b.count) return top.a.count - top.b.count;
+      stack.pop();
+      continue;
+    }
+    const first = top.a.item(top.next);
+    const second = top.b.item(top.next++);
+    const areArrays = first.type === JsonType.array && second.type === JsonType.array;
+    unvisitedBytes -= ENTRY_BYTES + (areArrays || first.type === JsonType.literal ? 0 : first.value.length);
+    if (unvisitedBytes < 0) throw invalidData('the elements of a JSON array overlap');
+    checkLimit('jsonCompareElements', ++compared);
+    if (areArrays) stack.push({ a: first, b: second, next: 0 });
+    else {
+      const order = compareJson(first, second);
+      if (order !== 0) return order;
+    }
   }
-  return first - second;
+  return 0;
 }
 
 export function compareJson(a: Json, b: Json): number {

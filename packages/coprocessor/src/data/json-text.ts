@@ -1,19 +1,26 @@
 /** JSON as text, as MySQL writes it, and back. */
 
+import { fromUtf8 } from '@tessera/base';
+import { Budget, complete, type Work } from '../budget.ts';
 import { QueryError } from '../eval-error.ts';
+import { checkLimit } from '../limits.ts';
 import { base64 } from './base64.ts';
+import { boundedInteger } from './digits.ts';
 import { FSP_MAX } from './fsp.ts';
 import { type Json, JsonType, LITERAL_TRUE } from './json.ts';
 import {
   JSON_NULL,
-  jsonOfArray,
+  JsonArrayBuilder,
+  JsonObjectBuilder,
   jsonOfBoolean,
   jsonOfInt,
-  jsonOfObject,
   jsonOfReal,
   jsonOfText,
   jsonOfUint,
 } from './json-build.ts';
+import { nested, type Recursion, recurse } from './json-recursion.ts';
+import { characterStart } from './utf8.ts';
+import { ValueWriter } from './value-writer.ts';
 
 /** With a point or an exponent, so that it reads back as a double. */
 function textOfReal(value: number): string {
@@ -27,17 +34,59 @@ function textOfReal(value: number): string {
   return text.includes('.') ? text : `${text}.0`;
 }
 
-export function textOfJson(json: Json): string {
-  switch (json.type) {
-    case JsonType.object: {
-      const members = Array.from(
-        { length: json.count },
-        (_, i) => `${quoted(json.key(i))}: ${textOfJson(json.member(i))}`,
-      );
-      return `{${members.join(', ')}}`;
+/** Formats a value as UTF-8 text. */
+export function* jsonToText(json: Json, budget: Budget): Work<Uint8Array> {
+  const out = new ValueWriter(budget);
+  const write = (text: string): boolean => {
+    out.text(text);
+    return true;
+  };
+  yield* recurse(writeJson(json, write), budget);
+  return out.take();
+}
+
+/** The length after which {@link excerptOfJson} stops. An error message would be truncated there anyway. */
+const EXCERPT_LENGTH = 2048;
+
+/** Formats the beginning of a value for an error message. */
+export function excerptOfJson(json: Json): string {
+  let excerpt = '';
+  const write = (text: string): boolean => {
+    if (excerpt.length < EXCERPT_LENGTH) excerpt += text;
+    return excerpt.length < EXCERPT_LENGTH;
+  };
+  complete(recurse(writeJson(json, write), new Budget()));
+  return excerpt;
+}
+
+/** Strings are escaped in chunks of this length, because escaping can make a string six times as long. */
+const STRING_CHUNK_LENGTH = 16 * 1024;
+
+/** Passes the text of a value to `write` in pieces. It stops early when `write` returns false. */
+function* writeJson(json: Json, write: (text: string) => boolean): Recursion<void> {
+  if (json.type === JsonType.string && json.value.length > STRING_CHUNK_LENGTH) {
+    const bytes = json.textBytes;
+    write('"');
+    for (let start = 0; start < bytes.length; ) {
+      const end = characterStart(bytes, start + STRING_CHUNK_LENGTH);
+      if (!write(quoted(fromUtf8(bytes.subarray(start, end))).slice(1, -1))) return;
+      start = end;
+      yield;
     }
-    case JsonType.array:
-      return `[${json.children.map(textOfJson).join(', ')}]`;
+    write('"');
+  } else if (json.isContainer) {
+    const isObject = json.type === JsonType.object;
+    write(isObject ? '{' : '[');
+    for (let i = 0; i < json.count; i++) {
+      if (!write((i === 0 ? '' : ', ') + (isObject ? `${quoted(json.key(i))}: ` : ''))) return;
+      yield* nested(writeJson(json.child(i), write));
+    }
+    write(isObject ? '}' : ']');
+  } else write(textOfScalar(json));
+}
+
+function textOfScalar(json: Json): string {
+  switch (json.type) {
     case JsonType.literal:
       return json.isNull ? 'null' : String(json.value[0] === LITERAL_TRUE);
     case JsonType.int:
@@ -66,28 +115,39 @@ const [INT_MIN, INT_MAX, UINT_MAX] = [-(2n ** 63n), 2n ** 63n - 1n, 2n ** 64n - 
 /** Integers keep all their digits, which `JSON.parse` does not do. */
 class Parser {
   readonly #text: string;
+  readonly #budget: Budget;
   #at = 0;
 
-  constructor(text: string) {
+  constructor(text: string, budget: Budget) {
     this.#text = text;
+    this.#budget = budget;
   }
 
-  whole(): Json {
-    const value = this.#value();
+  *whole(): Work<Json> {
+    const value = yield* recurse(this.#value(0), this.#budget);
     this.#space();
     if (this.#at < this.#text.length) throw this.#fail('trailing characters');
     return value;
   }
 
   #fail(what: string): QueryError {
-    const line = this.#text.slice(0, this.#at).split('\n');
+    let line = 1;
+    let lineStart = 0;
+    for (let at = 0; at < this.#at; at++) {
+      if (this.#text.charCodeAt(at) !== 0x0a) continue;
+      line++;
+      lineStart = at + 1;
+    }
     const isEnd = this.#at >= this.#text.length;
-    const where = `line: ${line.length}, column: ${(line.at(-1) ?? '').length + (isEnd ? 0 : 1)}`;
+    const where = `line: ${line}, column: ${this.#at - lineStart + (isEnd ? 0 : 1)}`;
     return new QueryError(`invalid data type: Illegal Json text: Error("${what}", ${where})`);
   }
 
   #space(): void {
-    while (' \t\n\r'.includes(this.#text[this.#at] ?? 'x')) this.#at++;
+    for (; this.#at < this.#text.length; this.#at++) {
+      const code = this.#text.charCodeAt(this.#at);
+      if (code !== 0x20 && code !== 0x09 && code !== 0x0a && code !== 0x0d) return;
+    }
   }
 
   #accept(mark: string): boolean {
@@ -103,15 +163,17 @@ class Parser {
     return value;
   }
 
-  #value(): Json {
+  /** `depth` is the number of containers that enclose the value. */
+  *#value(depth: number): Recursion<Json> {
+    checkLimit('jsonTextDepth', depth);
     this.#space();
     switch (this.#text[this.#at]) {
       case undefined:
         throw this.#fail('EOF while parsing a value');
       case '{':
-        return this.#object();
+        return yield* this.#object(depth);
       case '[':
-        return this.#array();
+        return yield* this.#array(depth);
       case '"':
         return jsonOfText(this.#string());
       case 't':
@@ -146,7 +208,7 @@ class Parser {
     const [text, point, exponent] = found;
     this.#at += text.length;
     if (point === undefined && exponent === undefined && text !== '-0') {
-      const value = BigInt(text);
+      const value = boundedInteger(text);
       if (value >= INT_MIN && value < INT_MAX) return jsonOfInt(value);
       if (value >= INT_MAX && value <= UINT_MAX) return jsonOfUint(value);
     }
@@ -155,33 +217,33 @@ class Parser {
     return jsonOfReal(value);
   }
 
-  #array(): Json {
+  *#array(depth: number): Recursion<Json> {
     this.#at++;
-    const items: Json[] = [];
-    if (this.#accept(']')) return jsonOfArray(items);
-    do items.push(this.#value());
+    const items = new JsonArrayBuilder(this.#budget);
+    if (this.#accept(']')) return items.finish();
+    do yield* items.add(yield* nested(this.#value(depth + 1)));
     while (this.#accept(','));
     if (!this.#accept(']')) throw this.#fail('expected `,` or `]`');
-    return jsonOfArray(items);
+    return items.finish();
   }
 
-  #object(): Json {
+  *#object(depth: number): Recursion<Json> {
     this.#at++;
-    const members = new Map<string, Json>();
-    if (this.#accept('}')) return jsonOfObject(members);
+    const members = new JsonObjectBuilder(this.#budget);
+    if (this.#accept('}')) return yield* members.finish();
     do {
       this.#space();
       if (this.#text[this.#at] !== '"') throw this.#fail('key must be a string');
       const key = this.#string();
       if (!this.#accept(':')) throw this.#fail('expected `:`');
-      members.set(key, this.#value());
+      yield* members.set(key, yield* nested(this.#value(depth + 1)));
     } while (this.#accept(','));
     if (!this.#accept('}')) throw this.#fail('expected `,` or `}`');
-    return jsonOfObject(members);
+    return yield* members.finish();
   }
 }
 
 /** Throws {@link QueryError} on what is no JSON. */
-export function parseJson(text: string): Json {
-  return new Parser(text).whole();
+export function parseJsonText(text: string, budget: Budget): Work<Json> {
+  return new Parser(text, budget).whole();
 }

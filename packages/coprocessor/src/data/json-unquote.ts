@@ -1,35 +1,34 @@
-/** JSON strings without their quotes. */
+/** Resolves the escape sequences in the contents of a JSON string. */
+import type { Budget, Work } from '../budget.ts';
 import { QueryError } from '../eval-error.ts';
+import { replaceMatches } from './value-writer.ts';
 
 const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
+const ESCAPE = /\\(u[0-9a-fA-F]{4}|.?)/gsu;
 
-/** Undefined when an escape is cut off or no character. */
-export function unescapeJson(text: string): string | undefined {
-  let out = '';
-  for (let i = 0; i < text.length; i++) {
-    const character = text[i] as string;
-    if (character !== '\\') {
-      out += character;
-      continue;
-    }
-    const escaped = text[++i];
-    if (escaped === undefined) return undefined;
-    if (escaped !== 'u') {
-      out += ESCAPES[escaped] ?? escaped;
-      continue;
-    }
-    const digits = text.slice(i + 1, i + 5);
-    const code = /^[0-9a-fA-F]{4}$/.test(digits) ? Number.parseInt(digits, 16) : -1;
-    if (code < 0 || (code >= 0xd800 && code < 0xe000)) return undefined;
-    out += String.fromCharCode(code);
-    i += 4;
-  }
-  return out;
+/** Returns undefined if the sequence is incomplete or encodes a surrogate. */
+function resolved(sequence: string): string | undefined {
+  if (!sequence.startsWith('u')) return sequence === '' ? undefined : (ESCAPES[sequence] ?? sequence);
+  const code = Number.parseInt(sequence.slice(1), 16);
+  return Number.isNaN(code) || (code >= 0xd800 && code < 0xe000) ? undefined : String.fromCharCode(code);
 }
 
-/** Throws {@link QueryError} on a wrong escape. */
-export function unescapedText(text: string): string {
-  const out = unescapeJson(text);
-  if (out !== undefined) return out;
-  throw new QueryError(text.endsWith('\\') ? 'Incomplete escaped sequence' : 'Invalid unicode');
+/** Unescapes a key of a path. Returns undefined if an escape sequence is invalid. */
+export function unescapeJson(text: string): string | undefined {
+  let isValid = true;
+  const unescaped = text.replace(ESCAPE, (_, sequence: string) => {
+    const character = resolved(sequence);
+    isValid &&= character !== undefined;
+    return character ?? '';
+  });
+  return isValid ? unescaped : undefined;
+}
+
+/** Unescapes a string of any length to UTF-8. Throws {@link QueryError} if an escape sequence is invalid. */
+export function unescapedText(text: string, budget: Budget): Work<Uint8Array> {
+  return replaceMatches(text, ESCAPE, budget, ([, sequence = '']) => {
+    const character = resolved(sequence);
+    if (character !== undefined) return character;
+    throw new QueryError(text.endsWith('\\') ? 'Incomplete escaped sequence' : 'Invalid unicode');
+  });
 }

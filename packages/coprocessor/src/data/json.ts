@@ -39,6 +39,11 @@ const HEADER_BYTES = 8;
 const KEY_BYTES = 6;
 const ENTRY_BYTES = 5;
 
+/** Returns the size of a container's header, including its key and value entries. */
+function headerBytes(type: number, count: number): number {
+  return HEADER_BYTES + count * (type === JsonType.object ? KEY_BYTES + ENTRY_BYTES : ENTRY_BYTES);
+}
+
 export class Json {
   readonly type: number;
   /** Without the type. */
@@ -58,8 +63,10 @@ export class Json {
     switch (type) {
       case JsonType.object:
       case JsonType.array: {
-        source.u32le();
+        const count = source.u32le();
         const size = source.u32le();
+        if (headerBytes(type, count) > size)
+          throw invalidData(`a JSON container of ${size} bytes cannot hold ${count} entries`);
         source.at = start;
         source.raw(size);
         break;
@@ -184,16 +191,19 @@ export class Json {
     return low < this.count && Buffer.compare(this.keyBytes(low), key) === 0 ? low : -1;
   }
 
-  /** Values of the items, or of the members. */
-  get children(): Json[] {
-    const isArray = this.type === JsonType.array;
-    return Array.from({ length: this.count }, (_, i) => (isArray ? this.item(i) : this.member(i)));
+  /** Returns an element of an array, or the value of a member of an object. */
+  child(index: number): Json {
+    return this.type === JsonType.array ? this.item(index) : this.member(index);
   }
 
   #entry(at: number): Json {
     const source = this.#source(at);
     const type = source.u8();
     if (type === JsonType.literal) return new Json(type, this.value.subarray(at + 1, at + 2));
-    return Json.#take(type, this.#source(source.u32le()));
+    const offset = source.u32le();
+    // This makes every child smaller than its parent, so that a value cannot contain itself.
+    if (offset < headerBytes(this.type, this.count))
+      throw invalidData(`a JSON value at offset ${offset} overlaps the header of its container`);
+    return Json.#take(type, this.#source(offset));
   }
 }

@@ -1,13 +1,17 @@
 /** Columns that stay in their rows until somebody wants a value: most rows of a filter or an ORDER BY are dropped before. */
+
+import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import { QueryError } from '../eval-error.ts';
 import type { RowBlock } from '../executors/range-scanner.ts';
 import type { FieldType } from '../field-type.ts';
+import { checkLimit } from '../limits.ts';
 import { ByteSink } from './byte-sink.ts';
 import { ByteSource } from './byte-source.ts';
 import { type Column, DatumColumn, newColumn } from './column.ts';
 import { DatumFlag, datumEnd, decodeDatum, NULL_DATUM } from './datum.ts';
 import { ROW_V2, RowV2 } from './row-v2.ts';
+import { memoryBytes } from './value-size.ts';
 
 /** The rows of a batch, as places in the buffers of the engine, which keeps them as long as the snapshot lives. */
 export class LateRows {
@@ -61,9 +65,11 @@ const scratch = new ByteSink();
 export class LateColumn extends DatumColumn {
   readonly #rows: LateRows;
   readonly #from: StoredAs;
+  readonly #budget: Budget;
 
-  constructor(rows: LateRows, from: StoredAs) {
+  constructor(rows: LateRows, from: StoredAs, budget: Budget) {
     super(0);
+    this.#budget = budget;
     this.#rows = rows;
     this.#from = from;
   }
@@ -85,7 +91,7 @@ export class LateColumn extends DatumColumn {
     return scratch.take();
   }
 
-  override decode(type: FieldType, context: EvalContext, rows: readonly number[] | Int32Array): Column {
+  override *decode(type: FieldType, context: EvalContext, rows: readonly number[] | Int32Array): Work<Column> {
     const { evalType } = type;
     const column = newColumn(evalType, this.#rows.count);
     let next = 0;
@@ -93,7 +99,11 @@ export class LateColumn extends DatumColumn {
       const index = rows[i] as number;
       for (; next < index; next++) column.push(null);
       const datum = this.datum(index);
-      column.push(decodeDatum(datum, 0, datum.length, type, evalType, context));
+      const value = decodeDatum(datum, 0, datum.length, type, evalType, context);
+      column.push(value);
+      const bytes = datum.length + memoryBytes(value);
+      this.#budget.holdForBatch(bytes);
+      if (this.#budget.spend(ITEM_UNITS + bytes)) yield;
       next++;
     }
     return column;
@@ -112,7 +122,9 @@ export class LateColumn extends DatumColumn {
   #writeV1(bytes: Uint8Array, out: ByteSink): boolean {
     if (bytes.length === 0 || (bytes.length === 1 && bytes[0] === DatumFlag.nil)) return false;
     const source = new ByteSource(bytes);
-    while (source.left > 0) {
+    for (let columns = 1; source.left > 0; columns++) {
+      checkLimit('columns', columns);
+      this.#budget.spend(ITEM_UNITS);
       if (source.u8() !== DatumFlag.varInt) throw new QueryError('Unable to decode row: column id must be VAR_INT');
       const id = Number(source.varI64());
       const end = datumEnd(bytes, source.at);

@@ -2,10 +2,12 @@
  * Numbers at the beginning of texts, as MySQL finds them. What follows them truncates: the statement's flags say whether that is an
  * error, a warning or nothing.
  */
+
 import type { EvalContext } from '../context.ts';
 import { overflow, truncatedWrongValue } from '../eval-error.ts';
 import { Decimal } from './decimal.ts';
 import { parseDecimal } from './decimal-conversion.ts';
+import { boundedInteger } from './digits.ts';
 import { settled } from './lossy.ts';
 import { decodeUtf8, validUtf8End } from './utf8.ts';
 
@@ -17,7 +19,21 @@ const U64_MAX = 2n ** 64n - 1n;
 export function trimmedText(bytes: Uint8Array, context: EvalContext): string {
   const end = validUtf8End(bytes);
   if (end < bytes.length) context.truncated();
-  return decodeUtf8(bytes.subarray(0, end)).replace(/^\p{White_Space}+|\p{White_Space}+$/gu, '');
+  const text = decodeUtf8(bytes.subarray(0, end));
+  // A pattern that is anchored only at the end would take quadratic time on a long run of inner spaces.
+  let from = 0;
+  let to = text.length;
+  while (from < to && isWhiteSpace(text.charCodeAt(from))) from++;
+  while (to > from && isWhiteSpace(text.charCodeAt(to - 1))) to--;
+  return text.slice(from, to);
+}
+
+/** Tests the Unicode property White_Space. `String.trim` uses a slightly different set. */
+function isWhiteSpace(code: number): boolean {
+  if (code < 0x1680) return code === 0x20 || (code >= 0x09 && code <= 0x0d) || code === 0x85 || code === 0xa0;
+  return (
+    code === 0x1680 || (code >= 0x2000 && code <= 0x200a) || [0x2028, 0x2029, 0x202f, 0x205f, 0x3000].includes(code)
+  );
 }
 
 /** The part of `text` that the pattern finds; '0' when it finds nothing. */
@@ -69,7 +85,7 @@ export function unsignedOfText(bytes: Uint8Array, context: EvalContext): bigint 
 }
 
 function integerOf(text: string): bigint | undefined {
-  return /^[-+]?\d+$/.test(text) ? BigInt(text.replace('+', '')) : undefined;
+  return /^[-+]?\d+$/.test(text) ? boundedInteger(text) : undefined;
 }
 
 /** With more digits before its point a number is surely beyond 64 bits. The sign counts, too. */
@@ -88,6 +104,16 @@ function wholeText(text: string, context: EvalContext): string {
   const digits = int + frac;
   const whole = count > 0 ? digits.slice(0, count).padEnd(count, '0') : '0';
   const isUp = count >= 0 && (digits[count] ?? '0') >= '5';
-  const rounded = isUp ? String(BigInt(whole) + 1n).padStart(whole.length, '0') : whole;
+  const rounded = isUp ? incremented(whole) : whole;
   return rounded === '0' || sign === '+' ? rounded : sign + rounded;
+}
+
+/** Adds 1 to a string of decimal digits of any length. */
+function incremented(digits: string): string {
+  let at = digits.length - 1;
+  while (digits.charCodeAt(at) === 0x39) at--;
+  return `${digits.slice(0, Math.max(0, at))}${Number(digits[at] ?? 0) + 1}`.padEnd(
+    digits.length + (at < 0 ? 1 : 0),
+    '0',
+  );
 }

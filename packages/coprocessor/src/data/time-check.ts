@@ -25,8 +25,15 @@ export function checkedTime(context: EvalContext, parts: TimeParts): Time {
 function masked(parts: TimeParts): Time {
   const { year, month, day, hour, minute, second, micro } = parts;
   return new Time({
-    ...{ ...parts, year: year & 0x3fff, month: month & 15, day: day & 31, hour: hour & 31 },
-    ...{ minute: minute & 63, second: second & 63, micro: micro & 0xf_ffff, fsp: parts.fsp < 0 ? FSP_MAX : parts.fsp },
+    ...parts,
+    year: year & 0x3fff,
+    month: month & 15,
+    day: day & 31,
+    hour: hour & 31,
+    minute: minute & 63,
+    second: second & 63,
+    micro: micro & 0xf_ffff,
+    fsp: parts.fsp < 0 ? FSP_MAX : parts.fsp,
   });
 }
 

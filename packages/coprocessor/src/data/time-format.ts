@@ -1,12 +1,24 @@
 /** DATE_FORMAT. */
+import type { Budget, Work } from '../budget.ts';
 import { QueryError } from '../eval-error.ts';
 import { daysInMonth, weekdayOf } from './calendar.ts';
 import { pad, type Time } from './time.ts';
+import { replaceMatches } from './value-writer.ts';
 import { weekOf, yearWeekOf } from './week.ts';
 
 export const MONTHS = [
-  ...['January', 'February', 'March', 'April', 'May', 'June', 'July'],
-  ...['August', 'September', 'October', 'November', 'December'],
+  'January',
+  'February',
+  'March',
+  'April',
+  'May',
+  'June',
+  'July',
+  'August',
+  'September',
+  'October',
+  'November',
+  'December',
 ] as const;
 export const WEEKDAYS = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'] as const;
 
@@ -74,6 +86,6 @@ const PARTS: Readonly<Record<string, (time: Time) => string>> = {
   y: ({ year }) => two(year % 100),
 };
 
-export function formatTime(time: Time, layout: string): string {
-  return layout.replace(/%(.?)/gsu, (_, part: string) => PARTS[part]?.(time) ?? part);
+export function formatTime(time: Time, layout: string, budget: Budget): Work<Uint8Array> {
+  return replaceMatches(layout, /%(.?)/gsu, budget, ([, part = '']) => PARTS[part]?.(time) ?? part);
 }

@@ -34,9 +34,15 @@ function parseNumber(value: bigint, type: TimeType, fsp: number, context: EvalCo
   const date = Number(digits / 1_000_000n) >>> 0;
   const clock = Number(digits % 1_000_000n);
   return checkedTime(context, {
-    ...{ type, fsp, micro: 0 },
-    ...{ year: Math.trunc(date / 10_000), month: Math.trunc(date / 100) % 100, day: date % 100 },
-    ...{ hour: Math.trunc(clock / 10_000), minute: Math.trunc(clock / 100) % 100, second: clock % 100 },
+    type,
+    fsp,
+    micro: 0,
+    year: Math.trunc(date / 10_000),
+    month: Math.trunc(date / 100) % 100,
+    day: date % 100,
+    hour: Math.trunc(clock / 10_000),
+    minute: Math.trunc(clock / 100) % 100,
+    second: clock % 100,
   });
 }
 
@@ -72,6 +78,7 @@ export function anyTimeOfInt(value: bigint, context: EvalContext): Time {
 }
 
 export function anyTimeOfReal(value: number, context: EvalContext): Time {
+  if (!Number.isFinite(value)) throw incorrectDatetime(plainTextOfReal(value));
   const int = BigInt(Math.trunc(value));
   const time = attempt(() => anyTimeOfInt(int, context));
   if (time === undefined) throw incorrectDatetime(plainTextOfReal(value));

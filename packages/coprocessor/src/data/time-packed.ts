@@ -25,9 +25,15 @@ function unpack(context: EvalContext, packed: bigint, fieldType: FieldType): Tim
   const date = Number(packed >> 41n);
   const month = date >>> 5;
   const parts: TimeParts = {
-    ...{ type, year: Math.trunc(month / 13), month: month % 13, day: date & 31 },
-    ...{ hour: seconds >>> 12, minute: (seconds >>> 6) & 63, second: seconds & 63 },
-    ...{ micro: Number(packed & 0xff_ffffn), fsp: type === 'date' ? 0 : fsp },
+    type,
+    year: Math.trunc(month / 13),
+    month: month % 13,
+    day: date & 31,
+    hour: seconds >>> 12,
+    minute: (seconds >>> 6) & 63,
+    second: seconds & 63,
+    micro: Number(packed & 0xff_ffffn),
+    fsp: type === 'date' ? 0 : fsp,
   };
   if (type !== 'timestamp') return new Time(parts);
   const unix = localSecondsOf(parts);

@@ -1,4 +1,5 @@
 /** STR_TO_DATE. */
+import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import { dataTruncated } from '../eval-error.ts';
 import { Time, type TimeParts } from './time.ts';
@@ -52,15 +53,17 @@ function year(digits: number): Reader {
 
 function month(letters: number | undefined): Reader {
   return ({ parts }, text) => {
-    const index = MONTHS.findIndex((name) => text.toLowerCase().startsWith(name.slice(0, letters).toLowerCase()));
+    const start = text.slice(0, 'September'.length).toLowerCase();
+    const index = MONTHS.findIndex((name) => start.startsWith(name.slice(0, letters).toLowerCase()));
     if (index === -1) return undefined;
     parts.month = index + 1;
     return text.slice(letters ?? (MONTHS[index] as string).length);
   };
 }
 
-function skip(pattern: RegExp): Reader {
-  return (_, text) => text.replace(pattern, '');
+/** Skips to the first match of `stop`. */
+function skipTo(stop: RegExp): Reader {
+  return (_, text) => text.slice(stop.exec(text)?.index ?? text.length);
 }
 
 /** hh:mm:ss, or the beginning of it. */
@@ -146,9 +149,9 @@ const READERS: Readonly<Record<string, Reader>> = {
   T: clock((hour) => hour <= 23),
   Y: year(4),
   y: year(2),
-  '#': skip(/^\d+/),
-  '.': skip(/^[!-/:-@[-`{-~]+/),
-  '@': skip(/^\p{Alphabetic}+/u),
+  '#': skipTo(/\D/),
+  '.': skipTo(/[^!-/:-@[-`{-~]/),
+  '@': skipTo(/\P{Alphabetic}/u),
 };
 
 class Scan {
@@ -159,7 +162,7 @@ class Scan {
   half: 'am' | 'pm' | 'none' | undefined;
   hasRest = false;
 
-  read(text: string, layout: string): boolean {
+  *read(text: string, layout: string, budget: Budget): Work<boolean> {
     let rest = text.trim();
     let wanted = layout.trim();
     for (; wanted !== ''; wanted = wanted.trim()) {
@@ -175,6 +178,7 @@ class Scan {
       if (after === undefined) return false;
       rest = after.trim();
       wanted = wanted.slice(token.length);
+      if (budget.spend(2 * ITEM_UNITS)) yield;
     }
     this.hasRest = rest !== '';
     return true;
@@ -198,9 +202,9 @@ function literal(token: string, text: string): string | undefined {
   return text.startsWith(token) ? text.slice(token.length) : undefined;
 }
 
-export function scanTime(text: string, layout: string, context: EvalContext): Scanned {
+export function* scanTime(text: string, layout: string, context: EvalContext): Work<Scanned> {
   const scan = new Scan();
-  const isRead = scan.read(text, layout) && scan.settleHour();
+  const isRead = (yield* scan.read(text, layout, context.budget)) && scan.settleHour();
   const time = new Time(scan.parts);
   const isTime = isRead && attempt(() => checkedTime(context, time)) !== undefined;
   if (isTime && scan.hasRest) context.warn(dataTruncated());

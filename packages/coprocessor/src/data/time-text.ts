@@ -73,7 +73,8 @@ function splitParts(text: string): Split | undefined {
     const found = TOKEN.exec(text);
     if (found === null) return undefined;
     const [, digits = '', separator] = found;
-    parts.push(digits);
+    // The longest valid form also has a fraction and the two parts of a time zone.
+    if (parts.push(digits) > PARTS + 3) return undefined;
     if (separator === undefined) {
       if (TOKEN.lastIndex < text.length) return undefined;
       break;
@@ -124,7 +125,7 @@ export function fullYear(year: number): number {
 function numbersOf(parts: readonly string[]): number[] | undefined {
   const numbers = parts.slice(0, PARTS).map(Number);
   if (numbers.some((number) => number > U32_MAX)) return undefined;
-  const isZero = numbers.every((number) => number === 0) && (parts[PARTS] ?? '').replaceAll('0', '') === '';
+  const isZero = numbers.every((number) => number === 0) && !/[1-9]/.test(parts[PARTS] ?? '');
   if (parts[0]?.length === 2 && !isZero) numbers[0] = fullYear(numbers[0] as number);
   return numbers;
 }

@@ -3,6 +3,8 @@ import { ErrorNumber, EvaluationError } from '../eval-error.ts';
 import { secondsOf } from './calendar.ts';
 
 const DAY_SECONDS = 86_400;
+/** Bounds the offset cache of one request. This is about 45 years of days. */
+const CACHED_DAYS_MAX = 16_384;
 
 /** Seconds that a place is ahead of UTC, at a moment of Unix time. */
 type Offset = (unixSeconds: number) => number;
@@ -89,6 +91,7 @@ function cachedByDay(offsetAt: Offset): Offset {
     if (offset === undefined && !days.has(day)) {
       const first = offsetAt(day * DAY_SECONDS);
       offset = first === offsetAt((day + 1) * DAY_SECONDS) ? first : undefined;
+      if (days.size >= CACHED_DAYS_MAX) days.clear();
       days.set(day, offset);
     }
     return offset ?? offsetAt(unixSeconds);

@@ -71,9 +71,14 @@ export class Time implements TimeParts {
     const kind = Number(bits & 15n);
     return new Time({
       type: kind === DATE_KIND ? 'date' : (kind & 1) === 1 ? 'timestamp' : 'datetime',
-      ...{ year: date >>> 9, month: (date >>> 5) & 15, day: date & 31 },
-      ...{ hour: seconds >>> 12, minute: (seconds >>> 6) & 63, second: seconds & 63 },
-      ...{ micro: Number((bits >> 4n) & 0xf_ffffn), fsp: kind === DATE_KIND ? 0 : kind >>> 1 },
+      year: date >>> 9,
+      month: (date >>> 5) & 15,
+      day: date & 31,
+      hour: seconds >>> 12,
+      minute: (seconds >>> 6) & 63,
+      second: seconds & 63,
+      micro: Number((bits >> 4n) & 0xf_ffffn),
+      fsp: kind === DATE_KIND ? 0 : kind >>> 1,
     });
   }
 

@@ -1,25 +1,18 @@
 /** How much of a text is UTF-8. */
+import { isUtf8 } from 'node:buffer';
 import { QueryError } from '../eval-error.ts';
+
+/** For shorter strings, the call to the native validator costs more than it saves. */
+const NATIVE_CHECK_BYTES_MIN = 64;
 
 /** Where the first byte is that does not belong to a character; the length when there is none. */
 export function validUtf8End(bytes: Uint8Array): number {
+  if (bytes.length > NATIVE_CHECK_BYTES_MIN && isUtf8(bytes)) return bytes.length;
   let at = 0;
   while (at < bytes.length) {
-    const first = bytes[at] as number;
-    if (first < 0x80) {
-      at++;
-      continue;
-    }
-    const length =
-      first >= 0xc2 && first < 0xe0 ? 2 : first >= 0xe0 && first < 0xf0 ? 3 : first >= 0xf0 && first < 0xf5 ? 4 : 0;
-    if (length === 0 || at + length > bytes.length) return at;
-    // The second byte also rules out long forms, surrogates, and numbers beyond U+10FFFF.
-    const second = bytes[at + 1] as number;
-    const least = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
-    const most = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
-    if (second < least || second > most) return at;
-    for (let i = 2; i < length; i++) if (((bytes[at + i] as number) & 0xc0) !== 0x80) return at;
-    at += length;
+    const character = characterAt(bytes, at);
+    if (character === INVALID) return at;
+    at += widthOf(character);
   }
   return at;
 }
@@ -34,36 +27,61 @@ export function decodeUtf8(bytes: Uint8Array): string {
 /** Stands for a byte that belongs to no character. */
 export const INVALID = -1;
 
-/** The character at a place and how many bytes it has. */
-function decodeAt(bytes: Uint8Array, at: number): readonly [character: number, length: number] {
+/** Returns the code point at a byte offset, or {@link INVALID}. */
+export function characterAt(bytes: Uint8Array, at: number): number {
   const first = bytes[at] as number;
-  if (first < 0x80) return [first, 1];
-  const length = first < 0xc2 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  const part = bytes.subarray(at, at + length);
-  if (length === 1 || part.length < length || validUtf8End(part) < length) return [INVALID, 1];
+  if (first < 0x80) return first;
+  const length = first < 0xc2 || first >= 0xf5 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+  if (length === 0 || at + length > bytes.length) return INVALID;
   let character = first & (0x7f >>> length);
-  for (let i = 1; i < length; i++) character = (character << 6) | ((part[i] as number) & 0x3f);
-  return [character, length];
-}
-
-export function codePoints(bytes: Uint8Array): number[] {
-  const found: number[] = [];
-  for (let at = 0; at < bytes.length; ) {
-    const [character, length] = decodeAt(bytes, at);
-    found.push(character);
-    at += length;
+  for (let i = 1; i < length; i++) {
+    const byte = bytes[at + i] as number;
+    if ((byte & 0xc0) !== 0x80) return INVALID;
+    character = (character << 6) | (byte & 0x3f);
   }
-  return found;
+  // Reject overlong encodings, surrogates, and values above U+10FFFF.
+  const isSurrogate = character >= 0xd800 && character < 0xe000;
+  return widthOf(character) !== length || isSurrogate || character > 0x10_ffff ? INVALID : character;
 }
 
-/** Throws {@link QueryError} when it is no UTF-8. */
-export function strictText(bytes: Uint8Array): string {
+/** Returns the number of bytes that encode a code point. {@link INVALID} stands for one byte. */
+export function widthOf(character: number): number {
+  return character < 0x80 ? 1 : character < 0x800 ? 2 : character < 0x1_0000 ? 3 : 4;
+}
+
+const isContinuation = (byte: number | undefined): boolean => ((byte ?? 0) & 0xc0) === 0x80;
+
+/** Returns an offset at most three bytes before `at` where the string can be split without splitting a character. */
+export function characterStart(bytes: Uint8Array, at: number): number {
+  for (let start = at; start >= 0 && start >= at - 3; start--) if (!isContinuation(bytes[start])) return start;
+  return at;
+}
+
+/** Counts the characters of valid UTF-8. */
+export function countCharacters(bytes: Uint8Array): number {
+  let count = 0;
+  for (let at = 0; at < bytes.length; at++) if (((bytes[at] as number) & 0xc0) !== 0x80) count++;
+  return count;
+}
+
+/** Returns the byte offset of the character with the given index in valid UTF-8, or the length if there are fewer. */
+export function offsetOfCharacter(bytes: Uint8Array, index: number): number {
+  let count = 0;
+  for (let at = 0; at < bytes.length; at++) if (((bytes[at] as number) & 0xc0) !== 0x80 && count++ === index) return at;
+  return bytes.length;
+}
+
+/** Returns `bytes` if it is valid UTF-8, and otherwise throws {@link QueryError}. */
+export function checkedUtf8(bytes: Uint8Array): Uint8Array {
   const end = validUtf8End(bytes);
-  if (end < bytes.length) {
-    const length = wrongLength(bytes.subarray(end));
-    throw new QueryError(`invalid input value: Utf8Error { valid_up_to: ${end}, error_len: ${length} }`);
-  }
-  return decodeUtf8(bytes);
+  if (end === bytes.length) return bytes;
+  const length = wrongLength(bytes.subarray(end));
+  throw new QueryError(`invalid input value: Utf8Error { valid_up_to: ${end}, error_len: ${length} }`);
+}
+
+/** Decodes UTF-8. Throws {@link QueryError} if it is invalid. */
+export function strictText(bytes: Uint8Array): string {
+  return decodeUtf8(checkedUtf8(bytes));
 }
 
 /** Bytes that begin like a character and do not end like one; None: the text ends within it. */

@@ -30,7 +30,16 @@ export class Weights {
     return this.#first.length - 1;
   }
 
-  /** Of a character that the table has. */
+  /** The weights of all characters. Those of character `c` are at the indexes `[starts[c], starts[c + 1])`. */
+  get all(): Uint16Array {
+    return this.#all;
+  }
+
+  get starts(): Uint32Array {
+    return this.#first;
+  }
+
+  /** Returns the weights of a character that is in the table. */
   of(character: number): Uint16Array {
     return this.#all.subarray(this.#first[character], this.#first[character + 1]);
   }

@@ -2,15 +2,20 @@
  * Groups rows and folds each group: all rows into one, rows with equal keys into one wherever they are (a table of hashes), or rows
  * that follow each other (when the source is sorted).
  */
+
 import type * as tipb from '@tessera/proto/tipb';
 import type { Aggregate, AggregateState } from '../aggregates/aggregate.ts';
 import { buildAggregate } from '../aggregates/index.ts';
+import { ITEM_UNITS, OBJECT_BYTES, type Work } from '../budget.ts';
 import { EvalContext } from '../context.ts';
 import { newColumn } from '../data/column.ts';
+import { payloadBytes } from '../data/value-size.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
-import { buildExpression, type Expression } from '../expression/expression.ts';
+import { buildExpression, type Expression, evaluateAll } from '../expression/expression.ts';
 import type { Vector } from '../expression/vector.ts';
+import { rowBytes } from '../expression/vector.ts';
 import type { FieldType } from '../field-type.ts';
+import { checkLimit } from '../limits.ts';
 import type { Value } from '../value.ts';
 import type { Executor } from './executor.ts';
 import { GroupKeys } from './group-keys.ts';
@@ -22,6 +27,8 @@ const SOURCE_ROWS = 512;
 interface Group {
   readonly keys: readonly (Value | null)[];
   readonly states: readonly AggregateState[];
+  /** The memory held for the group, excluding the input values that its states keep. */
+  readonly bytes: number;
 }
 
 export interface AggregationOptions {
@@ -43,7 +50,7 @@ export class Aggregation implements Executor {
   readonly #isSorted: boolean;
   #pageGroups: number;
   readonly #found = new Map<string | number, Group>();
-  #groups: Group[] = [];
+  readonly #groups: Group[] = [];
 
   constructor(plan: tipb.Aggregation, source: Executor, context: EvalContext, options: AggregationOptions) {
     this.#source = source;
@@ -57,48 +64,72 @@ export class Aggregation implements Executor {
     this.#pageGroups = options.pageGroups;
   }
 
-  nextBatch(): Batch {
-    const batch = this.#source.nextBatch(this.#isSorted ? SORTED_ROWS : SOURCE_ROWS);
-    if (batch.rows.length > 0) this.#add(batch);
+  *nextBatch(): Work<Batch> {
+    const batch = yield* this.#source.nextBatch(this.#isSorted ? SORTED_ROWS : SOURCE_ROWS);
+    if (batch.rows.length > 0) yield* this.#add(batch);
     const isPage = this.#pageGroups > 0 && this.#groups.length >= this.#pageGroups;
     const isEnd = batch.isLast || isPage;
     // Of sorted rows the last group may go on.
     const done = isEnd ? this.#groups.length : this.#isSorted ? Math.max(0, this.#groups.length - 1) : 0;
     if (done > 0 && !isEnd) this.#pageGroups = Math.max(0, this.#pageGroups - done);
-    const result = this.#result(this.#groups.slice(0, done));
-    this.#groups = this.#groups.slice(done);
+    const result = yield* this.#result(this.#groups.splice(0, done));
     this.#outer.collect(this.#context);
     return new Batch(this.schema, result, firstRows(done), isEnd, batch.isPage || (isPage && !batch.isLast));
   }
 
-  #add(batch: Batch): void {
-    const keys = this.#keys.map((key) => key.evaluate(this.#context, batch));
-    const args = this.#aggregates.map(({ argument }) => argument.evaluate(this.#context, batch));
+  *#add(batch: Batch): Work<void> {
+    const context = this.#context;
+    const { budget } = context;
+    const keys = yield* evaluateAll(this.#keys, context, batch);
+    const args = yield* evaluateAll(
+      this.#aggregates.map(({ argument }) => argument),
+      context,
+      batch,
+    );
     if (keys.length === 0) {
-      this.#addAll(args, batch.rows.length);
+      yield* this.#addAll(args, batch.rows.length);
       return;
     }
     for (let i = 0; i < batch.rows.length; i++) {
+      const keyBytes = rowBytes(keys, i);
+      checkLimit('argumentBytes', keyBytes);
       const { states } = this.#isSorted ? this.#next(keys, i) : this.#find(keys, i);
-      for (let s = 0; s < states.length; s++)
-        (states[s] as AggregateState).add((args[s] as Vector).get(i), this.#context);
+      if (budget.spend(ITEM_UNITS + keyBytes)) yield;
+      for (let s = 0; s < states.length; s++) {
+        const value = (args[s] as Vector).get(i);
+        (states[s] as AggregateState).add(value, context);
+        if (budget.spend(ITEM_UNITS + payloadBytes(value))) yield;
+      }
     }
   }
 
-  /** Without keys there is one group. */
-  #addAll(args: readonly Vector[], count: number): void {
+  /** Adds all rows to the single group of an aggregation without GROUP BY. */
+  *#addAll(args: readonly Vector[], count: number): Work<void> {
+    const context = this.#context;
     const { states } = this.#groups[0] ?? this.#begin([], 0);
     for (const [s, state] of states.entries()) {
       const values = args[s] as Vector;
-      if (state.addMany !== undefined) state.addMany(values, count, this.#context);
-      else for (let i = 0; i < count; i++) state.add(values.get(i), this.#context);
+      if (state.addMany !== undefined) {
+        state.addMany(values, count, context);
+        if (context.budget.spend(4 * count)) yield;
+        continue;
+      }
+      for (let i = 0; i < count; i++) {
+        const value = values.get(i);
+        state.add(value, context);
+        if (context.budget.spend(ITEM_UNITS + payloadBytes(value))) yield;
+      }
     }
   }
 
   #begin(keys: readonly Vector[], row: number): Group {
+    // Hash aggregation stores the keys twice: as values, and as the key of the hash table.
+    const bytes = (this.#isSorted ? 1 : 2) * rowBytes(keys, row) + OBJECT_BYTES * (2 + this.#aggregates.length);
+    this.#context.budget.hold(bytes);
     const group = {
       keys: keys.map((key) => key.get(row)),
       states: this.#aggregates.map((aggregate) => aggregate.begin()),
+      bytes,
     };
     this.#groups.push(group);
     return group;
@@ -116,12 +147,21 @@ export class Aggregation implements Executor {
     return last !== undefined && this.#groupKeys.areEqual(last.keys, keys, row) ? last : this.#begin(keys, row);
   }
 
-  #result(groups: readonly Group[]): ReturnType<typeof newColumn>[] {
+  /** Converts finished groups to columns. Their memory then belongs to the batch. */
+  *#result(groups: readonly Group[]): Work<ReturnType<typeof newColumn>[]> {
+    const { budget } = this.#context;
     const columns = this.schema.map(({ evalType }) => newColumn(evalType, groups.length));
-    for (const { states, keys } of groups) {
+    for (const { states, keys, bytes } of groups) {
       let at = 0;
-      for (const state of states) for (const value of state.result()) columns[at++]?.push(value);
+      let heldBytes = bytes;
+      for (const state of states) {
+        heldBytes += state.heldBytes ?? 0;
+        for (const value of state.result()) columns[at++]?.push(value);
+      }
       for (const key of keys) columns[at++]?.push(key);
+      budget.hold(-heldBytes);
+      budget.holdForBatch(heldBytes);
+      if (budget.spend(ITEM_UNITS * (1 + at))) yield;
     }
     return columns;
   }

@@ -1,5 +1,7 @@
 /** Which columns of a scan a plan needs: others are not even decoded. */
+
 import * as tipb from '@tessera/proto/tipb';
+import { expressionsOf } from '../check-plan.ts';
 import { readColumnOffset } from '../expression/constant.ts';
 
 /** `computed`: an expression reads it for every row. `returned`: it goes into the answer as it was stored. */
@@ -27,12 +29,7 @@ export function columnUses(
   // Steps behind one that makes columns of its own see those.
   const end = executors.findIndex((executor) => !isUnchanged(executor));
   const seen = end === -1 ? executors : executors.slice(0, end + 1);
-  for (const { selection, topN, limit, aggregation, projection } of seen) {
-    const ordered = [...(topN?.orderBy ?? []), ...(topN?.partitionBy ?? []), ...(limit?.partitionBy ?? [])];
-    const keys = ordered.flatMap(({ expr }) => (expr === undefined ? [] : [expr]));
-    collect([...(selection?.conditions ?? []), ...keys, ...(limit?.truncateKeyExpr ?? [])], computed);
-    collect([...(aggregation?.aggFunc ?? []), ...(aggregation?.groupBy ?? []), ...(projection?.exprs ?? [])], computed);
-  }
+  collect(seen.flatMap(expressionsOf), computed);
   if (end === -1) for (const offset of outputOffsets) returned.add(offset);
   return Array.from({ length: columns }, (_, i) =>
     computed.has(i) ? 'computed' : returned.has(i) ? 'returned' : 'none',

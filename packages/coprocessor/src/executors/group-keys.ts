@@ -1,4 +1,5 @@
 /** Which rows belong to one group. */
+import { createHash } from 'node:crypto';
 import { latin1 } from '@tessera/base';
 import { ByteSink } from '../data/byte-sink.ts';
 import { collationOf } from '../data/collation.ts';
@@ -38,10 +39,10 @@ export class GroupKeys {
     let text = '';
     for (let i = 0; i < keys.length; i++) {
       const value = (keys[i] as Vector).get(row);
-      const part = value === null ? 'n' : (this.#texts[i] as (value: Value) => string)(value);
+      const part = value === null ? 'n' : hashedIfLong((this.#texts[i] as (value: Value) => string)(value));
       text = keys.length === 1 ? part : `${text}${part.length}:${part}`;
     }
-    return text;
+    return keys.length === 1 ? text : hashedIfLong(text);
   }
 
   areEqual(known: readonly (Value | null)[], keys: readonly Vector[], row: number): boolean {
@@ -87,4 +88,11 @@ function textsOf(type: FieldType): (value: Value) => string {
         return `#${latin1(sink.take())}`;
       };
   }
+}
+
+/** V8 hashes a very long string by its length alone, which would make a map of long keys quadratic. */
+const PLAIN_KEY_LENGTH_MAX = 4096;
+
+function hashedIfLong(key: string): string {
+  return key.length <= PLAIN_KEY_LENGTH_MAX ? key : `h${createHash('sha256').update(key, 'latin1').digest('hex')}`;
 }

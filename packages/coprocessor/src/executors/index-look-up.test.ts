@@ -55,7 +55,10 @@ function answer(
   misses: () => boolean = () => false,
 ): tipb.SelectResponse {
   const run = openRequest(103, data, {
-    ...{ ranges: [INDEX_RANGE], reader: missingReader(table.stored.reader(), misses), pagingSize: 0, holds },
+    ranges: [INDEX_RANGE],
+    reader: missingReader(table.stored.reader(), misses),
+    pagingSize: 0,
+    holds,
     world: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
   });
   for (;;) {
@@ -91,7 +94,9 @@ test('index look-up: steps behind it see rows; the summaries tell of each step',
   const count = { tp: tipb.ExprType.Count, fieldType: { tp: 8 }, children: [one] };
   const aggregation = { tp: ExecType.TypeAggregation, aggregation: { aggFunc: [count] } };
   const data = plan({
-    ...{ executors: [SCAN, TABLE, LOOK_UP, aggregation], outputOffsets: [0], collectExecutionSummaries: true },
+    executors: [SCAN, TABLE, LOOK_UP, aggregation],
+    outputOffsets: [0],
+    collectExecutionSummaries: true,
   });
   const response = answer(table, data, () => true);
   const rows = table.indexed.length;

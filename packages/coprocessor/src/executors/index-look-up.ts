@@ -2,7 +2,9 @@
  * Reads the rows behind the entries of an index, so that a client need not ask once more. Rows that are not here go back as entries of the index,
  * in an output of their own (`SelectResponse.intermediate_outputs`): the client looks them up itself.
  */
+
 import type * as tipb from '@tessera/proto/tipb';
+import { OBJECT_BYTES, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import { ByteSink } from '../data/byte-sink.ts';
 import { QueryError } from '../eval-error.ts';
@@ -13,6 +15,8 @@ import { type KeyRange, RangeScanner, type RowReader } from './range-scanner.ts'
 import { rowsOfTable } from './table-keys.ts';
 import { TableScan } from './table-scan.ts';
 
+/** The work of building one row key and checking that it is readable. */
+const KEY_UNITS = 256;
 const SIGN = 1n << 63n;
 
 export interface LookUpOptions {
@@ -41,7 +45,17 @@ export class IndexLookUp implements Executor {
     const { plan, table } = options;
     if (plan.keepOrder === true) throw new QueryError('IndexLookupExecutor does not support keep order currently');
     const [handleAt = 0] = plan.indexHandleOffsets;
-    if (source.schema[handleAt] === undefined) throw new QueryError(`Invalid handle offset ${handleAt}`);
+    const handleType = source.schema[handleAt];
+    if (handleType === undefined) throw new QueryError(`Invalid handle offset ${handleAt}`);
+    if (table.primaryColumnIds.length === 0 && handleType.evalTypeOrNone !== 'Int') {
+      throw new QueryError(
+        `the handle column ${handleAt} of an index lookup must be an integer, but its type is ${handleType.typeName}`,
+      );
+    }
+    // The decoder saturates larger IDs, so the lookup would read another table.
+    if (Math.abs(table.tableId ?? 0) >= Number.MAX_SAFE_INTEGER) {
+      throw new QueryError('the table ID of an index lookup must be below 2^53 - 1');
+    }
     this.source = source;
     this.schema = table.columns.map((column) => FieldType.ofColumn(column));
     this.#options = options;
@@ -59,33 +73,36 @@ export class IndexLookUp implements Executor {
     return left;
   }
 
-  nextBatch(rows: number): Batch {
+  *nextBatch(rows: number): Work<Batch> {
     if (this.#rows === undefined) {
-      const entries = this.source.nextBatch(rows);
+      const entries = yield* this.source.nextBatch(rows);
       this.#isSourceDone = entries.isLast;
-      this.#rows = entries.rows.length === 0 ? undefined : this.#open(entries);
+      this.#rows = entries.rows.length === 0 ? undefined : yield* this.#open(entries);
       if (this.#rows === undefined)
         return new Batch(this.schema, [], new Int32Array(0), entries.isLast, entries.isPage);
     }
-    const batch = this.#rows.nextBatch(rows);
+    const batch = yield* this.#rows.nextBatch(rows);
     if (batch.isLast) this.#rows = undefined;
     const isLast = batch.isLast && this.#isSourceDone;
     return new Batch(this.schema, batch.columns, batch.rows, isLast);
   }
 
   /** Undefined: none of the rows is here. */
-  #open(entries: Batch): Executor | undefined {
+  *#open(entries: Batch): Work<Executor | undefined> {
     const { table, reader, context, holds, watch } = this.#options;
     const keys: Uint8Array[] = [];
-    const left: number[] = [];
+    let left: number[] = [];
     // A handle of several columns is not made whole again out of what the index has of it.
-    if (holds === undefined || table.primaryColumnIds.length > 0) left.push(...entries.rows);
+    if (holds === undefined || table.primaryColumnIds.length > 0) left = Array.from(entries.rows);
     else {
-      const handles = entries.column(this.#handleAt, context);
+      const handles = yield* entries.column(this.#handleAt, context);
       for (const row of entries.rows) {
-        const key = rowKeyOf(BigInt(table.tableId ?? 0), handles.get(row) as bigint);
-        if (holds(key)) keys.push(key);
+        const handle = handles.get(row) as bigint | null;
+        const key = handle === null ? undefined : rowKeyOf(BigInt(table.tableId ?? 0), handle);
+        if (key !== undefined && holds(key)) keys.push(key);
         else left.push(row);
+        context.budget.holdForBatch(3 * OBJECT_BYTES);
+        if (context.budget.spend(KEY_UNITS)) yield;
       }
     }
     if (left.length > 0) {
@@ -94,7 +111,7 @@ export class IndexLookUp implements Executor {
     }
     if (keys.length === 0) return undefined;
     const ranges = keys.sort(Buffer.compare).map((key) => ({ start: key, end: keyAfter(key) }));
-    return watch(new TableScan(table, new RangeScanner(reader, ranges, false, true), reader, context));
+    return watch(new TableScan(table, new RangeScanner(reader, ranges, false, true, context.budget), reader, context));
   }
 }
 

@@ -1,5 +1,7 @@
 /** Reads entries of an index: its columns, the handle of the row, and the ids of partition and table when asked for. */
+
 import type * as tipb from '@tessera/proto/tipb';
+import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
 import { ByteSource } from '../data/byte-source.ts';
 import { type Column, DatumColumn, IntColumn } from '../data/column.ts';
 import { DatumFlag, datumEnd, NULL_DATUM } from '../data/datum.ts';
@@ -7,16 +9,22 @@ import { RowV2 } from '../data/row-v2.ts';
 import { QueryError } from '../eval-error.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
 import { FieldType } from '../field-type.ts';
+import { checkLimit } from '../limits.ts';
 import type { Executor } from './executor.ts';
 import { type IndexValue, isShortValue, partitionIdAt, readIndexValue, shortHandle } from './index-entry.ts';
 import type { RangeScanner, RowReader } from './range-scanner.ts';
+import { BATCH_BYTES_MAX } from './range-scanner.ts';
 import { needsRestoring, restoreColumn } from './restored-columns.ts';
 import { indexColumnsStart, tableIdOf } from './table-keys.ts';
 
 const PARTITION_ID = -2;
 const PHYSICAL_TABLE_ID = -3;
 const NOTHING: IndexValue = {
-  ...{ version: 0, commonHandle: undefined, partitionId: undefined, restored: undefined, intHandle: undefined },
+  version: 0,
+  commonHandle: undefined,
+  partitionId: undefined,
+  restored: undefined,
+  intHandle: undefined,
 };
 
 export class IndexScan implements Executor {
@@ -32,9 +40,13 @@ export class IndexScan implements Executor {
   readonly #hasTable: boolean;
   readonly #row = new RowV2();
   #columns: (IntColumn | DatumColumn)[] | undefined;
+  readonly #budget: Budget;
   #count = 0;
+  /** The size of the entries in the current batch. */
+  #bytes = 0;
 
-  constructor(plan: tipb.IndexScan, scanner: RangeScanner, reader: RowReader) {
+  constructor(plan: tipb.IndexScan, scanner: RangeScanner, reader: RowReader, budget: Budget) {
+    this.#budget = budget;
     const { columns, primaryColumnIds } = plan;
     this.schema = columns.map((column) => FieldType.ofColumn(column));
     this.#scanner = scanner;
@@ -54,13 +66,19 @@ export class IndexScan implements Executor {
     this.#indexed = end - this.#handles;
   }
 
-  nextBatch(rows: number): Batch {
+  *nextBatch(rows: number): Work<Batch> {
     const columns = (this.#columns ??= this.#newColumns(rows));
     let isLast = false;
-    while (this.#count < rows && !isLast) {
-      if (this.#scanner.next()) this.#add(columns);
-      else isLast = true;
+    while (this.#count < rows && this.#bytes < BATCH_BYTES_MAX) {
+      isLast = !this.#scanner.next();
+      if (isLast) break;
+      const bytes = this.#reader.key.length + this.#reader.value.length;
+      this.#bytes += bytes;
+      this.#budget.holdForBatch(bytes + 8 * columns.length);
+      this.#add(columns);
+      if (this.#budget.spend(bytes + ITEM_UNITS * columns.length)) yield;
     }
+    this.#bytes = 0;
     const count = this.#count;
     this.#columns = undefined;
     this.#count = 0;
@@ -134,6 +152,7 @@ export class IndexScan implements Executor {
       if (found === 'absent') throw new QueryError(`Unexpected missing column ${this.#ids[i]}`);
       if (found === 'null') column.push(NULL_DATUM);
       else {
+        this.#charge(row.end - row.start);
         row.writeDatum(this.schema[i] as FieldType, column.sink);
         column.finish();
       }
@@ -146,8 +165,19 @@ export class IndexScan implements Executor {
     const end = this.#indexed + (this.#hasIntHandle ? 0 : this.#handles);
     for (let i = 0; i < end; i++) {
       const type = this.schema[i] as FieldType;
-      if (needsRestoring(type)) restoreColumn(columns[i] as DatumColumn, type, row, this.#ids[i] as number, restored);
+      if (!needsRestoring(type)) continue;
+      const column = columns[i] as DatumColumn;
+      restoreColumn(column, type, row, this.#ids[i] as number, restored);
+      this.#charge(column.sink.length - column.startOf(column.length - 1));
     }
+  }
+
+  /** Charges a restored value. A plan can name the same column many times, so the entry's size is no bound. */
+  #charge(bytes: number): void {
+    this.#budget.holdForBatch(bytes);
+    this.#budget.spend(bytes);
+    this.#bytes += bytes;
+    checkLimit('argumentBytes', this.#bytes);
   }
 }
 

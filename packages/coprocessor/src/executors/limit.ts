@@ -1,9 +1,12 @@
 /** The first rows. */
+
 import type * as tipb from '@tessera/proto/tipb';
+import type { Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import { type Order, orderOf } from '../data/order.ts';
 import { Batch } from '../expression/batch.ts';
-import { buildExpression, type Expression } from '../expression/expression.ts';
+import { buildExpression, type Expression, evaluateAll } from '../expression/expression.ts';
+import { rowBytes } from '../expression/vector.ts';
 import type { FieldType } from '../field-type.ts';
 import type { Value } from '../value.ts';
 import type { Executor } from './executor.ts';
@@ -22,9 +25,9 @@ export class Limit implements Executor {
     this.#left = limit;
   }
 
-  nextBatch(rows: number): Batch {
+  *nextBatch(rows: number): Work<Batch> {
     if (this.#left === 0) return new Batch(this.schema, [], new Int32Array(0), true);
-    const batch = this.#source.nextBatch(this.#readsRows ? Math.min(rows, this.#left) : rows);
+    const batch = yield* this.#source.nextBatch(this.#readsRows ? Math.min(rows, this.#left) : rows);
     const count = Math.min(this.#left, batch.rows.length);
     this.#left -= count;
     const isDone = this.#left === 0;
@@ -52,6 +55,7 @@ export class RankLimit implements Executor {
   readonly #readsRows: boolean;
   #left: number;
   #last: readonly (Value | null)[] | undefined;
+  #lastBytes = 0;
 
   constructor(plan: tipb.Limit, source: Executor, context: EvalContext, readsRows: boolean) {
     this.schema = source.schema;
@@ -63,18 +67,25 @@ export class RankLimit implements Executor {
     this.#left = plan.limit ?? 0;
   }
 
-  nextBatch(rows: number): Batch {
+  *nextBatch(rows: number): Work<Batch> {
     if (this.#left === 0 && this.#last === undefined) return new Batch(this.schema, [], new Int32Array(0), true);
     const wanted = this.#left === 0 ? BATCH_ROWS : Math.min(rows, this.#left);
-    const batch = this.#source.nextBatch(this.#readsRows ? wanted : rows);
+    const batch = yield* this.#source.nextBatch(this.#readsRows ? wanted : rows);
     let count = Math.min(this.#left, batch.rows.length);
     this.#left -= count;
     let isDone = false;
     if (this.#left === 0 && batch.rows.length > 0) {
-      const vectors = this.#keys.map((key) => key.evaluate(this.#context, batch));
+      const vectors = yield* evaluateAll(this.#keys, this.#context, batch);
+      const { budget } = this.#context;
       const keysOf = (row: number): (Value | null)[] => vectors.map((vector) => vector.get(row));
-      if (count > 0) this.#last = keysOf(count - 1);
-      while (count < batch.rows.length && this.#isLast(keysOf(count))) count++;
+      if (count > 0) {
+        this.#last = keysOf(count - 1);
+        this.#lastBytes = rowBytes(vectors, count - 1);
+        budget.hold(this.#lastBytes);
+      }
+      for (; count < batch.rows.length && this.#isLast(keysOf(count)); count++) {
+        if (budget.spend(this.#lastBytes + rowBytes(vectors, count))) yield;
+      }
       isDone = count < batch.rows.length;
     }
     const { columns, isLast, isPage } = batch;

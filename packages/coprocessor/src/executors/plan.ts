@@ -1,7 +1,10 @@
 /** Builds the steps of a plan: a scan, and what is done with its rows. */
+
 import * as tipb from '@tessera/proto/tipb';
+import type { Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import { QueryError } from '../eval-error.ts';
+import type { Batch } from '../expression/batch.ts';
 import { Aggregation } from './aggregation.ts';
 import { columnUses } from './column-use.ts';
 import type { Executor } from './executor.ts';
@@ -56,13 +59,21 @@ class ExecutorSummary implements Executor, StepSummary {
     return this;
   }
 
-  nextBatch(rows: number): ReturnType<Executor['nextBatch']> {
-    const startMs = this.#nowMs();
-    const batch = this.#inner.nextBatch(rows);
-    this.timeMs += this.#nowMs() - startMs;
-    this.iterations++;
-    this.rows += batch.rows.length;
-    return batch;
+  *nextBatch(rows: number): Work<Batch> {
+    const work = this.#inner.nextBatch(rows);
+    // The time between slices belongs to other requests, so each slice is measured separately.
+    for (;;) {
+      const startMs = this.#nowMs();
+      const { done, value: batch } = work.next();
+      this.timeMs += this.#nowMs() - startMs;
+      if (done !== true) {
+        yield;
+        continue;
+      }
+      this.iterations++;
+      this.rows += batch.rows.length;
+      return batch;
+    }
   }
 }
 
@@ -141,7 +152,11 @@ function buildLookUp(
     throw new QueryError(`IndexLookup's child should be TableScan, but got ${nameOf(child)}`);
   }
   return new IndexLookUp(source, {
-    ...{ plan: indexLookup ?? new tipb.IndexLookUp(), table: child.tblScan, reader, context, watch },
+    plan: indexLookup ?? new tipb.IndexLookUp(),
+    table: child.tblScan,
+    reader,
+    context,
+    watch,
     // A page knows only how far the index was read.
     holds: pagingSize > 0 ? undefined : holds,
   });
@@ -155,14 +170,20 @@ function buildScan(
   checkRanges(ranges);
   if (executor.tp === ExecType.TypeTableScan && executor.tblScan !== undefined) {
     const { tblScan } = executor;
-    const scanner = new RangeScanner(reader, ranges, tblScan.desc === true, tblScan.primaryColumnIds.length === 0);
+    const scanner = new RangeScanner(
+      reader,
+      ranges,
+      tblScan.desc === true,
+      tblScan.primaryColumnIds.length === 0,
+      context.budget,
+    );
     const uses = outputOffsets && columnUses(others, outputOffsets, tblScan.columns.length);
     return { scanner, scan: new TableScan(tblScan, scanner, reader, context, uses) };
   }
   if (executor.tp === ExecType.TypeIndexScan && executor.idxScan !== undefined) {
     const { idxScan } = executor;
-    const scanner = new RangeScanner(reader, ranges, idxScan.desc === true, idxScan.unique === true);
-    return { scanner, scan: new IndexScan(idxScan, scanner, reader) };
+    const scanner = new RangeScanner(reader, ranges, idxScan.desc === true, idxScan.unique === true, context.budget);
+    return { scanner, scan: new IndexScan(idxScan, scanner, reader, context.budget) };
   }
   throw new QueryError(`Unexpected first executor ${NAMES.get(executor.tp ?? 0) ?? executor.tp}`);
 }

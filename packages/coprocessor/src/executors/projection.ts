@@ -1,5 +1,5 @@
-/** Computes new columns from those of the step before. */
 import type * as tipb from '@tessera/proto/tipb';
+import type { Work } from '../budget.ts';
 import { EvalContext } from '../context.ts';
 import { type Column, type DatumColumn, newColumn } from '../data/column.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
@@ -27,22 +27,28 @@ export class Projection implements Executor {
     this.#offsets = new Set(offsets).size === expressions.length ? offsets : undefined;
   }
 
-  nextBatch(rows: number): Batch {
-    const batch = this.#source.nextBatch(rows);
+  *nextBatch(rows: number): Work<Batch> {
+    const batch = yield* this.#source.nextBatch(rows);
     const count = batch.rows.length;
     if (this.#offsets !== undefined) {
       const columns = this.#offsets.map((offset) => batch.columns[offset] as Column | DatumColumn);
       return new Batch(this.schema, columns, batch.rows, batch.isLast, batch.isPage);
     }
-    const columns = count === 0 ? [] : this.#expressions.map((one) => this.#computed(one, batch));
+    const columns: Column[] = [];
+    if (count > 0) for (const expression of this.#expressions) columns.push(yield* this.#computed(expression, batch));
     this.#outer.collect(this.#context);
     return new Batch(this.schema, columns, firstRows(count), batch.isLast, batch.isPage);
   }
 
-  #computed(expression: Expression, batch: Batch): Column {
-    const vector = expression.evaluate(this.#context, batch);
+  *#computed(expression: Expression, batch: Batch): Work<Column> {
+    const { budget } = this.#context;
+    const vector = yield* expression.evaluate(this.#context, batch);
     const column = newColumn(expression.type.evalType, batch.rows.length);
-    for (let i = 0; i < batch.rows.length; i++) column.push(vector.get(i));
+    budget.allocate(8 * batch.rows.length);
+    for (let i = 0; i < batch.rows.length; i++) {
+      column.push(vector.get(i));
+      if (budget.spend(8)) yield;
+    }
     return column;
   }
 }

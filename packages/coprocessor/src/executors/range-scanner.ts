@@ -1,5 +1,7 @@
 /** Walks the ranges of a request, one row at a time, and knows how far it has come. */
+
 import { concatBytes } from '@tessera/base';
+import type { Budget } from '../budget.ts';
 import type { ScanProgress } from './executor.ts';
 
 export interface KeyRange {
@@ -39,6 +41,10 @@ export interface RowReader {
   readonly nextRows?: ((most: number, withKeys: boolean) => RowBlock | undefined) | undefined;
 }
 
+/** The work of one seek or point lookup. */
+const SEEK_UNITS = 512;
+/** A scan ends a batch early once its rows reach this size, which bounds the memory of the batch. */
+export const BATCH_BYTES_MAX = 4 * 2 ** 20;
 const ZERO = new Uint8Array(1);
 
 /** `end` is the first key that does not begin with `start`, or follows a key of 0xff alone. */
@@ -53,7 +59,9 @@ function isPoint({ start, end }: KeyRange): boolean {
 /** The current row alone. Its value is copied: such readers lend it for a moment only. */
 function blockOf({ key, value }: RowReader): RowBlock {
   return {
-    ...{ keyBytes: key, valueBytes: value.slice(), count: 1 },
+    keyBytes: key,
+    valueBytes: value.slice(),
+    count: 1,
     places: Int32Array.of(0, key.length, 0, value.length),
   };
 }
@@ -64,6 +72,7 @@ export class RangeScanner implements ScanProgress {
   readonly #backward: boolean;
   /** Ranges of one key are read as such; keys of unique handles only. */
   readonly #takesPoints: boolean;
+  readonly #budget: Budget;
   #index = -1;
   #inRange = false;
   #counts: number[] = [];
@@ -74,7 +83,8 @@ export class RangeScanner implements ScanProgress {
   #isAtRow = false;
   #isAtEnd = false;
 
-  constructor(reader: RowReader, ranges: readonly KeyRange[], backward: boolean, takesPoints: boolean) {
+  constructor(reader: RowReader, ranges: readonly KeyRange[], backward: boolean, takesPoints: boolean, budget: Budget) {
+    this.#budget = budget;
     this.#reader = reader;
     this.ranges = backward ? [...ranges].reverse() : ranges;
     this.#backward = backward;
@@ -119,6 +129,9 @@ export class RangeScanner implements ScanProgress {
       this.#isAtEnd = true;
       return false;
     }
+    // A request may have many ranges without rows, so the scanner must be able to end the slice by itself.
+    this.#budget.interruptIfDue();
+    this.#budget.spend(SEEK_UNITS);
     this.#from ??= this.#backward ? range.end : range.start;
     if (this.#takesPoints && isPoint(range)) {
       const exists = this.#reader.get(range.start);

@@ -1,4 +1,5 @@
 /** Texts whose index keys hold sort keys: the value of the entry has what makes them whole again. */
+
 import { decodeBytes } from '@tessera/codec';
 import { ByteSource } from '../data/byte-source.ts';
 import type { DatumColumn } from '../data/column.ts';
@@ -6,6 +7,7 @@ import { DatumFlag } from '../data/datum.ts';
 import type { RowV2 } from '../data/row-v2.ts';
 import { QueryError } from '../eval-error.ts';
 import { ColumnType, type FieldType } from '../field-type.ts';
+import { checkLimit } from '../limits.ts';
 
 /** Collations whose sort keys are the texts without the spaces at their ends. */
 const BINARY_ORDER = new Set([-46, -83, -65, -47, -309]);
@@ -34,6 +36,7 @@ export function restoreColumn(column: DatumColumn, type: FieldType, row: RowV2, 
     const key = datum[0] === DatumFlag.bytes ? decodeBytes(datum, 1) : new ByteSource(datum, 1).compactBytes();
     let spaces = 0;
     for (let i = stored.length - 1; i >= 0; i--) spaces = spaces * 256 + (stored[i] as number);
+    checkLimit('valueBytes', key.length + spaces);
     text = new Uint8Array(key.length + spaces).fill(SPACE);
     text.set(key);
   }

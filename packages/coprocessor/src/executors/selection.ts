@@ -1,7 +1,10 @@
 /** Keeps the rows for which all conditions are true; null is not. */
+
 import type * as tipb from '@tessera/proto/tipb';
+import type { Work } from '../budget.ts';
 import { EvalContext } from '../context.ts';
 import { isTrue } from '../data/truth.ts';
+import { payloadBytes } from '../data/value-size.ts';
 import type { Batch } from '../expression/batch.ts';
 import { TruthColumn } from '../expression/compare-ints.ts';
 import { buildExpression, type Expression } from '../expression/expression.ts';
@@ -24,13 +27,15 @@ export class Selection implements Executor {
     this.#conditions = conditions.map((condition) => buildExpression(condition, source.schema, this.#context));
   }
 
-  nextBatch(rows: number): Batch {
-    const batch = this.#source.nextBatch(rows);
+  *nextBatch(rows: number): Work<Batch> {
+    const batch = yield* this.#source.nextBatch(rows);
     const context = this.#context;
     for (const condition of this.#conditions) {
       const before = batch.rows;
       if (before.length === 0) break;
-      const truths = condition.evaluate(context, batch);
+      const { budget } = context;
+      const scratchBefore = budget.scratchBytes;
+      const truths = yield* condition.evaluate(context, batch);
       const kept = new Int32Array(before.length);
       let count = 0;
       if (truths instanceof TruthColumn) {
@@ -40,8 +45,10 @@ export class Selection implements Executor {
         for (let i = 0; i < before.length; i++) {
           const value = truths.get(i);
           if (value !== null && isTrue(value, context)) kept[count++] = before[i] as number;
+          if (budget.spend(8 + payloadBytes(value))) yield;
         }
       }
+      budget.scratchBytes = scratchBefore;
       batch.rows = kept.subarray(0, count);
     }
     this.#outer.collect(context);

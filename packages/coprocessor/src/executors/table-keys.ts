@@ -70,15 +70,18 @@ export function holdsRowsOnly({ start, end }: KeyRange): boolean {
   return isIn(start) && (isIn(end) || isNext);
 }
 
+/** Formats the beginning of a key as TiKV's errors do. */
+const listed = (key: Uint8Array): string => key.subarray(0, 256).join(', ');
+
 export function checkRanges(ranges: readonly KeyRange[]): void {
   for (const { start, end } of ranges) {
     for (const key of [start, end]) {
       if (key[0] !== TABLE || key.length < TABLE_PREFIX_BYTES) {
-        throw invalidData(`record key or index key expected, but got [${[...key].join(', ')}]`);
+        throw invalidData(`record key or index key expected, but got [${listed(key)}]`);
       }
     }
     if (Buffer.compare(start, end) >= 0) {
-      const shown = `[${[...start].join(', ')}],[${[...end].join(', ')}]`;
+      const shown = `[${listed(start)}],[${listed(end)}]`;
       throw invalidData(`invalid range,range.start should be smaller than range.end, but got [${shown})`);
     }
   }

@@ -4,9 +4,12 @@
  * Most plans want integers and handles of rows that were written alike. These are read column by column, many rows at a time; everything else
  * goes row by row. Columns that need no more than their row stay in it until somebody asks for a value (`late-column.ts`).
  */
+
 import type * as tipb from '@tessera/proto/tipb';
+import { ITEM_UNITS, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import { ByteSource } from '../data/byte-source.ts';
+import { EMPTY_COLUMN_BYTES } from '../data/column.ts';
 import { DatumFlag, datumEnd } from '../data/datum.ts';
 import { LateColumn, LateRows } from '../data/late-column.ts';
 import { RowLayout } from '../data/row-layout.ts';
@@ -14,15 +17,20 @@ import { ROW_V2, RowV2 } from '../data/row-v2.ts';
 import { QueryError } from '../eval-error.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
 import { FieldType } from '../field-type.ts';
+import { checkLimit } from '../limits.ts';
 import type { ColumnUse } from './column-use.ts';
 import type { Executor } from './executor.ts';
 import type { RangeScanner, RowBlock, RowReader } from './range-scanner.ts';
+import { BATCH_BYTES_MAX } from './range-scanner.ts';
 import { type ScannedColumn, ScannedInts, SKIPPED, StoredColumn } from './scanned-column.ts';
 import { checkRowKey, HANDLE_AT, handleStart, holdsRowsOnly, tableIdOf } from './table-keys.ts';
 
 /** Columns that no table has: the id of the partition, and when the row was committed. */
 const PHYSICAL_TABLE_ID = -3;
 const COMMIT_TS = -5;
+
+/** The work of decoding one block of rows. A block of a wide table has fewer rows. */
+const BLOCK_UNITS = 32 * 1024;
 
 interface OpenBatch {
   readonly columns: readonly ScannedColumn[];
@@ -50,6 +58,7 @@ export class TableScan implements Executor {
   /** The columns that are read from values, by their ids; none that stays in its row. */
   readonly #readIds: readonly number[];
   readonly #readOffsets: readonly number[];
+  readonly #readOffsetOf: ReadonlyMap<number, number>;
   readonly #layout: RowLayout;
   readonly #lateOffsets: readonly number[];
   /** Keys matter: for handles, or because they may be of something else than rows. */
@@ -59,6 +68,8 @@ export class TableScan implements Executor {
   /** A batch that a miss has interrupted. */
   #open: OpenBatch | undefined;
   #count = 0;
+  /** The size of the values in the current batch. */
+  #bytes = 0;
 
   /** `uses`: of each column; undefined: all are returned. */
   constructor(
@@ -86,27 +97,37 @@ export class TableScan implements Executor {
     this.#commitTsAt = this.#offsetOf.get(COMMIT_TS);
     for (const [id, offset] of this.#offsetOf) if (this.#skipped[offset] === 1) this.#offsetOf.delete(id);
     if (this.#offsetOf.has(COMMIT_TS)) reader.needCommitTs();
-    const isFromKey = (id: number): boolean => this.#primaryIds.includes(id);
+    const primaryIds = new Set(this.#primaryIds);
+    const isFromKey = (id: number): boolean => primaryIds.has(id);
     const stored = [...this.#offsetOf].filter(([id]) => id !== PHYSICAL_TABLE_ID && id !== COMMIT_TS);
     const read = stored.filter(([id, offset]) => isFromKey(id) || this.#isComputedInt(offset));
     this.#readIds = read.map(([id]) => id);
     this.#readOffsets = read.map(([, offset]) => offset);
     this.#layout = new RowLayout(this.#readIds);
-    this.#lateOffsets = stored.map(([, offset]) => offset).filter((offset) => !this.#readOffsets.includes(offset));
+    this.#readOffsetOf = new Map(read);
+    this.#lateOffsets = stored.filter(([id]) => !this.#readOffsetOf.has(id)).map(([, offset]) => offset);
     this.#needsRows =
       this.#readIds.some(isFromKey) || this.#offsetOf.has(PHYSICAL_TABLE_ID) || this.#offsetOf.has(COMMIT_TS);
     const wantsHandles = this.#handles.some((offset) => this.#skipped[offset] === 0);
     this.#needsKeys = wantsHandles || this.#needsRows || !scanner.ranges.every(holdsRowsOnly);
   }
 
-  nextBatch(rows: number): Batch {
+  *nextBatch(rows: number): Work<Batch> {
     const open = (this.#open ??= this.#begin(rows));
+    const { budget } = this.#context;
+    const rowUnits = 4 + 4 * this.schema.length;
+    const blockRows = Math.ceil(BLOCK_UNITS / rowUnits);
+    budget.holdForBatch(EMPTY_COLUMN_BYTES * this.schema.length + 8 * rows * this.#readIds.length);
     let isLast = false;
-    while (this.#count < rows && !isLast) {
-      const block = this.#scanner.nextRows(rows - this.#count, this.#needsKeys);
+    while (this.#count < rows && this.#bytes < BATCH_BYTES_MAX && !isLast) {
+      const block = this.#scanner.nextRows(Math.min(blockRows, rows - this.#count), this.#needsKeys);
       if (block === undefined) isLast = true;
-      else this.#addBlock(block, open);
+      else {
+        this.#addBlock(block, open);
+        if (budget.spend(block.count * rowUnits)) yield;
+      }
     }
+    this.#bytes = 0;
     const count = this.#count;
     this.#open = undefined;
     this.#count = 0;
@@ -125,20 +146,28 @@ export class TableScan implements Executor {
   #begin(rows: number): OpenBatch {
     const computed = new Set([...this.#handles, this.#tableIdAt, this.#commitTsAt]);
     const late = new LateRows(rows);
+    const read = new Set(this.#readOffsets);
     const columns = this.schema.map((type, i): ScannedColumn => {
       if (this.#skipped[i] === 1) return SKIPPED;
       if (computed.has(i) || this.#isComputedInt(i)) return new ScannedInts(type, rows, this.#context);
-      if (this.#readOffsets.includes(i)) return new StoredColumn(type, rows);
+      if (read.has(i)) return new StoredColumn(type, rows);
       return {
         ...SKIPPED,
-        column: new LateColumn(late, { id: this.#ids[i] as number, offset: i, type, missing: this.#defaults[i] }),
+        column: new LateColumn(
+          late,
+          { id: this.#ids[i] as number, offset: i, type, missing: this.#defaults[i] },
+          this.#context.budget,
+        ),
       };
     });
     return { columns, late };
   }
 
   #addBlock(block: RowBlock, { columns, late }: OpenBatch): void {
-    const { count } = block;
+    const { count, places } = block;
+    let bytes = 0;
+    for (let i = 0; i < count; i++) bytes += (places[4 * i + 3] as number) - (places[4 * i + 2] as number);
+    this.#bytes += bytes;
     if (this.#lateOffsets.length > 0) late.add(block, 0, count);
     const hasLayout = this.#readIds.length > 0;
     for (let i = 0; i < count; ) {
@@ -225,6 +254,7 @@ export class TableScan implements Executor {
     if (value === undefined && this.schema[offset]?.isNotNull === true) {
       throw new QueryError(`Data is corrupted, missing data for NOT NULL column (offset = ${offset})`);
     }
+    if (column instanceof StoredColumn) this.#context.budget.holdForBatch(value?.length ?? 0);
     if (value === undefined) column.addNull();
     else column.addDatum(value, 0, value.length);
   }
@@ -248,9 +278,11 @@ export class TableScan implements Executor {
   #addV1(value: Uint8Array, columns: readonly ScannedColumn[]): void {
     const source = new ByteSource(value);
     let left = this.#readIds.length;
-    while (source.left > 0 && left > 0) {
+    for (let seen = 1; source.left > 0 && left > 0; seen++) {
+      checkLimit('columns', seen);
+      this.#context.budget.spend(ITEM_UNITS);
       if (source.u8() !== DatumFlag.varInt) throw new QueryError('Unable to decode row: column id must be VAR_INT');
-      const offset = this.#readOffsets[this.#readIds.indexOf(Number(source.varI64()))];
+      const offset = this.#readOffsetOf.get(Number(source.varI64()));
       const end = datumEnd(value, source.at);
       if (offset !== undefined && this.#filled[offset] === 0) {
         columns[offset]?.addDatum(value, source.at, end);

@@ -1,13 +1,19 @@
 /** The first rows in a given order: of all, or of each run of rows with equal partition keys. */
+
 import { Heap } from '@tessera/base';
 import type * as tipb from '@tessera/proto/tipb';
+import { ITEM_UNITS, OBJECT_BYTES, type Work } from '../budget.ts';
 import { EvalContext } from '../context.ts';
-import { type Column, DatumColumn, newColumn } from '../data/column.ts';
+import { collationOf } from '../data/collation.ts';
+import { type Column, DatumColumn, EMPTY_COLUMN_BYTES, newColumn } from '../data/column.ts';
 import { type Order, orderOf } from '../data/order.ts';
+import { memoryBytes } from '../data/value-size.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
-import { buildExpression, type Expression } from '../expression/expression.ts';
+import { buildExpression, type Expression, evaluateAll } from '../expression/expression.ts';
 import type { Vector } from '../expression/vector.ts';
-import type { FieldType } from '../field-type.ts';
+import { rowBytes } from '../expression/vector.ts';
+import { ColumnType, FieldType } from '../field-type.ts';
+import { checkLimit } from '../limits.ts';
 import type { Value } from '../value.ts';
 import type { Executor } from './executor.ts';
 import { IntBound, type IntKey } from './int-bound.ts';
@@ -15,11 +21,23 @@ import { IntBound, type IntKey } from './int-bound.ts';
 /** Partitions that are done leave with the batch that they ended in, so that it must be as large as TiKV's; others may take shorter steps. */
 const PARTITIONED_ROWS = 1024;
 const SOURCE_ROWS = 512;
+const BINARY = new FieldType({ type: ColumnType.VarString, collate: 63 });
+
+/** The sort keys of a row. Strings are replaced by their collation order keys, so each is converted only once. */
+type Keys = readonly (Value | null)[];
+
+/** Rows that were copied out of one source batch. The copy stays in memory until its last row leaves the heap. */
+interface Copy {
+  rows: number;
+  readonly bytes: number;
+}
 
 interface Row {
   batch: Batch;
   row: number;
-  readonly keys: readonly (Value | null)[];
+  readonly keys: Keys;
+  readonly keyBytes: number;
+  copy: Copy | undefined;
   isDropped: boolean;
 }
 
@@ -42,12 +60,14 @@ export class TopN implements Executor {
   /** Pages are smaller than what is wanted: whoever asks for them sorts. */
   readonly #passesOn: boolean;
   readonly #orders: readonly Order[];
-  readonly #compare: (a: Row, b: Row) => number;
+  readonly #toKeys: readonly ((value: Value | null) => Value | null)[];
   readonly #firstKey: IntKey;
   /** Rows of partitions that are done, after which a page ends; 0: none does. */
   readonly #pageRows: number;
   #rows = 0;
-  #heap: Heap<Row>;
+  /** The top of the heap is the last row in sort order. */
+  readonly #heap = new Heap<Row>((a, b) => this.#compare(a, b) > 0);
+  #partitionBytes = 0;
   #partition: readonly (Value | null)[] | undefined;
 
   constructor(plan: TopNPlan, source: Executor, context: EvalContext, pagingSize: number) {
@@ -65,47 +85,51 @@ export class TopN implements Executor {
     this.#passesOn = pagingSize > 0 && limit * (partitionBy.length > 0 ? 2 : 1) > pagingSize;
     this.#pageRows = partitionBy.length > 0 ? pagingSize : 0;
     this.#orders = this.#sorts.map(({ type }, i) => {
-      const order = orderOf(type);
+      const order = orderOf(type.evalType === 'Bytes' ? BINARY : type);
       return orderBy[i]?.desc === true ? (a: Value | null, b: Value | null) => order(b, a) : order;
     });
-    this.#compare = (a, b) => {
-      for (let i = 0; i < this.#orders.length; i++) {
-        const order = (this.#orders[i] as Order)(a.keys[i] ?? null, b.keys[i] ?? null);
-        if (order !== 0) return order;
-      }
-      return 0;
-    };
+    this.#toKeys = this.#sorts.map(({ type }) => {
+      if (type.evalType !== 'Bytes') return (value) => value;
+      const collation = collationOf(type);
+      return (value) => (value === null ? null : collation.orderKey(value as Uint8Array));
+    });
     this.#firstKey = {
       isUnsigned: this.#sorts[0]?.type.isUnsigned === true,
       isDescending: orderBy[0]?.desc === true,
       isAlone: this.#sorts.length === 1,
     };
-    this.#heap = this.#newHeap();
   }
 
-  /** The row that goes first is the last in order. */
-  #newHeap(): Heap<Row> {
-    return new Heap((a, b) => this.#compare(a, b) > 0);
+  #compare(a: Row, b: Row): number {
+    this.#context.budget.spend(Math.min(a.keyBytes, b.keyBytes));
+    for (let i = 0; i < this.#orders.length; i++) {
+      const order = (this.#orders[i] as Order)(a.keys[i] ?? null, b.keys[i] ?? null);
+      if (order !== 0) return order;
+    }
+    return 0;
   }
 
-  nextBatch(rows: number): Batch {
+  *nextBatch(rows: number): Work<Batch> {
     if (this.#limit === 0) return new Batch(this.schema, [], new Int32Array(0), true);
-    if (this.#passesOn) return this.#source.nextBatch(rows);
-    const batch = this.#source.nextBatch(this.#partitions.length > 0 ? PARTITIONED_ROWS : SOURCE_ROWS);
+    if (this.#passesOn) return yield* this.#source.nextBatch(rows);
+    const batch = yield* this.#source.nextBatch(this.#partitions.length > 0 ? PARTITIONED_ROWS : SOURCE_ROWS);
     const done: Row[] = [];
-    if (batch.rows.length > 0) this.#add(batch, done);
+    if (batch.rows.length > 0) yield* this.#add(batch, done);
     this.#rows += done.length;
     // The next page goes on behind what was read, so that the partition that is open gives its rows now.
     const isPage = !batch.isLast && this.#pageRows > 0 && this.#rows >= this.#pageRows;
     const isEnd = batch.isLast || isPage;
-    if (isEnd) this.#empty(done);
+    if (isEnd) yield* this.#empty(done);
+    const { columns } = yield* this.#columnsOf(done);
+    for (const row of done) this.#release(row);
     this.#outer.collect(this.#context);
-    return new Batch(this.schema, this.#columnsOf(done), firstRows(done.length), isEnd, batch.isPage || isPage);
+    return new Batch(this.schema, columns, firstRows(done.length), isEnd, batch.isPage || isPage);
   }
 
-  #add(batch: Batch, done: Row[]): void {
-    const sorts = this.#sorts.map((one) => one.evaluate(this.#context, batch));
-    const partitions = this.#partitions.map((one) => one.evaluate(this.#context, batch));
+  *#add(batch: Batch, done: Row[]): Work<void> {
+    const { budget } = this.#context;
+    const sorts = yield* evaluateAll(this.#sorts, this.#context, batch);
+    const partitions = yield* evaluateAll(this.#partitions, this.#context, batch);
     const bound = partitions.length > 0 ? undefined : IntBound.of(sorts[0], this.#firstKey);
     const count = batch.rows.length;
     const added: Row[] = [];
@@ -114,36 +138,49 @@ export class TopN implements Executor {
         i = bound.next(i, count, (this.#heap.peek() as Row).keys[0] ?? null);
         if (i === count) break;
       }
+      const partitionBytes = rowBytes(partitions, i);
+      const inputBytes = rowBytes(sorts, i) + partitionBytes;
+      checkLimit('argumentBytes', inputBytes);
+      if (budget.spend(ITEM_UNITS + inputBytes)) yield;
       if (partitions.length > 0 && !this.#isInPartition(partitions, i)) {
-        this.#empty(done);
+        yield* this.#empty(done);
         this.#partition = partitions.map((vector) => vector.get(i));
+        budget.hold(partitionBytes - this.#partitionBytes);
+        this.#partitionBytes = partitionBytes;
       }
+      const keys = this.#toKeys.map((toKey, k) => toKey((sorts[k] as Vector).get(i)));
+      let keyBytes = 0;
+      for (const key of keys) keyBytes += memoryBytes(key);
+      const row: Row = { batch, row: batch.rows[i] as number, keys, keyBytes, copy: undefined, isDropped: false };
       if (this.#heap.size === this.#limit) {
-        if (this.#isBehind(sorts, i, (this.#heap.peek() as Row).keys)) continue;
-        (this.#heap.pop() as Row).isDropped = true;
+        if (this.#compare(row, this.#heap.peek() as Row) >= 0) continue;
+        this.#release(this.#heap.pop() as Row);
       }
-      const keys = sorts.map((vector) => vector.get(i));
-      const row = { batch, row: batch.rows[i] as number, keys, isDropped: false };
+      budget.hold(OBJECT_BYTES + keyBytes);
       added.push(row);
       this.#heap.push(row);
     }
-    this.#copy(added.filter(({ isDropped }) => !isDropped));
+    yield* this.#copy(added.filter(({ isDropped }) => !isDropped));
   }
 
-  /** Gives rows that are kept a batch of their own: that which they came in has a thousand others, and blocks of the engine behind it. */
-  #copy(rows: readonly Row[]): void {
+  /** Releases the memory of a row that was evicted or returned. */
+  #release(row: Row): void {
+    row.isDropped = true;
+    const { copy } = row;
+    const copyBytes = copy !== undefined && --copy.rows === 0 ? copy.bytes : 0;
+    this.#context.budget.hold(-OBJECT_BYTES - row.keyBytes - copyBytes);
+  }
+
+  /** Copies retained rows to their own batch, so that they do not keep the source batch and its engine blocks alive. */
+  *#copy(rows: readonly Row[]): Work<void> {
     if (rows.length === 0) return;
-    const batch = new Batch(this.schema, this.#columnsOf(rows), firstRows(rows.length), false);
-    for (const [i, row] of rows.entries()) Object.assign(row, { batch, row: i });
-  }
-
-  /** Whether a row does not come before the last of those that are kept: most do not, and cost no object. */
-  #isBehind(sorts: readonly Vector[], row: number, last: readonly (Value | null)[]): boolean {
-    for (let i = 0; i < sorts.length; i++) {
-      const order = (this.#orders[i] as Order)((sorts[i] as Vector).get(row), last[i] ?? null);
-      if (order !== 0) return order > 0;
-    }
-    return true;
+    const { budget } = this.#context;
+    const { columns, bytes } = yield* this.#columnsOf(rows);
+    budget.holdForBatch(-bytes);
+    budget.hold(bytes);
+    const batch = new Batch(this.schema, columns, firstRows(rows.length), false);
+    const copy = { rows: rows.length, bytes };
+    for (const [i, row] of rows.entries()) Object.assign(row, { batch, row: i, copy });
   }
 
   #isInPartition(partitions: readonly Vector[], row: number): boolean {
@@ -154,26 +191,43 @@ export class TopN implements Executor {
     );
   }
 
-  #empty(done: Row[]): void {
+  /** Moves all rows from the heap to `done`, in sort order. */
+  *#empty(done: Row[]): Work<void> {
     const sorted: Row[] = [];
-    for (let row = this.#heap.pop(); row !== undefined; row = this.#heap.pop()) sorted.push(row);
-    done.push(...sorted.reverse());
-    this.#heap = this.#newHeap();
+    for (let row = this.#heap.pop(); row !== undefined; row = this.#heap.pop()) {
+      sorted.push(row);
+      if (this.#context.budget.spend(ITEM_UNITS)) yield;
+    }
+    for (const row of sorted.reverse()) done.push(row);
   }
 
-  /** Columns that no key has decoded stay as they were stored. */
-  #columnsOf(rows: readonly Row[]): (Column | DatumColumn)[] {
-    if (rows.length === 0) return [];
-    return this.schema.map((type, offset) => {
-      const columns = rows.map(({ batch }) => batch.columns[offset] as Column | DatumColumn);
-      if (columns.every((column) => column instanceof DatumColumn)) {
-        const stored = new DatumColumn(rows.length);
-        for (const [i, { row }] of rows.entries()) stored.push((columns[i] as DatumColumn).datum(row));
-        return stored;
+  /** Builds columns from rows and charges them to the batch. A column that no key decoded keeps its stored encoding. */
+  *#columnsOf(rows: readonly Row[]): Work<{ readonly columns: (Column | DatumColumn)[]; readonly bytes: number }> {
+    const { budget } = this.#context;
+    const columns: (Column | DatumColumn)[] = [];
+    let bytes = 0;
+    if (rows.length === 0) return { columns, bytes };
+    for (const [offset, type] of this.schema.entries()) {
+      const isStored = rows.every(({ batch }) => batch.columns[offset] instanceof DatumColumn);
+      const column = isStored ? new DatumColumn(rows.length) : newColumn(type.evalType, rows.length);
+      let valueBytes = isStored ? EMPTY_COLUMN_BYTES : OBJECT_BYTES;
+      for (const { batch, row } of rows) {
+        if (column instanceof DatumColumn) {
+          const datum = (batch.columns[offset] as DatumColumn).datum(row);
+          valueBytes += datum.length;
+          column.push(datum);
+        } else {
+          const value = (yield* batch.column(offset, this.#context)).get(row);
+          valueBytes += memoryBytes(value);
+          column.push(value);
+        }
+        bytes += valueBytes;
+        budget.holdForBatch(valueBytes);
+        if (budget.spend(ITEM_UNITS + valueBytes)) yield;
+        valueBytes = 0;
       }
-      const decoded = newColumn(type.evalType, rows.length);
-      for (const { batch, row } of rows) decoded.push(batch.column(offset, this.#context).get(row));
-      return decoded;
-    });
+      columns.push(column);
+    }
+    return { columns, bytes };
   }
 }

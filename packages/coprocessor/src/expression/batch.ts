@@ -1,5 +1,7 @@
 /** Rows on their way through the executors: columns, and which of their rows are still wanted, in order. */
+
 import { assert } from '@tessera/base';
+import { ITEM_UNITS, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import type { ByteSink } from '../data/byte-sink.ts';
 import { writeChunkColumn } from '../data/chunk-column.ts';
@@ -31,32 +33,38 @@ export class Batch {
   }
 
   /** Decoded for the wanted rows; rows that are dropped later do no harm. */
-  column(offset: number, context: EvalContext): Column {
+  *column(offset: number, context: EvalContext): Work<Column> {
     const column = this.columns[offset];
     assert(column !== undefined, 'a column of the schema');
     if (!(column instanceof DatumColumn)) return column;
-    const decoded = column.decode(this.schema[offset] as FieldType, context, this.rows);
+    const decoded = yield* column.decode(this.schema[offset] as FieldType, context, this.rows);
     this.columns[offset] = decoded;
     return decoded;
   }
 
   /** Row after row, each column as a datum; scanned ones as they were stored. */
-  writeDatums(offsets: readonly number[], context: EvalContext, out: ByteSink): void {
+  *writeDatums(offsets: readonly number[], context: EvalContext, out: ByteSink): Work<void> {
+    const { budget } = context;
     const parts = offsets.map((offset) => {
       const type = this.schema[offset] as FieldType;
       return { column: this.columns[offset] as Column | DatumColumn, type, evalType: type.evalTypeOrNone };
     });
     for (const row of this.rows) {
       for (const { column, type, evalType } of parts) {
+        const before = out.length;
         if (column instanceof DatumColumn) column.writeTo(out, row);
         else encodeDatum(column.get(row), type, evalType ?? 'Int', context, out);
+        budget.hold(out.length - before);
+        if (budget.spend(ITEM_UNITS + out.length - before)) yield;
       }
     }
   }
 
-  writeChunk(offsets: readonly number[], context: EvalContext, out: ByteSink): void {
-    for (const offset of offsets)
-      writeChunkColumn(this.column(offset, context), this.rows, this.schema[offset] as FieldType, out);
+  *writeChunk(offsets: readonly number[], context: EvalContext, out: ByteSink): Work<void> {
+    for (const offset of offsets) {
+      const column = yield* this.column(offset, context);
+      yield* writeChunkColumn(column, this.rows, this.schema[offset] as FieldType, out, context.budget);
+    }
   }
 }
 

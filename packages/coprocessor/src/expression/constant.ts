@@ -1,4 +1,5 @@
 /** Constants and names of columns, as requests have them: values in the encodings of datums, without their flags. */
+
 import * as tipb from '@tessera/proto/tipb';
 import type { EvalContext } from '../context.ts';
 import { ByteSource } from '../data/byte-source.ts';
@@ -11,6 +12,7 @@ import { Json } from '../data/json.ts';
 import { unpackTime } from '../data/time-packed.ts';
 import { QueryError } from '../eval-error.ts';
 import type { EvalType, FieldType } from '../field-type.ts';
+import { LimitError } from '../limits.ts';
 import type { Value } from '../value.ts';
 
 const { ExprType } = tipb;
@@ -25,7 +27,8 @@ interface Reader {
 
 const bytes: Reader = { evalType: 'Bytes', what: 'bytes', read: (source) => source.raw(source.left) };
 const real: Reader = {
-  ...{ evalType: 'Real', what: 'float' },
+  evalType: 'Real',
+  what: 'float',
   read: (source) => {
     const value = source.orderedF64();
     return Number.isNaN(value) ? null : value;
@@ -42,7 +45,8 @@ const READERS = new Map<number | undefined, Reader>([
   [
     ExprType.MysqlTime,
     {
-      ...{ evalType: 'DateTime', what: 'date time' },
+      evalType: 'DateTime',
+      what: 'date time',
       read: (source, type, context) => unpackTime(context, source.u64be(), type),
     },
   ],
@@ -65,6 +69,7 @@ const READERS = new Map<number | undefined, Reader>([
 
 function readBits(source: ByteSource): bigint {
   let value = 0n;
+  source.raw(Math.max(0, source.left - 8));
   while (source.left > 0) value = (value << 8n) | BigInt(source.u8());
   return BigInt.asIntN(64, value);
 }
@@ -79,7 +84,7 @@ export function readConstant(node: tipb.Expr, type: FieldType, context: EvalCont
   try {
     return reader.read(new ByteSource(node.val ?? new Uint8Array(0)), type, context);
   } catch (error) {
-    if (!(error instanceof QueryError)) throw error;
+    if (!(error instanceof QueryError) || error instanceof LimitError) throw error;
     throw new QueryError(`Unable to decode ${reader.what} from the request`);
   }
 }

@@ -2,17 +2,21 @@
  * Expressions of a request, checked once and evaluated for whole batches: every argument for all rows first, then the function
  * row by row. Nothing is cut short, so that warnings and errors are those of TiKV.
  */
+
 import { assert } from '@tessera/base';
 import * as tipb from '@tessera/proto/tipb';
+import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import { newColumn } from '../data/column.ts';
+import { detached, memoryBytes, payloadBytes } from '../data/value-size.ts';
 import { QueryError } from '../eval-error.ts';
 import { type EvalType, FieldType } from '../field-type.ts';
 import { functionNamed, functionOf } from '../functions/index.ts';
+import { checkLimit } from '../limits.ts';
 import type { Value } from '../value.ts';
 import type { Batch } from './batch.ts';
 import { readColumnOffset, readConstant } from './constant.ts';
-import type { BatchFunction, FunctionDefinition, RowFunction } from './function.ts';
+import type { BatchFunction, FunctionDefinition, Result, RowFunction } from './function.ts';
 import { ChosenRows, ConstantVector, EnumParts, type Vector } from './vector.ts';
 
 export interface Expression {
@@ -22,10 +26,12 @@ export interface Expression {
   /** The column that it only names. */
   readonly columnOffset: number | undefined;
   /** The batch has rows. */
-  evaluate(context: EvalContext, batch: Batch): Vector;
+  evaluate(context: EvalContext, batch: Batch): Work<Vector>;
 }
 
-class Constant implements Expression {
+const NO_METADATA = new Uint8Array(0);
+
+export class Constant implements Expression {
   readonly type: FieldType;
   readonly constant: Value | null;
   readonly columnOffset = undefined;
@@ -37,7 +43,8 @@ class Constant implements Expression {
     this.#vector = new ConstantVector(value);
   }
 
-  evaluate(): Vector {
+  *evaluate({ budget }: EvalContext): Work<Vector> {
+    if (budget.spend(ITEM_UNITS)) yield;
     return this.#vector;
   }
 }
@@ -52,8 +59,9 @@ class ColumnRef implements Expression {
     this.columnOffset = offset;
   }
 
-  evaluate(context: EvalContext, batch: Batch): Vector {
-    return new ChosenRows(batch.column(this.columnOffset, context), batch.rows);
+  *evaluate(context: EvalContext, batch: Batch): Work<Vector> {
+    if (context.budget.spend(ITEM_UNITS)) yield;
+    return new ChosenRows(yield* batch.column(this.columnOffset, context), batch.rows);
   }
 }
 
@@ -66,62 +74,91 @@ class Call implements Expression {
   readonly #run: RowFunction;
   readonly #runAll: BatchFunction | undefined;
 
-  constructor(type: FieldType, definition: FunctionDefinition, args: readonly Expression[], metadata: Uint8Array) {
+  constructor(
+    type: FieldType,
+    definition: FunctionDefinition,
+    args: readonly Expression[],
+    metadata: Uint8Array,
+    budget: Budget,
+  ) {
     this.type = type;
     this.#args = args;
     this.#definition = definition;
     const call = {
-      ...{ returns: type, metadata, args: args.map((one) => one.type) },
+      returns: type,
+      metadata,
+      budget,
+      args: args.map((one) => one.type),
       constant: (index: number) => args[index]?.constant,
     };
     this.#run = definition.bind(call);
     this.#runAll = definition.bindAll?.(call);
   }
 
-  evaluate(context: EvalContext, batch: Batch): Vector {
-    const { returns, takesNulls, takesList } = this.#definition;
-    const vectors = this.#args.map((arg, i) =>
-      adapted(arg.evaluate(context, batch), arg.type, wantedType(this.#definition, i, this.#args.length)),
-    );
+  /** On return, the scratch memory of the arguments is released and that of the result remains allocated. */
+  *evaluate(context: EvalContext, batch: Batch): Work<Vector> {
+    const { budget } = context;
+    const scratchBefore = budget.scratchBytes;
+    const vectors: Vector[] = [];
+    for (const arg of this.#args) {
+      const wanted = wantedType(this.#definition, vectors.length, this.#args.length);
+      vectors.push(adapted(yield* arg.evaluate(context, batch), arg.type, wanted));
+    }
     const count = batch.rows.length;
-    const all = this.#runAll?.(vectors, count);
-    if (all !== undefined) return all;
+    const scratchOfArguments = budget.scratchBytes;
+    const result = this.#runAll?.(vectors, count) ?? (yield* this.#evaluateRows(context, vectors, count));
+    budget.scratchBytes -= scratchOfArguments - scratchBefore;
+    budget.allocate(count);
+    if (budget.spend(count)) yield;
+    return result;
+  }
+
+  // HOT
+  *#evaluateRows(context: EvalContext, vectors: readonly Vector[], count: number): Work<Vector> {
+    const { budget } = context;
+    const { returns, takesNulls, takesList } = this.#definition;
     const out = newColumn(returns, count);
-    // The table of functions has types for each; here all are called alike.
-    const run = this.#run as unknown as (context: EvalContext, ...values: unknown[]) => Value | null;
-    if (takesList) {
-      const list = run as unknown as (context: EvalContext, values: readonly (Value | null)[]) => Value | null;
-      for (let i = 0; i < count; i++)
-        out.push(
-          list(
-            context,
-            vectors.map((vector) => vector.get(i)),
-          ),
-        );
-    } else if (vectors.length === 1) {
-      const [first] = vectors as [Vector];
-      for (let i = 0; i < count; i++) {
-        const value = first.get(i);
-        out.push(value === null && !takesNulls ? null : run(context, value));
+    // The function tables check the argument types of each definition. Here all functions are called the same way.
+    const run = this.#run as unknown as (context: EvalContext, ...values: unknown[]) => Result<Value>;
+    const values: (Value | null)[] = vectors.map(() => null);
+    for (let row = 0; row < count; row++) {
+      let inputBytes = 0;
+      let hasNull = false;
+      for (let i = 0; i < vectors.length; i++) {
+        const value = (vectors[i] as Vector).get(row);
+        values[i] = value;
+        if (value === null) hasNull = true;
+        else if (typeof value === 'object') inputBytes += payloadBytes(value);
       }
-    } else if (vectors.length === 2) {
-      const [first, second] = vectors as [Vector, Vector];
-      for (let i = 0; i < count; i++) {
-        const a = first.get(i);
-        const b = second.get(i);
-        out.push((a === null || b === null) && !takesNulls ? null : run(context, a, b));
-      }
-    } else {
-      for (let i = 0; i < count; i++) {
-        const values = vectors.map((vector) => vector.get(i));
-        out.push(!takesNulls && values.includes(null) ? null : run(context, ...values));
-      }
+      const isLarge = inputBytes > LARGE_INPUT_BYTES;
+      if (isLarge) checkLimit('argumentBytes', inputBytes);
+      const scratchBefore = budget.scratchBytes;
+      let result: Result<Value>;
+      if (takesList) result = run(context, values);
+      else if (hasNull && !takesNulls) result = null;
+      else if (values.length <= 2) result = run(context, values[0], values[1]);
+      else result = run(context, ...values);
+      if (isWork(result)) result = yield* result;
+      if (isLarge) result = detached(result);
+      out.push(result);
+      const outputBytes = memoryBytes(result);
+      if (outputBytes > LARGE_INPUT_BYTES) checkLimit('valueBytes', payloadBytes(result));
+      budget.scratchBytes = scratchBefore;
+      budget.allocate(outputBytes);
+      if (budget.spend(ITEM_UNITS + 4 * values.length + inputBytes + outputBytes)) yield;
     }
     return out;
   }
 }
 
-function wantedType({ args, rest, last }: FunctionDefinition, index: number, count: number): EvalType {
+/** A result may be a view of an argument. If the arguments exceed this size, such a result is copied. */
+const LARGE_INPUT_BYTES = 1024;
+
+function isWork(result: Result<Value>): result is Work<Value | null> {
+  return typeof result === 'object' && result !== null && 'next' in result;
+}
+
+export function wantedType({ args, rest, last }: FunctionDefinition, index: number, count: number): EvalType {
   const place = (index - args.length) % rest.length;
   const isLeftOver = last !== undefined && index === count - 1 && place === 0;
   const found = isLeftOver ? last : (args[index] ?? rest[place]);
@@ -150,12 +187,12 @@ export function buildExpression(node: tipb.Expr, schema: readonly FieldType[], c
   const { name, definition } = functionOf(node);
   checkCall(name, definition, node, type);
   const args = node.children.map((child) => buildExpression(child, schema, context));
-  return new Call(type, definition, args, node.val ?? new Uint8Array(0));
+  return new Call(type, definition, args, node.val ?? NO_METADATA, context.budget);
 }
 
 /** A call that no request has written down. */
-export function callFunction(name: string, type: FieldType, args: readonly Expression[]): Expression {
-  return new Call(type, functionNamed(name), args, new Uint8Array(0));
+export function callFunction(name: string, type: FieldType, args: readonly Expression[], budget: Budget): Expression {
+  return new Call(type, functionNamed(name), args, NO_METADATA, budget);
 }
 
 function checkCall(name: string, definition: FunctionDefinition, node: tipb.Expr, type: FieldType): void {
@@ -180,4 +217,11 @@ function checkCall(name: string, definition: FunctionDefinition, node: tipb.Expr
 function typeFlaw(wanted: EvalType, received: EvalType): string | undefined {
   if (wanted === received || (received === 'Enum' && (wanted === 'Int' || wanted === 'Bytes'))) return undefined;
   return `Expect \`${wanted}\`, received \`${received}\``;
+}
+
+/** Evaluates several expressions in order. */
+export function* evaluateAll(expressions: readonly Expression[], context: EvalContext, batch: Batch): Work<Vector[]> {
+  const vectors: Vector[] = [];
+  for (const expression of expressions) vectors.push(yield* expression.evaluate(context, batch));
+  return vectors;
 }

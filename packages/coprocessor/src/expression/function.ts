@@ -6,7 +6,9 @@
  * Functions see no null unless they ask for it: a null argument makes the result null. What depends on the types of a call, or on
  * constant arguments, is worked out once a request by {@link bound}.
  */
+
 import type * as tipb from '@tessera/proto/tipb';
+import type { Budget, Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import type { Column } from '../data/column.ts';
 import type { EvalType, FieldType } from '../field-type.ts';
@@ -19,11 +21,15 @@ export interface FunctionCall {
   readonly args: readonly FieldType[];
   /** `Expr.val`: what some functions carry beside their arguments. */
   readonly metadata: Uint8Array;
+  readonly budget: Budget;
   /** The value of an argument that is a constant; undefined: it is none. */
   constant(index: number): Value | null | undefined;
 }
 
-export type RowFunction = (context: EvalContext, ...values: never[]) => Value | null;
+/** A function returns its value directly if that takes one fast pass over the arguments, and otherwise as resumable work. */
+export type Result<T> = T | null | Work<T | null>;
+
+export type RowFunction = (context: EvalContext, ...values: never[]) => Result<Value>;
 
 export interface FunctionDefinition {
   /** Of the first arguments. */
@@ -59,16 +65,22 @@ type Nullable<A extends readonly EvalType[]> = { readonly [I in keyof A]: ValueO
 type Plain<A extends readonly EvalType[], R extends EvalType> = (
   context: EvalContext,
   ...values: Values<A>
-) => ValueOf<R> | null;
+) => Result<ValueOf<R>>;
 type WithNulls<A extends readonly EvalType[], R extends EvalType> = (
   context: EvalContext,
   ...values: Nullable<A>
-) => ValueOf<R> | null;
+) => Result<ValueOf<R>>;
 
 function fixed(args: readonly EvalType[], returns: EvalType, takesNulls: boolean, bind: unknown): FunctionDefinition {
   const count = args.length;
   return {
-    ...{ args, rest: [], least: count, most: count, returns, takesNulls, takesList: false },
+    args,
+    rest: [],
+    least: count,
+    most: count,
+    returns,
+    takesNulls,
+    takesList: false,
     bind: bind as FunctionDefinition['bind'],
   };
 }
@@ -122,7 +134,7 @@ export interface ListShape {
 export function defineList<R extends EvalType>(
   { args = [], rest, last, least = args.length, most = Number.POSITIVE_INFINITY }: ListShape,
   returns: R,
-  bind: (call: FunctionCall) => (context: EvalContext, values: readonly (Value | null)[]) => ValueOf<R> | null,
+  bind: (call: FunctionCall) => (context: EvalContext, values: readonly (Value | null)[]) => Result<ValueOf<R>>,
 ): FunctionDefinition {
   return {
     args,

@@ -1,6 +1,9 @@
 /** What an expression gives for the rows of a batch: one value a row, read by its place among them. */
+
 import type { Column } from '../data/column.ts';
+import { IntColumn } from '../data/column.ts';
 import type { EnumValue } from '../data/enum.ts';
+import { memoryBytes } from '../data/value-size.ts';
 import type { Value } from '../value.ts';
 
 export interface Vector {
@@ -50,4 +53,13 @@ export class EnumParts implements Vector {
     if (found === null) return null;
     return this.#part === 'value' ? BigInt.asIntN(64, found.value) : found.name;
   }
+}
+
+/** Returns the memory of one row's values, which is also the work of comparing or copying them. */
+export function rowBytes(vectors: readonly Vector[], row: number): number {
+  let bytes = 0;
+  for (const vector of vectors) {
+    bytes += vector instanceof ChosenRows && vector.column instanceof IntColumn ? 8 : memoryBytes(vector.get(row));
+  }
+  return bytes;
 }

@@ -1,11 +1,9 @@
-/** Casts of JSON to numbers and texts. */
-import { utf8 } from '@tessera/base';
 import type { EvalContext } from '../context.ts';
 import { Decimal } from '../data/decimal.ts';
 import { decimalOfReal, parseDecimal } from '../data/decimal-conversion.ts';
 import { fitDecimal } from '../data/fit-type.ts';
 import { type Json, JsonType, LITERAL_TRUE } from '../data/json.ts';
-import { textOfJson } from '../data/json-text.ts';
+import { excerptOfJson, jsonToText } from '../data/json-text.ts';
 import { intOfText, realOfText, unsignedOfText } from '../data/text-to-number.ts';
 import { intOfReal, unsignedOfReal } from '../data/to-int.ts';
 import { QueryError, truncatedWrongValue } from '../eval-error.ts';
@@ -13,7 +11,7 @@ import { bound, define, type FunctionTable } from '../expression/function.ts';
 
 /** Arrays, objects, times and bytes are no numbers: they count as 0, with a warning. */
 function notNumber(json: Json, type: string, context: EvalContext): void {
-  context.truncated(truncatedWrongValue(type, textOfJson(json)));
+  context.truncated(truncatedWrongValue(type, excerptOfJson(json)));
 }
 
 const isTrue = ({ value }: Json): boolean => value[0] === LITERAL_TRUE;
@@ -48,12 +46,14 @@ function decimalOfJson(json: Json, context: EvalContext): Decimal {
     const parsed = parseDecimal(json.text);
     if (parsed?.loss === 'none') return parsed.value;
     const flaw = json.text.trim() === '' ? 'empty' : 'invalid number';
-    context.truncated(new QueryError(`"${escaped(json.textBytes)}" is ${flaw}`));
+    context.truncated(new QueryError(`"${escaped(json.textBytes.subarray(0, SHOWN_BYTES_MAX))}" is ${flaw}`));
     return Decimal.zero;
   }
   return decimalOfReal(realOfJson(json, context));
 }
 
+/** An error message shows at most this much of a string. */
+const SHOWN_BYTES_MAX = 1024;
 const ESCAPES = new Map([
   [0x0a, '\\n'],
   [0x0d, '\\r'],
@@ -78,5 +78,5 @@ export const castFromJsonFunctions: FunctionTable = {
   CastJsonAsDecimal: bound(['Json'], 'Decimal', ({ returns }) => {
     return (context, value) => fitDecimal(decimalOfJson(value, context), returns, context);
   }),
-  CastJsonAsString: define(['Json'], 'Bytes', (_, value) => utf8(textOfJson(value))),
+  CastJsonAsString: define(['Json'], 'Bytes', ({ budget }, value) => jsonToText(value, budget)),
 };

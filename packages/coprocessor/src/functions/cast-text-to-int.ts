@@ -1,5 +1,7 @@
 /** CAST(text AS SIGNED or UNSIGNED): its leading digits, or, of binary literals, the number that the bytes are. */
+
 import { type EvalContext, Flag } from '../context.ts';
+import { boundedInteger } from '../data/digits.ts';
 import { intPart, trimmedText } from '../data/text-to-number.ts';
 import { negativeAsUnsigned, overflow, signedOverflow, truncatedWrongValue } from '../eval-error.ts';
 import type { FunctionCall } from '../expression/function.ts';
@@ -8,6 +10,8 @@ const I64_MIN = -(2n ** 63n);
 const I64_MAX = 2n ** 63n - 1n;
 const U64_MAX = 2n ** 64n - 1n;
 const LITERAL_BYTES_MAX = 8;
+/** An error message shows at most this much of a literal. */
+const SHOWN_BYTES_MAX = 1024;
 
 /** Hexadecimal and bit literals come as constant texts of the binary collation. */
 export function isBinaryLiteral({ args, constant }: FunctionCall): boolean {
@@ -18,7 +22,7 @@ export function isBinaryLiteral({ args, constant }: FunctionCall): boolean {
 export function intOfLiteral(bytes: Uint8Array, context: EvalContext): bigint {
   let first = 0;
   while (first < bytes.length - 1 && bytes[first] === 0) first++;
-  const digits = Buffer.from(bytes.subarray(first)).toString('hex');
+  const digits = Buffer.from(bytes.subarray(first, first + SHOWN_BYTES_MAX)).toString('hex');
   if (bytes.length - first <= LITERAL_BYTES_MAX) return digits === '' ? 0n : BigInt(`0x${digits}`);
   context.truncated(truncatedWrongValue('BINARY', `0x${digits}`));
   return U64_MAX;
@@ -35,7 +39,7 @@ export function intOfDigits(bytes: Uint8Array, { isUnsigned, isZeroed }: Wanted,
   const isNegative = text.startsWith('-');
   if (isZeroed && isNegative) return 0n;
   const digits = intPart(text, context);
-  const value = BigInt(digits.replace('+', ''));
+  const value = boundedInteger(digits);
   if (isNegative ? value < I64_MIN : value > U64_MAX) {
     if (!context.has(Flag.overflowAsWarning)) throw overflow(isNegative ? 'BIGINT UNSIGNED' : 'BIGINT', digits);
     context.warn(truncatedWrongValue('INTEGER', text));

@@ -1,6 +1,7 @@
 /** Casts of all types to JSON. */
 
 import { fromUtf8 } from '@tessera/base';
+import type { Budget } from '../budget.ts';
 import { realOfDecimal } from '../data/decimal-conversion.ts';
 import {
   jsonOfBoolean,
@@ -12,7 +13,7 @@ import {
   jsonOfTime,
   jsonOfUint,
 } from '../data/json-build.ts';
-import { parseJson } from '../data/json-text.ts';
+import { parseJsonText } from '../data/json-text.ts';
 import { bound, define, type FunctionTable } from '../expression/function.ts';
 import { ColumnType, type FieldType, TypeFlag } from '../field-type.ts';
 
@@ -20,8 +21,9 @@ import { ColumnType, type FieldType, TypeFlag } from '../field-type.ts';
 const BINARY: ReadonlySet<number> = new Set([-63, 63, 47]);
 
 /** Of fixed length: as long as the column. */
-function padded(bytes: Uint8Array, { type, length }: FieldType): Uint8Array {
+function padded(bytes: Uint8Array, { type, length }: FieldType, budget: Budget): Uint8Array {
   if (type !== ColumnType.String || length <= 0) return bytes;
+  budget.allocateValue(length);
   const whole = new Uint8Array(length);
   whole.set(bytes.subarray(0, length));
   return whole;
@@ -39,8 +41,10 @@ export const castToJsonFunctions: FunctionTable = {
   CastJsonAsJson: define(['Json'], 'Json', (_, value) => value),
   CastStringAsJson: bound(['Bytes'], 'Json', ({ args, returns }) => {
     const type = args[0] as FieldType;
-    if (type.isString && BINARY.has(type.collate)) return (_, value) => jsonOfOpaque(type.type, padded(value, type));
-    if ((returns.flag & TypeFlag.parseToJson) !== 0) return (_, value) => parseJson(fromUtf8(value));
+    if (type.isString && BINARY.has(type.collate))
+      return ({ budget }, value) => jsonOfOpaque(type.type, padded(value, type, budget));
+    if ((returns.flag & TypeFlag.parseToJson) !== 0)
+      return ({ budget }, value) => parseJsonText(fromUtf8(value), budget);
     return (_, value) => jsonOfTextBytes(value);
   }),
 };

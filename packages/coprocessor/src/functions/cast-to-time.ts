@@ -7,7 +7,7 @@ import type { Duration } from '../data/duration.ts';
 import { durationOfInt, durationOfText, durationOfTime } from '../data/duration-text.ts';
 import { checkedFsp, roundMicros } from '../data/fsp.ts';
 import { type Json, JsonType } from '../data/json.ts';
-import { textOfJson } from '../data/json-text.ts';
+import { excerptOfJson } from '../data/json-text.ts';
 import { plainTextOfReal } from '../data/real.ts';
 import { Time, type TimeType, timeTypeOf } from '../data/time.ts';
 import { checkedTime } from '../data/time-check.ts';
@@ -82,7 +82,7 @@ function timeOfJson(json: Json, target: Target, context: EvalContext): Time | nu
   if (json.type === JsonType.time)
     return roundTime(timeOfDuration(json.duration, target.type, context), target.fsp, context);
   if (json.type === JsonType.string) return lossy(context, () => timeOfText(json.text, target, context));
-  context.truncated(truncatedWrongValue('DURATION', textOfJson(json)));
+  context.truncated(truncatedWrongValue('DURATION', excerptOfJson(json)));
   return null;
 }
 
@@ -90,7 +90,7 @@ function durationOfJson(json: Json, fsp: number, context: EvalContext): Duration
   if (isTime(json)) return durationOfTime(json.time).rounded(fsp);
   if (json.type === JsonType.time) return json.duration;
   if (json.type === JsonType.string) return textAsDuration(json.text, fsp, context);
-  context.truncated(truncatedWrongValue('TIME', textOfJson(json)));
+  context.truncated(truncatedWrongValue('TIME', excerptOfJson(json)));
   return null;
 }
 

@@ -1,7 +1,10 @@
 /** IN, INTERVAL, GREATEST and LEAST. */
+
+import { ITEM_UNITS } from '../budget.ts';
 import { compareValues } from '../data/compare-values.ts';
+import { payloadBytes } from '../data/value-size.ts';
 import { defineList, type FunctionCall, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import type { EvalType } from '../field-type.ts';
+import { type EvalType, FieldType, TypeFlag } from '../field-type.ts';
 import type { Value } from '../value.ts';
 import { comparatorOf } from './comparator.ts';
 import { forTypes } from './value-types.ts';
@@ -10,13 +13,21 @@ import { forTypes } from './value-types.ts';
 function isIn(type: EvalType): FunctionDefinition {
   return defineList({ rest: [type], least: 1 }, 'Int', (call: FunctionCall) => {
     // Each item may have a sign of its own.
-    const comparators = call.args.map((arg) => comparatorOf(type, { ...call, args: [call.args[0] ?? arg, arg] }));
-    return (_, [searched, ...list]) => {
-      if (searched === null || searched === undefined) return null;
+    const [first = call.returns] = call.args;
+    const bySign = [0, TypeFlag.unsigned].map((flag) =>
+      comparatorOf(type, { ...call, args: [first, new FieldType({ flag })] }),
+    );
+    const comparators = call.args.map(({ isUnsigned }) => bySign[isUnsigned ? 1 : 0]);
+    return function* ({ budget }, values) {
+      const searched = values[0] ?? null;
+      if (searched === null) return null;
+      const units = ITEM_UNITS + payloadBytes(searched);
       let absent: bigint | null = 0n;
-      for (const [i, item] of list.entries()) {
+      for (let i = 1; i < values.length; i++) {
+        const item = values[i] as Value | null;
         if (item === null) absent = null;
-        else if (comparators[i + 1]?.(searched, item) === 0) return 1n;
+        else if (comparators[i]?.(searched, item) === 0) return 1n;
+        if (budget.spend(units + payloadBytes(item))) yield;
       }
       return absent;
     };
@@ -43,15 +54,21 @@ function interval(type: EvalType): FunctionDefinition {
 
 /** `sign` 1: the largest, of equal ones the last; -1: the smallest, of equal ones the first. */
 function extremum(type: EvalType, sign: 1 | -1): FunctionDefinition {
-  return defineList({ rest: [type], least: 2 }, type, () => (_, values) => {
-    let found = values[0] ?? null;
-    for (const value of values) {
-      if (value === null || found === null) return null;
-      const order = compareValues(value, found) * sign;
-      if (order > 0 || (order === 0 && sign === 1)) found = value;
-    }
-    return found as never;
-  });
+  return defineList(
+    { rest: [type], least: 2 },
+    type,
+    () =>
+      function* ({ budget }, values) {
+        let found = values[0] ?? null;
+        for (const value of values) {
+          if (value === null || found === null) return null;
+          const order = compareValues(value, found) * sign;
+          if (order > 0 || (order === 0 && sign === 1)) found = value;
+          if (budget.spend(ITEM_UNITS + payloadBytes(value))) yield;
+        }
+        return found as never;
+      },
+  );
 }
 
 export const choiceFunctions: FunctionTable = {

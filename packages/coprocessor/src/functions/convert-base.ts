@@ -18,7 +18,9 @@ export function convertBase(text: string, from: bigint, to: bigint): string | nu
   const digits = digitsOf(/^[-+]/.test(trimmed) ? trimmed.slice(1) : trimmed, Number(fromBase));
   if (digits === '') return '0';
   let value = 0n;
-  for (const digit of digits) value = value * fromBase + BigInt(Number.parseInt(digit, 36));
+  // A number with more than 64 significant digits overflows in every base.
+  for (const digit of digits.replace(/^0+/, '').slice(0, 65))
+    value = value * fromBase + BigInt(Number.parseInt(digit, 36));
   if (value > U64_MAX) throw overflow('BIGINT UNSIGNED', `conv(${digits})`);
   if (from < 0n) {
     const limit = isNegative ? I64_MAX + 1n : I64_MAX;
@@ -31,7 +33,6 @@ export function convertBase(text: string, from: bigint, to: bigint): string | nu
 
 /** As many characters as are digits of the base. */
 function digitsOf(text: string, base: number): string {
-  let end = 0;
-  while (/^[0-9a-z]$/i.test(text[end] ?? '') && Number.parseInt(text[end] as string, 36) < base) end++;
-  return text.slice(0, end);
+  const end = text.search(new RegExp(`[^${'0123456789abcdefghijklmnopqrstuvwxyz'.slice(0, base)}]`, 'i'));
+  return end === -1 ? text : text.slice(0, end);
 }

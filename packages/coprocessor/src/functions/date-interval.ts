@@ -63,9 +63,13 @@ function textOfBytes(bytes: Uint8Array, { name, isSingle }: IntervalUnit, contex
   return found;
 }
 
+/** The largest argument that `toFixed` accepts. */
+const FIXED_DIGITS_MAX = 100;
+
 function textOfInterval(value: Value, type: FieldType, unit: IntervalUnit, context: EvalContext): string {
   if (typeof value === 'bigint') return String(type.isUnsigned ? BigInt.asUintN(64, value) : value);
-  if (typeof value === 'number') return type.decimal < 0 ? plainTextOfReal(value) : value.toFixed(type.decimal);
+  if (typeof value === 'number')
+    return type.decimal < 0 ? plainTextOfReal(value) : value.toFixed(Math.min(type.decimal, FIXED_DIGITS_MAX));
   if (value instanceof Decimal) return textOfDecimal(value, unit.name, context);
   return textOfBytes(value as Uint8Array, unit, context);
 }

@@ -1,10 +1,14 @@
 /** MD5, SHA, PASSWORD, COMPRESS, RANDOM_BYTES. */
+
 import { createHash } from 'node:crypto';
-import { deflateSync, inflateSync } from 'node:zlib';
+import { constants, deflateRawSync, deflateSync, inflateSync } from 'node:zlib';
 import { concatBytes, utf8 } from '@tessera/base';
+import type { Budget, Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
+import { ValueWriter } from '../data/value-writer.ts';
 import { ErrorNumber, EvaluationError, incorrectParameters, overflow, QueryError } from '../eval-error.ts';
 import { define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { checkLimit, Limits } from '../limits.ts';
 
 const SHA2 = new Map([
   [0n, 'sha256'],
@@ -26,11 +30,36 @@ function hash(algorithm: string, bytes: Uint8Array): Uint8Array {
 const hashed = (algorithm: string): FunctionDefinition =>
   define(['Bytes'], 'Bytes', (_, bytes) => hash(algorithm, bytes));
 
-function compress(bytes: Uint8Array): Uint8Array {
+/** Deflating this much takes at most a few milliseconds. */
+const DEFLATE_BYTES = 128 * 1024;
+const ADLER_MODULUS = 65_521;
+
+/** Produces a zlib stream (RFC 1950). A long input is compressed in chunks, each ending at a flush point. */
+function* deflate(bytes: Uint8Array, budget: Budget): Work<Uint8Array> {
+  budget.spend(DEFLATE_BYTES / 32);
+  if (bytes.length <= DEFLATE_BYTES) return deflateSync(bytes);
+  const out = new ValueWriter(budget);
+  out.bytes(Uint8Array.of(0x78, 0x9c));
+  let low = 1;
+  let high = 0;
+  for (let at = 0; at < bytes.length; at += DEFLATE_BYTES) {
+    const chunk = bytes.subarray(at, at + DEFLATE_BYTES);
+    const isLast = at + DEFLATE_BYTES >= bytes.length;
+    out.bytes(deflateRawSync(chunk, { finishFlush: isLast ? constants.Z_FINISH : constants.Z_SYNC_FLUSH }));
+    for (let i = 0; i < chunk.length; i++) high += low += chunk[i] as number;
+    low %= ADLER_MODULUS;
+    high %= ADLER_MODULUS;
+    if (budget.spend(chunk.length)) yield;
+  }
+  out.bytes(Uint8Array.of(high >>> 8, high, low >>> 8, low));
+  return out.take();
+}
+
+function* compress(bytes: Uint8Array, budget: Budget): Work<Uint8Array> {
   if (bytes.length === 0) return bytes;
   const header = Buffer.alloc(HEADER_BYTES);
   header.writeUInt32LE(bytes.length >>> 0);
-  const all = concatBytes(header, deflateSync(bytes));
+  const all = concatBytes(header, yield* deflate(bytes, budget));
   // Columns would lose a space at the end.
   return all.at(-1) === SPACE ? concatBytes(all, new Uint8Array([DOT])) : all;
 }
@@ -49,12 +78,18 @@ function lengthOf(bytes: Uint8Array): number {
 function uncompress(context: EvalContext, bytes: Uint8Array): Uint8Array | null {
   if (bytes.length === 0) return bytes;
   if (bytes.length <= HEADER_BYTES) return corrupted(context);
-  const most = lengthOf(bytes);
+  const declared = lengthOf(bytes);
+  const most = Math.min(declared, Limits.valueBytes);
+  // Deflate compresses by a factor of at most 1,032. A failed attempt does the work too, so it is charged first.
+  const expected = Math.min(most, 1032 * bytes.length);
+  context.budget.allocate(expected);
+  context.budget.spend(expected);
   try {
     const text = inflateSync(bytes.subarray(HEADER_BYTES), { maxOutputLength: Math.max(1, most) });
     return text.length === 0 ? corrupted(context) : new Uint8Array(text);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_BUFFER_TOO_LARGE') return corrupted(context);
+    checkLimit('valueBytes', declared);
     context.warn(new EvaluationError(ErrorNumber.zlibLengthCorrupted, TOO_LONG));
     return null;
   }
@@ -74,7 +109,7 @@ export const digestFunctions: FunctionTable = {
     if (bytes === null || bytes.length === 0) return bytes;
     return concatBytes(utf8('*'), hash('sha1', hash('sha1', bytes)));
   }),
-  Compress: define(['Bytes'], 'Bytes', (_, bytes) => compress(bytes)),
+  Compress: define(['Bytes'], 'Bytes', ({ budget }, bytes) => compress(bytes, budget)),
   Uncompress: define(['Bytes'], 'Bytes', uncompress),
   UncompressedLength: define(['Bytes'], 'Int', (context, bytes) => {
     if (bytes.length > HEADER_BYTES) return BigInt(lengthOf(bytes));

@@ -1,7 +1,9 @@
 /** Functions of JSON. */
+
 import { fromUtf8, utf8 } from '@tessera/base';
+import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
 import { type Json, JsonType } from '../data/json.ts';
-import { JSON_NULL, jsonOfArray, jsonOfObject, jsonOfText } from '../data/json-build.ts';
+import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray, jsonOfText } from '../data/json-build.ts';
 import {
   type Change,
   changeJson,
@@ -14,21 +16,27 @@ import {
 } from '../data/json-change.ts';
 import { compareJson } from '../data/json-order.ts';
 import { type JsonPath, parseJsonPath } from '../data/json-path.ts';
-import { parseJson } from '../data/json-text.ts';
+import { parseJsonText } from '../data/json-text.ts';
 import { unescapedText } from '../data/json-unquote.ts';
+import { quoteBytes } from '../data/value-writer.ts';
 import { QueryError } from '../eval-error.ts';
 import { define, defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { ColumnType } from '../field-type.ts';
+import { checkLimit, LimitError } from '../limits.ts';
 import type { Value } from '../value.ts';
 
 type Given = Value | null | undefined;
 
 /** Undefined when one of them is null. */
-function pathsOf(values: readonly Given[]): JsonPath[] | undefined {
+function* pathsOf(values: readonly Given[], budget: Budget): Work<JsonPath[] | undefined> {
   const paths: JsonPath[] = [];
   for (const value of values) {
     if (value === null || value === undefined) return undefined;
-    paths.push(parseJsonPath(fromUtf8(value as Uint8Array)));
+    const bytes = value as Uint8Array;
+    checkLimit('jsonPathBytes', bytes.length);
+    budget.allocate(ITEM_UNITS * bytes.length);
+    paths.push(parseJsonPath(fromUtf8(bytes)));
+    if (budget.spend(ITEM_UNITS * bytes.length)) yield;
   }
   return paths;
 }
@@ -39,12 +47,15 @@ function change(kind: Change): FunctionDefinition {
     if (args.length % 2 === 0) {
       throw new QueryError("Incorrect parameter count in the call to native function 'JSON_OBJECT'");
     }
-    return (_, [document, ...rest]) => {
+    return function* ({ budget }, [document, ...rest]) {
       let json = (document ?? JSON_NULL) as Json;
-      const paths = pathsOf(rest.filter((_path, i) => i % 2 === 0));
+      const paths = yield* pathsOf(
+        rest.filter((_path, i) => i % 2 === 0),
+        budget,
+      );
       if (paths === undefined) return null;
       for (const [i, path] of paths.entries())
-        json = changeJson(json, path, (rest[2 * i + 1] ?? JSON_NULL) as Json, kind);
+        json = yield* changeJson(json, path, (rest[2 * i + 1] ?? JSON_NULL) as Json, kind, budget);
       return json;
     };
   });
@@ -80,55 +91,55 @@ function typeName(json: Json): string {
   return json.opaqueType === ColumnType.Bit ? 'BIT' : 'OPAQUE';
 }
 
-const ESCAPED = new Map([
-  ['"', '\\"'],
-  ['\\', '\\\\'],
-  ['\x07', '\\a'],
-  ['\b', '\\b'],
-  ['\f', '\\f'],
-  ['\n', '\\n'],
-  ['\r', '\\r'],
-  ['\t', '\\t'],
-  ['\v', '\\v'],
+const ESCAPES: ReadonlyMap<number, string> = new Map([
+  [0x22, '\\"'],
+  [0x5c, '\\\\'],
+  [0x07, '\\a'],
+  [0x08, '\\b'],
+  [0x09, '\\t'],
+  [0x0a, '\\n'],
+  [0x0b, '\\v'],
+  [0x0c, '\\f'],
+  [0x0d, '\\r'],
 ]);
 
-/** Bytes are kept, also those that are no UTF-8. */
-function quote(bytes: Uint8Array): Uint8Array {
-  const text = Buffer.from(bytes).toString('latin1');
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is escaped
-  return new Uint8Array(Buffer.from(`"${text.replace(/["\\\x07-\r]/g, (one) => ESCAPED.get(one) ?? one)}"`, 'latin1'));
-}
-
-function unquote(text: string): string {
-  if (text.length < 2 || !text.startsWith('"') || !text.endsWith('"')) return text;
-  parseJson(text);
-  return unescapedText(text.slice(1, -1));
+function* unquote(text: string, budget: Budget): Work<Uint8Array> {
+  if (text.length < 2 || !text.startsWith('"') || !text.endsWith('"')) return utf8(text);
+  yield* parseJsonText(text, budget);
+  return yield* unescapedText(text.slice(1, -1), budget);
 }
 
 const lengthOf = (json: Json): bigint => BigInt(json.isContainer ? json.count : 1);
 
-const keysOf = (json: Json): Json | null =>
-  json.type === JsonType.object
-    ? jsonOfArray(Array.from({ length: json.count }, (_, i) => jsonOfText(json.key(i))))
-    : null;
+function* keysOf(json: Json, budget: Budget): Work<Json | null> {
+  if (json.type !== JsonType.object) return null;
+  const array = new JsonArrayBuilder(budget);
+  for (let i = 0; i < json.count; i++) yield* array.add(jsonOfText(json.key(i)));
+  return array.finish();
+}
 
-const keys = defineList({ args: ['Json'], rest: ['Bytes'], least: 1, most: 2 }, 'Json', () => (_, [json, ...rest]) => {
-  if (json === null || json === undefined) return null;
-  const paths = pathsOf(rest);
-  if (paths === undefined) return null;
-  if (paths.some(({ hasAsterisk }) => hasAsterisk))
-    throw new QueryError('Invalid path expression: expected no asterisk');
-  const part = paths.length === 0 ? (json as Json) : extractJson(json as Json, paths);
-  return part === undefined ? null : keysOf(part);
-});
+const keys = defineList(
+  { args: ['Json'], rest: ['Bytes'], least: 1, most: 2 },
+  'Json',
+  () =>
+    function* ({ budget }, [json, ...rest]) {
+      if (json === null || json === undefined) return null;
+      const paths = yield* pathsOf(rest, budget);
+      if (paths === undefined) return null;
+      if (paths.some(({ hasAsterisk }) => hasAsterisk))
+        throw new QueryError('Invalid path expression: expected no asterisk');
+      const part = paths.length === 0 ? (json as Json) : yield* extractJson(json as Json, paths, budget);
+      return part === undefined ? null : yield* keysOf(part, budget);
+    },
+);
 
-function isJson(bytes: Uint8Array): boolean {
+function* isJson(bytes: Uint8Array, budget: Budget): Work<bigint> {
   try {
-    parseJson(fromUtf8(bytes));
-    return true;
+    yield* parseJsonText(fromUtf8(bytes), budget);
+    return 1n;
   } catch (error) {
-    if (!(error instanceof QueryError)) throw error;
-    return false;
+    if (!(error instanceof QueryError) || error instanceof LimitError) throw error;
+    return 0n;
   }
 }
 
@@ -138,106 +149,150 @@ const valid: FunctionDefinition = {
   takesAll: true,
   bind: ({ args: [type] }) => {
     if (type?.evalType === 'Json') return () => 1n;
-    return type?.evalType === 'Bytes' ? (_, text: Uint8Array) => (isJson(text) ? 1n : 0n) : () => 0n;
+    return type?.evalType === 'Bytes' ? ({ budget }, text: Uint8Array) => isJson(text, budget) : () => 0n;
   },
 };
 
 export const jsonFunctions: FunctionTable = {
   JsonTypeSig: define(['Json'], 'Bytes', (_, json) => utf8(typeName(json))),
-  JsonDepthSig: define(['Json'], 'Int', (_, json) => BigInt(depthOfJson(json))),
+  JsonDepthSig: define(['Json'], 'Int', function* ({ budget }, json) {
+    return BigInt(yield* depthOfJson(json, budget));
+  }),
   JsonSetSig: change('set'),
   JsonInsertSig: change('insert'),
   JsonReplaceSig: change('replace'),
   JsonArraySig: defineList(
     { rest: ['Json'] },
     'Json',
-    () => (_, values) => jsonOfArray(values.map((value) => (value ?? JSON_NULL) as Json)),
+    () =>
+      ({ budget }, values) =>
+        jsonOfArray(
+          values.map((value) => (value ?? JSON_NULL) as Json),
+          budget,
+        ),
   ),
   JsonObjectSig: defineList({ rest: ['Bytes', 'Json'] }, 'Json', ({ args }) => {
     if (args.length % 2 === 1) {
       throw new QueryError("Incorrect parameter count in the call to native function 'JSON_OBJECT'");
     }
-    return (_, values) => {
-      const members = new Map<string, Json>();
+    return function* ({ budget }, values) {
+      const members = new JsonObjectBuilder(budget);
       for (let i = 0; i < values.length; i += 2) {
         const key = values[i];
         if (key === null) throw new QueryError('Data truncation: JSON documents may not contain NULL member names.');
-        members.set(fromUtf8(key as Uint8Array), (values[i + 1] ?? JSON_NULL) as Json);
+        yield* members.set(fromUtf8(key as Uint8Array), (values[i + 1] ?? JSON_NULL) as Json);
       }
-      return jsonOfObject(members);
+      return yield* members.finish();
     };
   }),
   JsonMergeSig: defineList(
     { rest: ['Json'], least: 2 },
     'Json',
-    () => (_, values) => (values[0] === null ? null : mergeJson(values.map((value) => (value ?? JSON_NULL) as Json))),
+    () =>
+      ({ budget }, values) =>
+        values[0] === null
+          ? null
+          : mergeJson(
+              values.map((value) => (value ?? JSON_NULL) as Json),
+              budget,
+            ),
   ),
-  JsonMergePatchSig: defineList({ rest: ['Json'], least: 2 }, 'Json', () => (_, values) => {
-    // Nothing before the last value that is no object matters.
-    const from = Math.max(
-      0,
-      values.findLastIndex((value) => value === null || (value as Json).type !== JsonType.object),
-    );
-    const [first, ...patches] = values.slice(from);
-    return first === null ? null : patches.reduce((json: Json, patch) => patchJson(json, patch as Json), first as Json);
-  }),
-  JsonQuoteSig: define(['Bytes'], 'Bytes', (_, text) => quote(text)),
-  JsonUnquoteSig: define(['Bytes'], 'Bytes', (_, text) => utf8(unquote(fromUtf8(text)))),
-  JsonExtractSig: defineList({ args: ['Json'], rest: ['Bytes'], least: 2 }, 'Json', () => (_, [json, ...rest]) => {
-    if (json === null || json === undefined) return null;
-    const paths = pathsOf(rest);
-    return (paths && extractJson(json as Json, paths)) ?? null;
-  }),
-  JsonRemoveSig: defineList({ args: ['Json'], rest: ['Bytes'], least: 2 }, 'Json', () => (_, [json, ...rest]) => {
-    if (json === null || json === undefined) return null;
-    const paths = pathsOf(rest);
-    return paths === undefined ? null : removeFromJson(json as Json, paths);
-  }),
+  JsonMergePatchSig: defineList(
+    { rest: ['Json'], least: 2 },
+    'Json',
+    () =>
+      function* ({ budget }, values) {
+        // Nothing before the last value that is no object matters.
+        const from = Math.max(
+          0,
+          values.findLastIndex((value) => value === null || (value as Json).type !== JsonType.object),
+        );
+        const [first, ...patches] = values.slice(from);
+        if (first === null) return null;
+        let json = first as Json;
+        for (const patch of patches) json = yield* patchJson(json, patch as Json, budget);
+        return json;
+      },
+  ),
+  JsonQuoteSig: define(['Bytes'], 'Bytes', ({ budget }, text) => quoteBytes(text, '"', ESCAPES, budget)),
+  JsonUnquoteSig: define(['Bytes'], 'Bytes', ({ budget }, text) => unquote(fromUtf8(text), budget)),
+  JsonExtractSig: defineList(
+    { args: ['Json'], rest: ['Bytes'], least: 2 },
+    'Json',
+    () =>
+      function* ({ budget }, [json, ...rest]) {
+        if (json === null || json === undefined) return null;
+        const paths = yield* pathsOf(rest, budget);
+        return (paths && (yield* extractJson(json as Json, paths, budget))) ?? null;
+      },
+  ),
+  JsonRemoveSig: defineList(
+    { args: ['Json'], rest: ['Bytes'], least: 2 },
+    'Json',
+    () =>
+      function* ({ budget }, [json, ...rest]) {
+        if (json === null || json === undefined) return null;
+        const paths = yield* pathsOf(rest, budget);
+        return paths === undefined ? null : yield* removeFromJson(json as Json, paths, budget);
+      },
+  ),
   JsonKeysSig: keys,
   JsonKeys2ArgsSig: keys,
   JsonLengthSig: defineList(
     { args: ['Json'], rest: ['Bytes'], least: 1, most: 2 },
     'Int',
     () =>
-      (_, [json, ...rest]) => {
+      function* ({ budget }, [json, ...rest]) {
         if (json === null || json === undefined) return null;
-        const paths = pathsOf(rest);
+        const paths = yield* pathsOf(rest, budget);
         if (paths === undefined || paths.some((path) => path.hasAsterisk)) return null;
-        const part = paths.length === 0 ? (json as Json) : extractJson(json as Json, paths);
+        const part = paths.length === 0 ? (json as Json) : yield* extractJson(json as Json, paths, budget);
         return part === undefined ? null : lengthOf(part);
       },
   ),
   JsonContainsSig: defineList(
     { args: ['Json', 'Json'], rest: ['Bytes'], least: 2, most: 3 },
     'Int',
-    () => (_, values) => {
-      const [json, target, ...rest] = values;
-      if (json === null || json === undefined || target === null || target === undefined) return null;
-      const paths = pathsOf(rest);
-      if (paths === undefined || paths.some((path) => path.hasAsterisk)) return null;
-      const part = paths.length === 0 ? (json as Json) : extractJson(json as Json, paths);
-      return part === undefined ? null : containsJson(part, target as Json) ? 1n : 0n;
-    },
+    () =>
+      function* ({ budget }, values) {
+        const [json, target, ...rest] = values;
+        if (json === null || json === undefined || target === null || target === undefined) return null;
+        const paths = yield* pathsOf(rest, budget);
+        if (paths === undefined || paths.some((path) => path.hasAsterisk)) return null;
+        const part = paths.length === 0 ? (json as Json) : yield* extractJson(json as Json, paths, budget);
+        return part === undefined ? null : (yield* containsJson(part, target as Json, budget)) ? 1n : 0n;
+      },
   ),
-  JsonMemberOfSig: define(['Json', 'Json'], 'Int', (_, value, list) => {
-    const items = list.type === JsonType.array ? list.children : [list];
-    return items.some((item) => compareJson(item, value) === 0) ? 1n : 0n;
-  }),
-  JsonArrayAppendSig: defineList({ args: ['Json'], rest: ['Bytes', 'Json'], least: 2 }, 'Json', () => (_, values) => {
-    const [document, ...rest] = values;
-    if (document === null || document === undefined) return null;
-    let json = document as Json;
-    for (let i = 0; i < rest.length; i += 2) {
-      const paths = pathsOf([rest[i]]);
-      if (paths === undefined) return null;
-      const part = extractJson(json, paths);
-      if (part === undefined) continue;
-      const value = (rest[i + 1] ?? JSON_NULL) as Json;
-      const areObjects = part.type === JsonType.object && value.type === JsonType.object;
-      json = changeJson(json, paths[0] as JsonPath, mergeJson([areObjects ? jsonOfArray([part]) : part, value]), 'set');
+  JsonMemberOfSig: define(['Json', 'Json'], 'Int', function* ({ budget }, value, list) {
+    if (list.type !== JsonType.array) return compareJson(list, value) === 0 ? 1n : 0n;
+    for (let i = 0; i < list.count; i++) {
+      const item = list.item(i);
+      if (compareJson(item, value) === 0) return 1n;
+      if (budget.spend(ITEM_UNITS + item.value.length)) yield;
     }
-    return json;
+    return 0n;
   }),
+  JsonArrayAppendSig: defineList(
+    { args: ['Json'], rest: ['Bytes', 'Json'], least: 2 },
+    'Json',
+    () =>
+      function* ({ budget }, values) {
+        const [document, ...rest] = values;
+        if (document === null || document === undefined) return null;
+        let json = document as Json;
+        for (let i = 0; i < rest.length; i += 2) {
+          const paths = yield* pathsOf([rest[i]], budget);
+          if (paths === undefined) return null;
+          const part = yield* extractJson(json, paths, budget);
+          if (part === undefined) continue;
+          const value = (rest[i + 1] ?? JSON_NULL) as Json;
+          const areObjects = part.type === JsonType.object && value.type === JsonType.object;
+          const appended = yield* mergeJson([areObjects ? yield* jsonOfArray([part], budget) : part, value], budget);
+          json = yield* changeJson(json, paths[0] as JsonPath, appended, 'set', budget);
+        }
+        return json;
+      },
+  ),
   JsonValidJsonSig: valid,
   JsonValidStringSig: valid,
   JsonValidOthersSig: valid,

@@ -1,14 +1,18 @@
 /**
  * Regular expressions. Those of RE2 match in linear time, whatever the pattern: nobody can hold up a store with one.
  */
-import { concatBytes, utf8 } from '@tessera/base';
+
 import { RE2JS } from 're2js';
+import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
 import { collationOf } from '../data/collation.ts';
-import { strictText } from '../data/utf8.ts';
+import { characterAt, checkedUtf8, countCharacters, offsetOfCharacter, strictText, widthOf } from '../data/utf8.ts';
+import { ValueWriter } from '../data/value-writer.ts';
 import { ErrorNumber, EvaluationError } from '../eval-error.ts';
 import { defineList, type FunctionCall, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import type { EvalType } from '../field-type.ts';
+import { checkLimit, LimitError } from '../limits.ts';
 import type { Value } from '../value.ts';
+import { type Captures, RegexpMachine } from './regexp-machine.ts';
 
 function wrong(reason: string): EvaluationError {
   return new EvaluationError(ErrorNumber.regexp, reason);
@@ -51,65 +55,117 @@ function withUnicodeClasses(pattern: string): string {
   });
 }
 
-function compile(pattern: Uint8Array, letters: Uint8Array, ignoresCase: boolean): RE2JS {
+/** Splits a pattern into quoted literals, escapes, classes, counted repetitions, flag groups, and single characters. */
+const TOKEN =
+  /\\Q(.*?)(?:\\E|$)|\\[pPx]\{[^}]*\}?|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]])*\]?|\{(\d+)(?:,(\d*))?\}|(\(\?[a-zA-Z-]*\))|./gsu;
+/** Parsing a Unicode class costs about as much as compiling this many instructions. */
+const UNICODE_CLASS_SIZE = 100;
+/** Case folding visits each character of a range, so a range beyond ASCII can be as expensive as this. */
+const FOLDED_RANGE_SIZE = 2000;
+
+/** Estimates the cost of compiling a pattern, in instructions, because the compiler cannot be interrupted. */
+function sizeOf(pattern: string, flags: number): number {
+  const mayFold = (flags & RE2JS.CASE_INSENSITIVE) !== 0 || /\(\?[a-zA-Z]*i/.test(pattern);
+  const groupStarts: number[] = [];
+  let size = 0;
+  let classes = 0;
+  /** The size of the item to which a repetition would apply. */
+  let item = 0;
+  for (const [token, quoted, least, most, flagGroup] of pattern.matchAll(TOKEN)) {
+    if (least !== undefined) {
+      // RE2 rejects counts above 1,000 while it parses.
+      const copies = Math.min(1000, Math.max(1, Number(least), Number(most ?? 0)));
+      size += item * (copies - 1) + copies;
+      item = item * copies + copies;
+    } else if (flagGroup === undefined && quoted !== '') {
+      size += quoted?.length ?? 1;
+      if (token === '(') groupStarts.push(size);
+      item = token === ')' ? size - (groupStarts.pop() ?? 0) + 1 : /^[*+?]$/.test(token) ? item + 1 : 1;
+      classes += UNICODE_CLASS_SIZE * (token.match(/\\[pP]/g)?.length ?? 0);
+      if (mayFold) classes += FOLDED_RANGE_SIZE * (token.match(/-(?:\\x\{|[^\0-\u07ff])/gu)?.length ?? 0);
+    }
+  }
+  return size + classes;
+}
+
+function compile(pattern: Uint8Array, letters: Uint8Array, ignoresCase: boolean, budget: Budget): RegexpMachine {
   if (pattern.length === 0) throw wrong('Empty pattern is invalid in regexp');
+  checkLimit('regexpBytes', Math.max(pattern.length, letters.length));
   const flags = flagsOf(strictText(letters), ignoresCase);
   try {
-    return RE2JS.compile(withUnicodeClasses(strictText(pattern)), flags);
+    const source = withUnicodeClasses(strictText(pattern));
+    const size = sizeOf(source, flags);
+    checkLimit('regexpSize', size);
+    budget.spend(COMPILE_UNITS * (8 + size));
+    return new RegexpMachine(RE2JS.compile(source, flags));
   } catch (error) {
+    if (error instanceof LimitError) throw error;
     throw wrong(`Invalid regexp pattern: ${(error as Error).message}`);
   }
 }
 
-type Compiled = (values: readonly (Value | null)[]) => RE2JS | null;
+/** The work of compiling one instruction. */
+const COMPILE_UNITS = 256;
 
-/** Constant patterns are compiled once a request. `place`: of the argument with the letters. */
-function patternOf({ args, returns, constant }: FunctionCall, place: number): Compiled {
+type Compiled = (values: readonly (Value | null)[]) => RegexpMachine | null;
+
+/** Compiles a constant pattern once for each request. `flagsAt` is the index of the `match_type` argument. */
+function patternOf({ args, returns, constant, budget }: FunctionCall, flagsAt: number): Compiled {
   const { ignoresCase } = collationOf(returns);
+  const constants = args.map((_, i) => constant(i) ?? null);
+  const isConstant = constants[1] !== null && (args.length <= flagsAt || constants[flagsAt] !== null);
+  let cached: RegexpMachine | undefined;
   const build: Compiled = (values) => {
+    if (cached !== undefined) return cached;
     const pattern = values[1];
-    const letters = args.length > place ? values[place] : new Uint8Array(0);
+    const letters = args.length > flagsAt ? values[flagsAt] : new Uint8Array(0);
     if (!(pattern instanceof Uint8Array) || !(letters instanceof Uint8Array)) return null;
-    return compile(pattern, letters, ignoresCase);
+    const machine = compile(pattern, letters, ignoresCase, budget);
+    if (isConstant) {
+      budget.hold(machine.bytes);
+      cached = machine;
+    } else budget.allocate(machine.bytes);
+    return machine;
   };
-  const fixed = args.map((_, i) => constant(i) ?? null);
-  const isFixed = fixed[1] !== null && (args.length <= place || fixed[place] !== null);
-  if (!isFixed) return build;
-  const regexp = build(fixed);
-  return () => regexp;
+  // TiKV rejects an invalid constant pattern with the plan. Once the slice is used up, compilation waits for a row.
+  if (isConstant && !budget.spend(0)) build(constants);
+  return build;
 }
 
-interface Found {
-  readonly start: number;
-  readonly end: number;
-  readonly groups: readonly (string | null)[];
+/** Finds the match that follows `previous`, or the first match. */
+function* nextMatch(
+  machine: RegexpMachine,
+  text: Uint8Array,
+  previous: Captures | undefined,
+  budget: Budget,
+): Work<Captures | undefined> {
+  const [start, end = 0] = previous ?? [];
+  if (start === text.length) return undefined;
+  if (budget.spend(ITEM_UNITS)) yield;
+  return yield* machine.find(text, start === end ? end + widthOf(characterAt(text, end)) : end, true, budget);
 }
 
-function* matches(regexp: RE2JS, text: string): Generator<Found> {
-  const matcher = regexp.matcher(text);
-  while (matcher.find()) {
-    const groups = Array.from({ length: matcher.groupCount() + 1 }, (_, i) => matcher.group(i) ?? null);
-    yield { start: matcher.start(), end: matcher.end(), groups };
-  }
+function* nth(
+  machine: RegexpMachine,
+  text: Uint8Array,
+  occurrence: bigint,
+  budget: Budget,
+): Work<Captures | undefined> {
+  let match = yield* nextMatch(machine, text, undefined, budget);
+  for (let left = Number(occurrence); left > 1 && match !== undefined; left--)
+    match = yield* nextMatch(machine, text, match, budget);
+  return match;
 }
 
-function nth(regexp: RE2JS, text: string, occurrence: bigint): Found | undefined {
-  let left = occurrence < 1n ? 1n : occurrence;
-  for (const found of matches(regexp, text)) if (--left === 0n) return found;
-  return undefined;
+/** Returns the byte offset of the 1-based character position `from`. */
+function offsetOf(text: Uint8Array, from: bigint): number {
+  if (from === 1n) return 0;
+  const count = countCharacters(text);
+  if (from < 1n || from > BigInt(count)) throw wrong(`Invalid pos: ${from} in regexp, count: ${count}`);
+  return offsetOfCharacter(text, Number(from) - 1);
 }
 
-/** Splits before the character `from`, which counts from 1 on. */
-function splitAt(text: string, from: bigint): readonly [before: string, rest: string] {
-  const characters = Array.from(text);
-  if (from < 1n || (from > BigInt(characters.length) && from !== 1n)) {
-    throw wrong(`Invalid pos: ${from} in regexp, count: ${characters.length}`);
-  }
-  const place = Number(from) - 1;
-  return [characters.slice(0, place).join(''), characters.slice(place).join('')];
-}
-
-type Run = (regexp: RE2JS, text: string, rest: readonly Value[]) => Value | null;
+type Run = (machine: RegexpMachine, text: Uint8Array, rest: readonly Value[], budget: Budget) => Work<Value | null>;
 
 interface Shape {
   /** Of the arguments behind text and pattern. */
@@ -123,57 +179,74 @@ function regexpFunction({ more, least = 2, returns }: Shape, run: Run): Function
   const args: readonly EvalType[] = ['Bytes', 'Bytes', ...more];
   return defineList({ args, rest: ['Bytes'], least, most: args.length }, returns, (call) => {
     const pattern = patternOf(call, args.length - 1);
-    return (_, values) => {
+    return ({ budget }, values) => {
       if (values[0] === null) return null;
       const regexp = pattern(values);
       if (regexp === null || values.includes(null)) return null;
-      return run(regexp, strictText(values[0] as Uint8Array), values.slice(2) as Value[]) as never;
+      return run(regexp, checkedUtf8(values[0] as Uint8Array), values.slice(2) as Value[], budget) as never;
     };
   });
 }
 
-const isLike = regexpFunction({ more: ['Bytes'], returns: 'Int' }, (regexp, text) => (regexp.test(text) ? 1n : 0n));
+const isLike = regexpFunction({ more: ['Bytes'], returns: 'Int' }, function* (machine, text, _, budget) {
+  return (yield* machine.find(text, 0, false, budget)) === undefined ? 0n : 1n;
+});
 
-const ONE = 1n;
-
-const substr: Run = (regexp, text, [from = ONE, occurrence = ONE]) => {
-  const found = nth(regexp, splitAt(text, from as bigint)[1], occurrence as bigint);
-  return found === undefined ? null : utf8(found.groups[0] as string);
+const substr: Run = function* (machine, text, [from = 1n, occurrence = 1n], budget) {
+  const rest = text.subarray(offsetOf(text, from as bigint));
+  const match = yield* nth(machine, rest, occurrence as bigint, budget);
+  return match === undefined ? null : rest.subarray(match[0], match[1]);
 };
 
-const instr: Run = (regexp, text, [from = ONE, occurrence = ONE, option = 0n]) => {
-  const [, rest] = splitAt(text, from as bigint);
+const instr: Run = function* (machine, text, [from = 1n, occurrence = 1n, option = 0n], budget) {
+  const rest = text.subarray(offsetOf(text, from as bigint));
   if (option !== 0n && option !== 1n) throw wrong(`Invalid regexp return option: ${option}`);
-  const found = nth(regexp, rest, occurrence as bigint);
-  if (found === undefined) return 0n;
-  return BigInt(Array.from(rest.slice(0, option === 0n ? found.start : found.end)).length) + (from as bigint);
+  const match = yield* nth(machine, rest, occurrence as bigint, budget);
+  return match === undefined ? 0n : BigInt(countCharacters(rest.subarray(0, match[Number(option)]))) + (from as bigint);
 };
 
-/** `\1` to `\9` and `\0` stand for groups; a backslash at the end for nothing. */
-function expand(replacement: Uint8Array, { groups }: Found): Uint8Array {
-  const text = Buffer.from(replacement)
-    .toString('latin1')
-    .replace(/\\(.?)/gs, (_, one: string) => {
-      if (!/^\d$/.test(one)) return one;
-      const group = groups[Number(one)];
-      if (group === undefined || group === null) throw wrong(`Substitution number is out of range: ${one}`);
-      return Buffer.from(group).toString('latin1');
-    });
-  return new Uint8Array(Buffer.from(text, 'latin1'));
+const BACKSLASH = 0x5c;
+
+/** Writes the replacement for one match. `\0` to `\9` refer to groups, and a final backslash is dropped. */
+function* expand(
+  replacement: Uint8Array,
+  text: Uint8Array,
+  match: Captures,
+  out: ValueWriter,
+  budget: Budget,
+): Work<void> {
+  let last = 0;
+  for (let at = replacement.indexOf(BACKSLASH); at !== -1; at = replacement.indexOf(BACKSLASH, at + 2)) {
+    out.bytes(replacement, last, at);
+    last = at + 1;
+    const group = (replacement[last] ?? 0) - 0x30;
+    if (group >= 0 && group <= 9) {
+      const start = match[2 * group] ?? -1;
+      if (start === -1) throw wrong(`Substitution number is out of range: ${group}`);
+      out.bytes(text, start, match[2 * group + 1]);
+      last++;
+    }
+    if (budget.spend(ITEM_UNITS)) yield;
+  }
+  out.bytes(replacement, last);
 }
 
-const replace: Run = (regexp, text, [replacement, from = ONE, occurrence = 0n]) => {
-  const [before, rest] = splitAt(text, from as bigint);
-  const count = occurrence as bigint;
-  const one = count === 0n ? undefined : nth(regexp, rest, count);
-  const found = count === 0n ? matches(regexp, rest) : one === undefined ? [] : [one];
-  const parts = [utf8(before)];
+/** An occurrence of 0 replaces all matches. */
+const replace: Run = function* (machine, text, [replacement, from = 1n, occurrence = 0n], budget) {
+  const offset = offsetOf(text, from as bigint);
+  const rest = text.subarray(offset);
+  const out = new ValueWriter(budget);
+  out.bytes(text, 0, offset);
   let last = 0;
-  for (const match of found) {
-    parts.push(utf8(rest.slice(last, match.start)), expand(replacement as Uint8Array, match));
-    last = match.end;
+  let match = yield* nth(machine, rest, occurrence as bigint, budget);
+  while (match !== undefined) {
+    out.bytes(rest, last, match[0]);
+    yield* expand(replacement as Uint8Array, rest, match, out, budget);
+    last = match[1] as number;
+    match = occurrence === 0n ? yield* nextMatch(machine, rest, match, budget) : undefined;
   }
-  return concatBytes(...parts, utf8(rest.slice(last)));
+  out.bytes(rest, last);
+  return out.take();
 };
 
 export const regexpFunctions: FunctionTable = {

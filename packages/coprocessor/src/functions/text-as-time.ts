@@ -1,5 +1,7 @@
 /** GREATEST and LEAST of texts that are times. */
+
 import { utf8 } from '@tessera/base';
+import { ITEM_UNITS } from '../budget.ts';
 import { compareValues } from '../data/compare-values.ts';
 import { FSP_MAX } from '../data/fsp.ts';
 import type { Time, TimeType } from '../data/time.ts';
@@ -15,26 +17,32 @@ function fspOf(text: string): number {
 
 /** `sign` 1: the latest; -1: the earliest. */
 function extremum(type: TimeType, sign: 1 | -1): FunctionDefinition {
-  return defineList({ rest: ['Bytes'], least: 2 }, 'Bytes', () => (context, values) => {
-    let found: Time | undefined;
-    if (sign === -1) {
-      found = timeOfText('9999-12-31 23:59:59', { type, fsp: 0, isRounded: true }, context);
-    }
-    for (const value of values) {
-      if (value === null) return null;
-      const text = strictText(value as Uint8Array);
-      const isDate = type === 'date';
-      const wanted = { type, fsp: isDate ? 0 : fspOf(text), isRounded: !isDate };
-      const time = attempt(() => timeOfText(text, wanted, context));
-      if (time === undefined) {
-        context.invalidTime(invalidTimeFormat(text));
-        return null;
-      }
-      const order = found === undefined ? 1 : compareValues(time, found) * sign;
-      if (order > 0 || (order === 0 && sign === 1)) found = time;
-    }
-    return utf8(String(found));
-  });
+  return defineList(
+    { rest: ['Bytes'], least: 2 },
+    'Bytes',
+    () =>
+      function* (context, values) {
+        let found: Time | undefined;
+        if (sign === -1) {
+          found = timeOfText('9999-12-31 23:59:59', { type, fsp: 0, isRounded: true }, context);
+        }
+        for (const value of values) {
+          if (value === null) return null;
+          const text = strictText(value as Uint8Array);
+          if (context.budget.spend(8 * ITEM_UNITS + text.length)) yield;
+          const isDate = type === 'date';
+          const wanted = { type, fsp: isDate ? 0 : fspOf(text), isRounded: !isDate };
+          const time = attempt(() => timeOfText(text, wanted, context));
+          if (time === undefined) {
+            context.invalidTime(invalidTimeFormat(text));
+            return null;
+          }
+          const order = found === undefined ? 1 : compareValues(time, found) * sign;
+          if (order > 0 || (order === 0 && sign === 1)) found = time;
+        }
+        return utf8(String(found));
+      },
+  );
 }
 
 export const textAsTimeFunctions: FunctionTable = {

@@ -1,15 +1,21 @@
 /** What texts consist of, and other ways to write them: lengths, hex, base64, quotes, character sets, upper and lower case. */
+
 import { utf8 } from '@tessera/base';
+import type { Budget, Work } from '../budget.ts';
 import { base64 } from '../data/base64.ts';
 import { decodeCharset, encodeCharset } from '../data/charset.ts';
 import { collationOf } from '../data/collation.ts';
+import { boundedInteger } from '../data/digits.ts';
 import { lowerGb18030, upperGb18030 } from '../data/gb18030-case.ts';
-import { codePoints, strictText, validUtf8End } from '../data/utf8.ts';
+import { characterAt, checkedUtf8, countCharacters, decodeUtf8, widthOf } from '../data/utf8.ts';
+import { mapChunks, quoteBytes, ValueWriter } from '../data/value-writer.ts';
+
 import { bound, boundWithNulls, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { lowerCase, upperCase } from './letter-case.ts';
 
 const U64_MAX = 2n ** 64n - 1n;
-const BASE64_LINE = /.{76}(?=.)/g;
+/** The bytes that make one line of 76 base64 characters. */
+const BASE64_LINE_BYTES = 57;
 
 const asIs = define(['Bytes'], 'Bytes', (_, bytes) => bytes);
 
@@ -23,15 +29,13 @@ function letterCase(
   inGb18030: (character: number) => number,
 ): FunctionDefinition {
   return bound(['Bytes'], 'Bytes', ({ args: [type] }) => {
-    const isGbk = type?.charset === 'gbk';
-    if (type?.charset === 'gb18030') {
-      return (_, bytes) => utf8(Array.from(strictText(bytes), (one) => changed(one, inGb18030)).join(''));
-    }
-    return (_, bytes) => {
-      const text = strictText(bytes);
-      if (!isGbk) return utf8(change(text));
-      return utf8(Array.from(text, (one) => (alone.test(one) ? one : change(one))).join(''));
+    const convert = (text: string): string => {
+      if (type?.charset === 'gb18030') return Array.from(text, (one) => changed(one, inGb18030)).join('');
+      return type?.charset === 'gbk'
+        ? Array.from(text, (one) => (alone.test(one) ? one : change(one))).join('')
+        : change(text);
     };
+    return ({ budget }, bytes) => mapChunks(checkedUtf8(bytes), budget, (chunk) => utf8(convert(decodeUtf8(chunk))));
   });
 }
 
@@ -45,7 +49,7 @@ const integer = (write: (value: bigint) => string): FunctionDefinition =>
 function octalOf(bytes: Uint8Array): Uint8Array | null {
   if (bytes.length === 0) return null;
   const [, sign, digits = ''] = /^[ \t\n\f\r]*([-+]?)(\d*)/.exec(Buffer.from(bytes).toString('latin1')) ?? [];
-  const value = BigInt(digits || '0');
+  const value = boundedInteger(digits);
   const limited = value > U64_MAX ? U64_MAX : sign === '-' ? BigInt.asUintN(64, -value) : value;
   return utf8(limited.toString(8));
 }
@@ -56,14 +60,24 @@ function unhex(bytes: Uint8Array): Uint8Array | null {
   return new Uint8Array(Buffer.from(text.length % 2 === 0 ? text : `0${text}`, 'hex'));
 }
 
-function fromBase64(bytes: Uint8Array): Uint8Array | null {
-  const text = Buffer.from(bytes)
-    .toString('latin1')
-    .replace(/[ \n\t\r\v\f]/g, '');
+function* toBase64(bytes: Uint8Array, budget: Budget): Work<Uint8Array> {
+  const out = new ValueWriter(budget);
+  for (let at = 0; at < bytes.length; at += BASE64_LINE_BYTES) {
+    out.text((at === 0 ? '' : '\n') + base64(bytes.subarray(at, at + BASE64_LINE_BYTES)));
+    if (budget.spend(BASE64_LINE_BYTES)) yield;
+  }
+  return out.take();
+}
+
+const BASE64_SPACES: ReadonlySet<number> = new Set(utf8(' \n\t\r\v\f'));
+
+function* fromBase64(bytes: Uint8Array, budget: Budget): Work<Uint8Array | null> {
+  const compact = yield* mapChunks(bytes, budget, (chunk) => chunk.filter((byte) => !BASE64_SPACES.has(byte)));
+  const text = Buffer.from(compact).toString('latin1');
   if (text.length % 4 !== 0) return new Uint8Array(0);
-  if (!/^[A-Za-z\d+/]*={0,2}$/.test(text)) return null;
+
   const decoded = new Uint8Array(Buffer.from(text, 'base64'));
-  // Bits that no byte has must be 0.
+  // Encoding the result again rejects invalid characters, invalid padding, and unused bits that are not 0.
   return base64(decoded) === text ? decoded : null;
 }
 
@@ -74,16 +88,10 @@ const QUOTED = new Map([
   [0x1a, '\\Z'],
 ]);
 
-function quote(bytes: Uint8Array): Uint8Array {
-  const text = Array.from(bytes, (byte) => QUOTED.get(byte) ?? String.fromCharCode(byte)).join('');
-  return new Uint8Array(Buffer.from(`'${text}'`, 'latin1'));
-}
-
 /** The code of the first character: its bytes as a number. */
 function ord(bytes: Uint8Array, isBinary: boolean): bigint {
-  const [character] = codePoints(bytes.subarray(0, 4));
-  if (character === undefined) return 0n;
-  const length = isBinary || character < 0x80 ? 1 : Buffer.byteLength(String.fromCodePoint(character));
+  if (bytes.length === 0) return 0n;
+  const length = isBinary ? 1 : widthOf(characterAt(bytes, 0));
   return BigInt(`0x${Buffer.from(bytes.subarray(0, length)).toString('hex')}`);
 }
 
@@ -91,10 +99,7 @@ export const textCodingFunctions: FunctionTable = {
   Length: define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes.length)),
   BitLength: define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes.length * 8)),
   CharLength: define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes.length)),
-  CharLengthUTF8: define(['Bytes'], 'Int', (_, bytes) => {
-    if (validUtf8End(bytes) < bytes.length) strictText(bytes);
-    return BigInt(codePoints(bytes).length);
-  }),
+  CharLengthUTF8: define(['Bytes'], 'Int', (_, bytes) => BigInt(countCharacters(checkedUtf8(bytes)))),
   ASCII: define(['Bytes'], 'Int', (_, bytes) => BigInt(bytes[0] ?? 0)),
   Ord: boundWithNulls(['Bytes'], 'Int', ({ returns }) => {
     const isBinary = collationOf(returns).hasBytes === true;
@@ -104,20 +109,28 @@ export const textCodingFunctions: FunctionTable = {
   OctInt: integer((value) => value.toString(8)),
   HexIntArg: integer((value) => value.toString(16).toUpperCase()),
   OctString: define(['Bytes'], 'Bytes', (_, bytes) => octalOf(bytes)),
-  HexStrArg: define(['Bytes'], 'Bytes', (_, bytes) => utf8(Buffer.from(bytes).toString('hex').toUpperCase())),
+  HexStrArg: define(['Bytes'], 'Bytes', ({ budget }, bytes) =>
+    mapChunks(bytes, budget, (chunk) => utf8(Buffer.from(chunk).toString('hex').toUpperCase())),
+  ),
   UnHex: define(['Bytes'], 'Bytes', (_, bytes) => unhex(bytes)),
-  ToBase64: define(['Bytes'], 'Bytes', (_, bytes) => utf8(base64(bytes).replace(BASE64_LINE, '$&\n'))),
-  FromBase64: define(['Bytes'], 'Bytes', (_, bytes) => fromBase64(bytes)),
-  Quote: boundWithNulls(['Bytes'], 'Bytes', () => (_, bytes) => (bytes === null ? utf8('NULL') : quote(bytes))),
+  ToBase64: define(['Bytes'], 'Bytes', ({ budget }, bytes) => toBase64(bytes, budget)),
+  FromBase64: define(['Bytes'], 'Bytes', ({ budget }, bytes) => fromBase64(bytes, budget)),
+  Quote: boundWithNulls(
+    ['Bytes'],
+    'Bytes',
+    () =>
+      ({ budget }, bytes) =>
+        bytes === null ? utf8('NULL') : quoteBytes(bytes, "'", QUOTED, budget),
+  ),
   Lower: asIs,
   Upper: asIs,
   LowerUTF8: letterCase(lowerCase, GBK_UPPER_ONLY, lowerGb18030),
   UpperUTF8: letterCase(upperCase, GBK_LOWER_ONLY, upperGb18030),
   ToBinary: bound(['Bytes'], 'Bytes', ({ args: [type] }) => {
     const charset = type?.charset ?? '';
-    return (_, bytes) => encodeCharset(bytes, charset);
+    return ({ budget }, bytes) => encodeCharset(bytes, charset, budget);
   }),
   FromBinary: bound(['Bytes'], 'Bytes', ({ returns: { charset } }) => {
-    return (_, bytes) => decodeCharset(bytes, charset);
+    return ({ budget }, bytes) => decodeCharset(bytes, charset, budget);
   }),
 };

@@ -1,10 +1,15 @@
 /**
  * Parts of texts, and texts made of others. There are two signatures of most functions: for bytes, and for characters (`...UTF8`).
  */
+
 import { concatBytes, utf8 } from '@tessera/base';
-import { strictText } from '../data/utf8.ts';
+import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
+import { SubstringSearch } from '../data/substring-search.ts';
+import { characterAt, checkedUtf8, countCharacters, offsetOfCharacter, widthOf } from '../data/utf8.ts';
+import { joinBytes, ValueWriter } from '../data/value-writer.ts';
 import { QueryError } from '../eval-error.ts';
 import { define, defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import { LimitError } from '../limits.ts';
 
 const EMPTY = new Uint8Array(0);
 const SPACE = 0x20;
@@ -12,47 +17,57 @@ const SPACE = 0x20;
 const BYTES_MAX = 16_777_216;
 const REPEAT_MAX = 2n ** 31n - 1n;
 
-/** A text as a list of what the signature counts. */
-interface Units<T> {
-  of(bytes: Uint8Array): T;
-  length(text: T): number;
-  slice(text: T, from: number, to: number): T;
-  bytes(text: T): Uint8Array;
-  /** Bytes of the largest one. */
+/** What a signature counts in a string: bytes or characters. */
+interface Units {
+  /** Returns the string, or throws if it does not consist of such units. */
+  of(bytes: Uint8Array): Uint8Array;
+  length(text: Uint8Array): number;
+  slice(text: Uint8Array, from: number, to: number): Uint8Array;
+  /** The maximum size of one unit in bytes. */
   readonly size: number;
 }
 
-const bytesUnits: Units<Uint8Array> = {
+const bytesUnits: Units = {
   of: (bytes) => bytes,
   length: (text) => text.length,
   slice: (text, from, to) => text.subarray(from, to),
-  bytes: (text) => text,
   size: 1,
 };
 
-const characterUnits: Units<readonly string[]> = {
-  of: (bytes) => Array.from(strictText(bytes)),
-  length: (text) => text.length,
-  slice: (text, from, to) => text.slice(from, to),
-  bytes: (text) => utf8(text.join('')),
+const characterUnits: Units = {
+  of: checkedUtf8,
+  length: countCharacters,
+  slice: (text, from, to) => {
+    const rest = text.subarray(offsetOfCharacter(text, from));
+    return rest.subarray(0, offsetOfCharacter(rest, to - from));
+  },
   size: 4,
 };
+
+/** Returns `length` bytes that repeat `pattern`. */
+function repeated(pattern: Uint8Array, length: number, budget: Budget): Uint8Array {
+  budget.allocateValue(length);
+  const bytes = new Uint8Array(length);
+  bytes.set(pattern.subarray(0, length));
+  for (let filled = pattern.length; filled < length; filled *= 2) bytes.copyWithin(filled, 0, filled);
+  return bytes;
+}
 
 /** As large as a place in a text can be: beyond it numbers are not exact. */
 function place(value: bigint): number {
   return Number(value > BigInt(Number.MAX_SAFE_INTEGER) ? BigInt(Number.MAX_SAFE_INTEGER) : value);
 }
 
-function partsOf<T>(units: Units<T>) {
+function partsOf(units: Units) {
   const left = define(['Bytes', 'Int'], 'Bytes', (_, bytes, count) => {
-    return count <= 0n ? EMPTY : units.bytes(units.slice(units.of(bytes), 0, place(count)));
+    return count <= 0n ? EMPTY : units.slice(units.of(bytes), 0, place(count));
   });
 
   const right = define(['Bytes', 'Int'], 'Bytes', (_, bytes, count) => {
     if (count <= 0n) return EMPTY;
     const text = units.of(bytes);
     const length = units.length(text);
-    return units.bytes(units.slice(text, Math.max(0, length - place(count)), length));
+    return units.slice(text, Math.max(0, length - place(count)), length);
   });
 
   /** From 1 on; a negative place counts from the end. */
@@ -61,21 +76,21 @@ function partsOf<T>(units: Units<T>) {
     const text = units.of(bytes);
     const length = units.length(text);
     const start = from > 0n ? place(from) - 1 : length - place(-from);
-    return start < 0 || start >= length ? EMPTY : units.bytes(units.slice(text, start, start + place(count)));
+    return start < 0 || start >= length ? EMPTY : units.slice(text, start, start + place(count));
   }
 
   function pad(side: 'left' | 'right'): FunctionDefinition {
-    return define(['Bytes', 'Int', 'Bytes'], 'Bytes', (_, bytes, wanted, padding) => {
+    return define(['Bytes', 'Int', 'Bytes'], 'Bytes', ({ budget }, bytes, wanted, padding) => {
       if (wanted === 0n) return EMPTY;
       const text = units.of(bytes);
       const missing = place(wanted) - units.length(text);
       if (wanted < 0n || place(wanted) * units.size > BYTES_MAX || (padding.length === 0 && missing > 0)) return null;
-      if (missing <= 0) return units.bytes(units.slice(text, 0, place(wanted)));
+      if (missing <= 0) return units.slice(text, 0, place(wanted));
       const one = units.of(padding);
       const rounds = Math.trunc(missing / units.length(one));
-      const last = units.bytes(units.slice(one, 0, missing - rounds * units.length(one)));
-      const filled = [...Array.from({ length: rounds }, () => padding), last];
-      return side === 'left' ? concatBytes(...filled, bytes) : concatBytes(bytes, ...filled);
+      const last = units.slice(one, 0, missing - rounds * units.length(one));
+      const filled = repeated(padding, rounds * padding.length + last.length, budget);
+      return joinBytes(side === 'left' ? [filled, bytes] : [bytes, filled], budget);
     });
   }
 
@@ -86,7 +101,7 @@ function partsOf<T>(units: Units<T>) {
     if (from < 1n || from > BigInt(length)) return bytes;
     const start = place(from) - 1;
     const end = count < 0n ? length : Math.min(length, start + place(count));
-    return concatBytes(units.bytes(units.slice(text, 0, start)), added, units.bytes(units.slice(text, end, length)));
+    return concatBytes(units.slice(text, 0, start), added, units.slice(text, end, length));
   });
 
   return {
@@ -106,7 +121,8 @@ const ofCharacters = partsOf(characterUnits);
 const Side = { both: 1n, left: 2n, right: 3n } as const;
 
 function startsWithAt(bytes: Uint8Array, at: number, pattern: Uint8Array): boolean {
-  return Buffer.compare(bytes.subarray(at, at + pattern.length), pattern) === 0;
+  for (let i = 0; i < pattern.length; i++) if (bytes[at + i] !== pattern[i]) return false;
+  return true;
 }
 
 function trim(bytes: Uint8Array, pattern: Uint8Array, side: bigint): Uint8Array {
@@ -124,36 +140,56 @@ const SPACES = new Uint8Array([SPACE]);
 const trimSpaces = (side: bigint): FunctionDefinition =>
   define(['Bytes'], 'Bytes', (_, bytes) => trim(bytes, SPACES, side));
 
-function replace(bytes: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array {
+function* replace(bytes: Uint8Array, from: Uint8Array, to: Uint8Array, budget: Budget): Work<Uint8Array> {
   if (from.length === 0) return bytes;
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  const parts: Uint8Array[] = [];
+  const search = new SubstringSearch(from, budget);
+  let at = yield* search.find(bytes);
+  if (at === -1) return bytes;
+  const out = new ValueWriter(budget);
   let last = 0;
-  for (let at = text.indexOf(from); at !== -1; at = text.indexOf(from, last)) {
-    parts.push(bytes.subarray(last, at), to);
+  for (; at !== -1; at = yield* search.find(bytes, last)) {
+    out.bytes(bytes, last, at);
+    out.bytes(to);
     last = at + from.length;
+    if (budget.spend(2 * ITEM_UNITS)) yield;
   }
-  return parts.length === 0 ? bytes : concatBytes(...parts, bytes.subarray(last));
+  out.bytes(bytes, last);
+  return out.take();
+}
+
+const reversed = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes).reverse();
+
+function reverseCharacters(bytes: Uint8Array): Uint8Array {
+  const out = new Uint8Array(bytes.length);
+  for (let at = 0; at < bytes.length; ) {
+    const width = widthOf(characterAt(bytes, at));
+    for (let to = bytes.length - at - width, end = at + width; at < end; ) out[to++] = bytes[at++] as number;
+  }
+  return out;
 }
 
 /** What is before the n-th delimiter; below 0: behind the n-th from the end. */
-function substringIndex(bytes: Uint8Array, delimiter: Uint8Array, count: bigint): Uint8Array {
+function* substringIndex(bytes: Uint8Array, delimiter: Uint8Array, count: bigint, budget: Budget): Work<Uint8Array> {
   if (count === 0n || delimiter.length === 0) return EMPTY;
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  let at = count > 0n ? -delimiter.length : bytes.length;
-  for (let i = count < 0n ? -count : count; i > 0n; i--) {
-    if (count < 0n && at < delimiter.length) return bytes;
-    at =
-      count > 0n ? text.indexOf(delimiter, at + delimiter.length) : text.lastIndexOf(delimiter, at - delimiter.length);
+  const isForward = count > 0n;
+  const text = isForward ? bytes : reversed(bytes);
+  const search = new SubstringSearch(isForward ? delimiter : reversed(delimiter), budget);
+  let at = -delimiter.length;
+  for (let left = Math.abs(Number(count)); left > 0; left--) {
+    at = yield* search.find(text, at + delimiter.length);
     if (at === -1) return bytes;
+    if (budget.spend(ITEM_UNITS)) yield;
   }
-  return count > 0n ? bytes.subarray(0, at) : bytes.subarray(at + delimiter.length);
+  return isForward ? bytes.subarray(0, at) : bytes.subarray(bytes.length - at);
 }
 
 const isText = (value: unknown): value is Uint8Array => value instanceof Uint8Array;
 
-function joined(separator: Uint8Array, texts: readonly Uint8Array[]): Uint8Array {
-  return concatBytes(...texts.flatMap((text, i) => (i === 0 ? [text] : [separator, text])));
+function joined(separator: Uint8Array, texts: readonly Uint8Array[], budget: Budget): Uint8Array {
+  return joinBytes(
+    texts.flatMap((text, i) => (i === 0 ? [text] : [separator, text])),
+    budget,
+  );
 }
 
 export const textPartFunctions: FunctionTable = {
@@ -176,37 +212,46 @@ export const textPartFunctions: FunctionTable = {
   Trim1Arg: trimSpaces(Side.both),
   Trim2Args: define(['Bytes', 'Bytes'], 'Bytes', (_, bytes, pattern) => trim(bytes, pattern, Side.both)),
   Trim3Args: define(['Bytes', 'Bytes', 'Int'], 'Bytes', (_, bytes, pattern, side) => trim(bytes, pattern, side)),
-  Reverse: define(['Bytes'], 'Bytes', (_, bytes) => bytes.slice().reverse()),
-  ReverseUTF8: define(['Bytes'], 'Bytes', (_, bytes) => utf8(Array.from(strictText(bytes)).reverse().join(''))),
-  Replace: define(['Bytes', 'Bytes', 'Bytes'], 'Bytes', (_, bytes, from, to) => replace(bytes, from, to)),
-  SubstringIndex: define(['Bytes', 'Bytes', 'Int'], 'Bytes', (_, bytes, by, count) => substringIndex(bytes, by, count)),
-  Repeat: define(['Bytes', 'Int'], 'Bytes', (_, bytes, count) => {
+  Reverse: define(['Bytes'], 'Bytes', (_, bytes) => reversed(bytes)),
+  ReverseUTF8: define(['Bytes'], 'Bytes', (_, bytes) => reverseCharacters(checkedUtf8(bytes))),
+  Replace: define(['Bytes', 'Bytes', 'Bytes'], 'Bytes', ({ budget }, bytes, from, to) =>
+    replace(bytes, from, to, budget),
+  ),
+  SubstringIndex: define(['Bytes', 'Bytes', 'Int'], 'Bytes', ({ budget }, bytes, by, count) =>
+    substringIndex(bytes, by, count, budget),
+  ),
+  Repeat: define(['Bytes', 'Int'], 'Bytes', ({ budget }, bytes, count) => {
     if (count <= 0n || bytes.length === 0) return EMPTY;
     const times = Number(count > REPEAT_MAX ? REPEAT_MAX : count);
     if (times * bytes.length > BYTES_MAX)
-      throw new QueryError(`the result of repeat() has more than ${BYTES_MAX} bytes`);
-    return new Uint8Array(times * bytes.length).map((_byte, i) => bytes[i % bytes.length] as number);
+      throw new LimitError(
+        `the result of REPEAT() would have ${times * bytes.length} bytes, and the maximum is ${BYTES_MAX}; use a smaller count`,
+      );
+    return repeated(bytes, times * bytes.length, budget);
   }),
-  Space: define(['Int'], 'Bytes', (_, count) => {
-    return count > BigInt(BYTES_MAX) ? null : new Uint8Array(Math.max(0, Number(count))).fill(SPACE);
+  Space: define(['Int'], 'Bytes', ({ budget }, count) => {
+    return count > BigInt(BYTES_MAX) ? null : repeated(SPACES, Math.max(0, Number(count)), budget);
   }),
   Concat: defineList(
     { rest: ['Bytes'], least: 1 },
     'Bytes',
-    () => (_, values) => (values.every(isText) ? concatBytes(...(values as Uint8Array[])) : null),
+    () =>
+      ({ budget }, values) =>
+        values.every(isText) ? joinBytes(values, budget) : null,
   ),
   ConcatWS: defineList(
     { rest: ['Bytes'], least: 2 },
     'Bytes',
     () =>
-      (_, [separator, ...texts]) =>
-        isText(separator) ? joined(separator, texts.filter(isText)) : null,
+      ({ budget }, [separator, ...texts]) =>
+        isText(separator) ? joined(separator, texts.filter(isText), budget) : null,
   ),
-  MakeSet: defineList({ args: ['Int'], rest: ['Bytes'], least: 2 }, 'Bytes', () => (_, [mask, ...texts]) => {
+  MakeSet: defineList({ args: ['Int'], rest: ['Bytes'], least: 2 }, 'Bytes', () => ({ budget }, [mask, ...texts]) => {
     if (typeof mask !== 'bigint') return null;
     return joined(
       utf8(','),
       texts.filter((text, i) => isText(text) && ((mask >> BigInt(i)) & 1n) === 1n) as Uint8Array[],
+      budget,
     );
   }),
   Elt: defineList({ args: ['Int'], rest: ['Bytes'], least: 2 }, 'Bytes', () => (_, [index, ...texts]) => {

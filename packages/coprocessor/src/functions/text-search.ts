@@ -1,37 +1,55 @@
 /** Texts in texts: LOCATE, INSTR, FIND_IN_SET, FIELD, STRCMP, LIKE. */
+
+import { utf8 } from '@tessera/base';
+import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
+import type { EvalContext } from '../context.ts';
 import { collationOf } from '../data/collation.ts';
-import { codePoints, decodeUtf8, INVALID, strictText } from '../data/utf8.ts';
+import { SubstringSearch } from '../data/substring-search.ts';
+import { checkedUtf8, countCharacters, decodeUtf8, offsetOfCharacter } from '../data/utf8.ts';
+import { mapChunks } from '../data/value-writer.ts';
 import { bound, define, defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import type { FieldType } from '../field-type.ts';
 import type { Value } from '../value.ts';
 import { lowerCase } from './letter-case.ts';
+import { like } from './like.ts';
 
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+/** Returns the 1-based byte position of `wanted`, or 0 if it does not occur. */
+function* byteIndex(text: Uint8Array, wanted: Uint8Array, budget: Budget, from = 0): Work<bigint> {
+  return BigInt((yield* new SubstringSearch(wanted, budget).find(text, from)) + 1);
 }
 
-/** Bytes from 1 on; 0: it is not there. */
-function byteIndex(text: Uint8Array, wanted: Uint8Array, from = 0): bigint {
-  return BigInt(asBuffer(text).indexOf(wanted, from) + 1);
+/** Returns the 1-based character position of `wanted` in valid UTF-8, or 0 if it does not occur. */
+function* characterIndex(text: Uint8Array, wanted: Uint8Array, budget: Budget): Work<bigint> {
+  const at = yield* new SubstringSearch(wanted, budget).find(text);
+  return at === -1 ? 0n : BigInt(countCharacters(text.subarray(0, at)) + 1);
 }
 
-/** Characters before the place where it is; -1: it is not there. */
-function characterIndex(text: string, wanted: string): number {
-  const at = text.indexOf(wanted);
-  return at === -1 ? -1 : Array.from(text.slice(0, at)).length;
-}
-
-/** `from`: a character, from 1 on. */
-function locate(type: FieldType): (wanted: Uint8Array, text: Uint8Array, from: bigint) => bigint {
-  const fold = collationOf(type).ignoresCase ? lowerCase : (text: string): string => text;
-  return (wanted, text, from) => {
+/** `from` is the 1-based character position at which the search starts. */
+function locate(
+  type: FieldType,
+): (context: EvalContext, wanted: Uint8Array, text: Uint8Array, from?: bigint) => Work<bigint> {
+  const { ignoresCase } = collationOf(type);
+  const lower = (chunk: Uint8Array): Uint8Array => utf8(lowerCase(decodeUtf8(chunk)));
+  return function* ({ budget }, wanted, text, from = 1n) {
     if (from < 1n) return 0n;
-    const sought = strictText(wanted);
-    const characters = Array.from(strictText(text));
-    if (from > BigInt(characters.length) + 1n) return 0n;
-    const index = characterIndex(fold(characters.slice(Number(from) - 1).join('')), fold(sought));
-    return index === -1 ? 0n : from + BigInt(index);
+    checkedUtf8(wanted);
+    if (from > BigInt(countCharacters(checkedUtf8(text))) + 1n) return 0n;
+    const rest = text.subarray(offsetOfCharacter(text, Number(from) - 1));
+    const index = ignoresCase
+      ? yield* characterIndex(yield* mapChunks(rest, budget, lower), yield* mapChunks(wanted, budget, lower), budget)
+      : yield* characterIndex(rest, wanted, budget);
+    return index === 0n ? 0n : from + index - 1n;
   };
+}
+
+/** INSTR uses the full Unicode case mapping. That depends on neighboring characters, so it cannot run in chunks. */
+function* lowerWhole(text: Uint8Array, budget: Budget): Work<Uint8Array> {
+  budget.allocate(4 * text.length);
+  const decoded = decodeUtf8(text);
+  if (budget.spend(text.length)) yield;
+  const lower = decoded.toLowerCase();
+  if (budget.spend(text.length)) yield;
+  return utf8(lower);
 }
 
 /** Where the first argument is among the others. */
@@ -41,101 +59,30 @@ function field(type: 'Int' | 'Real'): FunctionDefinition {
   });
 }
 
-const WILDCARD_ONE = 0x5f;
-const WILDCARD_ANY = 0x25;
-
-interface Matching {
-  units(text: Uint8Array): readonly number[];
-  isAlike(a: number, b: number): boolean;
-}
-
-const REPLACEMENT = 0xfffd;
-
-const characters = (text: Uint8Array): readonly number[] =>
-  codePoints(text).map((character) => (character === INVALID ? REPLACEMENT : character));
-
-function matchingOf(returns: FieldType): Matching {
-  const collation = collationOf(returns);
-  const isAlike = (a: number, b: number): boolean => a === b;
-  // Clusters with the old collations compare characters, whatever the collation.
-  if (returns.collate >= 0) return { units: characters, isAlike };
-  if (collation.like === 'bytes') return { units: (text) => Array.from(text), isAlike };
-  return { units: characters, isAlike: collation.like === 'alike' ? (a, b) => collation.isAlike(a, b) : isAlike };
-}
-
-/** Goes back to the last `%` only: whatever one before it took is settled. */
-function isLike(
-  text: readonly number[],
-  pattern: readonly number[],
-  escapeCode: number,
-  alike: Matching['isAlike'],
-): boolean {
-  let at = 0;
-  let in_ = 0;
-  let retryPattern = -1;
-  let retryText = 0;
-  while (at < pattern.length || in_ < text.length) {
-    let wanted = pattern[at];
-    let next = at + 1;
-    const isEscaped = wanted === escapeCode;
-    if (isEscaped && next < pattern.length) wanted = pattern[next++];
-    if (wanted === WILDCARD_ANY && !isEscaped) {
-      if (next === pattern.length) return true;
-      at = next;
-      retryPattern = next;
-      retryText = in_;
-      continue;
-    }
-    const found = text[in_];
-    const isOne = wanted === WILDCARD_ONE && !isEscaped;
-    if (wanted !== undefined && found !== undefined && (isOne || alike(found, wanted))) {
-      at = next;
-      in_++;
-      continue;
-    }
-    if (retryPattern === -1 || retryText >= text.length) return false;
-    at = retryPattern;
-    in_ = ++retryText;
-  }
-  return true;
-}
-
-const like = bound(['Bytes', 'Bytes', 'Int'], 'Int', ({ returns, constant }) => {
-  const { units, isAlike } = matchingOf(returns);
-  const fixed = constant(1);
-  const pattern = fixed instanceof Uint8Array ? units(fixed) : undefined;
-  return (_, text, wanted, escapeCode) =>
-    isLike(units(text), pattern ?? units(wanted), Number(BigInt.asUintN(32, escapeCode)), isAlike) ? 1n : 0n;
-});
-
 const COMMA = 0x2c;
 
 export const textSearchFunctions: FunctionTable = {
-  Locate2Args: define(['Bytes', 'Bytes'], 'Int', (_, wanted, text) => byteIndex(text, wanted)),
-  Locate3Args: define(['Bytes', 'Bytes', 'Int'], 'Int', (_, wanted, text, from) => {
-    return from < 1n || from > BigInt(text.length) + 1n ? 0n : byteIndex(text, wanted, Number(from) - 1);
+  Locate2Args: define(['Bytes', 'Bytes'], 'Int', ({ budget }, wanted, text) => byteIndex(text, wanted, budget)),
+  Locate3Args: define(['Bytes', 'Bytes', 'Int'], 'Int', ({ budget }, wanted, text, from) => {
+    return from < 1n || from > BigInt(text.length) + 1n ? 0n : byteIndex(text, wanted, budget, Number(from) - 1);
   }),
-  Locate2ArgsUTF8: bound(['Bytes', 'Bytes'], 'Int', ({ returns }) => {
-    const find = locate(returns);
-    return (_, wanted, text) => find(wanted, text, 1n);
-  }),
-  Locate3ArgsUTF8: bound(['Bytes', 'Bytes', 'Int'], 'Int', ({ returns }) => {
-    const find = locate(returns);
-    return (_, wanted, text, from) => find(wanted, text, from);
-  }),
-  Instr: define(['Bytes', 'Bytes'], 'Int', (_, text, wanted) => byteIndex(text, wanted)),
-  InstrUTF8: define(['Bytes', 'Bytes'], 'Int', (_, text, wanted) => {
-    return BigInt(characterIndex(decodeUtf8(text).toLowerCase(), decodeUtf8(wanted).toLowerCase()) + 1);
+  Locate2ArgsUTF8: bound(['Bytes', 'Bytes'], 'Int', ({ returns }) => locate(returns)),
+  Locate3ArgsUTF8: bound(['Bytes', 'Bytes', 'Int'], 'Int', ({ returns }) => locate(returns)),
+  Instr: define(['Bytes', 'Bytes'], 'Int', ({ budget }, text, wanted) => byteIndex(text, wanted, budget)),
+  InstrUTF8: define(['Bytes', 'Bytes'], 'Int', function* ({ budget }, text, wanted) {
+    return yield* characterIndex(yield* lowerWhole(text, budget), yield* lowerWhole(wanted, budget), budget);
   }),
   FindInSet: bound(['Bytes', 'Bytes'], 'Int', ({ returns }) => {
     const collation = collationOf(returns);
-    return (_, wanted, list) => {
+    return function* ({ budget }, wanted, list) {
       if (list.length === 0) return 0n;
+      const key = collation.sortKey(wanted);
       let start = 0;
       for (let index = 1n; ; index++) {
         const comma = list.indexOf(COMMA, start);
         const one = list.subarray(start, comma === -1 ? list.length : comma);
-        if (collation.compare(one, wanted) === 0) return index;
+        if (budget.spend(ITEM_UNITS + one.length)) yield;
+        if (Buffer.compare(collation.sortKey(one), key) === 0) return index;
         if (comma === -1) return 0n;
         start = comma + 1;
       }
@@ -145,11 +92,15 @@ export const textSearchFunctions: FunctionTable = {
   FieldReal: field('Real'),
   FieldString: defineList({ rest: ['Bytes'], least: 1 }, 'Int', ({ returns }) => {
     const collation = collationOf(returns);
-    return (_, [value, ...others]) => {
-      if (value === null) return 0n;
-      const isSame = (other: unknown): boolean =>
-        other !== null && collation.compare(value as Uint8Array, other as Uint8Array) === 0;
-      return BigInt(others.findIndex(isSame) + 1);
+    return function* ({ budget }, values) {
+      const [value, ...others] = values as readonly (Uint8Array | null)[];
+      if (value === null || value === undefined) return 0n;
+      for (const [i, other] of others.entries()) {
+        if (other === null) continue;
+        if (collation.compare(value, other) === 0) return BigInt(i + 1);
+        if (budget.spend(ITEM_UNITS + value.length + other.length)) yield;
+      }
+      return 0n;
     };
   }),
   Strcmp: bound(['Bytes', 'Bytes'], 'Int', ({ returns }) => {

@@ -1,5 +1,7 @@
 /** Unix time, the current time, and times by a layout: UNIX_TIMESTAMP, FROM_UNIXTIME, SYSDATE, DATE_FORMAT, STR_TO_DATE. */
-import { fromUtf8, utf8 } from '@tessera/base';
+
+import { fromUtf8 } from '@tessera/base';
+import type { Work } from '../budget.ts';
 import { type EvalContext, SqlMode } from '../context.ts';
 import { partsOfSeconds } from '../data/calendar.ts';
 import { Decimal } from '../data/decimal.ts';
@@ -59,8 +61,8 @@ function now(context: EvalContext, fsp: number): Time | null {
 }
 
 /** Null with a warning when the text does not have the layout. */
-function scan(context: EvalContext, text: Uint8Array, layout: Uint8Array, isDuration = false): Time | null {
-  const { isTime, time } = scanTime(fromUtf8(text), fromUtf8(layout), context);
+function* scan(context: EvalContext, text: Uint8Array, layout: Uint8Array, isDuration = false): Work<Time | null> {
+  const { isTime, time } = yield* scanTime(fromUtf8(text), fromUtf8(layout), context);
   const isRefused = !isDuration && context.hasMode(SqlMode.noZeroDate) && (time.year === 0 || time.isIncomplete);
   if (isTime && !isRefused) return time;
   context.invalidTime(truncatedWrongValue('DATETIME', String(time)));
@@ -86,23 +88,33 @@ export const unixTimeFunctions: FunctionTable = {
   }),
   FromUnixTime2Arg: bound(['Decimal', 'Bytes'], 'Bytes', ({ returns: { decimal } }) => (context, value, layout) => {
     const time = fromUnix(context, value, decimal);
-    return time && utf8(formatTime(time, fromUtf8(layout)));
+    return time && formatTime(time, fromUtf8(layout), context.budget);
   }),
   SysDateWithFsp: define(['Int'], 'DateTime', (context, fsp) => now(context, Number(BigInt.asIntN(8, fsp)))),
   SysDateWithoutFsp: define([], 'DateTime', (context) => now(context, 0)),
   DateFormatSig: define(['DateTime', 'Bytes'], 'Bytes', (context, time, layout) => {
-    if (!time.isIncomplete) return orNull(context, () => utf8(formatTime(time, fromUtf8(layout))));
+    if (!time.isIncomplete) return formatTime(time, fromUtf8(layout), context.budget);
     context.invalidTime(incorrectDatetime(String(time)));
     return null;
   }),
-  StrToDateDate: define(['Bytes', 'Bytes'], 'DateTime', (context, text, layout) => {
-    return scan(context, text, layout)?.withType('date') ?? null;
+  StrToDateDate: define(['Bytes', 'Bytes'], 'DateTime', function* (context, text, layout) {
+    return (yield* scan(context, text, layout))?.withType('date') ?? null;
   }),
-  StrToDateDatetime: bound(['Bytes', 'Bytes'], 'DateTime', ({ returns: { decimal } }) => (context, text, layout) => {
-    return scan(context, text, layout)?.withFsp(shownDigits(decimal)) ?? null;
-  }),
-  StrToDateDuration: bound(['Bytes', 'Bytes'], 'Duration', ({ returns: { decimal } }) => (context, text, layout) => {
-    const time = scan(context, text, layout, true);
-    return time && durationOfTime(time.withFsp(shownDigits(decimal)));
-  }),
+  StrToDateDatetime: bound(
+    ['Bytes', 'Bytes'],
+    'DateTime',
+    ({ returns: { decimal } }) =>
+      function* (context, text, layout) {
+        return (yield* scan(context, text, layout))?.withFsp(shownDigits(decimal)) ?? null;
+      },
+  ),
+  StrToDateDuration: bound(
+    ['Bytes', 'Bytes'],
+    'Duration',
+    ({ returns: { decimal } }) =>
+      function* (context, text, layout) {
+        const time = yield* scan(context, text, layout, true);
+        return time && durationOfTime(time.withFsp(shownDigits(decimal)));
+      },
+  ),
 };

@@ -1,5 +1,6 @@
 /** Functions of vectors: distances in single precision, as the numbers are stored. */
-import { utf8 } from '@tessera/base';
+import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
+import { ValueWriter } from '../data/value-writer.ts';
 import { QueryError } from '../eval-error.ts';
 import { define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 
@@ -45,12 +46,19 @@ function plainDigits(value: number): string {
   return `${sign}${whole}${part.padEnd(shift, '0')}`;
 }
 
-function textOfVector(vector: Float32Array): string {
-  return `[${Array.from(vector, textOfSingle).join(',')}]`;
+function* textOfVector(vector: Float32Array, budget: Budget): Work<Uint8Array> {
+  const out = new ValueWriter(budget);
+  out.text('[');
+  for (const [i, value] of vector.entries()) {
+    out.text((i === 0 ? '' : ',') + textOfSingle(value));
+    if (budget.spend(8 * ITEM_UNITS)) yield;
+  }
+  out.text(']');
+  return out.take();
 }
 
 export const vectorFunctions: FunctionTable = {
-  VecAsTextSig: define(['VectorFloat32'], 'Bytes', (_, vector) => utf8(textOfVector(vector))),
+  VecAsTextSig: define(['VectorFloat32'], 'Bytes', ({ budget }, vector) => textOfVector(vector, budget)),
   VecDimsSig: define(['VectorFloat32'], 'Int', (_, vector) => BigInt(vector.length)),
   VecL1DistanceSig: distance((a, b) => folded(a, b, (x, y) => Math.abs(fround(x - y)))),
   VecL2DistanceSig: distance((a, b) => Math.sqrt(folded(a, b, (x, y) => fround(x - y) ** 2))),
@@ -59,6 +67,6 @@ export const vectorFunctions: FunctionTable = {
   VecL2NormSig: define(['VectorFloat32'], 'Real', (_, vector) =>
     Math.sqrt(vector.reduce((sum, value) => sum + value * value, 0)),
   ),
-  CastVectorFloat32AsString: define(['VectorFloat32'], 'Bytes', (_, vector) => utf8(textOfVector(vector))),
+  CastVectorFloat32AsString: define(['VectorFloat32'], 'Bytes', ({ budget }, vector) => textOfVector(vector, budget)),
   CastVectorFloat32AsVectorFloat32: define(['VectorFloat32'], 'VectorFloat32', (_, vector) => vector),
 };

@@ -19,7 +19,10 @@ export function chunkRows(
 ): Cell[][] {
   const world = { nowMs: () => 0, randomU32: () => 0 };
   const { schema } = buildPlan(request.executors, {
-    ...{ ranges, reader: new MemoryRows([]).reader(), nowMs: () => 0, pagingSize: 0 },
+    ranges,
+    reader: new MemoryRows([]).reader(),
+    nowMs: () => 0,
+    pagingSize: 0,
     context: new EvalContext(configOf(request, world)),
   }).root;
   return chunks.flatMap(({ rowsData = new Uint8Array() }) => {

@@ -151,7 +151,9 @@ function aggregation({ kinds, sorted }: Columns, { first, second, flag, size }: 
     ...(kind === 'text' ? [] : [{ tp: ExprType.Sum, kind: 'sum', fold: sum, merge: sum }]),
   ] as { tp: number; kind: Kind; fold: Fold; merge: Fold }[];
   const aggFunc = functions.map((one) => ({
-    ...{ tp: one.tp, fieldType: fieldType(one.kind), children: [column(offset, kind)] },
+    tp: one.tp,
+    fieldType: fieldType(one.kind),
+    children: [column(offset, kind)],
   }));
   const groupBy = keys.map((key) => column(key, kinds[key] as Kind));
   const count = functions.length;

@@ -94,8 +94,10 @@ export const tables: fc.Arbitrary<RandomTable> = fc
     if (id > 60) last[1] = id + 1;
     const isWanted = ([id]: PlainRow): boolean => spans.some(([start, end]) => Number(id) >= start && Number(id) < end);
     return {
-      ...{ rows: rows.filter(isWanted), indexed: rows.map(([id, , number, text]) => [number, text, id] as PlainRow) },
-      ...{ stored: new MemoryRows([...stored, ...rows.map(indexEntry)]), spans },
+      rows: rows.filter(isWanted),
+      indexed: rows.map(([id, , number, text]) => [number, text, id] as PlainRow),
+      stored: new MemoryRows([...stored, ...rows.map(indexEntry)]),
+      spans,
     };
   });
 

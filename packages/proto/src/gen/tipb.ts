@@ -1251,7 +1251,7 @@ export class TableInfo {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.tableId = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.tableId = r.int64Saturating(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.columns === EMPTY_LIST) m.columns = []; (m.columns as ColumnInfo[]).push(ColumnInfo.merge(new ColumnInfo(), r)); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -1327,7 +1327,7 @@ export class ColumnInfo {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.columnId = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.columnId = r.int64Saturating(); continue; }
         case 2: { if (tag !== 16) break; m.tp = r.int32(); continue; }
         case 3: { if (tag !== 24) break; m.collation = r.int32(); continue; }
         case 4: { if (tag !== 32) break; m.columnLen = r.int32(); continue; }
@@ -1401,8 +1401,8 @@ export class IndexInfo {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.tableId = r.int64(); continue; }
-        case 2: { if (tag !== 16) break; m.indexId = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.tableId = r.int64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.indexId = r.int64Saturating(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.columns === EMPTY_LIST) m.columns = []; (m.columns as ColumnInfo[]).push(ColumnInfo.merge(new ColumnInfo(), r)); r.leave(outer); continue; }
         case 4: { if (tag !== 32) break; m.unique = r.bool(); continue; }
       }
@@ -2149,9 +2149,9 @@ export class ANNQueryInfo {
         case 2: { if (tag !== 16) break; m.distanceMetric = r.int32(); continue; }
         case 3: { if (tag !== 24) break; m.topK = r.uint32(); continue; }
         case 4: { if (tag !== 34) break; m.columnName = r.string(); continue; }
-        case 5: { if (tag !== 40) break; m.deprecatedColumnId = r.int64(); continue; }
+        case 5: { if (tag !== 40) break; m.deprecatedColumnId = r.int64Saturating(); continue; }
         case 6: { if (tag !== 50) break; m.refVecF32 = r.bytes(); continue; }
-        case 8: { if (tag !== 64) break; m.indexId = r.int64(); continue; }
+        case 8: { if (tag !== 64) break; m.indexId = r.int64Saturating(); continue; }
         case 10: { if (tag !== 81) break; m.maxDistance = r.double(); continue; }
         case 20: { if (tag !== 160) break; m.hnswEfSearch = r.uint32(); continue; }
         case 21: { if (tag !== 170) break; const outer = r.enter(); m.column = ColumnInfo.merge(m.column ?? new ColumnInfo(), r); r.leave(outer); continue; }
@@ -2215,8 +2215,8 @@ export class InvertedQueryInfo {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.indexId = r.int64(); continue; }
-        case 2: { if (tag !== 16) break; m.columnId = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.indexId = r.int64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.columnId = r.int64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -2457,7 +2457,7 @@ export class FTSQueryInfo {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.queryType = r.int32(); continue; }
-        case 2: { if (tag !== 16) break; m.indexId = r.int64(); continue; }
+        case 2: { if (tag !== 16) break; m.indexId = r.int64Saturating(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.columns === EMPTY_LIST) m.columns = []; (m.columns as ColumnInfo[]).push(ColumnInfo.merge(new ColumnInfo(), r)); r.leave(outer); continue; }
         case 4: { if (tag !== 34) break; if (m.columnNames === EMPTY_LIST) m.columnNames = []; (m.columnNames as string[]).push(r.string()); continue; }
         case 5: { if (tag !== 42) break; m.queryText = r.string(); continue; }
@@ -2466,9 +2466,9 @@ export class FTSQueryInfo {
         case 11: {
           if (tag !== 88 && tag !== 90) break;
           if (m.sortColumnIds === EMPTY_LIST) m.sortColumnIds = [];
-          if (tag === 88) { (m.sortColumnIds as number[]).push(r.int64()); continue; }
+          if (tag === 88) { (m.sortColumnIds as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.sortColumnIds as number[]).push(r.int64());
+          while (r.position < r.limit) (m.sortColumnIds as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
@@ -2567,8 +2567,8 @@ export class TiCIVectorQueryInfo {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.indexId = r.int64(); continue; }
-        case 2: { if (tag !== 16) break; m.columnId = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.indexId = r.int64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.columnId = r.int64Saturating(); continue; }
         case 3: { if (tag !== 24) break; m.distanceMetric = r.int32(); continue; }
         case 4: { if (tag !== 32) break; m.topK = r.uint32(); continue; }
         case 5: { if (tag !== 42) break; m.queryVector = r.bytes(); continue; }
@@ -2730,15 +2730,15 @@ export class TableScan {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.tableId = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.tableId = r.int64Saturating(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.columns === EMPTY_LIST) m.columns = []; (m.columns as ColumnInfo[]).push(ColumnInfo.merge(new ColumnInfo(), r)); r.leave(outer); continue; }
         case 3: { if (tag !== 24) break; m.desc = r.bool(); continue; }
         case 4: {
           if (tag !== 32 && tag !== 34) break;
           if (m.primaryColumnIds === EMPTY_LIST) m.primaryColumnIds = [];
-          if (tag === 32) { (m.primaryColumnIds as number[]).push(r.int64()); continue; }
+          if (tag === 32) { (m.primaryColumnIds as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.primaryColumnIds as number[]).push(r.int64());
+          while (r.position < r.limit) (m.primaryColumnIds as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
@@ -2747,9 +2747,9 @@ export class TableScan {
         case 7: {
           if (tag !== 56 && tag !== 58) break;
           if (m.primaryPrefixColumnIds === EMPTY_LIST) m.primaryPrefixColumnIds = [];
-          if (tag === 56) { (m.primaryPrefixColumnIds as number[]).push(r.int64()); continue; }
+          if (tag === 56) { (m.primaryPrefixColumnIds as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.primaryPrefixColumnIds as number[]).push(r.int64());
+          while (r.position < r.limit) (m.primaryPrefixColumnIds as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
@@ -2859,33 +2859,33 @@ export class PartitionTableScan {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.tableId = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.tableId = r.int64Saturating(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.columns === EMPTY_LIST) m.columns = []; (m.columns as ColumnInfo[]).push(ColumnInfo.merge(new ColumnInfo(), r)); r.leave(outer); continue; }
         case 3: { if (tag !== 24) break; m.desc = r.bool(); continue; }
         case 4: {
           if (tag !== 32 && tag !== 34) break;
           if (m.primaryColumnIds === EMPTY_LIST) m.primaryColumnIds = [];
-          if (tag === 32) { (m.primaryColumnIds as number[]).push(r.int64()); continue; }
+          if (tag === 32) { (m.primaryColumnIds as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.primaryColumnIds as number[]).push(r.int64());
+          while (r.position < r.limit) (m.primaryColumnIds as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
         case 5: {
           if (tag !== 40 && tag !== 42) break;
           if (m.primaryPrefixColumnIds === EMPTY_LIST) m.primaryPrefixColumnIds = [];
-          if (tag === 40) { (m.primaryPrefixColumnIds as number[]).push(r.int64()); continue; }
+          if (tag === 40) { (m.primaryPrefixColumnIds as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.primaryPrefixColumnIds as number[]).push(r.int64());
+          while (r.position < r.limit) (m.primaryPrefixColumnIds as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
         case 6: {
           if (tag !== 48 && tag !== 50) break;
           if (m.partitionIds === EMPTY_LIST) m.partitionIds = [];
-          if (tag === 48) { (m.partitionIds as number[]).push(r.int64()); continue; }
+          if (tag === 48) { (m.partitionIds as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.partitionIds as number[]).push(r.int64());
+          while (r.position < r.limit) (m.partitionIds as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
@@ -3193,17 +3193,17 @@ export class IndexScan {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.tableId = r.int64(); continue; }
-        case 2: { if (tag !== 16) break; m.indexId = r.int64(); continue; }
+        case 1: { if (tag !== 8) break; m.tableId = r.int64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.indexId = r.int64Saturating(); continue; }
         case 3: { if (tag !== 26) break; const outer = r.enter(); if (m.columns === EMPTY_LIST) m.columns = []; (m.columns as ColumnInfo[]).push(ColumnInfo.merge(new ColumnInfo(), r)); r.leave(outer); continue; }
         case 4: { if (tag !== 32) break; m.desc = r.bool(); continue; }
         case 5: { if (tag !== 40) break; m.unique = r.bool(); continue; }
         case 6: {
           if (tag !== 48 && tag !== 50) break;
           if (m.primaryColumnIds === EMPTY_LIST) m.primaryColumnIds = [];
-          if (tag === 48) { (m.primaryColumnIds as number[]).push(r.int64()); continue; }
+          if (tag === 48) { (m.primaryColumnIds as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.primaryColumnIds as number[]).push(r.int64());
+          while (r.position < r.limit) (m.primaryColumnIds as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
@@ -4175,9 +4175,9 @@ export class TiFlashScanContext {
         case 153: { if (tag !== 1224) break; m.ftsNFromDmfIndex = r.uint32(); continue; }
         case 154: { if (tag !== 1232) break; m.ftsNFromDmfNoindex = r.uint32(); continue; }
         case 155: { if (tag !== 1240) break; m.ftsRowsFromInmemoryNoindex = r.uint64Saturating(); continue; }
-        case 156: { if (tag !== 1248) break; m.ftsRowsFromTinyIndex = r.uint64(); continue; }
+        case 156: { if (tag !== 1248) break; m.ftsRowsFromTinyIndex = r.uint64Saturating(); continue; }
         case 157: { if (tag !== 1256) break; m.ftsRowsFromTinyNoindex = r.uint64Saturating(); continue; }
-        case 158: { if (tag !== 1264) break; m.ftsRowsFromDmfIndex = r.uint64(); continue; }
+        case 158: { if (tag !== 1264) break; m.ftsRowsFromDmfIndex = r.uint64Saturating(); continue; }
         case 159: { if (tag !== 1272) break; m.ftsRowsFromDmfNoindex = r.uint64Saturating(); continue; }
         case 160: { if (tag !== 1280) break; m.ftsIdxLoadTotalMs = r.uint64Saturating(); continue; }
         case 161: { if (tag !== 1288) break; m.ftsIdxLoadFromCache = r.uint32(); continue; }
@@ -4433,7 +4433,7 @@ export class ColumnarScanContext {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.regions = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.regions = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 24) break; m.readTasks = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 32) break; m.physicalTables = r.uint64Saturating(); continue; }
         case 5: { if (tag !== 40) break; m.columns = r.uint64Saturating(); continue; }
@@ -5605,7 +5605,7 @@ export class DAGRequest {
         case 1: { if (tag !== 8) break; m.startTsFallback = r.uint64Big(); continue; }
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.executors === EMPTY_LIST) m.executors = []; (m.executors as Executor[]).push(Executor.merge(new Executor(), r)); r.leave(outer); continue; }
         case 3: { if (tag !== 24) break; m.timeZoneOffset = r.int64Saturating(); continue; }
-        case 4: { if (tag !== 32) break; m.flags = r.uint64(); continue; }
+        case 4: { if (tag !== 32) break; m.flags = r.uint64Saturating(); continue; }
         case 5: {
           if (tag !== 40 && tag !== 42) break;
           if (m.outputOffsets === EMPTY_LIST) m.outputOffsets = [];
@@ -5893,7 +5893,7 @@ export class ResourceGroupTag {
         case 1: { if (tag !== 10) break; m.sqlDigest = r.bytes(); continue; }
         case 2: { if (tag !== 18) break; m.planDigest = r.bytes(); continue; }
         case 3: { if (tag !== 24) break; m.label = r.int32(); continue; }
-        case 4: { if (tag !== 32) break; m.tableId = r.int64(); continue; }
+        case 4: { if (tag !== 32) break; m.tableId = r.int64Saturating(); continue; }
         case 5: { if (tag !== 42) break; m.keyspaceName = r.bytes(); continue; }
       }
       r.skip(tag);
@@ -6314,7 +6314,7 @@ export class AnalyzeReq {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.tp = r.int32(); continue; }
         case 2: { if (tag !== 16) break; m.startTsFallback = r.uint64Big(); continue; }
-        case 3: { if (tag !== 24) break; m.flags = r.uint64(); continue; }
+        case 3: { if (tag !== 24) break; m.flags = r.uint64Saturating(); continue; }
         case 4: { if (tag !== 32) break; m.timeZoneOffset = r.int64Saturating(); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); m.idxReq = AnalyzeIndexReq.merge(m.idxReq ?? new AnalyzeIndexReq(), r); r.leave(outer); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); m.colReq = AnalyzeColumnsReq.merge(m.colReq ?? new AnalyzeColumnsReq(), r); r.leave(outer); continue; }
@@ -6489,9 +6489,9 @@ export class AnalyzeColumnsReq {
         case 7: {
           if (tag !== 56 && tag !== 58) break;
           if (m.primaryColumnIds === EMPTY_LIST) m.primaryColumnIds = [];
-          if (tag === 56) { (m.primaryColumnIds as number[]).push(r.int64()); continue; }
+          if (tag === 56) { (m.primaryColumnIds as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.primaryColumnIds as number[]).push(r.int64());
+          while (r.position < r.limit) (m.primaryColumnIds as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }
@@ -6499,9 +6499,9 @@ export class AnalyzeColumnsReq {
         case 9: {
           if (tag !== 72 && tag !== 74) break;
           if (m.primaryPrefixColumnIds === EMPTY_LIST) m.primaryPrefixColumnIds = [];
-          if (tag === 72) { (m.primaryPrefixColumnIds as number[]).push(r.int64()); continue; }
+          if (tag === 72) { (m.primaryPrefixColumnIds as number[]).push(r.int64Saturating()); continue; }
           const outer = r.enter();
-          while (r.position < r.limit) (m.primaryPrefixColumnIds as number[]).push(r.int64());
+          while (r.position < r.limit) (m.primaryPrefixColumnIds as number[]).push(r.int64Saturating());
           r.leave(outer);
           continue;
         }

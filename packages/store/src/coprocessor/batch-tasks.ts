@@ -2,14 +2,23 @@
  * One request with tasks of other regions: TiDB asks a store once for several of its regions. Each task is a request of its own; the
  * answer goes out when all are done.
  */
+
 import { concatBytes } from '@tessera/base';
-import type { Clock } from '@tessera/env';
 import * as coprocessor from '@tessera/proto/coprocessor';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Reply, RequestWork } from '@tessera/storage';
+import { continueRequest } from '@tessera/storage';
+import type { CoprocessorWorld } from './coprocessor-read.ts';
+import { quotaExceeded } from './memory-quota.ts';
 import { TaskWork } from './task-details.ts';
 
 type Run = (request: coprocessor.Request, reply: Reply<coprocessor.ResponseInit>) => void;
+
+/** The maximum number of tasks in one request. TiDB's `tidb_store_batch_size` defaults to 4. */
+const TASKS_MAX = 4096;
+/** Each task decodes the plan again. Tasks with this many plan bytes in total start in one event-loop iteration. */
+const START_BYTES_MAX = 64 * 1024;
+const TASK_BYTES = 4096;
 
 function requestOf(
   { context, tp, data, startTs, pagingSize }: coprocessor.Request,
@@ -23,7 +32,7 @@ function requestOf(
 
 export function runWithTasks(
   run: Run,
-  clock: Clock,
+  { clock, tasks: eventLoop, limits }: CoprocessorWorld,
   request: coprocessor.Request,
   reply: Reply<coprocessor.ResponseInit>,
 ): void {
@@ -32,42 +41,77 @@ export function runWithTasks(
     run(request, reply);
     return;
   }
+  if (tasks.length > TASKS_MAX) {
+    reply.done({
+      otherError: `coprocessor limit exceeded: the number of tasks in a request is ${tasks.length}, and the maximum is ${TASKS_MAX}; send smaller batches`,
+    });
+    return;
+  }
   let first: coprocessor.ResponseInit = {};
   const batchResponses: coprocessor.StoreBatchTaskResponseInit[] = [];
   let open = tasks.length + 1;
-  const ended = (): void => {
-    if (--open === 0) reply.done({ ...first, batchResponses });
-  };
+  // A finished task has released its reservation, but its response stays in memory until all tasks have finished.
+  const memory = limits.memory.open();
+  let heldBytes = 0;
   const { receivedMs } = reply;
-  /** Bytes in an answer are borrowed until the call ends; answers of tasks have no others than what a message decodes to. */
-  const part = (
+
+  /** Runs the request itself or one of its tasks. A failure affects only that part of the response. */
+  const start = (
+    one: coprocessor.Request,
     work: RequestWork | undefined,
-    done: (response: coprocessor.ResponseInit) => void,
-  ): Reply<coprocessor.ResponseInit> => ({
-    ...{ receivedMs, work },
-    done: (response) => {
-      done(response);
-      ended();
-    },
-    doneEncoded: (fields, before = []) => {
-      done(coprocessor.Response.decode(concatBytes(...before, fields)));
-      ended();
-    },
-  });
-  run(
-    request,
-    part(reply.work, (response) => {
-      first = response;
-    }),
-  );
-  for (const [i, task] of tasks.entries()) {
-    const work = new TaskWork();
-    run(
-      requestOf(request, task),
-      part(work, ({ data, regionError, locked, otherError }) => {
+    keep: (response: coprocessor.ResponseInit) => void,
+  ): void => {
+    let isDone = false;
+    const done = (response: coprocessor.ResponseInit): void => {
+      isDone = true;
+      const bytes = response.data?.length ?? 0;
+      heldBytes += bytes;
+      keep(response);
+      if (--open > 0) {
+        // The task releases its own reservation after this call, so the response is charged afterward.
+        eventLoop.defer(() => {
+          if (open === 0 || memory.set(heldBytes)) return;
+          heldBytes -= bytes;
+          keep(quotaExceeded());
+        });
+        return;
+      }
+      memory.set(0);
+      reply.done({ ...first, batchResponses });
+    };
+    const part: Reply<coprocessor.ResponseInit> = {
+      receivedMs,
+      work,
+      done,
+      doneEncoded: (fields, before = []) => done(coprocessor.Response.decode(concatBytes(...before, fields))),
+      fail: (thrown) => {
+        if (isDone) reply.fail?.(thrown);
+        else done({ otherError: String(thrown) });
+      },
+    };
+    continueRequest(part, () => run(one, part));
+  };
+
+  const startFrom = (from: number): void => {
+    let bytes = 0;
+    for (let i = from; i < tasks.length; i++) {
+      if (bytes >= START_BYTES_MAX) {
+        eventLoop.defer(() => startFrom(i));
+        return;
+      }
+      bytes += TASK_BYTES + request.data.length;
+      const task = tasks[i] as coprocessor.StoreBatchTask;
+      const work = new TaskWork();
+      start(requestOf(request, task), work, ({ data, regionError, locked, otherError }) => {
         const details = regionError === undefined && { execDetailsV2: work.details(receivedMs, clock.monotonicMs()) };
         batchResponses[i] = { taskId: task.taskId, data, regionError, locked, otherError, ...details };
-      }),
-    );
-  }
+      });
+    }
+  };
+
+  start(request, reply.work, (response) => {
+    first = response;
+  });
+  if (request.data.length < START_BYTES_MAX) startFrom(0);
+  else eventLoop.defer(() => startFrom(0));
 }

@@ -2,19 +2,21 @@
  * Push-down as a read of many keys: it waits for its region, meets locks and takes turns with others as every long read does, and a
  * plan instead of a loop decides what is done with the rows.
  */
+
 import { compareBytes } from '@tessera/base';
 import { encodeBytes, txnDataKey } from '@tessera/codec';
 import {
   type CoprocessorAnswer,
   type CoprocessorRun,
   type KeyRange,
+  LimitError,
   openRequest,
   openStream,
   QueryError,
   RequestType,
   type StreamStep,
 } from '@tessera/coprocessor';
-import type { Clock, Random } from '@tessera/env';
+import type { Clock, Random, Tasks } from '@tessera/env';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { BucketMetaInit } from '@tessera/proto/metapb';
@@ -24,18 +26,18 @@ import {
   type LongTask,
   mvcc,
   type RegionSnapshot,
-  serverIsBusy,
   type TaskLimits,
   type TxnLongRead,
   txn,
 } from '@tessera/storage';
-import type { MemoryQuota, MemoryShare } from './memory-quota.ts';
+import { type MemoryQuota, type MemoryShare, quotaExceeded } from './memory-quota.ts';
 
 type Response = coprocessor.ResponseInit;
 
 export interface CoprocessorWorld {
   readonly clock: Clock;
   readonly random: Random;
+  readonly tasks: Tasks;
   readonly limits: CoprocessorLimits;
   /** Into which parts a region is divided; undefined: into none. */
   readonly bucketsOf: (regionId: number) => BucketMetaInit | undefined;
@@ -53,7 +55,9 @@ export interface CoprocessorLimits {
 const PLAN_BYTES = 64 * 1024;
 const LATE = 'Coprocessor task terminated due to exceeding the deadline';
 const FULL = 'Coprocessor task canceled due to exceeding max pending tasks';
-const OUT_OF_MEMORY = 'Coprocessor task canceled due to exceeding memory quota';
+
+/** Other requests hold the memory that this one needs. The client retries later. */
+class QuotaBusy extends Error {}
 
 function rangesOf({ ranges }: coprocessor.Request): KeyRange[] {
   return ranges.map(({ start, end }) => ({ start, end }));
@@ -63,6 +67,15 @@ function failed(error: KeyErrorInit): Response {
   return error.locked === undefined
     ? { otherError: error.abort ?? error.retryable ?? 'the read failed' }
     : { locked: error.locked };
+}
+
+const requestBytes = ({ data }: coprocessor.Request): number => PLAN_BYTES + data.length;
+
+/** Converts an expected exception to a response. Any other exception is rethrown. */
+function rejection(thrown: unknown): Response {
+  if (thrown instanceof QuotaBusy) return quotaExceeded();
+  if (thrown instanceof QueryError) return { otherError: thrown.message };
+  throw thrown;
 }
 
 /** The first key that the region does not hold. */
@@ -86,7 +99,6 @@ export const STREAMED: Response = {};
 
 /** Sends messages as they are made; its answer is their end. */
 class StreamRun implements CoprocessorRun {
-  readonly answerBytes = 0;
   readonly alsoReads = [];
   readonly #sink: StreamSink;
   readonly #stream: { step(): StreamStep };
@@ -122,7 +134,7 @@ class RowsTask implements LongTask<Response> {
   readonly #bucketsVersion: number | undefined;
   readonly limits: TaskLimits;
   readonly #memory: MemoryShare;
-  readonly #requestBytes: number;
+
   #answer: CoprocessorAnswer | undefined;
   #failure: Response | undefined;
 
@@ -131,6 +143,7 @@ class RowsTask implements LongTask<Response> {
     request: coprocessor.Request,
     region: RegionSnapshot,
     { clock, random, limits, bucketsOf, runs }: CoprocessorWorld,
+    memory: MemoryShare,
     count: (rows: mvcc.MvccRows) => void,
     sink: StreamSink | undefined,
   ) {
@@ -138,17 +151,28 @@ class RowsTask implements LongTask<Response> {
     this.#bucketsVersion = bucketsOf(region.region.id)?.version;
     this.#sink = sink;
     this.limits = { durationMs: limits.durationMs(), lateText: LATE };
-    this.#memory = limits.memory.open();
-    this.#requestBytes = PLAN_BYTES + request.data.length;
+    this.#memory = memory;
     const view = mvcc.readViewOf(request.context, request.startTs);
     this.#rows = new mvcc.MvccRows(region.data, view);
     if (request.isCacheEnabled) this.#rows.needHoldsForLater();
     if (request.tp === RequestType.dag) this.#cacheLastVersion = region.appliedIndex;
     // The leader of a replica was asked about the ranges alone.
     const looksUp = request.context?.replicaRead !== true && request.context?.staleRead !== true;
+    const reserve = (usedBytes: number): void => {
+      const bytes = requestBytes(request) + usedBytes;
+      if (memory.set(bytes)) return;
+      const quotaBytes = limits.memory.limitBytes();
+      if (bytes <= quotaBytes) throw new QuotaBusy();
+      throw new LimitError(
+        `coprocessor limit exceeded: the request needs at least ${bytes} bytes, which exceeds the memory quota of ${quotaBytes} bytes (server.end-point-memory-quota); use paging, process fewer rows, or raise the quota`,
+      );
+    };
     const options = {
+      reserve,
       holds: looksUp ? (key: Uint8Array) => keyInRegion(encodeBytes(key), region.region) : undefined,
-      ...{ ranges: rangesOf(request), reader: this.#rows, pagingSize: sink === undefined ? request.pagingSize : 0 },
+      ranges: rangesOf(request),
+      reader: this.#rows,
+      pagingSize: sink === undefined ? request.pagingSize : 0,
       world: {
         nowMs: () => clock.wallMs(),
         randomU32: () => random.u32(),
@@ -171,16 +195,11 @@ class RowsTask implements LongTask<Response> {
   }
 
   step(): boolean {
-    if (!this.#memory.set(this.#requestBytes + this.#run.answerBytes)) {
-      this.#failure = { regionError: serverIsBusy(OUT_OF_MEMORY, 0) };
-      return true;
-    }
     try {
       this.#answer = this.#run.step();
     } catch (thrown) {
       if (thrown instanceof mvcc.BlockedRead) this.#failure = failed(mvcc.keyErrorOf(thrown.failure));
-      else if (thrown instanceof QueryError) this.#failure = { otherError: thrown.message };
-      else throw thrown;
+      else this.#failure = rejection(thrown);
     } finally {
       this.#count(this.#rows);
     }
@@ -250,14 +269,18 @@ export function coprocessorRead(
       if (sink === undefined && request.isCacheEnabled && request.cacheIfMatchVersion === appliedIndex) {
         return { isCacheHit: true, cacheLastVersion: appliedIndex };
       }
+      const memory = world.limits.memory.open();
+      if (!memory.set(requestBytes(request))) return quotaExceeded();
       try {
-        const task = new RowsTask(request, region, world, (rows) => reads.count(rows, region, work), sink);
+        const task = new RowsTask(request, region, world, memory, (rows) => reads.count(rows, region, work), sink);
         // As in `prepare`: nothing has happened since the snapshot was taken.
         const blocked = task.alsoReads.length > 0 && prepareRanges(task.alsoReads, request, reads.env);
-        return blocked ? failed(blocked) : task;
-      } catch (error) {
-        if (!(error instanceof QueryError)) throw error;
-        return { otherError: error.message };
+        if (!blocked) return task;
+        task.end();
+        return failed(blocked);
+      } catch (thrown) {
+        memory.set(0);
+        return rejection(thrown);
       }
     },
   };

@@ -30,7 +30,9 @@ const row = (value: number): Uint8Array => new Uint8Array([128, 0, 1, 0, 0, 0, 2
 
 async function commit(rows: ReadonlyMap<number, number>, startVersion: bigint): Promise<void> {
   const mutations = [...rows].map(([handle, value]) => ({
-    ...{ op: kvrpcpb.Op.Put, key: rowKey(handle), value: row(value) },
+    op: kvrpcpb.Op.Put,
+    key: rowKey(handle),
+    value: row(value),
   }));
   const primaryLock = mutations[0]?.key;
   const lock = { context, mutations, primaryLock, startVersion, lockTtl: 3000, txnSize: 1 };
@@ -41,7 +43,8 @@ async function commit(rows: ReadonlyMap<number, number>, startVersion: bigint): 
 }
 
 const columnRef = (offset: number): tipb.ExprInit => ({
-  ...{ tp: tipb.ExprType.ColumnRef, fieldType: INT },
+  tp: tipb.ExprType.ColumnRef,
+  fieldType: INT,
   val: new Uint8Array([0x80, 0, 0, 0, 0, 0, 0, offset]),
 });
 
@@ -65,7 +68,11 @@ function plan(aggregates: boolean): Uint8Array {
 }
 
 const ask = (startTs: bigint, rest: object = {}) => ({
-  ...{ context, tp: 103, startTs, data: plan(true), ranges: [{ start: rowKey(0), end: rowKey(1000) }] },
+  context,
+  tp: 103,
+  startTs,
+  data: plan(true),
+  ranges: [{ start: rowKey(0), end: rowKey(1000) }],
   ...rest,
 });
 
@@ -285,4 +292,53 @@ test('coprocessor: rows behind an index are read with it; a lock on one of them 
   );
   const [output] = tipb.SelectResponse.decode(left.data).intermediateOutputs;
   assert.deepEqual([values(left.data), output?.chunks.length], [[], 1]);
+});
+
+/** A plan that returns one expression for each row. */
+function projection(expression: tipb.ExprInit): Uint8Array {
+  const columns = [{ columnId: 1, tp: 8, pkHandle: true }];
+  return tipb.DAGRequest.encode({
+    executors: [
+      { tp: tipb.ExecType.TypeTableScan, tblScan: { tableId: TABLE, columns } },
+      { tp: tipb.ExecType.TypeProjection, projection: { exprs: [expression] } },
+    ],
+    outputOffsets: [0],
+  });
+}
+
+const TEXT = { tp: 15, collate: 63 };
+const string = (text: string): tipb.ExprInit => ({ tp: tipb.ExprType.String, fieldType: TEXT, val: Buffer.from(text) });
+const call = (sig: number, fieldType: tipb.FieldTypeInit, ...children: tipb.ExprInit[]): tipb.ExprInit => ({
+  tp: tipb.ExprType.ScalarFunc,
+  sig,
+  fieldType,
+  children,
+});
+
+test('coprocessor: a plan that cannot be decoded gets other_error, also in each of its batched tasks', async () => {
+  const { ranges } = ask(5000n);
+  const { regionId, regionEpoch, peer } = context;
+  const tasks = Array.from({ length: 40 }, (_, taskId) => ({ regionId, regionEpoch, peer, ranges, taskId }));
+  const response = await client.unary(Tikv.Coprocessor, ask(5000n, { data: Uint8Array.of(0xff), tasks }));
+  assert.equal(response.batchResponses.length, 40);
+  for (const { otherError } of [response, ...response.batchResponses])
+    assert.match(otherError, /cannot decode 1 bytes as tipb.DAGRequest/);
+});
+
+test('coprocessor: a single expensive call lets other requests run and stops at its deadline', async () => {
+  const pattern = string(`%${'a_'.repeat(2000)}b%`);
+  const data = projection(
+    call(tipb.ScalarFuncSig.LikeSig, { ...TEXT, tp: 8 }, string('a'.repeat(100_000)), pattern, columnRef(0)),
+  );
+  await commit(new Map([[90_000, 1]]), 9000n);
+  const ranges = [{ start: rowKey(90_000), end: rowKey(90_001) }];
+  const pending = client.unary(
+    Tikv.Coprocessor,
+    ask(9010n, { data, ranges, context: { ...context, maxExecutionDurationMs: 100 } }),
+  );
+  const { value } = await client.unary(Tikv.KvGet, { context, key: rowKey(90_000), version: 9010n });
+  assert.equal(value.length, row(1).length);
+  cluster.env.clock.advance(200);
+  const response = await pending;
+  assert.match(response.regionError?.message ?? '', /exceeding the deadline/, response.otherError);
 });

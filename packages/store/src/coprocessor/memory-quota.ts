@@ -1,10 +1,19 @@
-/** Memory that plans take together: their requests and what their answers have come to. Beyond the limit they are told to come later. */
+/** The memory that all coprocessor requests share: their plans, intermediate values, and responses. */
+import type * as coprocessor from '@tessera/proto/coprocessor';
+import { serverIsBusy } from '@tessera/storage';
+
+/** TiKV's message for a request that is rejected because of the quota. */
+const QUOTA_EXCEEDED = 'Coprocessor task canceled due to exceeding memory quota';
+
+/** The response to a request that may fit into the quota once other requests have finished. */
+export const quotaExceeded = (): coprocessor.ResponseInit => ({ regionError: serverIsBusy(QUOTA_EXCEEDED, 0) });
+
 export class MemoryQuota {
-  readonly #limitBytes: () => number;
+  readonly limitBytes: () => number;
   #usedBytes = 0;
 
   constructor(limitBytes: () => number) {
-    this.#limitBytes = limitBytes;
+    this.limitBytes = limitBytes;
   }
 
   get usedBytes(): number {
@@ -13,14 +22,14 @@ export class MemoryQuota {
 
   open(): MemoryShare {
     return new MemoryShare((changeBytes) => {
-      if (changeBytes > 0 && this.#usedBytes + changeBytes > this.#limitBytes()) return false;
+      if (changeBytes > 0 && this.#usedBytes + changeBytes > this.limitBytes()) return false;
       this.#usedBytes += changeBytes;
       return true;
     });
   }
 }
 
-/** Of one plan. */
+/** The part of the quota that one request has reserved. */
 export class MemoryShare {
   readonly #change: (changeBytes: number) => boolean;
   #bytes = 0;
@@ -29,7 +38,7 @@ export class MemoryShare {
     this.#change = change;
   }
 
-  /** False, and nothing changed, when there is not so much. */
+  /** Changes the reservation. Returns false and changes nothing if the quota does not have enough memory left. */
   set(bytes: number): boolean {
     if (!this.#change(bytes - this.#bytes)) return false;
     this.#bytes = bytes;

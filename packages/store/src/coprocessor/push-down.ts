@@ -26,7 +26,7 @@ export class PushDown {
     this.#withCode(reply, ({ coprocessorRead }) => {
       this.#read ??= coprocessorRead(this.#world);
       const read = this.#read;
-      runWithTasks((one, answer) => txn.read(read, one, answer), this.#world.clock, request, reply);
+      runWithTasks((one, answer) => txn.read(read, one, answer), this.#world, request, reply);
     });
   }
 

@@ -1,0 +1,130 @@
+/**
+ * The CPU and memory budget of one request.
+ *
+ * CPU: code whose running time depends on the request is a generator ({@link Work}). It reports its work with
+ * {@link Budget.spend} and yields when the time slice is used up. Between slices the store serves other requests and
+ * checks the deadline. Work is counted, not timed, so a request yields at the same points in every run.
+ *
+ * Memory: code reports what it is about to allocate, and the budget reserves it from the store's quota. There are three
+ * lifetimes: scratch memory is released like a stack, batch memory is released when the next batch begins, and held
+ * memory is released explicitly.
+ */
+import { checkLimit } from './limits.ts';
+
+/** A computation that yields to let other requests run. Call it with `yield*`. */
+export type Work<T> = Generator<undefined, T, unknown>;
+
+/** One unit of work is roughly one byte processed, or a few nanoseconds. */
+export const SLICE_UNITS = 64 * 1024;
+/** The work charged for one element of a loop, such as a function call for one row. */
+export const ITEM_UNITS = 32;
+/** The approximate heap size of a small object or a typed array view. */
+export const OBJECT_BYTES = 128;
+/** Growth below this size is not reserved immediately. The store's fixed charge for each plan covers it. */
+const SLACK_BYTES = 32 * 1024;
+
+/** Sets the memory reservation of the request to `bytes`. Throws if the quota does not allow it. */
+export type Reserve = (bytes: number) => void;
+
+/** Thrown by {@link Budget.interruptIfDue}. Like a cache miss, it makes the caller repeat the current batch. */
+const INTERRUPT = new Error('the time slice is used up');
+
+export class Budget {
+  /** The work of all slices so far. */
+  spentUnits = 0;
+  /** Scratch memory in use. To release an allocation, save this value beforehand and assign it afterward. */
+  scratchBytes = 0;
+  #batchBytes = 0;
+  #heldBytes = 0;
+  #reservedBytes = 0;
+  #sliceEnd = Number.POSITIVE_INFINITY;
+  readonly #reserve: Reserve | undefined;
+
+  /** Without `reserve`, memory is unlimited. */
+  constructor(reserve?: Reserve) {
+    this.#reserve = reserve;
+  }
+
+  /** Charges work. Returns true if the caller should yield. */
+  spend(units: number): boolean {
+    this.spentUnits += units;
+    return this.spentUnits > this.#sliceEnd;
+  }
+
+  /** Ends the slice from code that is not a generator but can be repeated, as after a cache miss. */
+  interruptIfDue(): void {
+    if (this.spentUnits > this.#sliceEnd) throw INTERRUPT;
+  }
+
+  allocate(bytes: number): void {
+    this.scratchBytes += bytes;
+    this.#check();
+  }
+
+  /** Allocates scratch memory for one computed value, whose size is limited. */
+  allocateValue(bytes: number): void {
+    checkLimit('valueBytes', bytes);
+    this.allocate(bytes);
+  }
+
+  holdForBatch(bytes: number): void {
+    this.#batchBytes += bytes;
+    this.#check();
+  }
+
+  /** A negative size releases memory. */
+  hold(bytes: number): void {
+    this.#heldBytes += bytes;
+    this.#check();
+  }
+
+  beginBatch(): void {
+    this.scratchBytes = 0;
+    this.#batchBytes = 0;
+  }
+
+  /** Starts a time slice and returns unused memory to the quota. */
+  beginSlice(): void {
+    this.#sliceEnd = this.spentUnits + SLICE_UNITS;
+    this.#reservedBytes = Number.NEGATIVE_INFINITY;
+    this.#check();
+  }
+
+  #check(): void {
+    const usedBytes = this.scratchBytes + this.#batchBytes + this.#heldBytes;
+    if (usedBytes <= this.#reservedBytes + SLACK_BYTES) return;
+    this.#reserve?.(usedBytes);
+    this.#reservedBytes = usedBytes;
+  }
+}
+
+/**
+ * Returns a function that runs one slice of `batch`, and starts another batch once that one has finished. It returns
+ * undefined if the batch yielded. An exception abandons the batch, so the next call repeats it.
+ */
+export function sliced<T>(budget: Budget, batch: () => Work<T>): () => T | undefined {
+  let current: Work<T> | undefined;
+  return () => {
+    const resumed = current;
+    current = undefined;
+    if (resumed === undefined) budget.beginBatch();
+    budget.beginSlice();
+    const work = resumed ?? batch();
+    try {
+      const { done, value } = work.next();
+      if (done === true) return value;
+      current = work;
+    } catch (thrown) {
+      if (thrown !== INTERRUPT) throw thrown;
+    }
+    return undefined;
+  };
+}
+
+/** Runs a computation to its end without pausing. This is for callers outside a store. */
+export function complete<T>(work: Work<T>): T {
+  for (;;) {
+    const { done, value } = work.next();
+    if (done === true) return value;
+  }
+}
