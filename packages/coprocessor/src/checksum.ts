@@ -1,4 +1,6 @@
-/** ADMIN CHECKSUM TABLE: of the keys and values as they are, or as they would be in the table that they were restored from. */
+/**
+ * ADMIN CHECKSUM TABLE. A rewrite rule computes the checksum with the key prefix that a restored table originally had.
+ */
 
 import { concatBytes, startsWith } from '@tessera/base';
 import { Crc64Xor } from '@tessera/codec';

@@ -1,4 +1,4 @@
-/** What of a request decides how its expressions evaluate: flags, SQL mode, time zone; and the warnings so far. */
+/** The settings that affect expression evaluation (flags, SQL mode and time zone), and the accumulated warnings. */
 
 import type * as tipb from '@tessera/proto/tipb';
 import { Budget, type Reserve } from './budget.ts';
@@ -33,11 +33,11 @@ export interface EvalConfig {
   readonly sqlMode: number;
   readonly timeZone: TimeZone;
   readonly warningsMax: number;
-  /** Digits that a division adds behind the point. */
+  /** The number of fractional digits that a division adds. */
   readonly divPrecisionIncrement: number;
-  /** Unix time in milliseconds, for functions that ask for it. */
+  /** Returns the current Unix time in milliseconds. */
   readonly nowMs: () => number;
-  /** Uniform in [0, 2^32), for functions that want chance. */
+  /** Returns a uniformly distributed integer in [0, 2^32). */
   readonly randomU32: () => number;
   /** The budget that all evaluation contexts of the request share. */
   readonly budget: Budget;
@@ -74,7 +74,7 @@ export function configOf(
 export class EvalContext {
   readonly config: EvalConfig;
   readonly budget: Budget;
-  /** The first ones; {@link warningCount} has all. */
+  /** The first `warningsMax` warnings. {@link warningCount} counts all of them. */
   readonly warnings: QueryError[] = [];
   warningCount = 0;
 
@@ -107,7 +107,7 @@ export class EvalContext {
     this.warnings.push(error);
   }
 
-  /** A value lost a part of itself. Throws, warns, or does nothing, as the statement wants it. */
+  /** Reports a truncated value. Depending on the statement's flags, this throws, warns, or does nothing. */
   truncated(error: QueryError = dataTruncated()): void {
     if (this.has(Flag.ignoreTruncate)) return;
     if (!this.has(Flag.truncateAsWarning)) throw error;
@@ -119,7 +119,7 @@ export class EvalContext {
     this.warn(error);
   }
 
-  /** The result is null when this returns. */
+  /** Reports a division by zero. If this returns, the result is NULL. */
   dividedByZero(): void {
     if (this.#isWriting) {
       if (!this.hasMode(SqlMode.errorForDivisionByZero)) return;
@@ -128,20 +128,20 @@ export class EvalContext {
     this.warn(divisionByZero());
   }
 
-  /** A date or time that is none; the result is null when this returns. Errors that are not of evaluation are thrown on. */
+  /** Reports an invalid date or time. If this returns, the result is NULL. Errors of other kinds are rethrown. */
   invalidTime(error: EvaluationError | QueryError): void {
     if (!(error instanceof EvaluationError) || (this.isStrict && this.#isWriting)) throw error;
     this.warn(error);
   }
 
-  /** Negative numbers that become unsigned are zero then. */
+  /** Whether a negative number becomes zero when it is cast to an unsigned type. */
   get clipsToZero(): boolean {
     return this.has(Flag.inInsert | Flag.inLoadData);
   }
 
   /**
-   * Takes over what a step has warned of since the last time. The step counts on, so that the warnings of early batches count once
-   * more for each batch that follows: TiKV answers such counts.
+   * Moves an executor's new warnings to this context. The executor's count is not reset, so the warnings of an early
+   * batch are counted again for each later batch. TiKV reports the same counts.
    */
   collect(step: EvalContext): void {
     this.warningCount += step.warningCount;

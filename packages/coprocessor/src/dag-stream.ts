@@ -1,4 +1,6 @@
-/** Runs a plan and answers in messages of some rows each, which the caller sends as they come: `CoprocessorStream`. */
+/**
+ * Runs a plan for `CoprocessorStream`. The result is a sequence of messages that the caller sends as they are produced.
+ */
 
 import * as tipb from '@tessera/proto/tipb';
 import { sliced, type Work } from './budget.ts';
@@ -11,9 +13,9 @@ import type { KeyRange } from './executors/range-scanner.ts';
 const MESSAGE_ROWS = 128;
 
 export interface StreamMessage {
-  /** A `StreamResponse`. */
+  /** An encoded `StreamResponse`. */
   readonly data: Uint8Array;
-  /** What it has covered. */
+  /** The key range that this message covers. */
   readonly range: KeyRange | undefined;
 }
 
@@ -28,7 +30,7 @@ export class DagStream {
   readonly #slice: () => StreamStep | undefined;
   #rows = 0;
 
-  /** Throws {@link QueryError} when the request is none that can run. */
+  /** Throws {@link QueryError} if the request is invalid. */
   constructor(data: Uint8Array, options: DagOptions) {
     this.#open = openDag(data, options);
     this.#slice = sliced(this.#open.context.budget, () => this.#batch());
@@ -37,7 +39,7 @@ export class DagStream {
     }
   }
 
-  /** Runs a batch. A miss of the reader passes through, and the step is then repeated. */
+  /** Runs one time slice. If the reader throws a cache miss, the caller loads the data and calls this again. */
   step(): StreamStep {
     try {
       return this.#slice() ?? { isLast: false };

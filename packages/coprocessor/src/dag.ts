@@ -1,4 +1,4 @@
-/** Runs a plan to its end, or to the end of a page, and encodes what comes out. */
+/** Runs a plan to its end, or to the end of a page, and encodes the resulting rows. */
 
 import * as tipb from '@tessera/proto/tipb';
 import { type Reserve, sliced, type Work } from './budget.ts';
@@ -15,36 +15,36 @@ import { LimitError } from './limits.ts';
 const NODE_BYTES = 512;
 const FIRST_BATCH_ROWS = 32;
 const BATCH_ROWS_MAX = 1024;
-/** Of a batch that is read and encoded in parts: some hundred microseconds. */
+/** A batch that can be split is read and encoded in parts of this size, which take a few hundred microseconds. */
 const PART_ROWS = 256;
-/** Steps that give rows as they get them. */
+/** The executors that process each row independently of the others. */
 const ROW_STEPS: ReadonlySet<tipb.ExecType> = new Set([
   tipb.ExecType.TypeTableScan,
   tipb.ExecType.TypeIndexScan,
   tipb.ExecType.TypeSelection,
   tipb.ExecType.TypeProjection,
 ]);
-/** Of evaluation errors that MySQL has no number for. */
+/** The code of errors that have no MySQL error number. */
 const OTHER_ERROR = 10_000;
 
 export interface DagOptions {
   readonly ranges: readonly KeyRange[];
   readonly reader: RowReader;
-  /** Rows after which the answer ends and says where to go on; 0: all. */
+  /** The number of rows after which the response ends and reports the range it covered. 0 disables paging. */
   readonly pagingSize: number;
-  /** Whether the reader has the row of a key outside of the ranges; absent: such rows are not looked up. */
+  /** Returns whether the reader can read a row key outside the ranges. If it is absent, index lookups read no rows. */
   readonly holds?: ((key: Uint8Array) => boolean) | undefined;
   /** Reserves the memory that the request uses. If it is absent, memory is unlimited. */
   readonly reserve?: Reserve | undefined;
   readonly world: Pick<EvalConfig, 'nowMs' | 'randomU32'> & { readonly monotonicMs: () => number } & {
-    /** Hears of each step of a plan that is run. */
+    /** Called with the name of each executor of a plan that is opened. */
     readonly runs?: ((step: string) => void) | undefined;
   };
 }
 
 export interface DagAnswer {
   readonly response: tipb.SelectResponseInit;
-  /** What a page has covered; undefined: everything. */
+  /** The key range that this page covers, or undefined if the response is complete. */
   readonly range: KeyRange | undefined;
 }
 
@@ -52,11 +52,11 @@ interface OpenDag {
   readonly request: tipb.DAGRequest;
   readonly plan: Plan;
   readonly context: EvalContext;
-  /** Encoding warns of nothing. */
+  /** The context for encoding results. Its warnings are discarded. */
   readonly encoding: EvalContext;
 }
 
-/** Throws {@link QueryError} when the request is none that can run. */
+/** Throws {@link QueryError} if the request is invalid. */
 export function openDag(data: Uint8Array, { ranges, reader, world, pagingSize, holds, reserve }: DagOptions): OpenDag {
   const request = decodeMessage(tipb.DAGRequest, data);
   const nodes = checkPlan(request);
@@ -99,16 +99,16 @@ export class DagRun {
   readonly #chunks: tipb.ChunkInit[] = [];
   readonly #inChunks: boolean;
   readonly #left: readonly LeftEntries[];
-  /** Rows come in the number in which they are asked for, and are encoded one after the other. */
+  /** Whether a batch can be read and encoded in parts. That requires row-wise executors and the row encoding. */
   readonly #inParts: boolean;
   #batchRows = FIRST_BATCH_ROWS;
-  /** Rows of the batch that have been asked for, and what they gave: one chunk. */
+  /** The number of rows requested so far for the current batch. Each batch becomes one chunk of the response. */
   #asked = 0;
   #sink = new ByteSink();
   #rows = 0;
   readonly #slice: () => DagAnswer | undefined;
 
-  /** Throws {@link QueryError} when the request is none that can run. */
+  /** Throws {@link QueryError} if the request is invalid. */
   constructor(data: Uint8Array, options: DagOptions) {
     const { request, plan, context, encoding } = openDag(data, options);
     this.#request = request;
@@ -125,12 +125,15 @@ export class DagRun {
       !this.#inChunks && request.executors.every(({ tp }) => ROW_STEPS.has(tp ?? tipb.ExecType.TypeTableScan));
   }
 
-  /** What it reads beside its ranges. */
+  /** The key ranges that index lookups may read in addition to the request's ranges. */
   get alsoReads(): KeyRange[] {
     return [...this.#plan.lookUps.values()].map(({ tableRange }) => tableRange);
   }
 
-  /** Runs one batch; undefined: there is more to do. A miss of the reader passes through, and the step is then repeated. */
+  /**
+   * Runs one time slice and returns undefined if more work remains. If the reader throws a cache miss, the caller loads
+   * the data and calls this again.
+   */
   step(): DagAnswer | undefined {
     try {
       return this.#slice();

@@ -1,6 +1,6 @@
 /**
- * What goes wrong in a query. An {@link EvaluationError} has a code of MySQL: it ends the query inside of a normal answer, or becomes a warning.
- * Any other {@link QueryError} says that the request or the data is no good, and answers the call as `other_error`.
+ * Query errors. An {@link EvaluationError} has a MySQL error number. It is returned inside a normal response, or
+ * becomes a warning. Any other {@link QueryError} means that the request or the data is invalid.
  */
 import { TesseraError } from '@tessera/base';
 
@@ -20,7 +20,7 @@ export class QueryError extends TesseraError {
   }
 }
 
-/** MySQL's numbers. */
+/** MySQL's error numbers. */
 export const ErrorNumber = {
   unknown: 1105,
   regexp: 1139,
@@ -41,7 +41,7 @@ export const ErrorNumber = {
 export class EvaluationError extends QueryError {
   override name = 'EvaluationError';
   readonly number: number;
-  /** Without "evaluation failed: ". */
+  /** The message without the prefix "evaluation failed: ". */
   readonly reason: string;
 
   constructor(number: number, reason: string) {
@@ -63,7 +63,7 @@ export function overflow(type: string, expression: string): EvaluationError {
   return new EvaluationError(ErrorNumber.dataOutOfRange, `${type} value is out of range in '${expression}'`);
 }
 
-/** Of a number that its new type can not hold. */
+/** Reports a number that does not fit into its target type. */
 export function constantOverflow(value: string, type: string): EvaluationError {
   return new EvaluationError(ErrorNumber.dataOutOfRange, `constant ${value} overflows ${type}`);
 }
@@ -78,7 +78,7 @@ export function signedOverflow(): EvaluationError {
   return new EvaluationError(ErrorNumber.unknown, reason);
 }
 
-/** Of a type with more digits behind the point than it has in all. */
+/** Reports a type whose scale exceeds its precision. */
 export function mBiggerThanD(): EvaluationError {
   const reason = "For float(M,D), double(M,D) or decimal(M,D), M must be >= D (column ').";
   return new EvaluationError(ErrorNumber.mBiggerThanD, reason);
@@ -119,7 +119,7 @@ export function incorrectParameters(name: string): EvaluationError {
   );
 }
 
-/** Of bytes that are not what their type says. */
+/** Reports bytes that are not a valid encoding of their type. */
 export function invalidData(what: string): QueryError {
   return new QueryError(`invalid data type: ${what}`, 'KV:Coprocessor:InvalidDataType');
 }

@@ -1,4 +1,4 @@
-/** Types of columns and expressions, as MySQL numbers them, and how values of each are evaluated. */
+/** MySQL's column types, and the type in which the values of each are evaluated. */
 import type * as tipb from '@tessera/proto/tipb';
 import { QueryError } from './eval-error.ts';
 
@@ -43,7 +43,7 @@ export const TypeFlag = {
   enumSetAsInt: 1 << 21,
 } as const;
 
-/** How a value is computed with. */
+/** The representation of a value during evaluation. */
 export type EvalType =
   | 'Int'
   | 'Real'
@@ -84,20 +84,20 @@ const EVAL_TYPES = new Map<number, EvalType>([
   [ColumnType.Enum, 'Enum'],
 ]);
 
-/** Numbers of the collation `binary`, also of the character set without one. */
+/** The IDs of the `binary` collation and of collations that are treated like it. */
 const BINARY_COLLATIONS = new Set([-63, 63, 47]);
 
-/** TiKV's names in its messages. */
+/** The names of the types in TiKV's error messages. */
 const TYPE_NAMES = new Map<number, string>(
   Object.entries(ColumnType).map(([name, type]) => [type, name === 'VectorFloat32' ? 'TiDbVectorFloat32' : name]),
 );
 
-/** A type as its accessors see it; absent fields are 0. */
+/** The type of a column or an expression. Absent fields are 0. */
 export class FieldType {
   readonly type: number;
   readonly flag: number;
   readonly length: number;
-  /** Digits after the point; -1: not said. */
+  /** The number of fractional digits, or -1 if it is unspecified. */
   readonly decimal: number;
   readonly collate: number;
   readonly charset: string;
@@ -150,14 +150,14 @@ export class FieldType {
     return (this.flag & TypeFlag.isBoolean) !== 0;
   }
 
-  /** Throws {@link QueryError} when values of this type cannot be computed with. */
+  /** Throws {@link QueryError} if values of this type cannot be evaluated. */
   get evalType(): EvalType {
     const found = EVAL_TYPES.get(this.type);
     if (found === undefined) throw new QueryError(`Unsupported type: ${this.typeName}`);
     return found;
   }
 
-  /** Undefined for types that are only stored and returned. */
+  /** The evaluation type, or undefined for a type that can only be stored and returned. */
   get evalTypeOrNone(): EvalType | undefined {
     return EVAL_TYPES.get(this.type);
   }

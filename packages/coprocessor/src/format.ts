@@ -1,6 +1,6 @@
 /**
- * How tables are stored and how plans and answers spell values, for programs that write tables and ask for them. Timestamps are in
- * UTC.
+ * The encodings of rows, index keys, plan constants and responses, for clients that write and query tables. Timestamps
+ * are in UTC.
  */
 
 import { fromUtf8 } from '@tessera/base';
@@ -43,12 +43,12 @@ const CONTEXT = new EvalContext({
   budget: new Budget(),
 });
 
-/** A row of format 2. */
+/** Encodes a row in format 2. */
 export function writeRow(columns: readonly RowColumn[]): Uint8Array {
   return writeRowV2(columns, CONTEXT);
 }
 
-/** The columns of a row of format 2; null also for those that were added after it was written. */
+/** Decodes columns from a row of format 2. A column that was added after the row was written is NULL. */
 export function readRow(row: Uint8Array, columns: readonly Omit<RowColumn, 'value'>[]): (Value | null)[] {
   const reader = new RowV2();
   reader.open(row);
@@ -60,7 +60,7 @@ export function readRow(row: Uint8Array, columns: readonly Omit<RowColumn, 'valu
   });
 }
 
-/** A datum of a key: bytes that order as the values do, texts as their collation has them. */
+/** Writes a memcomparable datum for a key. A string is written as the sort key of its collation. */
 export function writeKeyDatum(value: Value | null, type: FieldType, sink: ByteSink): void {
   if (value === null) sink.u8(DatumFlag.nil);
   else if (type.evalType === 'Bytes') {
@@ -72,14 +72,14 @@ export function writeKeyDatum(value: Value | null, type: FieldType, sink: ByteSi
   } else encodeDatum(value, type, type.evalType, CONTEXT, sink);
 }
 
-/** Where the datums of a key end that begin at `start`. */
+/** Returns the offset after `count` datums of a key, starting at `start`. */
 export function keyDatumsEnd(key: Uint8Array, start: number, count: number): number {
   let at = start;
   for (let i = 0; i < count; i++) at = datumEnd(key, at);
   return at;
 }
 
-/** A constant of a plan: a datum without its flag, and texts without their length. */
+/** Encodes a constant for a plan: a datum without its flag, or a string without its length. */
 export function writeConstant(value: Value, type: FieldType): Uint8Array {
   if (value instanceof Uint8Array) return value;
   const sink = new Sink();
@@ -87,7 +87,7 @@ export function writeConstant(value: Value, type: FieldType): Uint8Array {
   return sink.take().subarray(1);
 }
 
-/** Rows of an answer in the default encoding. */
+/** Decodes the rows of a response in the default encoding. */
 export function* readRows(data: Uint8Array, types: readonly FieldType[]): Generator<(Value | null)[]> {
   for (let at = 0; at < data.length; ) {
     yield types.map((type) => {

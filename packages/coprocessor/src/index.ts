@@ -1,4 +1,4 @@
-/** Push-down: plans that stores run over their own rows. */
+/** The coprocessor, which runs pushed-down query plans over the rows of a region. */
 export type { DagOptions } from './dag.ts';
 export type { StreamStep } from './dag-stream.ts';
 export { EvaluationError, QueryError } from './eval-error.ts';

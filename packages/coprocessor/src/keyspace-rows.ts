@@ -1,6 +1,6 @@
 /**
- * Tables in a keyspace of API V2: an `x` and the number of the keyspace stand before their keys, which are then as everywhere. Plans see
- * them without.
+ * Tables in an API V2 keyspace. Their keys are prefixed with `x` and the keyspace ID, which this reader hides from
+ * plans.
  */
 import { concatBytes, startsWith, toHex } from '@tessera/base';
 import { QueryError } from './eval-error.ts';
@@ -9,7 +9,7 @@ import type { KeyRange, RowBlock, RowReader } from './executors/range-scanner.ts
 const KEYSPACE = 0x78;
 const PREFIX_BYTES = 4;
 
-/** Undefined: the key is in no keyspace. */
+/** Returns the keyspace prefix of a key, or undefined if it has none. */
 export function keyspaceOf(key: Uint8Array | undefined): Uint8Array | undefined {
   return key?.[0] === KEYSPACE && key.length >= PREFIX_BYTES ? key.subarray(0, PREFIX_BYTES) : undefined;
 }
@@ -79,7 +79,7 @@ export class KeyspaceRows implements RowReader {
   }
 }
 
-/** Cuts the keyspace off all keys. */
+/** Removes the keyspace prefix from all keys of a block. */
 function shorten({ places, count }: RowBlock): void {
   for (let i = 0; i < count; i++) places[4 * i] = (places[4 * i] as number) + PREFIX_BYTES;
 }

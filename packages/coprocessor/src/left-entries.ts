@@ -1,4 +1,4 @@
-/** Entries of indexes whose rows are not in the store, as the request wants them: one output for each look-up. */
+/** Encodes the index entries whose rows were not looked up. Each index lookup has one intermediate output for them. */
 
 import * as tipb from '@tessera/proto/tipb';
 import type { Work } from './budget.ts';
@@ -26,7 +26,7 @@ export class LeftEntries {
     this.#offsets = offsets;
   }
 
-  /** Takes over what was left since the last call; returns how many entries that were. */
+  /** Encodes the entries that were left since the previous call, and returns their number. */
   *encode(context: EvalContext): Work<number> {
     let count = 0;
     for (const batch of this.#lookUp.takeLeft()) {
@@ -40,7 +40,7 @@ export class LeftEntries {
   }
 }
 
-/** Throws {@link QueryError} unless each look-up has its output. */
+/** Throws {@link QueryError} unless each index lookup has exactly one output channel. */
 export function leftEntries({ intermediateOutputChannels, encodeType }: tipb.DAGRequest, plan: Plan): LeftEntries[] {
   const wantsChunks = encodeType === tipb.EncodeType.TypeChunk;
   const channels = intermediateOutputChannels.map(({ executorIdx, outputOffsets }) => {

@@ -1,4 +1,4 @@
-/** Rows in memory, sorted, as a store has them at one moment. */
+/** A sorted, immutable set of rows in memory, which acts like a snapshot of a store. */
 import type { KeyRange, RowBlock, RowReader } from './executors/range-scanner.ts';
 
 export interface MemoryRow {
@@ -8,7 +8,7 @@ export interface MemoryRow {
 
 const BLOCK_ROWS_MAX = 100;
 
-/** Keys and values in turn. */
+/** Stores the keys and values alternately in one buffer. */
 function blockOf(rows: readonly MemoryRow[]): RowBlock {
   const places = new Int32Array(4 * rows.length);
   let end = 0;
@@ -29,7 +29,7 @@ export class MemoryRows {
     this.#rows = [...rows].sort((a, b) => Buffer.compare(a.key, b.key));
   }
 
-  /** The first row at or after `key`. */
+  /** Returns the index of the first row at or after `key`. */
   lowerBound(key: Uint8Array): number {
     let low = 0;
     let high = this.#rows.length;

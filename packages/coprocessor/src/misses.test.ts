@@ -1,4 +1,4 @@
-/** Statistics and checksums over a reader that misses. For plans see `plans.test.ts`. */
+/** Tests ANALYZE and checksums with a reader that throws cache misses. `plans.test.ts` does the same for plans. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tipb from '@tessera/proto/tipb';
@@ -33,12 +33,12 @@ const REQUESTS: readonly (readonly [name: string, type: number, data: Uint8Array
   ['columns', ANALYZE, tipb.AnalyzeReq.encode({ tp: tipb.AnalyzeType.TypeColumn, colReq: COLUMNS })],
   ['columns with a key', ANALYZE, tipb.AnalyzeReq.encode({ tp: tipb.AnalyzeType.TypeMixed, colReq: COLUMNS })],
   [
-    'whole rows, so many',
+    'a fixed number of sampled rows',
     ANALYZE,
     tipb.AnalyzeReq.encode({ tp: tipb.AnalyzeType.TypeFullSampling, colReq: { ...COLUMNS, columnGroups: GROUPS } }),
   ],
   [
-    'whole rows, so many of each hundred',
+    'rows sampled by rate',
     ANALYZE,
     tipb.AnalyzeReq.encode({
       tp: tipb.AnalyzeType.TypeFullSampling,
@@ -62,7 +62,7 @@ function answerOf(type: number, data: Uint8Array, ranges: readonly KeyRange[], r
 }
 
 for (const [name, type, data] of REQUESTS) {
-  test(`misses: ${name}: a reader that misses at any call changes nothing`, () => {
+  test(`misses: ${name}: cache misses do not change the result`, () => {
     fc.assert(
       fc.property(tables, MISSES, (table, stream) => {
         const reader = missingReader(table.stored.reader(), () => stream.next().value === true);

@@ -31,7 +31,7 @@ const WORLD = { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 };
 const ANY_STEPS = fc.array(choices('selection', 'projection', 'aggregation', 'topN', 'partitionTopN', 'limit'), {
   maxLength: 4,
 });
-/** Steps whose answers over parts of the rows make up the answer over all: only the last one looks at more than a row. */
+/** Plans whose partial results can be merged. Only their last executor combines several rows. */
 const MERGED_STEPS = fc
   .tuple(
     fc.array(choices('selection', 'projection'), { maxLength: 2 }),
@@ -46,7 +46,7 @@ interface Asked {
   readonly desc?: boolean;
   readonly encodeType?: number;
   readonly pagingSize?: number;
-  /** Instead of the table. */
+  /** Whether the plan scans the index instead of the table. */
   readonly scansIndex?: boolean;
 }
 
@@ -104,7 +104,7 @@ function expected(rows: readonly PlainRow[], steps: readonly Step[]): readonly P
   return steps.reduce((some, step) => step.apply(some), rows);
 }
 
-/** A value of a chunk: integers and the words of decimals lie with their lowest byte first. */
+/** Decodes a value of a chunk. Integers and decimal words are little-endian. */
 function valueOfCell(cell: Uint8Array | undefined, kind: Kind): PlainValue {
   if (cell === undefined) return null;
   const bytes = Buffer.from(cell);
@@ -119,7 +119,7 @@ function valueOfCell(cell: Uint8Array | undefined, kind: Kind): PlainValue {
 
 const scanned = ({ rows }: RandomTable, desc: boolean): readonly PlainRow[] => (desc ? rows.toReversed() : rows);
 
-test('plans: any plan answers what plain code does, row by row, in both encodings', () => {
+test('plans: random plans match the reference implementation in both encodings', () => {
   fc.assert(
     fc.property(tables, ANY_STEPS, fc.boolean(), (table, chosen, desc) => {
       const steps = stepsOf(TABLE_COLUMNS, chosen);
@@ -139,7 +139,7 @@ test('plans: any plan answers what plain code does, row by row, in both encoding
   );
 });
 
-test('plans: any plan answers the same over an index, also when the reader misses', () => {
+test('plans: random plans give the same result over an index, despite cache misses', () => {
   // The index orders rows by all of its columns.
   const [order] = stepsOf(INDEX_COLUMNS, [{ kind: 'topN', first: 0, second: 0, size: 1e6, flag: false }]) as [Step];
   const chosen = ANY_STEPS.filter((some) => some.length > 0);
@@ -155,7 +155,7 @@ test('plans: any plan answers the same over an index, also when the reader misse
   );
 });
 
-test('plans: it does not matter how many rows a batch has', () => {
+test('plans: the batch size does not change the result', () => {
   fc.assert(
     fc.property(tables, ANY_STEPS, fc.infiniteStream(fc.integer({ min: 1, max: 50 })), (table, chosen, sizes) => {
       const steps = stepsOf(TABLE_COLUMNS, chosen);
@@ -175,7 +175,7 @@ test('plans: it does not matter how many rows a batch has', () => {
   );
 });
 
-test('plans: a reader that misses at any call changes nothing', () => {
+test('plans: cache misses do not change the result', () => {
   fc.assert(
     fc.property(tables, ANY_STEPS, MISSES, fc.nat(20), fc.boolean(), (table, chosen, stream, pagingSize, desc) => {
       const asked = { steps: stepsOf(TABLE_COLUMNS, chosen), ranges: rangesOf(table.spans), pagingSize, desc };
@@ -186,7 +186,7 @@ test('plans: a reader that misses at any call changes nothing', () => {
   );
 });
 
-/** What of the ranges a page has left. */
+/** Returns the parts of the ranges that a page has not covered. */
 function restOf(ranges: readonly KeyRange[], done: KeyRange, desc: boolean): KeyRange[] {
   return ranges
     .map(({ start, end }) => {
@@ -196,7 +196,7 @@ function restOf(ranges: readonly KeyRange[], done: KeyRange, desc: boolean): Key
     .filter(({ start, end }) => Buffer.compare(start, end) < 0);
 }
 
-/** The rows of all pages. */
+/** Returns the rows of all pages. */
 function pagesOf(table: RandomTable, steps: readonly Step[], pagingSize: number, desc: boolean): PlainRow[] {
   const found: PlainRow[] = [];
   let ranges = rangesOf(table.spans);
@@ -215,7 +215,7 @@ function merged(parts: readonly PlainRow[], steps: readonly Step[]): readonly Pl
   return steps.at(-1)?.merge(parts) ?? parts;
 }
 
-test('plans: pages join without gap or repeat', () => {
+test('plans: pages have no gaps or duplicates', () => {
   fc.assert(
     fc.property(tables, MERGED_STEPS, fc.integer({ min: 1, max: 40 }), fc.boolean(), (table, chosen, size, desc) => {
       const steps = stepsOf(TABLE_COLUMNS, chosen);
@@ -226,7 +226,7 @@ test('plans: pages join without gap or repeat', () => {
   );
 });
 
-test('plans: a page that ends in one step ends in all that follow', () => {
+test('plans: a page that ends in one executor also ends in all later ones', () => {
   const choice = { kind: 'aggregation', first: 0, second: 0, size: 0 } as const;
   const steps = stepsOf(TABLE_COLUMNS, [
     { ...choice, flag: true },
@@ -241,7 +241,7 @@ test('plans: a page that ends in one step ends in all that follow', () => {
   );
 });
 
-test('plans: it does not matter where the borders of regions lie', () => {
+test('plans: region boundaries do not change the result', () => {
   fc.assert(
     fc.property(tables, MERGED_STEPS, fc.nat(60), (table, chosen, border) => {
       const steps = stepsOf(TABLE_COLUMNS, chosen);

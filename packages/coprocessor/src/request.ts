@@ -1,4 +1,4 @@
-/** A request to the coprocessor: a plan, statistics or a checksum. */
+/** Opens a coprocessor request, which is a plan, an ANALYZE or a checksum. */
 
 import { concatBytes } from '@tessera/base';
 import * as tipb from '@tessera/proto/tipb';
@@ -20,16 +20,16 @@ export const RequestType = { dag: 103, analyze: 104, checksum: 105 } as const;
 
 export interface CoprocessorAnswer {
   readonly data: Uint8Array;
-  /** What a page has covered; undefined: everything. */
+  /** The key range that this page covers, or undefined if the response is complete. */
   readonly range?: KeyRange | undefined;
 }
 
 export interface CoprocessorRun {
-  /** What it may read beside its ranges: rows of tables whose index it reads. */
+  /** The row ranges that index lookups may read in addition to the request's ranges. */
   readonly alsoReads: readonly KeyRange[];
   /**
-   * Does a slice of the work; undefined: there is more to do. A miss of the reader passes through, and the step is then repeated. Throws
-   * {@link QueryError} on rows that are no rows.
+   * Runs one time slice and returns undefined if more work remains. If the reader throws a cache miss, the caller loads
+   * the data and calls this again. Throws {@link QueryError} for corrupt rows and for exceeded limits.
    */
   step(): CoprocessorAnswer | undefined;
 }
@@ -44,10 +44,10 @@ function stepped(step: Step): CoprocessorRun {
   };
 }
 
-/** Throws {@link QueryError} when the request is none that stores can do. */
+/** Throws {@link QueryError} if the request is invalid or not supported. */
 export function openRequest(type: number, data: Uint8Array, options: DagOptions): CoprocessorRun {
   const { ranges } = options;
-  // A checksum is of whole keys.
+  // A checksum covers the whole keys, including the keyspace prefix.
   const keyspace = type === RequestType.checksum ? undefined : keyspaceOf(ranges[0]?.start);
   if (keyspace === undefined) return open(type, data, options);
   const run = open(type, data, insideOf(keyspace, options));
@@ -71,9 +71,13 @@ function insideOf(keyspace: Uint8Array, options: DagOptions): DagOptions {
   };
 }
 
-/** A plan that answers in messages. Throws {@link QueryError} as {@link openRequest}; statistics and checksums have a single answer. */
+/**
+ * Opens a plan whose response is a stream. Throws like {@link openRequest}, and also for any request that is not a
+ * plan.
+ */
 export function openStream(type: number, data: Uint8Array, options: DagOptions): { step(): StreamStep } {
-  if (type !== RequestType.dag) throw new QueryError(`unsupported tp ${type} for a stream`);
+  if (type !== RequestType.dag)
+    throw new QueryError(`request type ${type} cannot be streamed; send it to Coprocessor instead`);
   const keyspace = keyspaceOf(options.ranges[0]?.start);
   if (keyspace === undefined) return new DagStream(data, options);
   const stream = new DagStream(data, insideOf(keyspace, options));

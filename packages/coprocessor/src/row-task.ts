@@ -1,17 +1,17 @@
-/** What reads the rows of its ranges one by one and answers at the end: checksums, and the statistics of an index. */
+/** Tasks that read their ranges row by row and respond at the end: checksums and index statistics. */
 import type { Work } from './budget.ts';
 import type { RangeScanner, RowReader } from './executors/range-scanner.ts';
 
 export interface RowTask {
-  /** The reader is at the row. */
+  /** Processes the reader's current row. */
   add(reader: RowReader): Work<void>;
-  /** The answer, encoded. */
+  /** Returns the encoded response. */
   finish(): Uint8Array;
 }
 
 const STEP_ROWS = 1024;
 
-/** Does a slice of the work; undefined: there is more to do. A miss of the reader passes through, and the step is then repeated. */
+/** Processes one batch of rows and returns undefined if more remain. It can be repeated after a cache miss. */
 export function* stepRows(task: RowTask, scanner: RangeScanner, reader: RowReader): Work<Uint8Array | undefined> {
   for (let rows = 0; rows < STEP_ROWS; rows++) {
     if (!scanner.next()) return task.finish();

@@ -1,18 +1,18 @@
 /**
- * Values as expressions see them, one JavaScript type for each {@link EvalType}:
+ * The JavaScript representation of each {@link EvalType}:
  *
- *   Int            bigint, in the range of a signed 64-bit number; unsigned ones are reinterpreted by their type
+ *   Int            bigint in the signed 64-bit range; an unsigned type reinterprets it
  *   Real           number, never NaN
  *   Decimal        Decimal
- *   Bytes          Uint8Array, texts in the charset of their type
- *   DateTime       Time: dates, datetimes and timestamps
+ *   Bytes          Uint8Array
+ *   DateTime       Time, for dates, datetimes and timestamps
  *   Duration       Duration
  *   Json           Json
  *   Enum           EnumValue
  *   Set            SetValue
  *   VectorFloat32  Float32Array
  *
- * SQL's null is `null`. Values are never changed.
+ * SQL NULL is `null`. Values are immutable.
  */
 import type { Decimal } from './data/decimal.ts';
 import type { Duration } from './data/duration.ts';

@@ -1,6 +1,7 @@
 /**
- * Compares ours with the recordings: `npm run -s compare:coprocessor -- [--all] [text]`. Says how many of each file agree, and of those whose name,
- * signature or file contains the text, what differs first.
+ * Compares Tessera with the recordings: `npm run -s compare:coprocessor -- [--all] [text]`. It prints how many
+ * responses in each file match. For requests whose name, signature or file contains `text`, it prints the first
+ * difference.
  */
 import { answerOf, differenceOf, isOfPackage, readRecordings, readTables } from './recordings.ts';
 

@@ -1,8 +1,8 @@
-/** Requests to which ours answers otherwise than the recorded TiKV, and why. */
+/** The requests for which Tessera's response differs from the recorded one, each with the reason. */
 
-const OURS_IS_RIGHT = 'TiKV loses digits when it multiplies decimals of several words; ours are exact';
-const MESSAGE = 'the same error; its text has the words of another parser';
-const TWO_REGIONS = 'the step reads rows of other regions; TiKV asks for it since 9.0';
+const OURS_IS_RIGHT = 'TiKV loses digits when it multiplies decimals of several words; Tessera is exact';
+const MESSAGE = 'the error is the same, but another parser words it differently';
+const TWO_REGIONS = 'the executor reads rows of other regions, which TiKV supports since 9.0';
 
 export const DIFFERENCES: ReadonlyMap<string, string> = new Map([
   ['agg/VarPop/dec2/simple', OURS_IS_RIGHT],
@@ -16,7 +16,7 @@ export const DIFFERENCES: ReadonlyMap<string, string> = new Map([
   ['scalar/JsonArrayAppendSig/x3/error1', MESSAGE],
   ['scalar/JsonKeys2ArgsSig/x1/error1', MESSAGE],
   ['scalar/JsonKeys2ArgsSig/x2/error1', MESSAGE],
-  ['scalar/Compress/x1', 'another build of zlib writes other bytes, which uncompress to the same'],
-  ['scalar/InsertUTF8/x1', 'TiKV counts bytes for characters and cuts them in two; ours is the answer of MySQL'],
-  ['scalar/SubstringIndex/x1', 'TiKV takes the smallest count for none; ours is the answer of MySQL'],
+  ['scalar/Compress/x1', 'another build of zlib produces different bytes that decompress to the same data'],
+  ['scalar/InsertUTF8/x1', 'TiKV counts bytes instead of characters and splits them; Tessera matches MySQL'],
+  ['scalar/SubstringIndex/x1', 'TiKV treats the minimum count as zero; Tessera matches MySQL'],
 ]);

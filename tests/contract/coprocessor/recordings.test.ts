@@ -8,7 +8,7 @@ const recordings = Map.groupBy(readRecordings().filter(isOfPackage), ({ file }) 
 const found = new Map<string, string | undefined>();
 
 for (const [file, some] of recordings) {
-  test(`coprocessor: ${file} answer what TiKV answered`, () => {
+  test(`coprocessor: the responses in ${file} match TiKV`, () => {
     for (const recording of some) found.set(recording.name, differenceOf(recording, answerOf(recording, rows)));
     const wrong = some.filter(({ name }) => found.get(name) !== undefined && !DIFFERENCES.has(name));
     assert.deepEqual(
@@ -18,7 +18,7 @@ for (const [file, some] of recordings) {
   });
 }
 
-test('coprocessor: streams are the messages that TiKV sent', () => {
+test('coprocessor: streamed messages match TiKV', () => {
   const streams = readRecordings().filter(({ stream }) => stream === true);
   assert.ok(streams.length > 0);
   for (const recording of streams) {
@@ -31,7 +31,7 @@ test('coprocessor: streams are the messages that TiKV sent', () => {
   }
 });
 
-test('coprocessor: every difference that has a reason is still there', () => {
+test('coprocessor: every listed difference still exists', () => {
   assert.deepEqual(
     [...DIFFERENCES.keys()].filter((name) => found.get(name) === undefined),
     [],

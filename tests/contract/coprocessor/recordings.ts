@@ -1,4 +1,4 @@
-/** Requests and the answers that a real TiKV gave to them, over the tables that it had. */
+/** Reads the recorded requests, the responses of a real TiKV, and the tables that it held. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
@@ -17,7 +17,7 @@ export interface RecordedAnswer {
   readonly other_error?: string;
   readonly error?: { readonly code: number; readonly text: string };
   readonly rows?: readonly unknown[];
-  /** What a page has covered, as in `ranges`. */
+  /** The key range that a page covers, in the notation of `ranges`. */
   readonly range?: readonly [string, string];
   readonly warnings?: readonly unknown[];
   readonly summaries?: readonly unknown[];
@@ -27,7 +27,7 @@ export interface Recording {
   readonly file: string;
   readonly name: string;
   readonly sigs?: readonly string[];
-  /** The request for people. */
+  /** A human-readable description of the request. */
   readonly text: string;
   readonly tp: number;
   readonly data: string;
@@ -35,9 +35,9 @@ export interface Recording {
   readonly ranges: readonly (readonly [string, string])[];
   readonly request?: Readonly<Record<string, unknown>>;
   readonly stream?: boolean;
-  /** `any`, `ties`: what may come in another order. */
+  /** `any` if the rows may be in any order, and `ties` if only rows with equal keys may. */
   readonly order?: string;
-  /** Why the answer is another at another time; names the day on which it depends, if it does. */
+  /** The reason why the response varies over time. If it depends on the date, this names the date. */
   readonly unstable?: string;
   readonly answer?: RecordedAnswer;
   readonly answers?: readonly RecordedAnswer[];
@@ -50,7 +50,7 @@ function linesOf(name: string): string[] {
     .split('\n');
 }
 
-/** Every stored pair, in base64. */
+/** Returns every stored key-value pair in base64. */
 export function readPairs(): { readonly key: string; readonly value: string }[] {
   return linesOf('tables.jsonl.br').map((line) => {
     const { key, value } = JSON.parse(line) as { key: string; value: string };
@@ -70,7 +70,7 @@ export function readRecordings(): Recording[] {
   );
 }
 
-/** Ranges behind the table's prefix; a key that begins with `=` is whole. */
+/** Prepends the table's prefix to each bound. A bound that begins with `=` is already a complete key. */
 export function rangesOf({ table, ranges }: Pick<Recording, 'table' | 'ranges'>): KeyRange[] {
   const prefix = Buffer.alloc(9);
   prefix[0] = 0x74;
@@ -82,18 +82,18 @@ export function rangesOf({ table, ranges }: Pick<Recording, 'table' | 'ranges'>)
   return ranges.map(([start, end]) => ({ start: key(start), end: key(end) }));
 }
 
-/** The others are of the store: what it has in its cache, and streams. */
+/** Excludes cached and streaming requests, which depend on the store. */
 export function isOfPackage({ stream, request }: Recording): boolean {
   return stream !== true && request?.['cache_if_match_version'] !== true;
 }
 
 export interface GivenAnswer {
-  /** A `SelectResponse` with the times of its summaries as 0. */
+  /** A `SelectResponse` in which the execution times are 0. */
   readonly data?: Uint8Array;
   readonly otherError?: string;
 }
 
-/** Noon of the day on which the answer depends, or of any. */
+/** Returns noon of the day on which the response depends, or of an arbitrary day. */
 function clockOf({ unstable = '' }: Recording): number {
   const day = /\d{4}-\d\d-\d\d/.exec(unstable)?.[0] ?? '2026-12-18';
   return Date.parse(`${day}T12:00:00Z`);
@@ -110,7 +110,7 @@ function optionsOf(recording: Recording, rows: MemoryRows): DagOptions {
 
 const planOf = ({ data }: Recording): Uint8Array => new Uint8Array(Buffer.from(data, 'base64'));
 
-/** What ours sends in a stream. */
+/** Returns the messages that Tessera streams for a request. */
 export function messagesOf(recording: Recording, rows: MemoryRows): { data: string; range: KeyRange | undefined }[] {
   const stream = openStream(recording.tp, planOf(recording), optionsOf(recording, rows));
   const messages: ReturnType<typeof messagesOf> = [];
@@ -123,7 +123,7 @@ export function messagesOf(recording: Recording, rows: MemoryRows): { data: stri
   }
 }
 
-/** What ours answers to a plan. */
+/** Returns Tessera's response to a request. */
 export function answerOf(recording: Recording, rows: MemoryRows): GivenAnswer {
   try {
     const run = openRequest(recording.tp, planOf(recording), optionsOf(recording, rows));
@@ -137,7 +137,7 @@ export function answerOf(recording: Recording, rows: MemoryRows): GivenAnswer {
   }
 }
 
-/** Errors may name lines and functions of TiKV's source. */
+/** Removes the source locations and function names that TiKV includes in errors. */
 function withoutSource(text: string): string {
   return text.replace(/\[components[^\]]*\]: /g, '').replace(/^Invalid \w+ \(/, 'Invalid (');
 }
@@ -154,16 +154,16 @@ function responseOf({ tp, data }: Recording): { decode(bytes: Uint8Array): objec
       : tipb.AnalyzeColumnsResp;
 }
 
-/** The first thing in which the answers differ; undefined: nothing. */
+/** Describes the first difference between the responses, or returns undefined if they match. */
 export function differenceOf(recording: Recording, given: GivenAnswer): string | undefined {
   const { answer } = recording;
   if (answer?.data === undefined) {
     const wanted = withoutSource(answer?.other_error ?? '');
-    if (given.otherError === undefined) return `answers, though it should say "${wanted}"`;
+    if (given.otherError === undefined) return `succeeds, but should fail with "${wanted}"`;
     const said = withoutSource(given.otherError);
     return said.includes(wanted) || wanted.includes(said)
       ? undefined
-      : `says "${given.otherError}" instead of "${wanted}"`;
+      : `fails with "${given.otherError}" instead of "${wanted}"`;
   }
   if (given.data === undefined) return `other error: ${given.otherError}`;
   const type = responseOf(recording);
@@ -181,7 +181,7 @@ export function differenceOf(recording: Recording, given: GivenAnswer): string |
   return undefined;
 }
 
-/** Rows of the chunk encoding, which may come in any order. Others are compared by how often each digit comes. */
+/** Sorts rows in the chunk encoding. Other encodings are compared by the frequency of each hexadecimal digit. */
 function sortedRows(chunks: unknown, recording: Recording): string {
   const request = tipb.DAGRequest.decode(new Uint8Array(Buffer.from(recording.data, 'base64')));
   if (request.encodeType !== tipb.EncodeType.TypeChunk) return shown(chunks, recording);
@@ -191,12 +191,12 @@ function sortedRows(chunks: unknown, recording: Recording): string {
 
 function shown(value: unknown, { order, unstable }: Recording): string {
   const text = textOf(value);
-  // Of random numbers and times of the clock only the length is the same.
+  // For random numbers and the current time, only the length can be compared.
   if (unstable === 'differs from call to call') return text.replace(/[0-9a-f]/g, 'x');
   return order === undefined ? text : [...text].sort().join('');
 }
 
-/** Lists of sketches in which the order says nothing. */
+/** The lists in sketches whose order is irrelevant. */
 const SETS = new Set(['hashset', 'topN', 'samples']);
 
 function textOf(value: unknown): string {

@@ -1,4 +1,4 @@
-/** What an aggregate function is: columns of its result, an argument, and a state for each group. */
+/** The interface of an aggregate function: its result columns, its argument, and one state for each group. */
 import type { EvalContext } from '../context.ts';
 import type { Expression } from '../expression/expression.ts';
 import type { Vector } from '../expression/vector.ts';
@@ -9,9 +9,9 @@ export interface AggregateState {
   /** The memory that the state holds in the budget for an input value that it keeps. */
   readonly heldBytes?: number;
   add(value: Value | null, context: EvalContext): void;
-  /** The first `count` values at once, where that is quicker. */
+  /** Adds the first `count` values at once. A state implements this if it is faster than `add`. */
   addMany?(values: Vector, count: number, context: EvalContext): void;
-  /** One value for each column. */
+  /** Returns one value for each result column. */
   result(): (Value | null)[];
 }
 

@@ -1,4 +1,4 @@
-/** The numbers that sums are made of: doubles or decimals. */
+/** The arithmetic that sums and variances use, for doubles and for decimals. */
 import { must } from '@tessera/base';
 import { Decimal } from '../data/decimal.ts';
 import { addDecimals, divideDecimals, multiplyDecimals, subtractDecimals } from '../data/decimal-arithmetic.ts';
@@ -24,15 +24,15 @@ export const REALS: Arithmetic<number> = {
   divide: (a, b) => a / b,
 };
 
-/** Digits that a variance gains with each division. */
+/** The number of fractional digits that each division adds to a variance. */
 const DIVISION_DIGITS = 4;
 
-/** Each throws {@link EvaluationError} when digits are lost or the number is out of range. */
+/** Each operation throws {@link EvaluationError} if it loses digits or overflows. */
 export const DECIMALS: Arithmetic<Decimal> = {
   zero: Decimal.zero,
   of: (count) => decimalOfInt(BigInt(count)),
   add: (a, b) => exactly(addDecimals(a, b)),
   subtract: (a, b) => exactly(subtractDecimals(a, b)),
   multiply: (a, b) => exactly(multiplyDecimals(a, b)),
-  divide: (a, b) => exactly(must(divideDecimals(a, b, DIVISION_DIGITS), 'a count is not zero')),
+  divide: (a, b) => exactly(must(divideDecimals(a, b, DIVISION_DIGITS), 'the divisor is a nonzero count')),
 };

@@ -1,4 +1,4 @@
-/** The aggregate functions of a plan. */
+/** Builds the aggregate functions of a plan. */
 
 import * as tipb from '@tessera/proto/tipb';
 import type { Budget } from '../budget.ts';
@@ -41,7 +41,7 @@ function unexpected(returns: FieldType): QueryError {
   return new QueryError(`Unexpected return field type ${returns.typeName}`);
 }
 
-/** Integers are added as decimals, all that is no number as doubles. */
+/** Casts the argument of a sum. Integers are added as decimals, and non-numeric types as doubles. */
 function summed(
   returns: FieldType,
   argument: Expression,
@@ -87,7 +87,7 @@ const extremum =
   (returns, argument) => {
     if (returns.evalType !== argument.type.evalType) throw unexpected(returns);
     const type = returns.evalType === 'Bytes' ? returns : argument.type;
-    // Here enums go by their names, unlike in ORDER BY.
+    // MIN and MAX compare enums by name, whereas ORDER BY compares them by number.
     const byName: Order = (a, b) => Buffer.compare((a as EnumValue).name, (b as EnumValue).name);
     const order = type.evalType === 'Enum' ? byName : orderOf(type);
     return { columns: [returns], argument, begin: () => new Extremum(order, sign) };
@@ -122,13 +122,13 @@ const BUILDERS = new Map<number | undefined, Build>([
   [ExprType.VarSamp, variance(true)],
 ]);
 
-/** Throws {@link QueryError} on what stores do not aggregate. */
+/** Throws {@link QueryError} if the aggregate function is not supported. */
 export function buildAggregate(node: tipb.Expr, schema: readonly FieldType[], context: EvalContext): Aggregate {
   const build = BUILDERS.get(node.tp);
   const name = NAMES.get(node.tp ?? 0) ?? String(node.tp);
   if (build === undefined) throw new QueryError(`Aggregation function meet blacklist aggr function ${name}`);
   const child = node.children.at(-1);
-  // Only COUNT may have several, of which the last one counts.
+  // Only COUNT accepts several arguments, and it uses the last one.
   if (child === undefined || (node.children.length !== 1 && node.tp !== ExprType.Count)) {
     const flaw = `Expect 1 parameter, but got ${node.children.length}`;
     throw new QueryError(`Aggregation function meet blacklist expr type ${name}: ${flaw}`);

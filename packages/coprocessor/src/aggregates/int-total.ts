@@ -1,6 +1,7 @@
 /**
- * SUM and AVG of integers, which are decimals. Adding them as such costs two objects a row. While everything fits a double exactly, it is added as
- * one, and what decimals would have kept of the way there is kept too: how many words the sum has, which answers in the chunk encoding show.
+ * SUM and AVG of integers, whose result is a decimal. Decimal addition allocates two objects for each row, so the sum
+ * is kept in a double while that is exact. The state also tracks how many words the equivalent decimal would have,
+ * because the chunk encoding exposes that number.
  */
 import { IntColumn } from '../data/column.ts';
 import { Decimal, WORD_BASE, WORD_DIGITS, WORDS } from '../data/decimal.ts';
@@ -11,7 +12,7 @@ import { ChosenRows, type Vector } from '../expression/vector.ts';
 import type { Value } from '../value.ts';
 import type { AggregateState } from './aggregate.ts';
 
-/** Half of what doubles have, so that no sum of two leaves them. */
+/** Half of the largest exact integer in a double, so that the sum of two such values is still exact. */
 const EXACT_MAX = 2 ** 52;
 const HIGH = 2 ** 32;
 
@@ -21,9 +22,9 @@ export class IntTotal implements AggregateState {
   readonly #withCount: boolean;
   #count = 0;
   #sum = 0;
-  /** Words that a decimal would have for it; 0: it came out as zero, which has a single digit. */
+  /** The number of words in the equivalent decimal. It is 0 after the sum cancels to zero, which has one digit. */
   #words = 0;
-  /** Set when the sum has left the doubles. */
+  /** The sum, once it no longer fits into a double. */
   #large: Decimal | undefined;
 
   constructor(isUnsigned: boolean, withCount: boolean) {
@@ -55,14 +56,14 @@ export class IntTotal implements AggregateState {
     }
   }
 
-  /** False, with nothing done: the number or the sum is too large. */
+  /** Returns false and changes nothing if the number or the sum is too large. */
   #addNumber(number: number): boolean {
     const sum = this.#sum;
     if (this.#large !== undefined || number > EXACT_MAX || number < -EXACT_MAX) return false;
     if (sum > EXACT_MAX || sum < -EXACT_MAX) return false;
     const [a, b] = [sum < 0 ? -sum : sum, number < 0 ? -number : number];
     if (sum < 0 === number < 0) {
-      // A carry may need a word more.
+      // A carry may need one more word.
       this.#words = this.#words === 2 || a + b >= WORD_BASE - 1 ? 2 : 1;
     } else this.#words = a === b ? 0 : Math.max(a, b) >= WORD_BASE ? 2 : 1;
     this.#sum = sum + number;

@@ -1,4 +1,4 @@
-/** States of the aggregate functions. */
+/** The per-group states of the aggregate functions. */
 import type { EvalContext } from '../context.ts';
 import { IntColumn } from '../data/column.ts';
 import type { Order } from '../data/order.ts';
@@ -46,7 +46,7 @@ export class First implements AggregateState {
   }
 }
 
-/** MAX and MIN: `sign` is 1 or -1. */
+/** MAX if `sign` is 1, and MIN if it is -1. */
 export class Extremum implements AggregateState {
   readonly #order: Order;
   readonly #sign: number;
@@ -73,7 +73,7 @@ export class Extremum implements AggregateState {
   }
 }
 
-/** SUM, and AVG, which is a count and a sum. */
+/** SUM, and also AVG, which returns a count and a sum. */
 export class Sum<T extends Value> implements AggregateState {
   readonly #arithmetic: Arithmetic<T>;
   readonly #withCount: boolean;
@@ -100,7 +100,7 @@ export class Sum<T extends Value> implements AggregateState {
 
 const INT_MAX = 2n ** 63n;
 
-/** The sum of integers as an integer. */
+/** SUM_INT, which returns the sum of integers as an integer. */
 export class IntSum implements AggregateState {
   readonly #isUnsigned: boolean;
   #sum: bigint | undefined;
@@ -142,7 +142,7 @@ export class BitFold implements AggregateState {
   }
 }
 
-/** Count, sum and variance, which is built up value by value: `(n x - sum)^2 / (n (n - 1))` is what each adds. */
+/** Computes the count, sum and variance incrementally. Each value adds `(n x - sum)^2 / (n (n - 1))`. */
 export class Variance<T extends Value> implements AggregateState {
   readonly #arithmetic: Arithmetic<T>;
   readonly #isSample: boolean;

@@ -1,4 +1,4 @@
-/** ANALYZE of columns: a sample of each column's values and sketches of all. */
+/** ANALYZE for columns: a sample of each column's values, and sketches of all its values. */
 
 import { must } from '@tessera/base';
 import * as tipb from '@tessera/proto/tipb';
@@ -14,7 +14,7 @@ import { CmSketch, FmSketch } from './sketches.ts';
 
 const STEP_ROWS = 1024;
 
-/** Uniform in [0, count). */
+/** Returns a uniformly distributed integer in [0, count). */
 function below(count: number, { config: { randomU32 } }: EvalContext): number {
   return Math.floor((randomU32() / 2 ** 32) * count);
 }
@@ -67,7 +67,7 @@ class ColumnSample {
   }
 }
 
-/** Statistics of columns and, when there is one, of the primary key: an integer first column or a clustered one. */
+/** Collects statistics for columns and for the primary key, which is either an integer first column or clustered. */
 export class AnalyzeColumns {
   readonly #source: Executor;
   readonly #context: EvalContext;
@@ -88,7 +88,7 @@ export class AnalyzeColumns {
     this.#primary = isMixed ? new HandleStatistics(request, context) : undefined;
   }
 
-  /** The answer, encoded; undefined: there is more to do. */
+  /** Processes one batch. Returns the encoded response after the last batch, and otherwise undefined. */
   *step(): Work<Uint8Array | undefined> {
     const batch = yield* this.#source.nextBatch(STEP_ROWS);
     const types = batch.schema.slice(this.#hasIntHandle ? 1 : 0);

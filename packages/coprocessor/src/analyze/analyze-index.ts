@@ -1,4 +1,4 @@
-/** ANALYZE of an index, or of the clustered primary key: it reads the keys in order. */
+/** ANALYZE for an index or a clustered primary key. It reads the keys in order. */
 
 import { copyBytes, equalBytes, Heap } from '@tessera/base';
 import * as tipb from '@tessera/proto/tipb';
@@ -89,7 +89,7 @@ export class AnalyzeIndex implements RowTask {
   }
 }
 
-/** The same of a clustered primary key whose columns come out of rows. */
+/** Collects index statistics for a clustered primary key whose columns are read from rows. */
 export class HandleStatistics {
   readonly #histogram: Histogram;
   readonly #counts: CmSketch | undefined;

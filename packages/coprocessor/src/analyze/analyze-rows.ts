@@ -1,4 +1,4 @@
-/** ANALYZE with whole rows as samples, which is what TiDB has done since 5.3. */
+/** ANALYZE with whole rows as samples, which TiDB has used since version 5.3. */
 
 import * as tipb from '@tessera/proto/tipb';
 import type { Work } from '../budget.ts';
@@ -19,10 +19,10 @@ interface Sample {
   readonly row: readonly Uint8Array[];
 }
 
-/** So many rows, each as likely as another: those with the largest weights. */
+/** A uniform sample of a fixed size. It keeps the rows with the largest random weights. */
 class Reservoir {
   readonly #sizeMax: number;
-  /** A heap: the smallest weight is the first. */
+  /** A min-heap ordered by weight. */
   readonly #samples: Sample[] = [];
 
   constructor(sizeMax: number) {
@@ -79,7 +79,7 @@ class Reservoir {
   }
 }
 
-/** Counts of one column or group of columns. */
+/** The counters of one column or column group. */
 interface Totals {
   nulls: number;
   bytes: number;
@@ -113,13 +113,13 @@ export class AnalyzeRows {
           `a column group refers to column ${invalid}, but the request has ${columns.length} columns`,
         );
       }
-      // A group of one column has the counts of that column.
+      // A group of one column shares the counters of that column.
       const totals = offsets.length === 1 ? columns[offsets[0] as number] : undefined;
       return { offsets, totals: totals ?? none() };
     });
   }
 
-  /** The answer, encoded; undefined: there is more to do. */
+  /** Processes one batch. Returns the encoded response after the last batch, and otherwise undefined. */
   *step(): Work<Uint8Array | undefined> {
     const batch = yield* this.#source.nextBatch(STEP_ROWS);
     for (const row of batch.rows) {

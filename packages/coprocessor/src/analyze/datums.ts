@@ -1,3 +1,5 @@
+/** Converts the columns of scanned rows to datums, and to the form that sketches hash. */
+
 import { ITEM_UNITS, OBJECT_BYTES, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import { ByteSink } from '../data/byte-sink.ts';
@@ -8,7 +10,7 @@ import { DatumFlag, decodeDatum, encodeDatum } from '../data/datum.ts';
 import type { Batch } from '../expression/batch.ts';
 import type { FieldType } from '../field-type.ts';
 
-/** Of the row at place `row` of the table scan. */
+/** Returns the columns of one row of a table scan as datums. */
 export function* datumsOf(batch: Batch, row: number, context: EvalContext): Work<Uint8Array[]> {
   const datums: Uint8Array[] = [];
   for (const [i, column] of batch.columns.entries()) {
@@ -36,14 +38,14 @@ export function isNull(datum: Uint8Array): boolean {
   return datum[0] === DatumFlag.nil;
 }
 
-/** Texts that a collation takes for equal have the same; undefined for other types and nulls. */
+/** Returns the collation sort key of a string, or undefined for NULL and for other types. */
 export function sortKeyOf(datum: Uint8Array, type: FieldType, context: EvalContext): Uint8Array | undefined {
   if (!type.isString || isNull(datum)) return undefined;
   const text = decodeDatum(datum, 0, datum.length, type, 'Bytes', context) as Uint8Array;
   return collationOf(type).sortKey(text);
 }
 
-/** As TiDB asks a sketch for a value: numbers take as few bytes as they need. */
+/** Encodes a value as TiDB does when it queries a sketch. Integers use the variable-length encoding. */
 export function sketchedDatum(datum: Uint8Array, type: FieldType, context: EvalContext): Uint8Array {
   const key = sortKeyOf(datum, type, context);
   const sink = new ByteSink();

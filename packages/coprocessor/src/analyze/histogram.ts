@@ -1,17 +1,17 @@
-/** A histogram of values that come in order: each bucket has about as many. */
+/** An equi-depth histogram that is built from values in ascending order. */
 
 import { equalBytes } from '@tessera/base';
 import type * as tipb from '@tessera/proto/tipb';
 import { type Budget, OBJECT_BYTES } from '../budget.ts';
 
 interface Bucket {
-  /** Of this bucket and all before it. */
+  /** The cumulative number of values in this bucket and all earlier ones. */
   count: number;
   readonly lower: Uint8Array;
   upper: Uint8Array;
-  /** How often the upper bound comes. */
+  /** The number of occurrences of the upper bound. */
   repeats: number;
-  /** Different values; 0: not counted. */
+  /** The number of distinct values, or 0 if they are not counted. */
   distinct: number;
 }
 
@@ -37,7 +37,7 @@ export class Histogram {
     return last === undefined || last.count - (this.#buckets.at(-2)?.count ?? 0) >= this.#perBucket;
   }
 
-  /** `value`: as large as the one before it, or larger. */
+  /** `value` must not be less than the previous value. */
   append(value: Uint8Array): void {
     const last = this.#buckets.at(-1);
     if (last !== undefined && equalBytes(last.upper, value)) {
@@ -61,7 +61,7 @@ export class Histogram {
     this.#buckets.push({ count: (open?.count ?? 0) + 1, lower: value, upper: value, repeats: 1, distinct: one });
   }
 
-  /** Joins each two neighbours. */
+  /** Merges each pair of adjacent buckets. */
   #merge(): void {
     const merged: Bucket[] = [];
     for (let i = 0; i < this.#buckets.length; i += 2) {

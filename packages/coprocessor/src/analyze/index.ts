@@ -1,4 +1,4 @@
-/** ANALYZE: statistics for the planner of TiDB. */
+/** ANALYZE requests, which collect statistics for TiDB's query planner. */
 
 import * as tipb from '@tessera/proto/tipb';
 import { sliced } from '../budget.ts';
@@ -14,10 +14,10 @@ import { AnalyzeColumns } from './analyze-columns.ts';
 import { AnalyzeIndex } from './analyze-index.ts';
 import { AnalyzeRows } from './analyze-rows.ts';
 
-/** Does a slice of the work; undefined: there is more to do. */
+/** Runs one time slice. Returns undefined if more work remains. */
 export type Step = () => Uint8Array | undefined;
 
-/** Throws {@link QueryError} when stores can not do this. */
+/** Throws {@link QueryError} if the request is invalid or not supported. */
 export function analyze(data: Uint8Array, ranges: readonly KeyRange[], reader: RowReader, context: EvalContext): Step {
   const { tp = 0, idxReq, colReq } = decodeMessage(tipb.AnalyzeReq, data);
   const { budget } = context;

@@ -1,4 +1,4 @@
-/** MurmurHash3 for 64-bit machines, 128 bits, seed 0: what sketches of TiDB hash with. */
+/** The 128-bit x64 variant of MurmurHash3 with seed 0, which TiDB's sketches use. */
 import type { Budget, Work } from '../budget.ts';
 
 const C1 = 0x87c3_7b91_1142_53d5n;

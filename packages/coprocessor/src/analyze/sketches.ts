@@ -1,10 +1,10 @@
-/** Sketches: how many different values there are, and how often each comes, in little memory. */
+/** Sketches that estimate the number of distinct values and the frequency of each value in little memory. */
 
 import type * as tipb from '@tessera/proto/tipb';
 import { type Budget, ITEM_UNITS, OBJECT_BYTES } from '../budget.ts';
 import type { Hash128 } from './murmur3.ts';
 
-/** Flajolet-Martin: keeps hashes that end in so many zeros that few enough remain. */
+/** A Flajolet-Martin sketch. It keeps the hashes with enough trailing zero bits that the set stays within its size. */
 export class FmSketch {
   readonly #sizeMax: number;
   #mask = 0n;
@@ -43,7 +43,7 @@ const HASH_BYTES = 64;
 const COUNTER_BYTES = 12;
 const COUNTER_MAX = 2 ** 32 - 1;
 
-/** Count-min: each row counts a value at a place of its own; the smallest count is the nearest. */
+/** A count-min sketch. Each row counts a value in a different cell, and the smallest count is the best estimate. */
 export class CmSketch {
   readonly #rows: Uint32Array[];
   readonly #width: bigint;
@@ -58,7 +58,7 @@ export class CmSketch {
     this.#width = BigInt(width);
   }
 
-  /** Undefined: the request wants none. */
+  /** Returns undefined if the request specifies no sketch. */
   static of(
     { cmsketchDepth = 0, cmsketchWidth = 0 }: tipb.AnalyzeIndexReq | tipb.AnalyzeColumnsReq,
     budget: Budget,
@@ -78,7 +78,7 @@ export class CmSketch {
     this.#change(hash, 1);
   }
 
-  /** Counts a frequent value exactly, and no longer in the sketch. */
+  /** Records the exact count of a frequent value and removes it from the sketch. */
   moveToTopN(data: Uint8Array, hash: Hash128, count: number): void {
     this.#change(hash, -count);
     this.#topN.push({ data, count });

@@ -1,4 +1,4 @@
-/** Base64 with padding, in one line. */
+/** Encodes bytes as padded base64 without line breaks. */
 export function base64(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
 }

@@ -1,4 +1,4 @@
-/** A growing buffer for rows and columns of answers. Numbers are written in the byte orders that each format wants. */
+/** A growable buffer for encoding rows and columns, with methods for each byte order that the formats use. */
 
 const FIRST_BYTES = 1024;
 
@@ -12,7 +12,7 @@ export class ByteSink {
     this.#view = new DataView(this.bytes.buffer);
   }
 
-  /** Makes room for `count` bytes more. */
+  /** Ensures capacity for `count` more bytes. */
   reserve(count: number): void {
     const needed = this.length + count;
     if (needed <= this.bytes.length) return;
@@ -69,7 +69,7 @@ export class ByteSink {
     this.length += 8;
   }
 
-  /** Seven bits a byte, the lowest first. */
+  /** Writes a varint: seven bits in each byte, least significant first. */
   varU64(value: bigint): void {
     let rest = BigInt.asUintN(64, value);
     while (rest >= 0x80n) {
@@ -79,7 +79,7 @@ export class ByteSink {
     this.u8(Number(rest));
   }
 
-  /** Zigzag, so that small negative numbers are short. */
+  /** Writes a zigzag varint, in which small negative numbers are short. */
   varI64(value: bigint): void {
     this.varU64(BigInt.asUintN(64, (value << 1n) ^ (value >> 63n)));
   }
@@ -90,7 +90,7 @@ export class ByteSink {
     this.length += end - start;
   }
 
-  /** A copy of what was written. */
+  /** Returns a copy of the contents. */
   take(): Uint8Array {
     return this.bytes.slice(0, this.length);
   }

@@ -1,11 +1,11 @@
-/** Reads numbers and texts out of stored bytes. Throws {@link QueryError} at their end. */
+/** Reads numbers and strings from encoded bytes. Reading past the end throws {@link QueryError}. */
 import { invalidData } from '../eval-error.ts';
 
 export class ByteSource {
   readonly bytes: Uint8Array;
   at: number;
   readonly end: number;
-  /** Made when a number is read that needs it: most sources give a few bytes. */
+  /** The view is created on first use, because most sources never need it. */
   #made: DataView | undefined;
 
   constructor(bytes: Uint8Array, at = 0, end = bytes.length) {
@@ -59,12 +59,12 @@ export class ByteSource {
     return this.#view.getFloat64(this.#take(8), true);
   }
 
-  /** Eight bytes with the sign bit flipped, so that they order as numbers do. */
+  /** Reads a memcomparable integer: eight big-endian bytes with the sign bit flipped. */
   orderedI64(): bigint {
     return BigInt.asIntN(64, this.u64be() ^ (1n << 63n));
   }
 
-  /** A double whose bytes order as numbers do. */
+  /** Reads a memcomparable double. */
   orderedF64(): number {
     const at = this.#take(8);
     const bits = this.#view.getBigUint64(at);
@@ -78,7 +78,7 @@ export class ByteSource {
       const byte = this.u8();
       value |= BigInt(byte & 0x7f) << shift;
       if (byte < 0x80) return BigInt.asUintN(64, value);
-      if (shift >= 63n) throw invalidData('a number of variable length has no end');
+      if (shift >= 63n) throw invalidData('a varint is longer than 10 bytes');
     }
   }
 
@@ -87,13 +87,13 @@ export class ByteSource {
     return BigInt.asIntN(64, (value >> 1n) ^ -(value & 1n));
   }
 
-  /** A view. */
+  /** Returns a view of the next `count` bytes. */
   raw(count: number): Uint8Array {
     const at = this.#take(count);
     return this.bytes.subarray(at, at + count);
   }
 
-  /** Bytes behind their length. */
+  /** Reads bytes that are prefixed with their length. */
   compactBytes(): Uint8Array {
     return this.raw(Number(this.varI64()));
   }
@@ -106,7 +106,7 @@ function f64OfBits(bits: bigint): number {
   return SCRATCH.getFloat64(0);
 }
 
-/** The bits of a double, as {@link ByteSource.orderedF64} reads them. */
+/** Returns the memcomparable bits of a double, which {@link ByteSource.orderedF64} reads. */
 export function orderedBitsOfF64(value: number): bigint {
   SCRATCH.setFloat64(0, value);
   const bits = SCRATCH.getBigUint64(0);

@@ -1,7 +1,7 @@
-/** The Gregorian calendar, also for the years before it began. */
+/** The proleptic Gregorian calendar. */
 
 const DAY_SECONDS = 86_400;
-/** From 0000-03-01, where a year begins that ends with its leap day. */
+/** The days from 0000-03-01 to 1970-01-01. A year that starts in March ends with its leap day. */
 const DAYS_TO_1970 = 719_468;
 const DAYS_OF_400_YEARS = 146_097;
 
@@ -9,13 +9,13 @@ export function isLeapYear(year: number): boolean {
   return year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
 }
 
-/** Month 0, which incomplete dates have, counts as one of 31 days. */
+/** Month 0, which occurs in incomplete dates, has 31 days. */
 export function daysInMonth(year: number, month: number): number {
   if (month === 2) return isLeapYear(year) ? 29 : 28;
   return month === 4 || month === 6 || month === 9 || month === 11 ? 30 : 31;
 }
 
-/** TO_DAYS: days since the year 0, as MySQL counts them. A day beyond the month counts on into the next one. */
+/** TO_DAYS: returns the days since year 0, as MySQL counts them. A day past the month's end is in the next month. */
 export function dayNumber(year: number, month: number, day: number): number {
   if (year === 0 && month === 0) return 0;
   const before = month <= 2 ? year - 1 : year;
@@ -36,7 +36,7 @@ export interface ClockParts {
   readonly second: number;
 }
 
-/** Days since 1970-01-01. */
+/** Returns the days since 1970-01-01. */
 function epochDay({ year, month, day }: DateParts): number {
   const from = month <= 2 ? year - 1 : year;
   const dayOfYear = Math.floor((153 * ((month + 9) % 12) + 2) / 5) + day - 1;
@@ -60,7 +60,7 @@ export function dateOfEpochDay(epoch: number): DateParts {
   };
 }
 
-/** Seconds since 1970-01-01 00:00:00 of the same place. */
+/** Returns the seconds since 1970-01-01 00:00:00 in the same time zone. */
 export function secondsOf(date: DateParts, { hour, minute, second }: ClockParts): number {
   return epochDay(date) * DAY_SECONDS + hour * 3600 + minute * 60 + second;
 }
@@ -76,7 +76,7 @@ export function partsOfSeconds(seconds: number): DateParts & ClockParts {
   };
 }
 
-/** 0: Monday. A day 0 is the one before the first, a month 0 the last one of the year before. */
+/** Returns 0 for Monday. Day 0 is the last day of the previous month, and month 0 is the previous December. */
 export function weekdayOf({ year, month, day }: DateParts): number {
   const first = month === 0 ? { year: year - 1, month: 12, day: 1 } : { year, month, day: 1 };
   const days = epochDay(first) + day - 1;

@@ -1,4 +1,4 @@
-/** Character sets. Stores keep texts in UTF-8, whatever their character set is. */
+/** Character set conversion. Strings are stored as UTF-8, whatever their declared character set. */
 
 import { isAscii } from 'node:buffer';
 import { utf8 } from '@tessera/base';
@@ -21,14 +21,14 @@ function codeInGbk(character: string): readonly number[] {
   gbkCodes ??= new Weights(GBK, CHARACTERS);
   const point = character.codePointAt(0) as number;
   const code = point < CHARACTERS ? (gbkCodes.of(point)[0] as number) : QUESTION_MARK;
-  // What has no code is written as in HTML.
+  // A character without a GBK code is written as an HTML character reference.
   if (code === QUESTION_MARK && point !== QUESTION_MARK) return Array.from(utf8(`&#${point};`));
   return code > 0xff ? [code >>> 8, code & 0xff] : [code];
 }
 
 const encodeGbk = (text: string): Uint8Array => Uint8Array.from(Array.from(text).flatMap(codeInGbk));
 
-/** From UTF-8. Throws {@link QueryError} when it is none. */
+/** Converts from UTF-8. Throws {@link QueryError} if the input is not valid UTF-8. */
 export function* encodeCharset(bytes: Uint8Array, charset: string, budget: Budget): Work<Uint8Array> {
   if (charset === 'gbk' || charset === 'gb18030') {
     const encode = charset === 'gbk' ? encodeGbk : encodeGb18030;
@@ -38,7 +38,7 @@ export function* encodeCharset(bytes: Uint8Array, charset: string, budget: Budge
   return bytes;
 }
 
-/** To UTF-8. Throws {@link EvaluationError} when the bytes are no text of the character set. */
+/** Converts to UTF-8. Throws {@link EvaluationError} if the input is not valid in the character set. */
 export function* decodeCharset(bytes: Uint8Array, charset: string, budget: Budget): Work<Uint8Array> {
   if (charset === 'gbk' || charset === 'gb18030') {
     const convert = (chunk: Uint8Array): Uint8Array => {
@@ -68,7 +68,7 @@ function decodeGbk(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** Decoders take this byte for a euro sign; GBK has none. */
+/** The WHATWG decoder maps byte 0x80 to the euro sign, which GBK does not have. */
 function hasLone80(bytes: Uint8Array): boolean {
   for (let at = 0; at < bytes.length; at += (bytes[at] as number) < 0x80 ? 1 : 2) if (bytes[at] === 0x80) return true;
   return false;

@@ -1,7 +1,9 @@
 /**
- * A column of an answer in the chunk encoding, all numbers with the lowest byte first:
+ * One column of a response in the chunk encoding. All numbers are little-endian.
  *
- *   rows u32 | nulls u32 | bitmap of rows that are not null, when some are | offsets i64 x (rows + 1), of texts | values
+ *   rows u32 | nulls u32 | bitmap of non-NULL rows, if any row is NULL | offsets i64 x (rows + 1) | values
+ *
+ * Only variable-length types have offsets.
  */
 import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
 import { ColumnType, type FieldType } from '../field-type.ts';
@@ -16,7 +18,7 @@ import type { EnumValue } from './enum.ts';
 import type { Json } from './json.ts';
 import type { Time } from './time.ts';
 
-/** Bytes a value; 0 for texts and the like. */
+/** Returns the size of one value, or 0 for a variable-length type. */
 function fixedBytes(type: number): number {
   switch (type) {
     case ColumnType.Tiny:
@@ -109,14 +111,14 @@ function writeValue(value: Value, type: FieldType, out: ByteSink): void {
   }
 }
 
-/** The last bytes of the number, as many as its type has. */
+/** Writes as many low-order bytes of a BIT value as its type has. */
 function writeBits(value: bigint, type: FieldType, out: ByteSink): void {
   const whole = new ByteSink();
   whole.u64be(value);
   out.raw(whole.bytes, Math.min(8, Math.max(0, Math.trunc((64 - type.length) / 8))), 8);
 }
 
-/** The bytes of each value; undefined: null. */
+/** Returns the bytes of each value, or undefined for NULL. */
 export function readChunkColumn(source: ByteSource, type: FieldType): (Uint8Array | undefined)[] {
   const rows = source.u32le();
   const nulls = source.u32le();

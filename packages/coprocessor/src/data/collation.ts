@@ -1,4 +1,4 @@
-/** Orders of texts. */
+/** Collations, which define the order and equality of strings. */
 
 import { QueryError } from '../eval-error.ts';
 import type { FieldType } from '../field-type.ts';
@@ -12,15 +12,15 @@ import { GBK, GBK_CHINESE_CI, GENERAL_CI, UNICODE_4, UNICODE_9 } from './weights
 
 export interface Collation {
   compare(a: Uint8Array, b: Uint8Array): number;
-  /** Bytes that are the same for texts that count as equal. */
+  /** Returns a key that is identical for strings that compare as equal. */
   sortKey(text: Uint8Array): Uint8Array;
   /** Returns bytes whose binary order is the order of {@link compare}. They are never stored or sent. */
   orderKey(text: Uint8Array): Uint8Array;
-  /** Letters are the same in upper and lower case, also for functions that look for a text in another. */
+  /** Whether the collation is case-insensitive. This also applies to substring searches. */
   readonly ignoresCase: boolean;
   /** Whether LIKE matches single bytes or characters. */
   readonly like: 'bytes' | 'characters';
-  /** ORD takes one byte for a character. */
+  /** Whether ORD treats each byte as a character. */
   readonly hasBytes?: boolean;
   /** Returns a non-negative integer that is equal for exactly the characters that LIKE treats as equal. */
   likeClass(character: number): number;
@@ -47,7 +47,7 @@ const binary: Collation = {
 
 const utf8Binary: Collation = { ...binary, like: 'characters', hasBytes: false };
 
-/** Texts end in as many spaces as one likes. */
+/** The PAD SPACE binary collation, which ignores trailing spaces. */
 const padded: Collation = {
   ...utf8Binary,
   compare: (a, b) => Buffer.compare(withoutEndingSpaces(a), withoutEndingSpaces(b)),
@@ -60,11 +60,11 @@ interface WeightOptions {
   readonly characters?: number;
   readonly isPadded?: boolean;
   readonly ignoresCase?: boolean;
-  /** Weights below 256 take one byte of the key. */
+  /** Whether a weight below 256 takes only one byte in the key. */
   readonly isNarrow?: boolean;
-  /** Weights of characters beyond the table. */
+  /** Returns the weights of a character that is outside the table. */
   beyond(character: number): readonly number[];
-  /** What counts instead of bytes that are no character; undefined: the text ends there. */
+  /** The character that replaces an invalid byte. If it is undefined, the string ends at that byte. */
   readonly invalid?: number;
   /** Returns true if LIKE matches a character with these weights only to itself. */
   isOpaqueToLike?(weights: ArrayLike<number>): boolean;
@@ -127,7 +127,7 @@ function cached(compute: (character: number) => number): (character: number) => 
   };
 }
 
-/** Sorts by a table of weights. */
+/** A collation that is defined by a table of weights. */
 class WeightCollation implements Collation {
   readonly ignoresCase: boolean;
   readonly like = 'characters';
@@ -205,7 +205,7 @@ const gbk = { isNarrow: true, beyond: () => [QUESTION_MARK] };
 const gbkBinary = new WeightCollation({ ...gbk, packed: GBK, ignoresCase: false, invalid: QUESTION_MARK });
 const gbkChineseCi = new WeightCollation({ ...gbk, packed: GBK_CHINESE_CI });
 
-/** Orders by the codes of characters as numbers: those of four bytes come last, though their first byte does not say so. */
+/** Orders characters by their numeric GB18030 codes. Four-byte codes sort last, regardless of their first byte. */
 class Gb18030Binary implements Collation {
   readonly ignoresCase = false;
   readonly like = 'bytes';
@@ -242,8 +242,8 @@ function keyOfWeights(
 }
 
 /**
- * Chinese characters by pinyin, behind all others; these by their codes in upper case, those of four bytes last. Weights are numbers that are
- * written with as many bytes as they need, and so order like their bytes.
+ * Orders Chinese characters by pinyin, after all other characters. The others are ordered by the code of their
+ * uppercase form, with four-byte codes last. Each weight uses only the bytes it needs, and keys sort bytewise.
  */
 class Gb18030Chinese implements Collation {
   readonly ignoresCase = true;
@@ -281,7 +281,10 @@ const LONG_WEIGHTS = 0xff00_0000;
 
 const codeOf = (character: number): number => gb18030Code(character === INVALID ? QUESTION_MARK : character);
 
-/** By MySQL's numbers; negative ones, which clusters with new collations have, know letters and spaces. */
+/**
+ * The collations by MySQL ID. A cluster that uses TiDB's new collation framework sends negative IDs, and only those
+ * take letter case and trailing spaces into account.
+ */
 const COLLATIONS: ReadonlyMap<number, Collation> = new Map<number, Collation>([
   ...[-63, 63, 47].map((id) => [id, binary] as const),
   ...[-46, -83, -65].map((id) => [id, padded] as const),
@@ -296,7 +299,7 @@ const COLLATIONS: ReadonlyMap<number, Collation> = new Map<number, Collation>([
   [-248, new Gb18030Chinese()],
 ]);
 
-/** Throws {@link QueryError} on one that is not known. */
+/** Throws {@link QueryError} if the collation is unknown. */
 export function collationOf({ collate }: FieldType): Collation {
   const found = COLLATIONS.get(collate) ?? (collate >= 0 ? utf8Binary : undefined);
   if (found === undefined) throw new QueryError(`invalid schema: UnsupportedCollation { code: ${collate} }`);

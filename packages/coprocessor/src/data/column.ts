@@ -1,6 +1,6 @@
 /**
- * Columns of a batch. Numbers lie in typed arrays, other values in a list. A scanned column stays as its datums lie in the
- * table until somebody computes with it; one that is only returned is copied as it is.
+ * The columns of a batch. Numbers are stored in typed arrays, and other values in a list. A scanned column keeps its
+ * stored encoding until an expression needs its values. A column that is only returned is never decoded.
  */
 
 import { assert } from '@tessera/base';
@@ -14,11 +14,11 @@ import { memoryBytes } from './value-size.ts';
 
 export interface Column {
   readonly length: number;
-  /** `null` is SQL's. */
+  /** Returns `null` for SQL NULL. */
   get(row: number): Value | null;
 }
 
-/** A column that is being computed. */
+/** A column to which values are being appended. */
 export interface ColumnBuilder extends Column {
   push(value: Value | null): void;
 }
@@ -29,18 +29,18 @@ export const EMPTY_COLUMN_BYTES = 1024;
 
 export const SIGN_BIT = 0x8000_0000;
 
-/** Four bytes, the highest first. */
+/** Reads a big-endian 32-bit integer. */
 export function half(bytes: Uint8Array, at: number): number {
   const first = ((bytes[at] as number) << 24) | ((bytes[at + 1] as number) << 16);
   return first | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
 }
 
-/** 64-bit integers, signed or not. */
+/** A column of signed or unsigned 64-bit integers. */
 export class IntColumn implements ColumnBuilder {
   length = 0;
   values: BigInt64Array;
   nulls: Uint8Array;
-  /** The same numbers, low half first: small ones are read and written without a bigint. */
+  /** A view of `values` as 32-bit halves, low half first. It gives access without allocating a bigint. */
   halves: Int32Array;
 
   constructor(capacity = FIRST_ROWS) {
@@ -60,7 +60,7 @@ export class IntColumn implements ColumnBuilder {
     else this.values[at] = value as bigint;
   }
 
-  /** A number given by the 32 bits of each half. */
+  /** Appends a number that is given as two 32-bit halves. */
   pushHalves(low: number, high: number): void {
     const at = this.length++;
     if (at === this.nulls.length) this.#grow();
@@ -68,13 +68,13 @@ export class IntColumn implements ColumnBuilder {
     this.halves[2 * at + 1] = high;
   }
 
-  /** Eight bytes of a key: the highest first, the sign flipped. */
+  /** Appends a memcomparable integer: eight big-endian bytes with the sign bit flipped. */
   pushOrdered(bytes: Uint8Array, at: number): void {
     const high = half(bytes, at) ^ SIGN_BIT;
     this.pushHalves(half(bytes, at + 4), high);
   }
 
-  /** Makes room for `count` rows, so that they can be written in place. */
+  /** Ensures capacity for `count` more rows, so that the caller can write them in place. */
   reserve(count: number): void {
     while (this.length + count > this.nulls.length) this.#grow();
   }
@@ -119,7 +119,7 @@ class RealColumn implements ColumnBuilder {
   }
 }
 
-/** Values of any other type. */
+/** A column of any non-numeric type. */
 class ValueColumn implements ColumnBuilder {
   readonly values: (Value | null)[] = [];
 
@@ -141,10 +141,10 @@ export function newColumn(type: EvalType, capacity?: number): ColumnBuilder {
   return type === 'Real' ? new RealColumn(capacity) : new ValueColumn();
 }
 
-/** Datums as they were stored, end to end. */
+/** A column of datums in their stored encoding, concatenated in one buffer. */
 export class DatumColumn {
   readonly sink = new ByteSink();
-  /** Where each datum ends. */
+  /** The end offset of each datum. */
   ends: Int32Array;
   length = 0;
 
@@ -152,7 +152,7 @@ export class DatumColumn {
     this.ends = new Int32Array(Math.max(1, capacity));
   }
 
-  /** The datum that was written to the sink is whole. */
+  /** Completes the datum that was written to the sink. */
   finish(): void {
     if (this.length === this.ends.length) {
       const grown = new Int32Array(this.ends.length * 2);
@@ -175,19 +175,19 @@ export class DatumColumn {
     out.raw(this.sink.bytes, this.startOf(row), this.ends[row]);
   }
 
-  /** A view. */
+  /** Returns a view of one datum. */
   datum(row: number): Uint8Array {
     return this.sink.bytes.subarray(this.startOf(row), this.ends[row]);
   }
 
-  /** Drops the rows from `length` on. */
+  /** Removes the rows from index `length` on. */
   truncate(length: number): void {
-    assert(length <= this.length, 'a column is cut, not grown');
+    assert(length <= this.length, 'truncation cannot lengthen a column');
     this.length = length;
     this.sink.length = length === 0 ? 0 : (this.ends[length - 1] as number);
   }
 
-  /** The values of `rows`; all others are null. */
+  /** Decodes the given rows. All other rows of the result are NULL. */
   *decode(type: FieldType, context: EvalContext, rows: readonly number[] | Int32Array): Work<Column> {
     const { evalType } = type;
     const column = newColumn(evalType, this.length);

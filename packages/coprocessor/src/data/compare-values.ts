@@ -1,4 +1,4 @@
-/** The order of two values of one type, texts as bytes and integers as signed ones. */
+/** Compares two values of one type. Strings are compared as bytes, and integers as signed. */
 import type { Value } from '../value.ts';
 import { Decimal } from './decimal.ts';
 import { Duration } from './duration.ts';

@@ -1,10 +1,11 @@
 /**
- * Datums: a flag and a value, as rows of format 1, index keys, constants of requests and answers in the default encoding hold
- * them.
+ * Datums consist of a flag byte and a value. They appear in rows of format 1, in index keys, in the constants of a
+ * request, and in responses in the default encoding.
  *
- *   0 null            3 int, 8 bytes that order      8 int, variable      10 JSON
- *   1 bytes in groups 4 unsigned int, 8 bytes        9 unsigned, variable 20 vector
- *   2 bytes           5 double, 8 bytes that order   6 decimal            7 duration, as int
+ *   0 NULL                  4 unsigned int, 8 bytes    8 varint
+ *   1 memcomparable bytes   5 memcomparable double     9 unsigned varint
+ *   2 compact bytes         6 decimal                 10 JSON
+ *   3 memcomparable int     7 duration, as an int     20 vector
  */
 
 import { decodeBytes, encodedBytesEnd } from '@tessera/codec';
@@ -41,7 +42,7 @@ export const DatumFlag = {
 export const NULL_DATUM: Uint8Array = new Uint8Array([DatumFlag.nil]);
 const SIGN = 1n << 63n;
 
-/** Where the datum that begins at `start` ends. Throws on one that is cut off or of an unknown flag. */
+/** Returns the end offset of the datum at `start`. Throws if the datum is truncated or has an unknown flag. */
 export function datumEnd(bytes: Uint8Array, start: number): number {
   const source = new ByteSource(bytes, start);
   const flag = source.u8();
@@ -82,7 +83,7 @@ function unsupported(flag: number, type: string): Error {
   return invalidData(`Unsupported datum flag ${flag} for ${type} vector`);
 }
 
-/** The value of a datum for a column of the given type. */
+/** Decodes a datum as a value of the given type. */
 export function decodeDatum(
   bytes: Uint8Array,
   start: number,
@@ -160,7 +161,7 @@ function decodeEnum(source: ByteSource, flag: number, type: FieldType): EnumValu
   }
 }
 
-/** A count of numbers and the numbers; nothing at all is an empty vector. */
+/** Reads a dimension count followed by that many floats. Empty input is an empty vector. */
 export function readVector(source: ByteSource): Float32Array {
   if (source.left === 0) return new Float32Array(0);
   const dimensions = source.u32le();
@@ -176,7 +177,7 @@ export function writeVector(values: Float32Array, sink: ByteSink): void {
   for (const value of values) sink.f32le(value);
 }
 
-/** Writes a computed value as answers in the default encoding have it. */
+/** Encodes a computed value in the default response encoding. */
 export function encodeDatum(
   value: Value | null,
   type: FieldType,

@@ -1,9 +1,9 @@
 /**
- * Sums, differences, products, quotients and remainders of decimals. How many words a result has on each side of the point follows
- * from those of the operands, as MySQL has it; where nine do not suffice, the last ones are cut off.
+ * Addition, subtraction, multiplication, division and remainder of decimals. As in MySQL, the operands determine how
+ * many words the result has on each side of the point. If nine words are not enough, the last ones are truncated.
  *
- * Products are exact, as MySQL's and TiDB's. TiKV's are not always: when both factors have several words, it can leave a word with a
- * tenth digit, which then gets lost.
+ * Products are exact, as in MySQL and TiDB. If both factors have several words, TiKV can leave a tenth digit in a
+ * word and then lose it.
  */
 import {
   Decimal,
@@ -19,7 +19,7 @@ import {
 import type { Loss } from './lossy.ts';
 
 const BASE = BigInt(WORD_BASE);
-/** Digits after the point that a product can have. */
+/** The maximum number of fractional digits in a product. */
 const PRODUCT_FRAC_DIGITS_MAX = 31;
 
 interface Room {
@@ -34,7 +34,7 @@ function roomFor(int: number, frac: number): Room {
   return { int, frac: WORDS - int, loss: 'truncated' };
 }
 
-/** The largest number of so many digits, `frac` of them after the point. */
+/** Returns the largest number with `precision` digits, of which `frac` are fractional. */
 export function largestDecimal(precision: number, frac: number, isNegative = false): Decimal {
   const words = new Uint32Array(WORDS);
   let index = 0;
@@ -60,10 +60,10 @@ export function subtractDecimals(a: Decimal, b: Decimal): DecimalResult {
   return { value: difference.value.withShownFracDigits(shown), loss: difference.loss };
 }
 
-/** With the sign of the first. */
+/** The result has the sign of `a`. */
 function addMagnitudes(a: Decimal, b: Decimal): DecimalResult {
   const intMax = Math.max(a.intWords, b.intWords);
-  // A carry may need a word more.
+  // A carry may need one more word.
   const isFull = a.wordAt(-intMax) + b.wordAt(-intMax) >= WORD_BASE - 1;
   const { int, frac, loss } = roomFor(isFull ? intMax + 1 : intMax, Math.max(a.fracWords, b.fracWords));
   if (loss === 'overflow') return { value: largestDecimal(DIGITS_MAX, 0), loss };
@@ -78,7 +78,7 @@ function addMagnitudes(a: Decimal, b: Decimal): DecimalResult {
   return { value: new Decimal(a.isNegative, int * WORD_DIGITS, fracDigits, fracDigits, words), loss };
 }
 
-/** The first without the second; the sign is that of the first, or the other one if the second is larger. */
+/** Subtracts the magnitudes. The result has the sign of `a`, or the opposite sign if `b` is larger. */
 function subtractMagnitudes(a: Decimal, b: Decimal): DecimalResult {
   const order = a.compareMagnitude(b);
   if (order === 0) return { value: Decimal.zero, loss: 'none' };
@@ -112,7 +112,7 @@ export function multiplyDecimals(a: Decimal, b: Decimal): DecimalResult {
   });
   if (loss === 'overflow') return overflowed();
 
-  // Words that would land behind the last one are left out of the operands, of the longer one first.
+  // Words that do not fit into the result are dropped from the operands, starting with the longer operand.
   const excess = a.fracWords + b.fracWords - frac;
   const half = Math.trunc(excess / 2);
   const isLonger = a.fracWords > b.fracWords;
@@ -130,14 +130,14 @@ export function multiplyDecimals(a: Decimal, b: Decimal): DecimalResult {
 
   let zeros = 0;
   while (words[zeros] === 0 && int - zeros > 1) zeros++;
-  // What is behind the moved words stays as it is.
+  // The words after the moved ones keep their values.
   words.copyWithin(0, zeros, int + wordsOf(fracDigits));
   return { value: new Decimal(isNegative, (int - zeros) * WORD_DIGITS, fracDigits, shown, words), loss };
 }
 
 /**
- * Adds x * y + carry to a word and returns the carry for the next. The product of two words has up to 18 digits, more than a number
- * holds exactly; so `x` is taken apart at 10^5, which keeps every step below 2^53.
+ * Adds x * y + carry to a word and returns the next carry. The product of two words has up to 18 digits, which is not
+ * exact in a double. Splitting `x` at 10^5 keeps every intermediate result below 2^53.
  */
 function addProduct(words: Uint32Array, at: number, x: number, y: number, carry: number): number {
   const upper = Math.trunc(x / 100_000) * y;
@@ -148,21 +148,21 @@ function addProduct(words: Uint32Array, at: number, x: number, y: number, carry:
   return over + restOver;
 }
 
-/** All words as one integer. */
+/** Returns all words as one integer. */
 function integerOf({ words, intWords, fracWords }: Decimal): bigint {
   let value = 0n;
   for (let i = 0; i < intWords + fracWords; i++) value = value * BASE + BigInt(words[i] as number);
   return value;
 }
 
-/** The words of an integer, `count` from its last one on. */
+/** Splits an integer into its lowest `count` words. */
 function wordsOfInteger(value: bigint, count: number): Uint32Array {
   const words = new Uint32Array(WORDS);
   for (let i = count - 1, rest = value; i >= 0 && rest > 0n; i--, rest /= BASE) words[i] = Number(rest % BASE);
   return words;
 }
 
-/** The place of the first word that is not 0, its value, and its digits. The number is not 0. */
+/** Returns the position, value and digit count of the first nonzero word. The number must not be zero. */
 function leading(value: Decimal): { readonly place: number; readonly word: number; readonly digits: number } {
   let place = -value.intWords;
   while (value.wordAt(place) === 0) place++;
@@ -170,13 +170,13 @@ function leading(value: Decimal): { readonly place: number; readonly word: numbe
   return { place, word, digits: String(word).length };
 }
 
-/** Words that the quotient has before the point, or, below 0, zeros that it has after it. */
+/** Returns the number of integer words in the quotient. A negative result counts zero words after the point. */
 function quotientWords(a: Decimal, b: Decimal): number {
   const [first, second] = [leading(a), leading(b)];
   return second.place - first.place + (first.word >= second.word ? 1 : 0);
 }
 
-/** Undefined when `b` is 0. `increment`: digits that the result has behind the point more than `a`. */
+/** Returns undefined if `b` is 0. The result has `increment` more fractional digits than `a`. */
 export function divideDecimals(a: Decimal, b: Decimal, increment: number): DecimalResult | undefined {
   if (b.isZero) return undefined;
   const shown = Math.min(a.shownFracDigits + increment, FRAC_DIGITS_MAX);
@@ -192,7 +192,7 @@ export function divideDecimals(a: Decimal, b: Decimal, increment: number): Decim
   return { value: new Decimal(isNegative, int * WORD_DIGITS, frac * WORD_DIGITS, shown, words), loss };
 }
 
-/** Undefined when `b` is 0. The sign is that of `a`. */
+/** Returns undefined if `b` is 0. The result has the sign of `a`. */
 export function remainderOfDecimals(a: Decimal, b: Decimal): DecimalResult | undefined {
   if (b.isZero) return undefined;
   const shown = Math.max(a.shownFracDigits, b.shownFracDigits);
@@ -201,7 +201,7 @@ export function remainderOfDecimals(a: Decimal, b: Decimal): DecimalResult | und
   const scaled = (value: Decimal): bigint => integerOf(value) * BASE ** BigInt(fracWords - value.fracWords);
   const rest = scaled(a) % scaled(b);
 
-  // Long division leaves the rest where it stops in the words of `a`, one further on when the last of them became 0.
+  // Long division leaves the remainder at the word of `a` where it stops, or one word later if that word became 0.
   const [first, second] = [leading(a), leading(b)];
   let place = first.place + Math.max(0, quotientWords(a, b)) + (first.word < second.word ? 1 : 0);
   if (rest >= BASE ** BigInt(Math.max(0, fracWords - place))) place--;

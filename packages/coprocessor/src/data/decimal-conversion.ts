@@ -1,4 +1,4 @@
-/** Decimals from and to integers, reals and texts. */
+/** Converts decimals to and from integers, doubles and strings. */
 
 import { invalidData, QueryError } from '../eval-error.ts';
 import { Decimal, type DecimalResult, DIGITS_MAX, WORD_BASE, WORD_DIGITS, WORDS, wordsOf } from './decimal.ts';
@@ -13,7 +13,7 @@ const I64_MIN = -(2n ** 63n);
 const I64_MAX = 2n ** 63n - 1n;
 const U64_MAX = 2n ** 64n - 1n;
 
-/** Of any integer of at most 81 digits. */
+/** Converts an integer of at most 81 digits. */
 export function decimalOfInt(value: bigint): Decimal {
   const words = new Uint32Array(WORDS);
   const magnitude = value < 0n ? -value : value;
@@ -23,7 +23,7 @@ export function decimalOfInt(value: bigint): Decimal {
   return new Decimal(value < 0n, count * WORD_DIGITS, 0, 0, words);
 }
 
-/** The digits before the point; truncated: there are others behind it. */
+/** Returns the integer part. The loss is 'truncated' if the fraction is not zero. */
 function wholePart(value: Decimal): Lossy<bigint> {
   const { intWords, fracWords, words } = value;
   let whole = 0n;
@@ -32,7 +32,7 @@ function wholePart(value: Decimal): Lossy<bigint> {
   return { value: value.isNegative ? -whole : whole, loss: isWhole ? 'none' : 'truncated' };
 }
 
-/** A signed 64-bit integer; the nearest one when it overflows. */
+/** Converts to a signed 64-bit integer, and saturates on overflow. */
 export function intOfDecimal(value: Decimal): Lossy<bigint> {
   const whole = wholePart(value);
   if (whole.value > I64_MAX) return { value: I64_MAX, loss: 'overflow' };
@@ -40,7 +40,7 @@ export function intOfDecimal(value: Decimal): Lossy<bigint> {
   return whole;
 }
 
-/** An unsigned 64-bit integer. Negative numbers overflow to 0. */
+/** Converts to an unsigned 64-bit integer. A negative number overflows to 0. */
 export function unsignedOfDecimal(value: Decimal): Lossy<bigint> {
   if (value.isNegative) return { value: 0n, loss: 'overflow' };
   const whole = wholePart(value);
@@ -51,7 +51,7 @@ export function realOfDecimal(value: Decimal): number {
   return Number(value.toString());
 }
 
-/** Of the shortest digits of the number. Throws {@link QueryError} when there are more than decimals have. */
+/** Converts the shortest representation of a double. Throws {@link QueryError} if it has too many digits. */
 export function decimalOfReal(value: number): Decimal {
   const text = plainTextOfReal(value);
   if (!Number.isFinite(value)) throw invalidData(`${text} can't be convert to decimal'`);
@@ -60,7 +60,7 @@ export function decimalOfReal(value: number): Decimal {
   return decimal;
 }
 
-/** As messages have it: digits that are not shown are rounded away. */
+/** Formats a decimal for a message, rounded to its displayed scale. */
 export function shownText(value: Decimal): string {
   return roundDecimal(value, value.shownFracDigits, 'half').value.toString();
 }
@@ -68,8 +68,8 @@ export function shownText(value: Decimal): string {
 const EXPONENT_MAX = 2 ** 30 - 1;
 
 /**
- * The number that a text begins with; spaces around it do not matter, anything else behind it truncates. Undefined when there is
- * none.
+ * Parses the number at the start of a string, or returns undefined if there is none. Surrounding spaces are ignored,
+ * and any other trailing character counts as truncation.
  */
 export function parseDecimal(text: string): DecimalResult | undefined {
   const found = /^[ \t\n\f\r]*([-+]?)(\d*)(?:\.(\d*))?/.exec(text) as RegExpExecArray;
@@ -100,7 +100,7 @@ export function parseDecimal(text: string): DecimalResult | undefined {
   return { value: value.isZero ? value.withSign(false) : value, loss };
 }
 
-/** 0 when there is no number; undefined: it is beyond 64 bits. */
+/** Returns 0 if there is no number, and undefined if it does not fit into 64 bits. */
 function exponentOf(text: string): number | undefined {
   const digits = /^[ \t]*([-+]?\d+)/.exec(text)?.[1] ?? '0';
   const exponent = boundedInteger(digits);

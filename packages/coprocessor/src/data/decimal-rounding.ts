@@ -1,4 +1,4 @@
-/** Decimals with fewer digits behind the point, or with the point at another place. */
+/** Rounds decimals and shifts their decimal point. */
 import {
   Decimal,
   type DecimalResult,
@@ -12,12 +12,12 @@ import {
 } from './decimal.ts';
 import type { Loss } from './lossy.ts';
 
-/** Half away from zero; towards zero; away from zero, which works for whole numbers only. */
+/** Rounds half away from zero, toward zero, or away from zero. The last mode supports only rounding to an integer. */
 type Rounding = 'half' | 'truncate' | 'up';
 
 const FIRST_DIGIT = WORD_BASE / 10;
 
-/** `digits`: how many stay behind the point; below 0: zeros before it. */
+/** Rounds to `digits` fractional digits. A negative count rounds to a multiple of a power of ten. */
 export function roundDecimal(value: Decimal, digits: number, rounding: Rounding): DecimalResult {
   const { intWords, fracWords } = value;
   let frac = Math.min(digits, FRAC_DIGITS_MAX);
@@ -35,7 +35,7 @@ export function roundDecimal(value: Decimal, digits: number, rounding: Rounding)
   if (wantedFracWords > fracWords) words.fill(0, intWords + fracWords, intWords + wantedFracWords);
   if (frac >= value.fracDigits) return { value: new Decimal(value.isNegative, intDigits, frac, frac, words), loss };
 
-  // Cut behind the word `last`, which itself gets a 1 more when the rest rounds up.
+  // Truncate after the word `last`, and increment that word if the remainder rounds up.
   let last = intWords + wantedFracWords - 1;
   const dropped = wantedFracWords * WORD_DIGITS - frac;
   if (dropped === 0) {
@@ -69,7 +69,7 @@ interface Rounded {
   readonly loss: Loss;
 }
 
-/** Carries a word that became too large, up to a new word in front. */
+/** Propagates the carry of a word that overflowed, and prepends a word if necessary. */
 function carried(words: Uint32Array, last: number, rounded: Rounded): DecimalResult {
   const { isNegative, intWords, fracWords } = rounded;
   let { frac, loss } = rounded;
@@ -100,7 +100,7 @@ function carried(words: Uint32Array, last: number, rounded: Rounded): DecimalRes
   return { value: new Decimal(isNegative, intDigits, shown, shown, words), loss };
 }
 
-/** Moves the point by so many digits to the right; that is, multiplies by a power of ten. */
+/** Multiplies by 10^shift by moving the decimal point. */
 export function shiftDecimal(value: Decimal, shift: number): DecimalResult {
   if (shift === 0) return { value, loss: 'none' };
   if (value.isZero) return { value: Decimal.zero, loss: 'none' };
@@ -108,7 +108,7 @@ export function shiftDecimal(value: Decimal, shift: number): DecimalResult {
   if (shift > limit) return { value, loss: 'overflow' };
   if (shift < -limit) return { value: Decimal.zero, loss: 'truncated' };
 
-  // Digits from the first to the last that is not 0, and how many of them are before the new point.
+  // Find the significant digits, and how many of them precede the new decimal point.
   const all = value.words
     .subarray(0, value.intWords + value.fracWords)
     .reduce((text, word) => text + String(word).padStart(WORD_DIGITS, '0'), '');
@@ -128,7 +128,7 @@ export function shiftDecimal(value: Decimal, shift: number): DecimalResult {
   return { value: placed(value.isNegative, rounded, rounded.length - fits, fits), loss: 'truncated' };
 }
 
-/** A number from its digits, `point` of them before the point; below 0: so many zeros follow the point first. */
+/** Builds a number from its digits, of which `point` precede the point. A negative `point` adds leading zeros. */
 function placed(isNegative: boolean, digits: string, point: number, frac: number): Decimal {
   const int = Math.max(0, point);
   const front = wordsOf(int) * WORD_DIGITS - point;

@@ -15,7 +15,7 @@ import {
 import { decimalOfInt, intOfDecimal, parseDecimal } from './decimal-conversion.ts';
 import { roundDecimal, shiftDecimal } from './decimal-rounding.ts';
 
-/** A whole number and how many of its digits are behind the point. */
+/** An integer and its scale, which is the number of fractional digits. */
 interface Model {
   readonly units: bigint;
   readonly frac: number;
@@ -42,18 +42,18 @@ const numbers = fc.oneof(
   }),
 );
 
-/** Both in units of the smaller of their last digits. */
+/** Converts both numbers to the larger of their scales. */
 function aligned(a: Model, b: Model): { readonly x: bigint; readonly y: bigint; readonly frac: number } {
   const frac = Math.max(a.frac, b.frac);
   return { x: a.units * 10n ** BigInt(frac - a.frac), y: b.units * 10n ** BigInt(frac - b.frac), frac };
 }
 
-/** Without zeros at the end. */
+/** Removes trailing zeros. */
 function plain(text: string): string {
   return text.includes('.') ? text.replace(/\.?0+$/, '') : text;
 }
 
-test('decimal: a text becomes a number and the same text again', () => {
+test('decimal: parsing and formatting round-trip', () => {
   fc.assert(
     fc.property(numbers, (a) => {
       assert.equal(decimalOf(a).toString(), textOf(a));
@@ -61,7 +61,7 @@ test('decimal: a text becomes a number and the same text again', () => {
   );
 });
 
-test('decimal: stored and read again it is equal', () => {
+test('decimal: encoding and decoding round-trip', () => {
   fc.assert(
     fc.property(numbers, (a) => {
       const sink = new ByteSink();
@@ -73,7 +73,7 @@ test('decimal: stored and read again it is equal', () => {
   );
 });
 
-test('decimal: any bytes are a number that can be computed with, or refused', () => {
+test('decimal: arbitrary bytes either decode to a usable number or are rejected', () => {
   const shaped = fc.tuple(fc.nat(90), fc.nat(90), fc.uint8Array({ maxLength: 60 })).map(([precision, frac, digits]) => {
     return new Uint8Array([precision, frac, ...digits]);
   });
@@ -95,7 +95,7 @@ test('decimal: any bytes are a number that can be computed with, or refused', ()
   );
 });
 
-test('decimal: sums, differences, products and orders are exact', () => {
+test('decimal: sums, differences, products and comparisons are exact', () => {
   fc.assert(
     fc.property(numbers, numbers, (a, b) => {
       const [first, second] = [decimalOf(a), decimalOf(b)];
@@ -110,7 +110,7 @@ test('decimal: sums, differences, products and orders are exact', () => {
   );
 });
 
-test('decimal: a quotient is the exact one, cut off; quotient and remainder give the dividend', () => {
+test('decimal: a quotient is truncated, and quotient and remainder reproduce the dividend', () => {
   fc.assert(
     fc.property(numbers, numbers, (a, b) => {
       const [first, second] = [decimalOf(a), decimalOf(b)];
@@ -134,7 +134,7 @@ test('decimal: a quotient is the exact one, cut off; quotient and remainder give
   );
 });
 
-test('decimal: rounding keeps what a whole number of units says', () => {
+test('decimal: rounding agrees with integer arithmetic', () => {
   fc.assert(
     fc.property(numbers, fc.integer({ min: -30, max: 20 }), (a, digits) => {
       const value = decimalOf(a);
@@ -160,7 +160,7 @@ test('decimal: rounding keeps what a whole number of units says', () => {
   );
 });
 
-test('decimal: moving the point and writing an exponent are the same', () => {
+test('decimal: shifting the point is equivalent to parsing an exponent', () => {
   fc.assert(
     fc.property(numbers, fc.integer({ min: -20, max: 20 }), (a, shift) => {
       const { value, loss } = shiftDecimal(decimalOf(a), shift);
@@ -173,7 +173,7 @@ test('decimal: moving the point and writing an exponent are the same', () => {
   );
 });
 
-test('decimal: integers become decimals and integers again', () => {
+test('decimal: integers round-trip', () => {
   fc.assert(
     fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), (value) => {
       assert.deepEqual(intOfDecimal(decimalOfInt(value)), { value, loss: 'none' });

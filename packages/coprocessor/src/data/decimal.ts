@@ -1,10 +1,10 @@
 /**
- * Exact numbers of up to 81 digits, in words of nine digits as MySQL has them. Answers in the chunk encoding hold these words, so
- * where digits lie in them is a part of the result, and so are words behind the last digit.
+ * Exact numbers of up to 81 digits, stored in words of nine digits as in MySQL. The chunk encoding contains these
+ * words, so the position of the digits and the unused trailing words are both part of a result.
  *
- *   12345678901.5   words 12, 345678901, 500000000; 11 digits before the point, 1 after it
+ *   12345678901.5   words 12, 345678901, 500000000; 11 integer digits and 1 fractional digit
  *
- * Arithmetic is in decimal-arithmetic.ts, rounding in decimal-rounding.ts, texts and other numbers in decimal-conversion.ts.
+ * See decimal-arithmetic.ts, decimal-rounding.ts and decimal-conversion.ts for the operations.
  */
 import { invalidData } from '../eval-error.ts';
 import type { FieldType } from '../field-type.ts';
@@ -16,20 +16,20 @@ export const DECIMAL_CHUNK_BYTES = 40;
 export const WORDS = 9;
 export const WORD_DIGITS = 9;
 export const WORD_BASE = 1_000_000_000;
-/** Digits that a number can have. */
+/** The maximum number of digits. */
 export const DIGITS_MAX: number = WORDS * WORD_DIGITS;
-/** Digits behind the point that a result can show. */
+/** The maximum number of fractional digits that a result displays. */
 export const FRAC_DIGITS_MAX = 30;
-/** Bytes that so many digits take. */
+/** The encoded size in bytes, indexed by the number of digits. */
 const DIGIT_BYTES = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4] as const;
 const POWERS = [1, 10, 100, 1000, 10_000, 100_000, 1_000_000, 10_000_000, 100_000_000, 1_000_000_000] as const;
 
-/** 10 to the given power, which is at most 9. */
+/** Returns 10 to the given power, which must be at most 9. */
 export function power(digits: number): number {
   return POWERS[digits] as number;
 }
 
-/** Words that so many digits take. */
+/** Returns the number of words that hold the given number of digits. */
 export function wordsOf(digits: number): number {
   return Math.trunc((digits + WORD_DIGITS - 1) / WORD_DIGITS);
 }
@@ -40,14 +40,14 @@ function storedBytes(digits: number): number {
 
 export class Decimal {
   readonly isNegative: boolean;
-  /** Digits before the point and after it, as far as words are there for them. */
+  /** The number of integer and fractional digits that the words provide for. */
   readonly intDigits: number;
   readonly fracDigits: number;
-  /** Digits after the point that are shown. */
+  /** The number of fractional digits that are displayed. */
   readonly shownFracDigits: number;
-  /** Nine; the first belong to the digits before the point. */
+  /** Always nine words. The integer words come first. */
   readonly words: Uint32Array;
-  /** Words on each side of the point. */
+  /** The number of words on each side of the decimal point. */
   readonly intWords: number;
   readonly fracWords: number;
 
@@ -69,13 +69,15 @@ export class Decimal {
     return true;
   }
 
-  /** The word so many places behind the point, from 0 on; those before it have negative places. */
+  /**
+   * Returns the word at a position relative to the point. 0 is the first fractional word, and -1 the last integer word.
+   */
   wordAt(place: number): number {
     const index = this.intWords + place;
     return index < 0 || place >= this.fracWords ? 0 : (this.words[index] as number);
   }
 
-  /** Digits before the point without zeros in front. */
+  /** The number of integer digits without leading zeros. */
   get intDigitsNeeded(): number {
     const { intWords, words } = this;
     let first = 0;
@@ -97,7 +99,7 @@ export class Decimal {
     return this.isZero ? this : this.withSign(!this.isNegative);
   }
 
-  /** Below 0: this one is smaller. */
+  /** Returns a negative number if this value is less than `other`. */
   compare(other: Decimal): number {
     if (this.isNegative !== other.isNegative) return this.isNegative ? -1 : 1;
     const order = this.compareMagnitude(other);
@@ -113,7 +115,7 @@ export class Decimal {
     return 0;
   }
 
-  /** All digits after the point, also those that are not shown. */
+  /** Formats all fractional digits, including those that are not displayed. */
   toString(): string {
     const { intWords, fracWords, fracDigits, words } = this;
     let int = '';
@@ -128,7 +130,7 @@ export class Decimal {
     return text.slice(0, text.length - (fracWords * WORD_DIGITS - fracDigits));
   }
 
-  /** Moves `source` behind the number. */
+  /** Advances `source` past an encoded decimal. */
   static skip(source: ByteSource): void {
     const precision = source.u8();
     const frac = source.u8();
@@ -136,7 +138,10 @@ export class Decimal {
     source.raw(storedBytes(precision - frac) + storedBytes(frac));
   }
 
-  /** Precision, digits after the point, and the digits: of negative numbers with all bits turned, then the first bit of all turned. */
+  /**
+   * Reads the precision, the scale and the digits. All bits of a negative number are inverted, and then the first bit
+   * of every number is flipped.
+   */
   static read(source: ByteSource): Decimal {
     const precision = source.u8();
     const frac = source.u8();
@@ -152,11 +157,11 @@ export class Decimal {
     const take = (digits: number): number => {
       let word = 0;
       for (const end = at + (DIGIT_BYTES[digits] as number); at < end; at++) word = word * 256 + (bytes[at] as number);
-      if (word >= power(digits)) throw invalidData('invalid digits of a decimal number');
+      if (word >= power(digits)) throw invalidData(`a decimal contains the invalid digit group ${word}`);
       return word;
     };
     const push = (word: number): void => {
-      if (index === WORDS) throw invalidData('a decimal number has too many digits');
+      if (index === WORDS) throw invalidData(`a decimal has more than ${DIGITS_MAX} digits`);
       words[index++] = word;
     };
     for (let left = int; left > 0; ) {
@@ -178,7 +183,7 @@ export class Decimal {
     this.#write(sink, this.intDigitsNeeded, this.fracDigits);
   }
 
-  /** With the digits of a column that it fits: numbers in index keys order only then. */
+  /** Encodes with the precision and scale of a column. Decimals in index keys sort correctly only in this form. */
   writeAs({ length, decimal }: Pick<FieldType, 'length' | 'decimal'>, sink: ByteSink): void {
     this.#write(sink, length - decimal, decimal);
   }

@@ -1,4 +1,4 @@
-/** Durations in texts and numbers: `-2 18:30:00.5`, `18:30`, `183000`. */
+/** Parses durations from strings and numbers, such as `-2 18:30:00.5`, `18:30` and `183000`. */
 import type { EvalContext } from '../context.ts';
 import { ErrorNumber, EvaluationError, overflow, truncatedWrongValue } from '../eval-error.ts';
 import { Duration, HOURS_MAX } from './duration.ts';
@@ -9,16 +9,16 @@ import { attempt, timeOfText } from './time-text.ts';
 
 const U32_MAX = 2 ** 32 - 1;
 const INT_MAX = BigInt(HOURS_MAX * 10_000 + 5959);
-/** Ten digits for the date, and more. */
+/** The smallest number that is interpreted as a datetime. */
 const DATETIME_MIN = 10_000_000_000n;
-/** Longer texts that do not end where a duration ends are none. */
+/** A string of at least this length that has trailing characters is not a duration. */
 const CUT_LENGTH = 12;
 
 export interface WantedDuration {
   readonly fsp: number;
-  /** Also takes the clock of a text that is a whole datetime. */
+  /** Whether a full datetime is accepted, in which case its time of day is used. */
   readonly takesDatetime: boolean;
-  /** What is too long is none; otherwise it counts as the longest one, if the statement allows it. */
+  /** Whether an overflow is invalid. Otherwise the value saturates, if the statement allows that. */
   readonly refusesOverflow?: boolean;
 }
 
@@ -28,7 +28,7 @@ export function durationOfTime(time: Time): Duration {
   return Duration.fromNanos((BigInt(seconds) * 1_000_000n + BigInt(time.micro)) * 1000n, time.fsp);
 }
 
-/** Throws {@link EvaluationError} when the text is no duration. */
+/** Throws {@link EvaluationError} if the string is not a duration. */
 export function durationOfText(text: string, wanted: WantedDuration, context: EvalContext): Duration {
   const found = parseDuration(text.trim(), { ...wanted, fsp: checkedFsp(wanted.fsp) }, context);
   if (found === undefined) throw truncatedWrongValue('TIME', text);
@@ -51,7 +51,7 @@ function readClock(text: string): Clock | undefined {
     const [days, hours, minutes, seconds] = (found ?? []).slice(1).map((part) => Number(part ?? 0));
     const all = (days ?? 0) * 24 + (hours ?? 0);
     const rest = text.slice(found?.[0].length ?? 0);
-    // A colon without a number behind it is no clock.
+    // A colon must be followed by a number.
     if (found === null || all > U32_MAX || (/^[ \t]*:/.test(rest) && found[4] === undefined)) continue;
     return { hours: all, minutes: minutes ?? 0, seconds: seconds ?? 0, rest };
   }
@@ -62,7 +62,7 @@ function readClock(text: string): Clock | undefined {
   return { hours, minutes: Math.trunc(value / 100) % 100, seconds: value % 100, rest: text.slice(digits.length) };
 }
 
-/** Twelve or fourteen digits, or a date with a clock behind it. */
+/** Matches twelve or fourteen digits, or a date that is followed by a time. */
 const DATETIME = /^(?:(?:\d{12}|\d{14})(?!\d)|\d+[!-/:-@[-`{-~]\d+[!-/:-@[-`{-~]\d+[T ])/;
 
 function parseDuration(trimmed: string, wanted: WantedDuration, context: EvalContext): Duration | undefined {
@@ -97,7 +97,10 @@ function longest(isNegative: boolean, fsp: number, context: EvalContext): Durati
   return Duration.longest(isNegative, fsp);
 }
 
-/** Of the number hhmmss; of larger ones, which are whole datetimes, the clock. Throws {@link EvaluationError}. */
+/**
+ * Converts the number hhmmss. A larger number is a datetime, whose time of day is used. Throws {@link EvaluationError}
+ * if it is invalid.
+ */
 export function durationOfInt(value: bigint, fsp: number, context: EvalContext): Duration {
   if (value > INT_MAX || value < -INT_MAX) {
     const time = value >= DATETIME_MIN ? attempt(() => timeOfInt(value, 'datetime', fsp, context)) : undefined;

@@ -1,4 +1,4 @@
-/** A time of day or a length of time, up to 838:59:59, with its digits behind the point. */
+/** MySQL's TIME type: a time of day or a duration of up to 838:59:59, with a fractional seconds precision. */
 import { truncatedWrongValue } from '../eval-error.ts';
 import { checkedFsp } from './fsp.ts';
 import { pad } from './time.ts';
@@ -27,7 +27,7 @@ export class Duration {
     this.fsp = fsp;
   }
 
-  /** `fsp` -1: none. Rounds to it, half away from zero; throws {@link EvaluationError} when out of range. */
+  /** Rounds half away from zero to `fsp` digits, where -1 means 0. Throws {@link EvaluationError} if out of range. */
   static fromNanos(nanos: bigint, fsp: number): Duration {
     const digits = checkedFsp(fsp);
     checkedNanos(nanos);
@@ -37,12 +37,12 @@ export class Duration {
     return new Duration(checkedNanos(nanos - rest + up), digits);
   }
 
-  /** The longest of this sign. */
+  /** Returns the maximum duration with the given sign. */
   static longest(isNegative: boolean, fsp: number): Duration {
     return new Duration(isNegative ? -NANOS_MAX : NANOS_MAX, fsp);
   }
 
-  /** Shown with so many digits behind the point. */
+  /** Returns the same duration with another display precision. */
   withFsp(fsp: number): Duration {
     return new Duration(this.nanos, fsp);
   }
@@ -52,7 +52,7 @@ export class Duration {
     return digits >= this.fsp ? this.withFsp(digits) : Duration.fromNanos(this.nanos, digits);
   }
 
-  /** Undefined when the sum is out of range. */
+  /** Returns undefined if the sum is out of range. */
   plus(other: Duration): Duration | undefined {
     const sum = this.nanos + other.nanos;
     return magnitude(sum) > NANOS_MAX ? undefined : new Duration(sum, Math.max(this.fsp, other.fsp));
@@ -70,17 +70,17 @@ export class Duration {
     return this.nanos === 0n;
   }
 
-  /** Whole ones, with the sign. */
+  /** The signed number of whole seconds. */
   get seconds(): number {
     return Number(this.nanos / SECOND);
   }
 
-  /** Of the last second, without a sign. */
+  /** The unsigned fractional part in microseconds. */
   get micros(): number {
     return Number((magnitude(this.nanos) % SECOND) / 1000n);
   }
 
-  /** Hours, minutes and seconds, without a sign. */
+  /** The unsigned hours, minutes and seconds. */
   get clock(): readonly [number, number, number] {
     const seconds = Math.abs(this.seconds);
     return [Math.trunc(seconds / 3600), Math.trunc(seconds / 60) % 60, seconds % 60];
@@ -96,7 +96,7 @@ export class Duration {
     return this.#format(':');
   }
 
-  /** Its digits alone, as numbers have them: 183000.5 */
+  /** The numeric representation, such as 183000.5. */
   get digits(): string {
     return this.#format('');
   }

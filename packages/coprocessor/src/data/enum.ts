@@ -1,11 +1,11 @@
-/** Values of the types ENUM and SET: a number, and the names that it stands for. */
+/** Values of the ENUM and SET types. Each has a number and the name that the number represents. */
 import { utf8 } from '@tessera/base';
 
 const NO_NAME = new Uint8Array(0);
 
-/** Orders and compares by its number. */
+/** An enum value, which is ordered and compared by its number. */
 export class EnumValue {
-  /** From 1; 0 is the empty value of a failed insert. */
+  /** The 1-based index of the element. 0 is the empty value that an invalid insert stores. */
   readonly value: bigint;
   readonly name: Uint8Array;
 
@@ -17,7 +17,7 @@ export class EnumValue {
 }
 
 export class SetValue {
-  /** A bit for each element. */
+  /** A bit mask with one bit for each element. */
   readonly value: bigint;
   readonly name: Uint8Array;
 

@@ -1,4 +1,4 @@
-/** Values made to fit the lengths of a type, as casts do it: decimals, reals and texts. */
+/** Fits decimals, doubles and strings to the length of a type, as CAST does. */
 
 import { type EvalContext, Flag } from '../context.ts';
 import { constantOverflow, dataTooLong, dataTruncated, invalidData, mBiggerThanD, overflow } from '../eval-error.ts';
@@ -10,9 +10,9 @@ import { settled } from './lossy.ts';
 import { plainTextOfReal, powerOfTen, roundHalfAway } from './real.ts';
 import { characterAt, widthOf } from './utf8.ts';
 
-/** A length or count of digits that a type does not say. */
+/** The length or scale of a type that does not specify one. */
 const UNSPECIFIED = -1;
-/** Lengths of texts in these are counted in characters. */
+/** In these character sets, the length of a string is counted in characters. */
 const MULTI_BYTE_CHARSETS = new Set(['utf8', 'utf8mb4', 'gbk', 'gb18030']);
 
 export function fitDecimal(value: Decimal, { length, decimal, isUnsigned }: FieldType, context: EvalContext): Decimal {
@@ -53,7 +53,7 @@ export function fitReal(value: number, type: FieldType, context: EvalContext): n
   return 0;
 }
 
-/** Cut to the length of the type; texts of the type BINARY(n) are filled up with zeros. */
+/** Truncates a string to the length of the type. A BINARY(n) value is padded with zero bytes. */
 export function fitText(text: Uint8Array, type: FieldType, context: EvalContext): Uint8Array {
   const { length } = type;
   if (length < 0) return text;

@@ -1,8 +1,9 @@
 /**
- * Upper and lower case in GB18030: those of Unicode but for the letters that MySQL's table does not pair, most of them younger than it.
+ * Case mapping for GB18030. It follows Unicode, except for letters that MySQL's table does not map. Most of those were
+ * added to Unicode after that table was made.
  */
 
-/** As they are written here: single ones, and ranges with both ends. */
+/** Parses a list of hexadecimal code points and inclusive ranges into a membership test. */
 function kept(ranges: string): (character: number) => boolean {
   const bounds = ranges.split(' ').map((range) => range.split('-').map((end) => Number.parseInt(end, 16)));
   return (character) =>
@@ -18,10 +19,10 @@ const hasNoLower = kept(
   '37f 526-52e 10c7-10cd 13a0-13f5 1c89-1cbf 2c2f 2cf2 a660 a698-a69a a78d-a7f5 104b0-104d3 10570-10595 10c80-10cb2 ' +
     '10d50-10d65 118a0-118bf 16e40-16e5f 16ea0-16eb8 1e900-1e921',
 );
-/** They count as the letter that Unicode gives them an upper case with. */
+/** Variant forms, which are treated as the regular letter that has the same uppercase form. */
 const VARIANTS = Array.from('\u00b5\u03c2\u03d0\u03d1\u03d5\u03d6\u03f0\u03f1\u03f5\u1e9b\u1fbe');
 
-/** Greek vowels with an iota below or beside: one character also in upper case. */
+/** Maps Greek vowels with an iota subscript to their single-character uppercase form. */
 function titleCase(character: number): number {
   if (character >= 0x1f80 && character <= 0x1fa7) return character | 8;
   return character === 0x1fb3 || character === 0x1fc3 || character === 0x1ff3 ? character + 9 : character;

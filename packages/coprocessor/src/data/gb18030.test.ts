@@ -7,7 +7,7 @@ import { collationOf } from './collation.ts';
 import { decodeGb18030, encodeGb18030, gb18030Code } from './gb18030.ts';
 import { lowerGb18030, upperGb18030 } from './gb18030-case.ts';
 
-test('gb18030: characters have the codes of the standard, and those that TiKV has otherwise', () => {
+test('gb18030: characters have their standard codes, except where TiKV differs', () => {
   const codes = { 中: 0xd6d0, '€': 0xa2e3, ḿ: 0xa8bc, ǹ: 0xa8bf, 䦃: 0xfe89, a: 0x61, '\ue7c7': 0x8135f437 };
   for (const [character, code] of Object.entries(codes)) {
     assert.equal(gb18030Code(character.codePointAt(0) as number), code, character);
@@ -17,7 +17,7 @@ test('gb18030: characters have the codes of the standard, and those that TiKV ha
   assert.equal(gb18030Code(0x10_ffff), 0xe3329a35);
 });
 
-test('gb18030: every text comes back from its bytes; bytes that are no text are told', () => {
+test('gb18030: every string round-trips, and invalid bytes are rejected', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       assert.equal(decodeGb18030(encodeGb18030(text)), text);
@@ -30,7 +30,7 @@ test('gb18030: every text comes back from its bytes; bytes that are no text are 
   }
 });
 
-test('gb18030_bin: orders by codes as numbers, without the spaces at the end', () => {
+test('gb18030_bin: orders by numeric code and ignores trailing spaces', () => {
   const { compare } = collationOf(new FieldType({ type: ColumnType.VarChar, collate: -249 }));
   const sorted = ['', 'a', 'b', 'ḿ', '中', '中a', '\ue7c7', '😀'];
   for (const [i, text] of sorted.entries()) {
@@ -39,7 +39,7 @@ test('gb18030_bin: orders by codes as numbers, without the spaces at the end', (
   }
 });
 
-test('gb18030_chinese_ci: Chinese characters by pinyin behind all others, letters without their case', () => {
+test('gb18030_chinese_ci: Chinese characters sort last by pinyin, and letter case is ignored', () => {
   const chinese = collationOf(new FieldType({ type: ColumnType.VarChar, collate: -248 }));
   const keys = {
     中: 'ffa09bc1',
@@ -61,7 +61,7 @@ test('gb18030_chinese_ci: Chinese characters by pinyin behind all others, letter
   assert.ok(chinese.likeClass(0x61) === chinese.likeClass(0x41) && chinese.likeClass(0x61) !== chinese.likeClass(0x62));
 });
 
-test('gb18030: letters without a partner in its table keep their case', () => {
+test('gb18030: letters without a case mapping are unchanged', () => {
   const cases = [
     ...(['aA', 'ßß', 'ıI', 'ᾀᾈ', 'ᾳᾼ', 'µµ', 'ςς', 'ꙡꙡ', 'აა'] as const).map((pair) => [upperGb18030, pair] as const),
     ...(['Aa', 'ẞß', 'İi', 'ᾈᾀ', 'µμ', 'ςσ', 'ϐβ', 'ꙠꙠ', 'ჇჇ'] as const).map((pair) => [lowerGb18030, pair] as const),

@@ -1,9 +1,9 @@
 /**
- * GB18030, in which every character of Unicode has one, two or four bytes. The platform's decoder has its tables; TiDB and TiKV differ from it in a
- * few characters, most of which were moved between editions of the standard.
+ * GB18030 encodes every Unicode character in one, two or four bytes. The tables come from the platform's decoder. TiDB
+ * and TiKV differ from it in a few characters, most of which moved between editions of the standard.
  */
 
-/** Codes that mean other characters there. */
+/** The codes that TiDB and TiKV map to a different character. */
 const OTHERWISE: readonly (readonly [code: number, character: number])[] = [
   [0xa3a0, 0xe5e5],
   [0x82359037, 0xe81e],
@@ -27,12 +27,12 @@ const OTHERWISE: readonly (readonly [code: number, character: number])[] = [
 ];
 
 const CHARACTERS_OF_TABLE = 0x1_0000;
-/** Of the first character behind the table; from there on codes follow each other. */
+/** The first byte of the code of U+10000. From that character on, codes are consecutive. */
 const FIRST_BEYOND = 0x90;
-/** Codes of four bytes for characters of the table. */
+/** The number of four-byte codes in the Basic Multilingual Plane. */
 const FOUR_BYTES = 39_420;
 
-/** The four bytes of the code so many places behind the one that begins with `first`. */
+/** Returns the four-byte code at offset `place` from the first code that begins with the byte `first`. */
 function fourBytes(first: number, place: number): readonly [number, number, number, number] {
   return [
     first + Math.floor(place / 12_600),
@@ -42,7 +42,7 @@ function fourBytes(first: number, place: number): readonly [number, number, numb
   ];
 }
 
-/** The same for a code, counted from the first one of four bytes. */
+/** Returns the offset of a four-byte code from the first four-byte code. */
 export function placeOfFourBytes(code: number): number {
   const [first, second, third, fourth] = [code >>> 24, (code >>> 16) & 0xff, (code >>> 8) & 0xff, code & 0xff];
   return (first - 0x81) * 12_600 + (second - 0x30) * 1260 + (third - 0x81) * 10 + fourth - 0x30;
@@ -50,7 +50,7 @@ export function placeOfFourBytes(code: number): number {
 
 const numberOf = (bytes: readonly number[]): number => bytes.reduce((code, byte) => code * 0x100 + byte, 0);
 
-/** Decodes codes that follow each other, and notes the characters that have none yet. */
+/** Decodes a list of codes, and records the code of each character that does not have one yet. */
 function learn(codes: Uint32Array, all: readonly (readonly number[])[]): void {
   const characters = Array.from(new TextDecoder('gb18030').decode(Uint8Array.from(all.flat())));
   for (const [i, character] of characters.entries()) {
@@ -76,7 +76,7 @@ function makeCodes(): Uint32Array {
 
 let codes: Uint32Array | undefined;
 
-/** The bytes of a character as one number, the first one highest. */
+/** Returns the code of a character as a big-endian number. */
 export function gb18030Code(character: number): number {
   codes ??= makeCodes();
   if (character < CHARACTERS_OF_TABLE) return codes[character] as number;
@@ -97,7 +97,7 @@ export function encodeGb18030(text: string): Uint8Array {
 const isBetween = (byte: number | undefined, least: number, most: number): boolean =>
   byte !== undefined && byte >= least && byte <= most;
 
-/** How many bytes the character has that begins at `at`; 0: there is none. */
+/** Returns the length of the character at offset `at`, or 0 if the bytes there are invalid. */
 export function gb18030LengthAt(bytes: Uint8Array, at: number): number {
   const [first, second, third, fourth] = bytes.subarray(at, at + 4);
   if (isBetween(first, 0, 0x7f)) return 1;
@@ -106,7 +106,7 @@ export function gb18030LengthAt(bytes: Uint8Array, at: number): number {
   return isBetween(second, 0x30, 0x39) && isBetween(third, 0x81, 0xfe) && isBetween(fourth, 0x30, 0x39) ? 4 : 0;
 }
 
-/** Undefined: the bytes are no text. */
+/** Returns undefined if the bytes are not valid GB18030. */
 export function decodeGb18030(bytes: Uint8Array): string | undefined {
   const decoder = new TextDecoder('gb18030', { fatal: true });
   const otherwise = new Map(OTHERWISE);

@@ -1,4 +1,4 @@
-/** What INTERVAL ... HOUR_MINUTE and its like say: months, seconds and parts of seconds. */
+/** Parses INTERVAL expressions, such as `'1:30' HOUR_MINUTE`, into months, seconds and nanoseconds. */
 
 import type { EvalContext } from '../context.ts';
 import { datetimeFunctionOverflow, incorrectDatetime, QueryError } from '../eval-error.ts';
@@ -23,7 +23,7 @@ const DAYS_MAX = Math.trunc(HOURS_MAX / 24);
 interface Unit {
   readonly months?: bigint;
   readonly seconds?: bigint;
-  /** How many a duration can hold. */
+  /** The maximum count of this unit that fits into a duration. */
   readonly most: number;
 }
 
@@ -39,7 +39,7 @@ const SINGLE: ReadonlyMap<string, Unit> = new Map([
   ['YEAR', { months: 12n, most: -1 }],
 ]);
 
-/** Places of the numbers in a text of all of them. */
+/** The index of each field in an interval that has all fields. */
 const PLACES = { YEAR: 0, MONTH: 1, DAY: 2, HOUR: 3, MINUTE: 4, SECOND: 5, MICROSECOND: 6 } as const;
 type Place = keyof typeof PLACES;
 
@@ -52,12 +52,12 @@ const COMBINED = new Set(
 
 export interface IntervalUnit {
   readonly name: string;
-  /** Dates become datetimes when it is added. */
+  /** Whether adding this unit turns a date into a datetime. */
   readonly isClock: boolean;
   readonly isSingle: boolean;
 }
 
-/** Throws {@link QueryError} when there is no such unit. */
+/** Throws {@link QueryError} if the unit is unknown. */
 export function intervalUnit(text: string): IntervalUnit {
   const name = text.toUpperCase();
   const isSingle = SINGLE.has(name);
@@ -65,14 +65,14 @@ export function intervalUnit(text: string): IntervalUnit {
   return { name, isSingle, isClock: /MICROSECOND|SECOND|MINUTE|HOUR/.test(name) };
 }
 
-/** Throws {@link QueryError} to say that something is wrong, or does not. */
+/** Reports an error. It may either throw the error or return. */
 type Complain = (error: QueryError) => void;
 
 function refuse(error: QueryError): never {
   throw error;
 }
 
-/** Null when it is too long, if the statement allows that. */
+/** Returns NULL on overflow, if the statement allows that. */
 export function parseInterval(text: string, unit: IntervalUnit, context: EvalContext): Interval | null {
   const complain: Complain = (error) => context.invalidTime(error);
   const found = unit.isSingle ? parseSingle(text, unit.name, complain) : parseCombined(text, unit.name, complain);
@@ -81,7 +81,7 @@ export function parseInterval(text: string, unit: IntervalUnit, context: EvalCon
   return null;
 }
 
-/** For what is added to a duration. Throws {@link EvaluationError} when it is too long or no interval. */
+/** Parses an interval that is added to a duration. Throws {@link EvaluationError} if it is invalid or too long. */
 export function parseIntervalDuration(text: string, { name, isSingle }: IntervalUnit): Duration {
   const found = isSingle ? parseSingle(text, name, refuse, true) : parseCombined(text, name, refuse);
   if (found === undefined) throw datetimeFunctionOverflow();
@@ -94,7 +94,7 @@ export function parseIntervalDuration(text: string, { name, isSingle }: Interval
   return Duration.fromNanos(seconds * SECOND + nanos, fsp);
 }
 
-/** Digits as a number of 64 bits; 0, with a complaint, when they are none. */
+/** Parses a 64-bit integer. If it is invalid, this reports an error and returns 0. */
 function integer(digits: string, complain: () => void): bigint {
   const value = /^\+?\d+$/.test(digits) ? boundedInteger(digits) : undefined;
   if (value !== undefined && value <= I64_MAX) return value;

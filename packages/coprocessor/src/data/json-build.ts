@@ -1,4 +1,4 @@
-/** Makes values of JSON. */
+/** Builds JSON values in the binary format. */
 import { Heap, utf8 } from '@tessera/base';
 import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '../budget.ts';
 import { checkLimit } from '../limits.ts';

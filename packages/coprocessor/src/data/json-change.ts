@@ -1,4 +1,4 @@
-/** Finds, changes, merges and compares parts of JSON. */
+/** Extracts, modifies, merges and searches parts of JSON documents. */
 
 import { utf8 } from '@tessera/base';
 import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '../budget.ts';
@@ -9,12 +9,12 @@ import { compareJson } from './json-order.ts';
 import type { ArrayPlace, JsonPath, PathLeg } from './json-path.ts';
 import { nested, type Recursion, recurse } from './json-recursion.ts';
 
-/** Below 0 when it lies before the beginning. */
+/** The result is negative if the position is before the first element. */
 function indexOf({ index, fromEnd }: ArrayPlace, count: number): number {
   return fromEnd ? count - 1 - index : index;
 }
 
-/** What stands for one value counts as an array of it, where the path asks for its first item. */
+/** Returns whether a leg selects the first element. Such a leg treats a non-array value as an array of one element. */
 function isFirst(leg: PathLeg): boolean {
   if (leg.kind === 'item') return !leg.place.fromEnd && leg.place.index === 0;
   if (leg.kind !== 'range' || leg.from.fromEnd || leg.from.index !== 0) return false;
@@ -88,7 +88,7 @@ export function* extractJson(json: Json, paths: readonly JsonPath[], budget: Bud
   return last === undefined ? undefined : (array?.finish() ?? last);
 }
 
-/** `set` does both of the others: `insert` where there is nothing, `replace` where there is something. */
+/** `insert` only adds a missing value, `replace` only changes an existing one, and `set` does both. */
 export type Change = 'set' | 'insert' | 'replace';
 
 /** Returns a copy of an object in which a member is set, or removed if `value` is undefined. */

@@ -1,4 +1,4 @@
-/** The order of values of JSON: by kind first, then within it. */
+/** Compares JSON values, first by type and then by value. */
 
 import { invalidData } from '../eval-error.ts';
 import { checkLimit } from '../limits.ts';
@@ -87,7 +87,7 @@ export function compareJson(a: Json, b: Json): number {
     case JsonType.time:
       return plain(a.duration.nanos, b.duration.nanos);
     case JsonType.object:
-      // Any order that equal ones agree in.
+      // Objects have no defined order. Comparing their bytes is consistent with equality.
       return Buffer.compare(a.value, b.value);
     default:
       return plain(a.time.coreBits >> 4n, b.time.coreBits >> 4n);

@@ -1,13 +1,15 @@
 /**
- * Paths into JSON: `$`, then legs.
+ * Parses JSON paths. A path is `$` followed by legs:
  *
- *   .key  ."any key"  .*     members          [3]  [last - 2]  [*]     items
- *   **                       everything below [1 to last]              a range of items
+ *   .key  ."any key"  .*     object members
+ *   [3]  [last - 2]  [*]     array elements
+ *   [1 to last]              a range of array elements
+ *   **                       all descendants
  */
 import { QueryError } from '../eval-error.ts';
 import { unescapeJson } from './json-unquote.ts';
 
-/** From the left end, or from the right one. */
+/** An array index, counted from the start or from the end. */
 export interface ArrayPlace {
   readonly index: number;
   readonly fromEnd: boolean;
@@ -30,7 +32,7 @@ export interface JsonPath {
 const PLACE = /^(?:(\d+)|last\s*-\s*(\d+)|last)/;
 const RANGE = /^(\s+to)(\s+)/;
 const INDEX_MAX = 0xffff_ffff;
-/** A key without quotes: letters, digits, `_`, `$` and all that is not ASCII; no digit first. */
+/** An unquoted key consists of letters, digits, `_`, `$` and non-ASCII characters. It cannot start with a digit. */
 const PLAIN_KEY = /^[^\s.[*]+/;
 const PLAIN_KEY_CHARACTERS = /^(?!\d)[A-Za-z0-9_$\u0080-\u{10ffff}]+$/u;
 
@@ -145,7 +147,7 @@ class PathParser {
   }
 }
 
-/** Throws {@link QueryError} with the place of the first mistake. */
+/** Throws {@link QueryError} with the position of the first syntax error. */
 export function parseJsonPath(text: string): JsonPath {
   return new PathParser(text).parse();
 }

@@ -1,4 +1,4 @@
-/** JSON as text, as MySQL writes it, and back. */
+/** Formats JSON as MySQL does, and parses JSON text. */
 
 import { fromUtf8 } from '@tessera/base';
 import { Budget, complete, type Work } from '../budget.ts';
@@ -22,7 +22,7 @@ import { nested, type Recursion, recurse } from './json-recursion.ts';
 import { characterStart } from './utf8.ts';
 import { ValueWriter } from './value-writer.ts';
 
-/** With a point or an exponent, so that it reads back as a double. */
+/** Always includes a decimal point or an exponent, so that the text is parsed as a double again. */
 function textOfReal(value: number): string {
   if (!Number.isFinite(value)) return 'null';
   const magnitude = Math.abs(value);
@@ -112,7 +112,7 @@ function quoted(text: string): string {
 const NUMBER = /^-?(?:0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?/;
 const [INT_MIN, INT_MAX, UINT_MAX] = [-(2n ** 63n), 2n ** 63n - 1n, 2n ** 64n - 1n];
 
-/** Integers keep all their digits, which `JSON.parse` does not do. */
+/** Unlike `JSON.parse`, this parser preserves all digits of 64-bit integers. */
 class Parser {
   readonly #text: string;
   readonly #budget: Budget;
@@ -243,7 +243,7 @@ class Parser {
   }
 }
 
-/** Throws {@link QueryError} on what is no JSON. */
+/** Throws {@link QueryError} if the text is not valid JSON. */
 export function parseJsonText(text: string, budget: Budget): Work<Json> {
   return new Parser(text, budget).whole();
 }

@@ -1,11 +1,12 @@
 /**
- * JSON in MySQL's binary form: a type and the bytes of the value. Numbers have the lowest byte first.
+ * MySQL's binary JSON format. A value is a type byte and a payload. Numbers are little-endian.
  *
- *   array     items u32 | bytes of all u32 | an entry for each item | the items
- *   object    members u32 | bytes of all u32 | offset u32 and length u16 of each key | an entry for each value | the keys | the values
- *   entry     type u8 | offset u32 from the beginning, or the literal itself
- *   string    length, variable | UTF-8
- *   opaque    type of the column u8 | length, variable | bytes
+ *   array     count u32 | total size u32 | an entry for each element | the elements
+ *   object    count u32 | total size u32 | offset u32 and length u16 of each key | an entry for each value
+ *             | the keys | the values
+ *   entry     type u8 | offset u32 from the start of the container, or an inline literal
+ *   string    varint length | UTF-8
+ *   opaque    column type u8 | varint length | bytes
  */
 import { fromUtf8 } from '@tessera/base';
 import { invalidData } from '../eval-error.ts';
@@ -46,7 +47,7 @@ function headerBytes(type: number, count: number): number {
 
 export class Json {
   readonly type: number;
-  /** Without the type. */
+  /** The payload, without the type byte. */
   readonly value: Uint8Array;
 
   constructor(type: number, value: Uint8Array) {
@@ -96,7 +97,7 @@ export class Json {
     sink.raw(this.value);
   }
 
-  /** Only the number 0 counts as false. */
+  /** Only the number 0 is false in a condition. */
   get isZero(): boolean {
     return this.isNumber && this.number === 0;
   }
@@ -117,7 +118,7 @@ export class Json {
     return new ByteSource(this.value, at);
   }
 
-  /** Of the types int and uint. */
+  /** The value of an int or a uint. */
   get integer(): bigint {
     const bits = this.#source().u64le();
     return this.type === JsonType.int ? BigInt.asIntN(64, bits) : bits;
@@ -136,7 +137,7 @@ export class Json {
     return source.raw(Number(source.varU64()));
   }
 
-  /** The type of the column that the opaque bytes come from. */
+  /** The column type from which an opaque value was cast. */
   get opaqueType(): number {
     return this.value[0] as number;
   }
@@ -155,7 +156,7 @@ export class Json {
     return Duration.fromNanos(BigInt.asIntN(64, source.u64le()), source.u32le());
   }
 
-  /** Items or members. */
+  /** The number of elements or members. */
   get count(): number {
     return this.#source().u32le();
   }
@@ -174,12 +175,12 @@ export class Json {
     return fromUtf8(this.keyBytes(index));
   }
 
-  /** The value of the member. */
+  /** Returns the value of the member with the given index. */
   member(index: number): Json {
     return this.#entry(HEADER_BYTES + this.count * KEY_BYTES + index * ENTRY_BYTES);
   }
 
-  /** Place of the member with this key; -1: there is none. Keys are sorted by their bytes. */
+  /** Returns the index of the member with this key, or -1. Keys are sorted bytewise. */
   find(key: Uint8Array): number {
     let low = 0;
     let high = this.count;

@@ -1,4 +1,7 @@
-/** Columns that stay in their rows until somebody wants a value: most rows of a filter or an ORDER BY are dropped before. */
+/**
+ * Late materialization: a column stays in its row until a value is needed. A filter or an ORDER BY discards most rows
+ * before that happens.
+ */
 
 import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
@@ -13,9 +16,9 @@ import { DatumFlag, datumEnd, decodeDatum, NULL_DATUM } from './datum.ts';
 import { ROW_V2, RowV2 } from './row-v2.ts';
 import { memoryBytes } from './value-size.ts';
 
-/** The rows of a batch, as places in the buffers of the engine, which keeps them as long as the snapshot lives. */
+/** The rows of a batch, as offsets into engine buffers. The buffers stay valid for the lifetime of the snapshot. */
 export class LateRows {
-  /** One for each block of rows, and where the rows of the block end. */
+  /** The buffer of each block of rows, and the index after the block's last row. */
   readonly #bytes: Uint8Array[] = [];
   readonly #ends: number[] = [];
   readonly #places: Int32Array;
@@ -37,7 +40,7 @@ export class LateRows {
     this.#ends.push(this.#count);
   }
 
-  /** A view. */
+  /** Returns a view of a row's value. */
   row(index: number): Uint8Array {
     let block = 0;
     while ((this.#ends[block] as number) <= index) block++;
@@ -49,13 +52,13 @@ export class LateRows {
   }
 }
 
-/** A column, as rows have it. */
+/** Describes how a column is stored in rows. */
 export interface StoredAs {
   readonly id: number;
-  /** Among the columns of the scan. */
+  /** The index of the column in the scan. */
   readonly offset: number;
   readonly type: FieldType;
-  /** The datum of rows that were written before the column was added. */
+  /** The default datum for rows that were written before the column was added. */
   readonly missing: Uint8Array | undefined;
 }
 
@@ -118,7 +121,7 @@ export class LateColumn extends DatumColumn {
     return true;
   }
 
-  /** Ids of columns and their values in turn. */
+  /** A row of format 1 is a sequence of column IDs, each followed by its value. */
   #writeV1(bytes: Uint8Array, out: ByteSink): boolean {
     if (bytes.length === 0 || (bytes.length === 1 && bytes[0] === DatumFlag.nil)) return false;
     const source = new ByteSource(bytes);

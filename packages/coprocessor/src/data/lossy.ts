@@ -1,24 +1,24 @@
-/** Results that may have lost digits, and what the statement makes of it. */
+/** Results that may have lost digits, and how the statement's flags handle such a loss. */
 import type { EvalContext } from '../context.ts';
 import { dataTruncated, type EvaluationError, overflow } from '../eval-error.ts';
 
-/** What an operation could not keep of its result: digits behind the point, or such before it. */
+/** 'truncated' means that fractional digits were lost, and 'overflow' that integer digits were lost. */
 export type Loss = 'none' | 'truncated' | 'overflow';
 
 export interface Lossy<T> {
-  /** The nearest that there is. */
+  /** The nearest representable value. */
   readonly value: T;
   readonly loss: Loss;
 }
 
-/** For operations that must not lose anything: throws when they do. */
+/** Returns the value, or throws if any digit was lost. */
 export function exactly<T>({ value, loss }: Lossy<T>): T {
   if (loss === 'truncated') throw dataTruncated();
   if (loss === 'overflow') throw overflow('', '');
   return value;
 }
 
-/** Throws, warns or accepts, by the flags of the statement. `error`: of an overflow. */
+/** Throws, warns or ignores a loss, depending on the statement's flags. `error` creates the overflow error. */
 export function settled<T>(
   { value, loss }: Lossy<T>,
   context: EvalContext,

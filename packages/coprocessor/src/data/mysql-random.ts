@@ -1,4 +1,4 @@
-/** The random numbers that MySQL's RAND(seed) gives. */
+/** The random number generator of MySQL's RAND(seed). */
 const RANGE = 0x3fff_ffff;
 
 export class MysqlRandom {
@@ -10,7 +10,7 @@ export class MysqlRandom {
     this.#second = Number(BigInt.asUintN(32, seed * 0x1000_0001n)) % RANGE;
   }
 
-  /** From 0 to 1. */
+  /** Returns a number in [0, 1). */
   next(): number {
     this.#first = (this.#first * 3 + this.#second) % RANGE;
     this.#second = (this.#first + this.#second + 33) % RANGE;

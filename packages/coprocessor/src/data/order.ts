@@ -1,10 +1,10 @@
-/** How ORDER BY and GROUP BY see values of one type: nulls first, signs and collations as the type has them. */
+/** The order that ORDER BY and GROUP BY use. NULL sorts first, and the type determines signedness and collation. */
 import type { FieldType } from '../field-type.ts';
 import type { Value } from '../value.ts';
 import { collationOf } from './collation.ts';
 import { compareValues } from './compare-values.ts';
 
-/** Below 0: the first comes first. */
+/** Returns a negative number if `a` sorts before `b`. */
 export type Order = (a: Value | null, b: Value | null) => number;
 
 export function orderOf(type: FieldType): Order {

@@ -5,7 +5,7 @@ import { acos, asin, atan, atan2, cos, exp, log, log2, sin, tan } from './precis
 const UNARY = { acos, asin, atan, cos, exp, log, log2, sin, tan } as const;
 const ALL: Readonly<Record<string, (...args: number[]) => number>> = { ...UNARY, atan2 };
 
-/** Computed with 2,400 bits and rounded once. */
+/** These values were computed with 2,400 bits of precision and rounded once. */
 const EXACT: readonly (readonly [name: string, args: number[], result: number])[] = [
   ['exp', [25], 72004899337.38588],
   ['exp', [-0.4], 0.6703200460356393],
@@ -45,7 +45,7 @@ test('precise math: results are the nearest doubles', () => {
   }
 });
 
-test('precise math: zeros, infinities and what is no number are as those of Math', () => {
+test('precise math: zeros, infinities and NaN behave as in Math', () => {
   for (const [name, run] of Object.entries(UNARY)) {
     for (const value of [0, -0, 1, -1, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, Number.NaN]) {
       const [given, wanted] = [run(value), Math[name as keyof typeof UNARY](value)];

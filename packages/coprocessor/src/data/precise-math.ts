@@ -1,17 +1,18 @@
 /**
- * Exponential, logarithm and trigonometry, rounded to the nearest double. JavaScript's own miss it by one in the last digit for some
- * percent of all arguments, glibc's, which TiKV uses, for hardly any; so answers would differ.
+ * Exponential, logarithmic and trigonometric functions that round to the nearest double. JavaScript's built-in
+ * functions are off by one unit in the last place for a few percent of arguments. TiKV uses glibc's functions, which
+ * almost never are, so the results would differ.
  *
- * Each function computes with pairs of doubles, which together hold about 106 bits (T. J. Dekker, "A floating-point technique for
- * extending the available precision", 1971). Inverse functions take JavaScript's result and add what it is wrong by.
+ * Each function uses double-double arithmetic with about 106 bits (T. J. Dekker, "A floating-point technique for
+ * extending the available precision", 1971). An inverse function corrects the result of the built-in function.
  */
 
-/** A number as a sum of two; the second is at most half of the last digit of the first. */
+/** A number as the sum of two doubles. `low` is at most half a unit in the last place of `high`. */
 type Pair = readonly [high: number, low: number];
 
 const SPLITTER = 2 ** 27 + 1;
 
-/** For |a| >= |b|. */
+/** Requires |a| >= |b|. */
 function quickSum(a: number, b: number): Pair {
   const sum = a + b;
   return [sum, b - (sum - a)];
@@ -62,7 +63,7 @@ const HALF_PI: Pair = [Math.PI / 2, 6.123233995736766e-17];
 const INVERSE_FACTORIALS: Pair[] = [ONE];
 for (let n = 1; n < 32; n++) INVERSE_FACTORIALS.push(divide(INVERSE_FACTORIALS[n - 1] as Pair, [n, 0]));
 
-/** Every `step`th of these from `first` on; for a step of 2 with changing signs. */
+/** Returns every `step`th inverse factorial from `first` on. With a step of 2, the signs alternate. */
 function coefficients(first: number, step: number): Pair[] {
   return INVERSE_FACTORIALS.filter((_, n) => n >= first && (n - first) % step === 0)
     .map(([high, low], i): Pair => (step === 2 && i % 2 === 1 ? [-high, -low] : [high, low]))
@@ -72,7 +73,7 @@ function coefficients(first: number, step: number): Pair[] {
 const EXP_SERIES = coefficients(1, 1);
 const SINE_SERIES = coefficients(1, 2);
 const COSINE_SERIES = coefficients(0, 2);
-/** Terms behind these are so small that doubles suffice for them. */
+/** Later terms are small enough to be summed in plain doubles. */
 const PAIRED_TERMS = 6;
 
 function series(terms: readonly Pair[], x: Pair): Pair {
@@ -86,7 +87,7 @@ function series(terms: readonly Pair[], x: Pair): Pair {
 
 const SQUARINGS = 4;
 
-/** e^x - 1 for |x| < 1: the series for a 16th of x, squared four times. */
+/** Returns e^x - 1 for |x| < 1. It evaluates the series for x / 16 and squares the result four times. */
 function smallExpMinusOne(x: Pair): Pair {
   const part: Pair = [x[0] / 2 ** SQUARINGS, x[1] / 2 ** SQUARINGS];
   let result = multiply(part, series(EXP_SERIES, part));
@@ -98,18 +99,18 @@ export function exp(x: number): number {
   if (!(Math.abs(x) < 746)) return Math.exp(x);
   const twos = Math.round(x / LN_2[0]);
   const power = add(ONE, smallExpMinusOne(subtract([x, 0], multiply([twos, 0], LN_2))));
-  // In two steps, since 2^1024 is no double, nor is 2^-1075.
+  // Scale in two steps, because 2^1024 and 2^-1075 are not representable.
   const half = Math.trunc(twos / 2);
   return power[0] * 2 ** half * 2 ** (twos - half);
 }
 
 function logOf(x: number): Pair {
-  // x = fraction * 2^twos, with a logarithm of the fraction below 1/2.
+  // Write x as fraction * 2^twos, so that the logarithm of the fraction is below 1/2.
   const twos = Math.round(Math.log2(x));
   const half = Math.trunc(twos / 2);
   const fraction = x / 2 ** half / 2 ** (twos - half);
   const guess = Math.log(fraction);
-  // fraction * e^-guess - 1 is the logarithm that is missing, but for its square.
+  // fraction * e^-guess - 1 is the error of the guess, up to a second-order term.
   const missing = add(sumOf(fraction, -1), multiply([fraction, 0], smallExpMinusOne([-guess, 0])));
   return add(add([guess, 0], missing), multiply([twos, 0], LN_2));
 }
@@ -125,7 +126,7 @@ export function log2(x: number): number {
 const HALF_PI_BITS = 1280;
 let halfPi: bigint | undefined;
 
-/** Half of pi times 2^1280, by Machin's formula: pi / 4 = 4 atan(1/5) - atan(1/239). */
+/** Returns pi / 2 * 2^1280, computed with Machin's formula: pi / 4 = 4 atan(1/5) - atan(1/239). */
 function halfPiInBits(): bigint {
   const one = 1n << BigInt(HALF_PI_BITS + 64);
   const arcOfInverse = (n: bigint): bigint => {
@@ -141,24 +142,24 @@ const REST_BITS = 256;
 
 interface Reduced {
   readonly rest: Pair;
-  /** Modulo 4. */
+  /** The number of quarter turns, modulo 4. */
   readonly quarters: number;
 }
 
-/** Takes the quarters of a turn out of x. */
+/** Reduces x by the nearest multiple of pi / 2. */
 function reduced(x: number): Reduced {
   const quarters = Math.round(x / HALF_PI[0]);
   if (quarters === 0) return { rest: [x, 0], quarters };
   if (Math.abs(x) < 1000) {
     const rest = subtract([x, 0], multiply([quarters, 0], HALF_PI));
-    // What is left of almost whole quarters has too few digits.
+    // Near a multiple of pi / 2, the remainder has too few significant digits.
     if (Math.abs(rest[0]) > 2 ** -20) return { rest, quarters: quarters & 3 };
   }
   return reducedInBits(x);
 }
 
 function reducedInBits(x: number): Reduced {
-  // x is a whole number times 2^-53, or greater.
+  // x is an integer multiple of 2^-53.
   const exponent = Math.max(0, Math.floor(Math.log2(Math.abs(x))) - 51);
   const bits = BigInt(REST_BITS + exponent);
   const quarter = halfPiInBits() >> (BigInt(HALF_PI_BITS) - bits);
@@ -171,7 +172,7 @@ function reducedInBits(x: number): Reduced {
   return { rest: [high * 2 ** -REST_BITS, low * 2 ** -REST_BITS], quarters: Number(BigInt.asUintN(2, quarters)) };
 }
 
-/** The sine of x after so many further quarters of a turn. */
+/** Returns the sine of the angle plus `further` quarter turns. */
 function sine({ rest, quarters }: Reduced, further: 0 | 1): Pair {
   const turn = (quarters + further) & 3;
   const square = multiply(rest, rest);
@@ -184,7 +185,7 @@ function sineAndCosine(x: number): readonly [sine: Pair, cosine: Pair] {
   return [sine(angle, 0), sine(angle, 1)];
 }
 
-/** Below it a sine, tangent or arc is its argument. */
+/** Below this magnitude, the sine, the tangent and their inverses equal their argument. */
 const TINY = 2 ** -30;
 
 export function sin(x: number): number {
@@ -199,19 +200,19 @@ export function tan(x: number): number {
   return Number.isFinite(x) && Math.abs(x) > TINY ? divide(...sineAndCosine(x))[0] : Math.tan(x);
 }
 
-/** The angle of the point (x, y). */
+/** Returns the angle of the point (x, y). */
 export function atan2(y: number, x: number): number {
   const guess = Math.atan2(y, x);
   const ratio = Math.abs(y / x);
   if (!(ratio > 2 ** -500 && ratio < 2 ** 500)) return guess;
-  // Scaled, so that no product overflows.
+  // Scale the coordinates so that no product overflows.
   const unit = 2 ** -Math.floor(Math.log2(Math.max(Math.abs(x), Math.abs(y))));
   const [a, b]: readonly [Pair, Pair] = [
     [x * unit, 0],
     [y * unit, 0],
   ];
   const [up, right] = sineAndCosine(guess);
-  // The tangent of the angle between the guess and the point.
+  // This is the tangent of the angle between the guess and the point.
   const missing = subtract(multiply(b, right), multiply(a, up))[0] / (a[0] * right[0] + b[0] * up[0]);
   return guess + missing;
 }

@@ -1,6 +1,6 @@
-/** Doubles as texts, and roundings that JavaScript has not. */
+/** Formats doubles, and provides rounding modes that JavaScript lacks. */
 
-/** The shortest digits that stand for this number, without an exponent. */
+/** Returns the shortest representation that identifies a double, without an exponent. */
 export function plainTextOfReal(value: number): string {
   if (Number.isNaN(value)) return 'NaN';
   if (!Number.isFinite(value)) return value < 0 ? '-inf' : 'inf';
@@ -14,7 +14,7 @@ export function plainTextOfReal(value: number): string {
   return sign + int + frac.padEnd(exponent, '0');
 }
 
-/** The same for a number of 32 bits, which needs fewer digits. */
+/** Returns the shortest representation that identifies a 32-bit float, without an exponent. */
 export function plainTextOfFloat(value: number): string {
   if (!Number.isFinite(value)) return plainTextOfReal(value);
   for (let digits = 1; digits < 9; digits++) {
@@ -24,7 +24,7 @@ export function plainTextOfFloat(value: number): string {
   return plainTextOfReal(Number(value.toPrecision(9)));
 }
 
-/** Halves go to the even neighbour. */
+/** Rounds half to even. */
 export function roundTiesToEven(value: number): number {
   const whole = Math.trunc(value);
   const rest = Math.abs(value - whole);
@@ -32,13 +32,13 @@ export function roundTiesToEven(value: number): number {
   return isUp ? whole + Math.sign(value) : whole === 0 ? value * 0 : whole;
 }
 
-/** Halves go away from zero. */
+/** Rounds half away from zero. */
 export function roundHalfAway(value: number): number {
   const whole = Math.trunc(value);
   return Math.abs(value - whole) >= 0.5 ? whole + Math.sign(value) : whole;
 }
 
-/** A power of ten by squaring. Beyond 10^22 its last bits are others than those of the literal, and TiKV has the same. */
+/** Computes a power of ten by repeated squaring, as TiKV does. Above 10^22, its last bits differ from the literal's. */
 export function powerOfTen(exponent: number): number {
   let result = 1;
   let factor = 10;

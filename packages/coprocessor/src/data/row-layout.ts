@@ -1,5 +1,6 @@
 /**
- * Where the columns of a scan lie in rows of format 2. Rows of a table begin alike, so that they are found once for many rows.
+ * Locates the columns of a scan in rows of format 2. Most rows of a table have the same header, so the columns are
+ * located once for a whole run of rows.
  */
 import type { RowBlock } from '../executors/range-scanner.ts';
 import { ROW_V2, RowV2 } from './row-v2.ts';
@@ -11,13 +12,13 @@ const NULL = -1;
 export class RowLayout {
   readonly #ids: readonly number[];
   readonly #row = new RowV2();
-  /** What all rows of this layout begin with: version, flags, counts and ids. */
+  /** The header that all rows of this layout share: version, flags, counts and column IDs. */
   #head = new Uint8Array(0);
-  /** From the start of a row: offsets where values end, and the values. */
+  /** The positions of the offset array and of the values, relative to the start of a row. */
   offsetsAt = 0;
   valuesAt = 0;
   isBig = false;
-  /** Which of the values each column is; {@link NULL}, {@link ABSENT}. */
+  /** For each column, the index of its value, or {@link NULL} or {@link ABSENT}. */
   readonly #places: Int32Array;
 
   constructor(ids: readonly number[]) {
@@ -25,7 +26,9 @@ export class RowLayout {
     this.#places = new Int32Array(ids.length);
   }
 
-  /** Where the rows end that begin as the one at `from` does; `from` itself when it is of another format. */
+  /**
+   * Returns the end of the run of rows with the same header as row `from`, or `from` if that row has another format.
+   */
   runFrom({ valueBytes, places, count }: RowBlock, from: number): number {
     let at = from;
     while (at < count) {
@@ -48,7 +51,7 @@ export class RowLayout {
     return this.#places[column] === ABSENT;
   }
 
-  /** Which of the values a column is. */
+  /** Returns the index of a column's value in the row. */
   placeOf(column: number): number {
     return this.#places[column] as number;
   }

@@ -1,4 +1,4 @@
-/** Writes rows of format 2, which `row-v2.ts` draws. */
+/** Encodes rows of format 2, which is described in `row-v2.ts`. */
 import type { EvalContext } from '../context.ts';
 import type { FieldType } from '../field-type.ts';
 import type { Value } from '../value.ts';
@@ -23,7 +23,7 @@ export interface RowColumn {
   readonly value: Value | null;
 }
 
-/** `columns` in any order; ids are positive. */
+/** The columns may be in any order. Their IDs must be positive. */
 export function writeRowV2(columns: readonly RowColumn[], context: EvalContext): Uint8Array {
   const sorted = [...columns].sort((a, b) => a.id - b.id);
   const valued = sorted.filter(({ value }) => value !== null);
@@ -83,7 +83,7 @@ function writeValue(value: Value, type: FieldType, context: EvalContext, out: By
   }
 }
 
-/** In as few of 1, 2, 4 or 8 bytes as hold it, the lowest first. */
+/** Writes a little-endian integer in the smallest of 1, 2, 4 or 8 bytes that holds it. */
 function writeInt(value: bigint, out: ByteSink): void {
   const bytes = [1, 2, 4].find((size) => BigInt.asIntN(size * 8, value) === value) ?? 8;
   writeLow(value, bytes, out);

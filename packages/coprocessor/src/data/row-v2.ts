@@ -1,9 +1,10 @@
 /**
- * Rows of format 2:
+ * Decodes rows of format 2:
  *
- *   128 | flags | columns with values u16 | null columns u16 | their ids | end offsets of values | values | checksum
+ *   128 | flags | non-NULL count u16 | NULL count u16 | column IDs | end offsets of the values | values | checksum
  *
- * Ids take one byte and offsets two, or four each in rows with large ids or values (flag 1). Both lists of ids are sorted.
+ * An ID takes one byte and an offset two. In a row with large IDs or values (flag 1), both take four bytes. The IDs of
+ * the non-NULL columns and those of the NULL columns are each sorted.
  */
 import { invalidData } from '../eval-error.ts';
 import { ColumnType, type FieldType } from '../field-type.ts';
@@ -17,24 +18,24 @@ const HEADER_BYTES = 6;
 
 const SIGN = 1n << 63n;
 
-/** One row at a time, without a copy. */
+/** Reads one row at a time without copying it. */
 export class RowV2 {
-  /** Of the value found last. */
+  /** The offsets of the value that was found last. */
   start = 0;
   end = 0;
-  /** Which of the row's values it is. */
+  /** The index of the value that was found last. */
   index = 0;
   #bytes: Uint8Array = new Uint8Array(0);
   #view: DataView = new DataView(new ArrayBuffer(0));
   isBig = false;
   #valued = 0;
   #nulls = 0;
-  /** From the start of the row: where the offsets are, and the values. */
+  /** The positions of the offset array and of the values, relative to the start of the row. */
   offsetsAt = 0;
   valuesAt = 0;
 
   open(bytes: Uint8Array): void {
-    if (bytes.length < HEADER_BYTES) throw invalidData('a row is cut off');
+    if (bytes.length < HEADER_BYTES) throw invalidData(`a row of ${bytes.length} bytes is shorter than its header`);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#bytes = bytes;
     this.#view = view;
@@ -43,7 +44,7 @@ export class RowV2 {
     this.#nulls = view.getUint16(4, true);
     this.offsetsAt = HEADER_BYTES + (this.#valued + this.#nulls) * (this.isBig ? 4 : 1);
     this.valuesAt = this.offsetsAt + this.#valued * (this.isBig ? 4 : 2);
-    if (this.valuesAt > bytes.length) throw invalidData('a row is cut off');
+    if (this.valuesAt > bytes.length) throw invalidData(`a row of ${bytes.length} bytes is shorter than its header`);
   }
 
   #idAt(index: number): number {
@@ -70,7 +71,7 @@ export class RowV2 {
       : this.#view.getUint16(this.offsetsAt + index * 2, true);
   }
 
-  /** `value`: it lies in `[start, end)`. `absent`: the row was written before the column was added. */
+  /** Finds a column. For 'value', its bytes are at `[start, end)`. 'absent' means that the row predates the column. */
   find(id: number): 'value' | 'null' | 'absent' {
     if (id <= 0 || id > (this.isBig ? 0xffff_ffff : 0xff)) return 'absent';
     const index = this.#find(id, 0, this.#valued);
@@ -78,11 +79,12 @@ export class RowV2 {
     this.index = index;
     this.start = this.valuesAt + this.#endOf(index - 1);
     this.end = this.valuesAt + this.#endOf(index);
-    if (this.start > this.end || this.end > this.#bytes.length) throw invalidData('a value lies outside of its row');
+    if (this.start > this.end || this.end > this.#bytes.length)
+      throw invalidData('the offset of a column value is outside its row');
     return 'value';
   }
 
-  /** Writes the value found last as a datum. */
+  /** Writes the value that was found last as a datum. */
   writeDatum(type: FieldType, sink: ByteSink): void {
     const { start, end } = this;
     switch (type.type) {
@@ -133,7 +135,7 @@ export class RowV2 {
     }
   }
 
-  /** Adds the value found last, an integer, to a column. */
+  /** Appends the integer that was found last to a column. */
   readInt(isUnsigned: boolean, column: IntColumn): void {
     const view = this.#view;
     const { start } = this;

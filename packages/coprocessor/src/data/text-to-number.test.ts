@@ -14,7 +14,7 @@ function contextWith(flags: number): EvalContext {
 const WARN = Flag.truncateAsWarning | Flag.overflowAsWarning;
 const I64_MAX = 2n ** 63n - 1n;
 
-test('text to number: an integer is the number in the text, halves rounded away from zero', () => {
+test('text to number: integers are rounded half away from zero', () => {
   const parts = fc.record({
     units: fc.bigInt(-(10n ** 14n), 10n ** 14n),
     frac: fc.nat(10),
@@ -37,7 +37,7 @@ test('text to number: an integer is the number in the text, halves rounded away 
   );
 });
 
-test('text to number: what follows the number truncates', () => {
+test('text to number: trailing characters count as truncation', () => {
   for (const [text, real] of [
     ['1.5x', 1.5],
     [' 7 8', 7],
@@ -54,13 +54,13 @@ test('text to number: what follows the number truncates', () => {
   }
 });
 
-test('text to number: bytes that are no UTF-8 end the text', () => {
+test('text to number: invalid UTF-8 ends the string', () => {
   const context = contextWith(WARN);
   assert.equal(intOfText(new Uint8Array([0x31, 0x32, 0xff, 0x33]), context), 12n);
   assert.equal(context.warningCount, 1);
 });
 
-test('text to number: the nearest integer stands for one out of range', () => {
+test('text to number: an integer that is out of range saturates', () => {
   const context = contextWith(WARN);
   assert.equal(intOfText(utf8('9223372036854775807.5'), context), I64_MAX);
   assert.equal(intOfText(utf8('-1e19'), context), -I64_MAX - 1n);

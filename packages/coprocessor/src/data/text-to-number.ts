@@ -1,6 +1,6 @@
 /**
- * Numbers at the beginning of texts, as MySQL finds them. What follows them truncates: the statement's flags say whether that is an
- * error, a warning or nothing.
+ * Parses the number at the start of a string, as MySQL does. Trailing characters count as truncation, which is an
+ * error, a warning or ignored, depending on the statement's flags.
  */
 
 import type { EvalContext } from '../context.ts';
@@ -15,7 +15,7 @@ const I64_MIN = -(2n ** 63n);
 const I64_MAX = 2n ** 63n - 1n;
 const U64_MAX = 2n ** 64n - 1n;
 
-/** The text without spaces around it, up to the first byte that is no UTF-8. */
+/** Returns the string up to its first invalid UTF-8 byte, without surrounding white space. */
 export function trimmedText(bytes: Uint8Array, context: EvalContext): string {
   const end = validUtf8End(bytes);
   if (end < bytes.length) context.truncated();
@@ -36,7 +36,7 @@ function isWhiteSpace(code: number): boolean {
   );
 }
 
-/** The part of `text` that the pattern finds; '0' when it finds nothing. */
+/** Returns the part of `text` that the pattern matches, or '0' if it does not match. */
 function validPart(text: string, pattern: RegExp, context: EvalContext): string {
   const found = pattern.exec(text)?.[0] ?? '';
   if (found === '' || found.length < text.length) context.truncated(truncatedWrongValue('INTEGER', text));
@@ -47,7 +47,7 @@ function realPart(text: string, context: EvalContext): string {
   return validPart(text, /^[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?/, context);
 }
 
-/** The digits that CAST(... AS SIGNED) takes: it stops at a point. */
+/** Returns the digits that CAST(... AS SIGNED) uses. They end at a decimal point. */
 export function intPart(text: string, context: EvalContext): string {
   return validPart(text, /^[-+]?\d+/, context);
 }
@@ -66,7 +66,7 @@ export function decimalOfText(bytes: Uint8Array, context: EvalContext): Decimal 
   return parsed === undefined ? Decimal.zero : settled(parsed, context);
 }
 
-/** A signed 64-bit integer; digits behind a point round it. */
+/** Parses a signed 64-bit integer, and rounds any fraction. */
 export function intOfText(bytes: Uint8Array, context: EvalContext): bigint {
   const text = wholeText(realPart(trimmedText(bytes, context), context), context);
   const value = integerOf(text);
@@ -75,7 +75,7 @@ export function intOfText(bytes: Uint8Array, context: EvalContext): bigint {
   return text.startsWith('-') ? I64_MIN : I64_MAX;
 }
 
-/** An unsigned 64-bit integer. */
+/** Parses an unsigned 64-bit integer. */
 export function unsignedOfText(bytes: Uint8Array, context: EvalContext): bigint {
   const text = wholeText(realPart(trimmedText(bytes, context), context), context);
   const value = integerOf(text);
@@ -88,10 +88,10 @@ function integerOf(text: string): bigint | undefined {
   return /^[-+]?\d+$/.test(text) ? boundedInteger(text) : undefined;
 }
 
-/** With more digits before its point a number is surely beyond 64 bits. The sign counts, too. */
+/** A number with more integer digits than this, including its sign, cannot fit into 64 bits. */
 const INT_DIGITS_MAX = 21;
 
-/** Rounds a valid real number to a whole one in its digits. Returns the text as it is when the number is far too large. */
+/** Rounds the text of a valid real number to an integer. A number that is far too large is returned unchanged. */
 function wholeText(text: string, context: EvalContext): string {
   const parts = /^([-+]?)(\d*)(\.?)(\d*)(?:[eE]([-+]?\d+))?$/.exec(text) as RegExpExecArray;
   const [, sign = '', int = '', point, frac = '', exponent] = parts;

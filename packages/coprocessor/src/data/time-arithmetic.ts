@@ -1,4 +1,4 @@
-/** Times and what is added to them. */
+/** Adds durations and intervals to dates and times. */
 import type { EvalContext } from '../context.ts';
 import { dataTruncated, datetimeFunctionOverflow, incorrectDatetime } from '../eval-error.ts';
 import { daysInMonth, isLeapYear, partsOfSeconds, secondsOf } from './calendar.ts';
@@ -13,7 +13,7 @@ const MICROS = 1_000_000;
 const SECOND_NANOS = 1_000_000_000n;
 const YEAR_MAX = 9999;
 
-/** A day 0 is the one before the first, a month 0 the last one of the year before, a 31st of February the 3rd of March. */
+/** Normalizes a date. Day 0 is the previous day, month 0 is the previous December, and February 31 is in March. */
 function normalized(time: Time, context: EvalContext): Time {
   const { year, month, day } = time;
   if (time.type === 'timestamp' || (!time.isIncomplete && day <= daysInMonth(year, month))) return time;
@@ -22,7 +22,7 @@ function normalized(time: Time, context: EvalContext): Time {
   return checkedTime(context, { ...time, ...partsOfSeconds(secondsOf(first, time) + (day - 1) * DAY_SECONDS) });
 }
 
-/** The parts that change when the time is so much later. Undefined: it is no valid time. */
+/** Returns the date and time fields after adding an offset, or undefined if the time is invalid. */
 function later(
   time: Time,
   by: { seconds: bigint; nanos: bigint },
@@ -31,14 +31,14 @@ function later(
   const isTimestamp = time.type === 'timestamp';
   const from = isTimestamp ? unixSecondsOf(context, time) : localSecondsOf(time);
   if (from === undefined) return undefined;
-  // Microseconds of centuries are beyond the whole numbers of JavaScript.
+  // Centuries in microseconds exceed 2^53, so seconds and microseconds are added separately.
   const sum = time.micro + Number((by.nanos % SECOND_NANOS) / 1000n);
   const seconds = from + Number(by.seconds + by.nanos / SECOND_NANOS) + Math.floor(sum / MICROS);
   const local = isTimestamp ? context.config.timeZone.toLocal(seconds) : seconds;
   return { ...partsOfSeconds(local), micro: ((sum % MICROS) + MICROS) % MICROS };
 }
 
-/** A timestamp. Undefined when there is none so early or late. */
+/** Returns the sum as a timestamp, or undefined if it is out of range. */
 export function addDuration(time: Time, duration: Duration, context: EvalContext): Time | undefined {
   return attempt(() => {
     const from = normalized(time, context);
@@ -49,7 +49,7 @@ export function addDuration(time: Time, duration: Duration, context: EvalContext
 
 const INTERVAL_SECONDS_MAX = BigInt(10_000 * 365 * DAY_SECONDS);
 
-/** Throws {@link EvaluationError} when there is no such time. */
+/** Throws {@link EvaluationError} if the result is out of range. */
 export function addInterval(time: Time, interval: Interval, context: EvalContext): Time {
   const { months, seconds } = interval;
   if (seconds > INTERVAL_SECONDS_MAX || seconds < -INTERVAL_SECONDS_MAX) throw datetimeFunctionOverflow();
@@ -72,7 +72,7 @@ function addMonths(time: Time, months: number): Time {
 const DAYS_MIN = 365;
 const DAYS_MAX = 3_652_425;
 
-/** FROM_DAYS: a date from its count of days since the year 0. Zero outside of the years 1 to 9999. */
+/** FROM_DAYS: converts days since year 0 to a date. The result is the zero date outside the years 1 to 9999. */
 export function dateOfDays(days: number, context: EvalContext): Time {
   const zero = { type: 'date', hour: 0, minute: 0, second: 0, micro: 0, fsp: 0 } as const;
   if (days <= DAYS_MIN || days >= DAYS_MAX) return checkedTime(context, { ...zero, year: 0, month: 0, day: 0 });

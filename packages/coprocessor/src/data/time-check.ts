@@ -1,4 +1,4 @@
-/** Which dates and times there are; what the SQL mode makes of those without a month or a day. */
+/** Validates dates and times, and applies the SQL mode to dates with a zero month or day. */
 import { type EvalContext, Flag, SqlMode } from '../context.ts';
 import { dataTruncated, incorrectDatetime } from '../eval-error.ts';
 import { daysInMonth, secondsOf } from './calendar.ts';
@@ -8,10 +8,10 @@ import { Time, type TimeParts } from './time.ts';
 const TIMESTAMP_MAX = 2 ** 31 - 1;
 const YEAR_MAX = 9999;
 
-/** Undefined: there is no such time. `zero`: it counts as zero, and no more is to be checked. */
+/** undefined means that the time is invalid. 'zero' means that it becomes the zero time without further checks. */
 type Verdict = TimeParts | 'zero' | undefined;
 
-/** Throws {@link EvaluationError} when there is no such time, or the SQL mode forbids it. */
+/** Throws {@link EvaluationError} if the time is invalid or the SQL mode forbids it. */
 export function checkedTime(context: EvalContext, parts: TimeParts): Time {
   const fsp = checkedFsp(parts.fsp);
   const found = parts.type === 'timestamp' ? checkTimestamp(context, parts) : checkDatetime(context, parts);
@@ -21,7 +21,7 @@ export function checkedTime(context: EvalContext, parts: TimeParts): Time {
   return new Time({ ...found, fsp });
 }
 
-/** As messages have it: cut to the bits of each field. */
+/** Truncates each field to its bit width, as TiKV's error messages do. */
 function masked(parts: TimeParts): Time {
   const { year, month, day, hour, minute, second, micro } = parts;
   return new Time({
@@ -81,14 +81,14 @@ function checkTimestamp(context: EvalContext, parts: TimeParts): Verdict {
   return unix !== undefined && unix >= 0 && unix <= TIMESTAMP_MAX ? parts : invalidDate(context, parts);
 }
 
-/** Seconds since 1970 by the clocks of the place; undefined: no calendar has this day, or no clock this time. */
+/** Returns the local seconds since 1970, or undefined if the date or the time of day is invalid. */
 export function localSecondsOf(parts: TimeParts): number | undefined {
   const { year, month, day, hour, minute, second } = parts;
   if (month < 1 || month > 12 || day < 1 || day > daysInMonth(year, month)) return undefined;
   return hour > 23 || minute > 59 || second > 59 ? undefined : secondsOf(parts, parts);
 }
 
-/** Unix time in seconds; undefined also when the clocks of the time zone skip it. */
+/** Returns the Unix time in seconds, or undefined if the time is invalid or skipped by a time zone transition. */
 export function unixSecondsOf(context: EvalContext, parts: TimeParts): number | undefined {
   const local = localSecondsOf(parts);
   return local === undefined ? undefined : context.config.timeZone.toUnix(local);

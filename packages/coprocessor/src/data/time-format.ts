@@ -1,4 +1,4 @@
-/** DATE_FORMAT. */
+/** Implements DATE_FORMAT. */
 import type { Budget, Work } from '../budget.ts';
 import { QueryError } from '../eval-error.ts';
 import { daysInMonth, weekdayOf } from './calendar.ts';
@@ -28,7 +28,7 @@ const ORDINALS = new Map([
   ...[3, 23].map((day) => [day, 'rd'] as const),
 ]);
 
-/** From 1 on. */
+/** Returns the 1-based day of the year. */
 export function dayOfYear({ year, month, day }: Time): number {
   if (month === 0) return day - 32;
   let days = day;
@@ -49,7 +49,7 @@ function weekdayName(time: Time): string {
 const two = (value: number): string => pad(value, 2);
 const hour12 = ({ hour }: Time): number => hour % 12 || 12;
 const half = ({ hour }: Time): string => (hour < 12 ? 'AM' : 'PM');
-/** A year before the first one comes out as the largest number. */
+/** A negative year is printed as the maximum unsigned 32-bit integer. */
 const weekYear = (year: number): string => (year < 0 ? '4294967295' : pad(year, 4));
 
 const PARTS: Readonly<Record<string, (time: Time) => string>> = {

@@ -1,4 +1,4 @@
-/** Times in numbers: 20221224183000, 221224183000, 20221224 or 221224. */
+/** Parses times from numbers, such as 20221224183000, 221224183000, 20221224 and 221224. */
 
 import { utf8 } from '@tessera/base';
 import type { EvalContext } from '../context.ts';
@@ -12,7 +12,7 @@ import { Time, type TimeType } from './time.ts';
 import { checkedTime } from './time-check.ts';
 import { attempt, timeOfNumbers, type WantedTime } from './time-text.ts';
 
-/** As YYYYMMDDhhmmss. Undefined: too few digits. */
+/** Expands a number to YYYYMMDDhhmmss. Returns undefined if it has too few digits. */
 function aligned(value: bigint): bigint | undefined {
   const clock = 1_000_000n;
   if (value < 101n) return undefined;
@@ -46,14 +46,14 @@ function parseNumber(value: bigint, type: TimeType, fsp: number, context: EvalCo
   });
 }
 
-/** Throws {@link EvaluationError} when the number is no time. */
+/** Throws {@link EvaluationError} if the number is not a valid time. */
 export function timeOfInt(value: bigint, type: TimeType, fsp: number, context: EvalContext): Time {
   const found = attempt(() => parseNumber(value, type, fsp, context));
   if (found === undefined) throw incorrectDatetime(String(value));
   return found;
 }
 
-/** Of the text of a number, with its digits behind the point. Throws {@link EvaluationError}. */
+/** Parses the text of a number that may have a fraction. Throws {@link EvaluationError} if it is not a valid time. */
 export function timeOfDigits(text: string, { type = 'datetime', fsp }: WantedTime, context: EvalContext): Time {
   const found = attempt(() => {
     const [, int, fraction] = /^(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
@@ -69,10 +69,10 @@ export function timeOfDigits(text: string, { type = 'datetime', fsp }: WantedTim
   return found;
 }
 
-/** Numbers with a clock begin here. */
+/** The smallest number that includes a time of day. */
 const CLOCK_MIN = 101_000_000n;
 
-/** A date or a datetime, whichever the number has digits for. Throws {@link EvaluationError}. */
+/** Returns a date or a datetime, depending on the number of digits. Throws {@link EvaluationError} if it is invalid. */
 export function anyTimeOfInt(value: bigint, context: EvalContext): Time {
   return timeOfInt(value, value >= CLOCK_MIN ? 'datetime' : 'date', 0, context);
 }

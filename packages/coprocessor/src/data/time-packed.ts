@@ -1,6 +1,6 @@
 /**
- * Times as rows have them: `((year * 13 + month) << 5 | day) << 17 | hour << 12 | minute << 6 | second`, then 24 bits of microseconds.
- * Timestamps are in UTC.
+ * The packed format of times in rows: `((year * 13 + month) << 5 | day) << 17 | hour << 12 | minute << 6 | second`,
+ * followed by 24 bits of microseconds. Timestamps are stored in UTC.
  */
 import type { EvalContext } from '../context.ts';
 import { dataTruncated, invalidData } from '../eval-error.ts';

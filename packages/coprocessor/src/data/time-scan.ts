@@ -1,4 +1,4 @@
-/** STR_TO_DATE. */
+/** Implements STR_TO_DATE. */
 import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
 import type { EvalContext } from '../context.ts';
 import { dataTruncated } from '../eval-error.ts';
@@ -11,11 +11,11 @@ type Parts = { -readonly [K in keyof TimeParts]: TimeParts[K] };
 
 export interface Scanned {
   readonly isTime: boolean;
-  /** As far as it was read, when it is none. */
+  /** If parsing failed, this has the fields that were read before the failure. */
   readonly time: Time;
 }
 
-/** Reads from the beginning of the text and returns the rest; undefined: there is something else. */
+/** Consumes the start of the string and returns the rest, or undefined if the string does not match. */
 type Reader = (scan: Scan, text: string) => string | undefined;
 
 function number(
@@ -66,7 +66,7 @@ function skipTo(stop: RegExp): Reader {
   return (_, text) => text.slice(stop.exec(text)?.index ?? text.length);
 }
 
-/** hh:mm:ss, or the beginning of it. */
+/** Reads hh:mm:ss or a prefix of it. */
 function clock(isRight: (hour: number) => boolean): Reader {
   return ({ parts }, text) => {
     let rest = text;
@@ -158,7 +158,7 @@ class Scan {
   readonly parts: Parts = { ...Time.zero('datetime', 0) };
   hour12: number | undefined;
   hasHour24 = false;
-  /** `none`: the text ended before it. */
+  /** 'none' means that the string ended before AM or PM. */
   half: 'am' | 'pm' | 'none' | undefined;
   hasRest = false;
 
@@ -184,7 +184,7 @@ class Scan {
     return true;
   }
 
-  /** Makes one hour of the 24 out of what was read. */
+  /** Converts the hour and the AM or PM marker to the 24-hour clock. */
   settleHour(): boolean {
     const { parts } = this;
     if (this.half === undefined) {

@@ -1,6 +1,6 @@
 /**
- * Times in texts: `2022-12-24 18:30:00.5`, with any punctuation between the parts, a T before the clock, a time zone behind it, or
- * without any separators.
+ * Parses times from strings, such as `2022-12-24 18:30:00.5`. The fields may be separated by any punctuation or not at
+ * all. A `T` may precede the time of day, and a time zone may follow it.
  */
 import type { EvalContext } from '../context.ts';
 import { EvaluationError, incorrectDatetime } from '../eval-error.ts';
@@ -13,20 +13,20 @@ const U32_MAX = 2 ** 32 - 1;
 const PARTS = 6;
 
 export interface WantedTime {
-  /** Undefined: a date when there is nothing of a clock. */
+  /** If the type is undefined, the result is a date unless the string has a time of day. */
   readonly type: TimeType | undefined;
   readonly fsp: number;
   readonly isRounded: boolean;
 }
 
-/** Throws {@link EvaluationError} when the text is no time. */
+/** Throws {@link EvaluationError} if the string is not a valid time. */
 export function timeOfText(text: string, wanted: WantedTime, context: EvalContext): Time {
   const found = attempt(() => parseTime(text.trim(), wanted, context));
   if (found === undefined) throw incorrectDatetime(text);
   return found;
 }
 
-/** Undefined instead of what evaluation throws. */
+/** Runs a function, and returns undefined if it throws an {@link EvaluationError}. */
 export function attempt<T>(run: () => T): T | undefined {
   try {
     return run();
@@ -57,7 +57,7 @@ function guessedType(parts: readonly string[]): TimeType {
 }
 
 interface Split {
-  /** Digits. */
+  /** The groups of digits. */
   readonly parts: string[];
   readonly separators: readonly string[];
 }
@@ -82,7 +82,7 @@ function splitParts(text: string): Split | undefined {
     const isClock = separator === 'T' || /\s/.test(separator);
     if (isClock && parts.length !== 3) return undefined;
     if (separator === 'Z' && parts.length !== PARTS && parts.length !== PARTS + 1) return undefined;
-    // Nothing but the letters can be the end.
+    // Only `T` or `Z` may be the last separator.
     if (TOKEN.lastIndex === text.length && !/[TZ]/.test(separator)) return undefined;
     separators.push(separator);
   }
@@ -91,7 +91,9 @@ function splitParts(text: string): Split | undefined {
 
 const SIGNS = new Set(['+', '-']);
 
-/** Takes a time zone off the end: `Z`, `+08`, `+0800` or `+08:00`. `offset`: in seconds; undefined: there is none. */
+/**
+ * Removes a trailing time zone (`Z`, `+08`, `+0800` or `+08:00`) and returns its offset in seconds, if there is one.
+ */
 function takeOffset({ parts, separators }: Split): { readonly offset: number | undefined } | undefined {
   const none = { offset: undefined };
   const count = parts.length;
@@ -117,7 +119,7 @@ function offsetOf(sign: string, hours: string, minutes: string): { readonly offs
   return { offset: (sign === '-' ? -60 : 60) * (hour * 60 + minute) };
 }
 
-/** 69 is 2069, 70 is 1970. */
+/** Expands a two-digit year: 69 is 2069, and 70 is 1970. */
 export function fullYear(year: number): number {
   return year <= 69 ? 2000 + year : year <= 99 ? 1900 + year : year;
 }
@@ -130,7 +132,7 @@ function numbersOf(parts: readonly string[]): number[] | undefined {
   return numbers;
 }
 
-/** Without separators: the count of digits tells how many are of the year. */
+/** Parses a time without separators. The total number of digits determines the length of the year. */
 function numbersOfWhole([digits = '', fraction]: readonly string[]): number[] | undefined {
   const { length } = digits;
   if (length < 5 || length > 14 || length === 13) return undefined;
@@ -142,16 +144,19 @@ function numbersOfWhole([digits = '', fraction]: readonly string[]): number[] | 
 }
 
 export interface TimeNumbers {
-  /** From the year to the second; what is missing is 0. */
+  /** The fields from the year to the second. Missing fields are 0. */
   readonly numbers: readonly number[];
   readonly micro: number;
-  /** The fraction is rounded up to one more second. */
+  /** Whether the fraction was rounded up to the next second. */
   readonly carries: boolean;
   readonly type: TimeType;
   readonly fsp: number;
 }
 
-/** Undefined when a second more cannot be: the date has no month or day. Throws {@link EvaluationError} when there is no such time. */
+/**
+ * Returns undefined if a carry reaches a date with a zero month or day. Throws {@link EvaluationError} if the time is
+ * invalid.
+ */
 export function timeOfNumbers(context: EvalContext, found: TimeNumbers): Time | undefined {
   const { micro, carries, type, fsp } = found;
   const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = found.numbers;
@@ -166,7 +171,7 @@ export function timeOfNumbers(context: EvalContext, found: TimeNumbers): Time | 
   return local === undefined ? undefined : checkedTime(context, { ...parts, ...partsOfSeconds(local + 1) });
 }
 
-/** From the time zone that the text names to that of the request. */
+/** Converts from the time zone in the string to that of the request. */
 function moved(context: EvalContext, time: Time, offset: number): Time | undefined {
   const local = localSecondsOf(time);
   if (local === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** Time zones: the difference of local time to UTC at a moment, by name or fixed. */
+/** Named and fixed time zones, which give the offset from UTC at a point in time. */
 import { ErrorNumber, EvaluationError } from '../eval-error.ts';
 import { secondsOf } from './calendar.ts';
 
@@ -6,7 +6,7 @@ const DAY_SECONDS = 86_400;
 /** Bounds the offset cache of one request. This is about 45 years of days. */
 const CACHED_DAYS_MAX = 16_384;
 
-/** Seconds that a place is ahead of UTC, at a moment of Unix time. */
+/** Returns the offset from UTC in seconds at a Unix time. */
 type Offset = (unixSeconds: number) => number;
 
 export class TimeZone {
@@ -22,7 +22,7 @@ export class TimeZone {
     return seconds === 0 ? TimeZone.utc : new TimeZone(() => seconds);
   }
 
-  /** By its name in the IANA database; `system`: the one of this machine. */
+  /** Returns a zone by its IANA name. `system` is the time zone of this machine. */
   static named(name: string): TimeZone {
     return new TimeZone(cachedByDay(offsetsOf(name)));
   }
@@ -31,7 +31,7 @@ export class TimeZone {
     return unixSeconds + this.offsetAt(unixSeconds);
   }
 
-  /** Unix time of a local time; the earlier one when there are two. Undefined when clocks skip it. */
+  /** Converts local time to Unix time. An ambiguous time gives the earlier one, and a skipped time gives undefined. */
   toUnix(localSeconds: number): number | undefined {
     const offsets = [this.offsetAt(localSeconds - DAY_SECONDS), this.offsetAt(localSeconds + DAY_SECONDS)];
     const found = offsets
@@ -40,7 +40,7 @@ export class TimeZone {
     return found.length === 0 ? undefined : Math.min(...found);
   }
 
-  /** The moment at which clocks skip this local time. */
+  /** Returns the Unix time of the transition that skips this local time. */
   skippedAt(localSeconds: number): number {
     let before = localSeconds - DAY_SECONDS;
     let after = localSeconds + DAY_SECONDS;
@@ -69,20 +69,20 @@ interface PartsFormat {
 }
 
 function formatOf(name: string): PartsFormat {
-  // Node knows some offsets by name, too; here they are no names.
+  // Node.js accepts offsets as zone names, but a request must send them in the offset field.
   if (/^[-+]/.test(name)) throw unknownTimeZone(name);
   const number = 'numeric';
   const fields = { year: number, month: number, day: number, hour: number, minute: number, second: number } as const;
   const timeZone = name.toLowerCase() === 'system' ? undefined : name;
   try {
-    // biome-ignore lint/style/noRestrictedGlobals: the zones of Node, asked for a given moment and never for now
+    // biome-ignore lint/style/noRestrictedGlobals: this formats a given time and never reads the clock
     return new Intl.DateTimeFormat('en-US', { ...fields, hourCycle: 'h23', timeZone });
   } catch {
     throw unknownTimeZone(name);
   }
 }
 
-/** Offsets are slow to find: most days have a single one. */
+/** Caches offsets by day, because finding one is slow and most days have no transition. */
 function cachedByDay(offsetAt: Offset): Offset {
   const days = new Map<number, number | undefined>();
   return (unixSeconds) => {

@@ -1,4 +1,4 @@
-/** A date, a datetime or a timestamp, as the user reads it: in the time zone of the request. */
+/** A date, datetime or timestamp, in the time zone of the request. */
 import { QueryError } from '../eval-error.ts';
 import { ColumnType, type FieldType } from '../field-type.ts';
 import type { ClockParts, DateParts } from './calendar.ts';
@@ -9,7 +9,7 @@ export type TimeType = 'date' | 'datetime' | 'timestamp';
 export interface TimeParts extends DateParts, ClockParts {
   readonly type: TimeType;
   readonly micro: number;
-  /** Digits behind the point. */
+  /** The fractional seconds precision. */
   readonly fsp: number;
 }
 
@@ -26,7 +26,7 @@ export function timeTypeOf({ type, typeName }: FieldType): TimeType {
   return found;
 }
 
-/** Of the core bits of a date. */
+/** The value of the lowest four core bits for a date. */
 const DATE_KIND = 0b1110;
 
 export class Time implements TimeParts {
@@ -40,7 +40,7 @@ export class Time implements TimeParts {
   readonly micro: number;
   readonly fsp: number;
 
-  /** Checks nothing: see `checkedTime`. */
+  /** Does not validate the fields. See `checkedTime`. */
   constructor(parts: TimeParts) {
     this.type = parts.type;
     this.year = parts.year;
@@ -57,7 +57,10 @@ export class Time implements TimeParts {
     return new Time({ type, year: 0, month: 0, day: 0, hour: 0, minute: 0, second: 0, micro: 0, fsp });
   }
 
-  /** As answers in the chunk encoding have it: 14 bits of year, 4, 5, 5, 6, 6, 20 of microseconds, 3 of digits, 1 of type. */
+  /**
+   * The chunk encoding: year (14 bits), month (4), day (5), hour (5), minute (6), second (6), microsecond (20), fsp (3)
+   * and type (1).
+   */
   get coreBits(): bigint {
     const date = (this.year << 9) | (this.month << 5) | this.day;
     const seconds = (this.hour << 12) | (this.minute << 6) | this.second;
@@ -86,7 +89,7 @@ export class Time implements TimeParts {
     return new Time({ ...this, ...parts });
   }
 
-  /** Shown with so many digits behind the point; dates have none. */
+  /** Returns the same time with another display precision. A date has no fractional seconds. */
   withFsp(fsp: number): Time {
     return this.type === 'date' ? this : this.with({ fsp: Math.min(fsp, FSP_MAX) });
   }
@@ -104,7 +107,7 @@ export class Time implements TimeParts {
     return `${date} ${pad(this.hour, 2)}:${pad(this.minute, 2)}:${pad(this.second, 2)}${this.#fraction}`;
   }
 
-  /** Its digits alone, as numbers have them: 20221224180000.5 */
+  /** The numeric representation, such as 20221224180000.5. */
   get digits(): string {
     if (this.isZero) return '0';
     const date = pad(this.year, 4) + pad(this.month, 2) + pad(this.day, 2);
@@ -120,7 +123,7 @@ export class Time implements TimeParts {
     return this.year + this.month + this.day + this.hour + this.minute + this.second + this.micro === 0;
   }
 
-  /** Without a month or a day: most functions take no such date. */
+  /** Whether the month or the day is zero. Most functions reject such a date. */
   get isIncomplete(): boolean {
     return this.month === 0 || this.day === 0;
   }

@@ -1,4 +1,4 @@
-/** 64-bit integers from other numbers: rounded, and the nearest one where the number is out of range. */
+/** Rounds other numeric types to 64-bit integers, and saturates on overflow. */
 import type { EvalContext } from '../context.ts';
 import { constantOverflow, truncatedWrongValue } from '../eval-error.ts';
 import type { Decimal } from './decimal.ts';
@@ -26,7 +26,7 @@ export function intOfReal(value: number, context: EvalContext): bigint {
   return I64_MAX;
 }
 
-/** From 0 to 2^64 - 1; negative numbers as their complement. */
+/** Returns a value from 0 to 2^64 - 1. A negative number becomes its two's complement. */
 export function unsignedOfReal(value: number, context: EvalContext): bigint {
   const whole = roundHalfAway(value);
   if (whole < 0) {
@@ -44,7 +44,7 @@ export function roundedInt(value: Decimal, context: EvalContext): bigint {
   return settled(intOfDecimal(whole), context, () => truncatedWrongValue('DECIMAL', shownText(whole)));
 }
 
-/** From 0 to 2^64 - 1. */
+/** Returns a value from 0 to 2^64 - 1. */
 export function roundedUnsigned(value: Decimal, context: EvalContext): bigint {
   const whole = settled(roundDecimal(value, 0, 'half'), context);
   return settled(unsignedOfDecimal(whole), context, () => truncatedWrongValue('DECIMAL', shownText(whole)));

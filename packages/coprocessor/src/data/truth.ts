@@ -1,4 +1,4 @@
-/** Whether a value counts as true, as in WHERE. */
+/** Determines whether a value is true in a condition, as in WHERE. */
 import type { EvalContext } from '../context.ts';
 import type { Value } from '../value.ts';
 import { Decimal } from './decimal.ts';

@@ -1,11 +1,11 @@
-/** How much of a text is UTF-8. */
+/** Validates and decodes UTF-8, and converts between character and byte offsets. */
 import { isUtf8 } from 'node:buffer';
 import { QueryError } from '../eval-error.ts';
 
 /** For shorter strings, the call to the native validator costs more than it saves. */
 const NATIVE_CHECK_BYTES_MIN = 64;
 
-/** Where the first byte is that does not belong to a character; the length when there is none. */
+/** Returns the offset of the first invalid byte, or the length if the whole string is valid. */
 export function validUtf8End(bytes: Uint8Array): number {
   if (bytes.length > NATIVE_CHECK_BYTES_MIN && isUtf8(bytes)) return bytes.length;
   let at = 0;
@@ -19,12 +19,12 @@ export function validUtf8End(bytes: Uint8Array): number {
 
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Each character, with U+FFFD for bytes that are none. */
+/** Decodes UTF-8, and replaces invalid sequences with U+FFFD. */
 export function decodeUtf8(bytes: Uint8Array): string {
   return DECODER.decode(bytes);
 }
 
-/** Stands for a byte that belongs to no character. */
+/** Represents a byte that is not part of a valid character. */
 export const INVALID = -1;
 
 /** Returns the code point at a byte offset, or {@link INVALID}. */
@@ -84,10 +84,10 @@ export function strictText(bytes: Uint8Array): string {
   return decodeUtf8(checkedUtf8(bytes));
 }
 
-/** Bytes that begin like a character and do not end like one; None: the text ends within it. */
+/** Formats the length of an invalid sequence as Rust does. `None` means that the string ends within a character. */
 function wrongLength(bytes: Uint8Array): string {
   for (let length = 1; length <= bytes.length; length++) {
-    // Any right continuation would make it a character.
+    // Check whether some continuation bytes would complete a valid character.
     const isBegun = [0x80, 0x90, 0xa0].some((next) => {
       const tried = Uint8Array.from([...bytes.subarray(0, length), next, 0x80, 0x80]);
       return validUtf8End(tried) > length;

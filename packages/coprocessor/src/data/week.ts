@@ -1,11 +1,13 @@
-/** WEEK and YEARWEEK in the eight modes of MySQL. */
+/** Implements WEEK and YEARWEEK for MySQL's eight week modes. */
 import { type DateParts, dayNumber } from './calendar.ts';
 
 const WeekMode = {
   mondayFirst: 1,
-  /** Weeks from 1 to 53, of the year that they belong to; otherwise there is a week 0. */
+  /** Weeks are numbered 1 to 53 within the year they belong to. Without this flag there is a week 0. */
   ofYear: 2,
-  /** Week 1 is the first one with a first weekday in this year; otherwise the first with four days. */
+  /**
+   * Week 1 is the first week that starts in this year. Without this flag it is the first with four days in this year.
+   */
   fromFirstWeekday: 4,
 } as const;
 
@@ -14,14 +16,14 @@ export interface YearWeek {
   readonly week: number;
 }
 
-/** Here the year 0 is no leap year. */
+/** MySQL does not treat year 0 as a leap year here. */
 function daysInYear(year: number): number {
   return year % 4 === 0 && (year % 100 !== 0 || (year % 400 === 0 && year !== 0)) ? 366 : 365;
 }
 
 function yearWeek({ year, month, day }: DateParts, mode: number): YearWeek {
   const isMondayFirst = (mode & WeekMode.mondayFirst) !== 0;
-  // In the modes with Sunday first the last bit means the opposite.
+  // In the modes where Sunday is the first day, the last flag has the opposite meaning.
   const isFromWeekday = ((mode & WeekMode.fromFirstWeekday) !== 0) === isMondayFirst;
   let isOfYear = (mode & WeekMode.ofYear) !== 0;
   let first = dayNumber(year, 1, 1);
@@ -48,7 +50,7 @@ export function weekOf(date: DateParts, mode: number): number {
   return date.month === 0 || date.day === 0 ? 0 : yearWeek(date, mode).week;
 }
 
-/** The year is that which the week belongs to. */
+/** The returned year is the one that the week belongs to. */
 export function yearWeekOf(date: DateParts, mode: number): YearWeek {
   return yearWeek(date, mode | WeekMode.ofYear);
 }

@@ -1,11 +1,11 @@
-/** The weights of characters, unpacked when a collation is used for the first time. */
+/** A table of character weights, which is decompressed when its collation is first used. */
 import { brotliDecompressSync } from 'node:zlib';
 
 export class Weights {
   readonly #first: Uint32Array;
   readonly #all: Uint16Array;
 
-  /** `packed`: see `weights-data.ts`. */
+  /** `weights-data.ts` describes the format of `packed`. */
   constructor(packed: string, characters: number) {
     const bytes = brotliDecompressSync(Buffer.from(packed, 'base64'));
     const counts = bytes.subarray(0, characters);

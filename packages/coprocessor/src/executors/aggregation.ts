@@ -1,6 +1,6 @@
 /**
- * Groups rows and folds each group: all rows into one, rows with equal keys into one wherever they are (a table of hashes), or rows
- * that follow each other (when the source is sorted).
+ * Groups rows and aggregates each group. Simple aggregation has one group, hash aggregation groups equal keys in any
+ * order, and stream aggregation groups consecutive rows of a sorted source.
  */
 
 import type * as tipb from '@tessera/proto/tipb';
@@ -20,7 +20,7 @@ import type { Value } from '../value.ts';
 import type { Executor } from './executor.ts';
 import { GroupKeys } from './group-keys.ts';
 
-/** Groups that are done leave with the batch that they ended in, so that it must be as large as TiKV's; others may take shorter steps. */
+/** Finished groups are returned with the batch in which they ended, so stream aggregation uses TiKV's batch size. */
 const SORTED_ROWS = 1024;
 const SOURCE_ROWS = 512;
 
@@ -32,16 +32,16 @@ interface Group {
 }
 
 export interface AggregationOptions {
-  /** Rows with equal keys follow each other: groups are done when the next begins. */
+  /** Whether rows with equal keys are consecutive. If so, a group is finished when the next one begins. */
   readonly isSorted: boolean;
-  /** Groups after which a page ends; 0: none does. */
+  /** The number of groups after which a page ends. 0 disables paging. */
   readonly pageGroups: number;
 }
 
 export class Aggregation implements Executor {
   readonly schema: readonly FieldType[];
   readonly #source: Executor;
-  /** Of the request. */
+  /** The context of the request, which collects this executor's warnings. */
   readonly #outer: EvalContext;
   readonly #context: EvalContext;
   readonly #aggregates: readonly Aggregate[];
@@ -69,7 +69,7 @@ export class Aggregation implements Executor {
     if (batch.rows.length > 0) yield* this.#add(batch);
     const isPage = this.#pageGroups > 0 && this.#groups.length >= this.#pageGroups;
     const isEnd = batch.isLast || isPage;
-    // Of sorted rows the last group may go on.
+    // In stream aggregation, the last group may continue in the next batch.
     const done = isEnd ? this.#groups.length : this.#isSorted ? Math.max(0, this.#groups.length - 1) : 0;
     if (done > 0 && !isEnd) this.#pageGroups = Math.max(0, this.#pageGroups - done);
     const result = yield* this.#result(this.#groups.splice(0, done));

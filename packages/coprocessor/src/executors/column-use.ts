@@ -1,10 +1,10 @@
-/** Which columns of a scan a plan needs: others are not even decoded. */
+/** Determines which columns of a scan a plan uses. The others are not decoded. */
 
 import * as tipb from '@tessera/proto/tipb';
 import { expressionsOf } from '../check-plan.ts';
 import { readColumnOffset } from '../expression/constant.ts';
 
-/** `computed`: an expression reads it for every row. `returned`: it goes into the answer as it was stored. */
+/** A 'computed' column is read by an expression. A 'returned' column is only copied to the response. */
 export type ColumnUse = 'computed' | 'returned' | 'none';
 
 function collect(nodes: readonly tipb.Expr[], found: Set<number>): void {
@@ -18,7 +18,7 @@ function isUnchanged({ tp }: tipb.Executor): boolean {
   return tp === tipb.ExecType.TypeSelection || tp === tipb.ExecType.TypeTopN || tp === tipb.ExecType.TypeLimit;
 }
 
-/** `executors`: those behind the scan. */
+/** `executors` are those that follow the scan. */
 export function columnUses(
   executors: readonly tipb.Executor[],
   outputOffsets: readonly number[],
@@ -26,7 +26,7 @@ export function columnUses(
 ): ColumnUse[] {
   const computed = new Set<number>();
   const returned = new Set<number>();
-  // Steps behind one that makes columns of its own see those.
+  // Executors after a projection or an aggregation see its columns, not those of the scan.
   const end = executors.findIndex((executor) => !isUnchanged(executor));
   const seen = end === -1 ? executors : executors.slice(0, end + 1);
   collect(seen.flatMap(expressionsOf), computed);

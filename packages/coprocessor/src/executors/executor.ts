@@ -1,8 +1,9 @@
 /**
- * One step of a plan. Each asks the one before it for batches; the first reads the store.
+ * An executor is one operator of a plan. Each pulls batches from the previous one, and the first reads the store.
  *
- * Data that is not in memory is a *miss*: the read throws it, the caller loads what it names and calls `nextBatch` again. So what a step
- * has done before it asks the step before stays done, and a call that did not return has taken nothing.
+ * If data is not in memory, the reader throws a cache miss. The caller loads the data and calls `nextBatch` again. An
+ * executor must therefore keep the work that it did before it called its source, and must lose no rows if that call
+ * throws. After a yield, in contrast, the same call is resumed.
  */
 import type { Work } from '../budget.ts';
 import type { Batch } from '../expression/batch.ts';
@@ -10,15 +11,15 @@ import type { FieldType } from '../field-type.ts';
 
 export interface Executor {
   readonly schema: readonly FieldType[];
-  /** `rows` is how many the first step should read, more or less. Not called again after the last batch. */
+  /** `rows` is the approximate number of rows that the scan should read. Do not call this after the last batch. */
   nextBatch(rows: number): Work<Batch>;
 }
 
-/** What the first step read since it was asked last. */
+/** Reports what the scan has read since the previous report. */
 export interface ScanProgress {
-  /** Rows of each range, of those begun. */
+  /** Returns the number of rows read from each range that was started. */
   takeRowCounts(): number[];
   readonly scannedRows: number;
-  /** The keys that are done with: where the next page begins. */
+  /** Returns the key range that is finished. The next page starts at its boundary. */
   takeRange(): { readonly start: Uint8Array; readonly end: Uint8Array };
 }

@@ -1,4 +1,4 @@
-/** Which rows belong to one group. */
+/** Determines which rows belong to the same group. */
 import { createHash } from 'node:crypto';
 import { latin1 } from '@tessera/base';
 import { ByteSink } from '../data/byte-sink.ts';
@@ -17,7 +17,7 @@ import type { Value } from '../value.ts';
 export class GroupKeys {
   readonly #orders: readonly Order[];
   readonly #texts: readonly ((value: Value) => string)[];
-  /** A single integer is its own key. */
+  /** Whether the key is a single integer, which can be used directly as the hash key. */
   readonly #isInt: boolean;
 
   constructor(types: readonly FieldType[]) {
@@ -26,7 +26,7 @@ export class GroupKeys {
     this.#isInt = types.length === 1 && types[0]?.evalType === 'Int';
   }
 
-  /** The same for rows whose keys are equal, and for no others. */
+  /** Returns a hash key that is equal for rows with equal group keys, and only for those. */
   keyOf(keys: readonly Vector[], row: number): string | number {
     if (this.#isInt) {
       const number = numberOf(keys[0] as Vector, row);
@@ -50,7 +50,7 @@ export class GroupKeys {
   }
 }
 
-/** An integer as far as doubles have it; NaN is null. */
+/** Returns an integer as the nearest double, or NaN for NULL. */
 function numberOf(ints: Vector, index: number): number {
   if (ints instanceof ChosenRows && ints.column instanceof IntColumn) {
     const { halves, nulls } = ints.column;
@@ -62,7 +62,7 @@ function numberOf(ints: Vector, index: number): number {
   return value === null ? Number.NaN : Number(value);
 }
 
-/** A text for each value, which begins with a letter that null does not have. */
+/** Returns a function that converts a value to a string. The first character distinguishes values from NULL. */
 function textsOf(type: FieldType): (value: Value) => string {
   switch (type.evalType) {
     case 'Int':

@@ -1,11 +1,14 @@
 /**
- * Entries of indexes. What is not in the key is in the value:
+ * Decodes index entries. The value holds whatever is not in the key:
  *
  *   up to 9 bytes    the integer handle of a unique index, or nothing
- *   else             tail length | 125 and a version, perhaps | segments | tail: an integer handle
+ *   longer           tail length | optionally 125 and a version | segments | tail with an integer handle
  *
- * Segments come in this order, each when there is one: 127, length u16 and a clustered primary key; 126 and a partition id; 128, a row of
- * format 2 with the texts that the key only has as sort keys.
+ * The segments are optional and appear in this order:
+ *
+ *   127 | length u16 | clustered primary key
+ *   126 | partition ID
+ *   128 | the rest of a row of format 2, with the strings that the key contains only as sort keys
  */
 import { viewOf } from '@tessera/base';
 import { QueryError } from '../eval-error.ts';
@@ -14,13 +17,13 @@ const SHORT_BYTES = 9;
 const [HANDLE, PARTITION, VERSION, RESTORED] = [127, 126, 125, 128];
 
 export interface IndexValue {
-  /** Since 1 the row restores single columns, before it all. */
+  /** In version 1, the restored row has only some columns. In version 0 it has all of them. */
   readonly version: number;
   /** The datums of a clustered primary key. */
   readonly commonHandle: Uint8Array | undefined;
   readonly partitionId: bigint | undefined;
   readonly restored: Uint8Array | undefined;
-  /** Of a unique index. */
+  /** The integer handle in a unique index. */
   readonly intHandle: bigint | undefined;
 }
 
@@ -58,7 +61,7 @@ export function readIndexValue(value: Uint8Array): IndexValue {
   return { version, commonHandle, partitionId, restored, intHandle };
 }
 
-/** Of a global index, in front of the handle in its key. */
+/** Reads the partition ID of a global index entry. In a key, it precedes the handle. */
 export function partitionIdAt(bytes: Uint8Array, at: number): bigint | undefined {
   if (bytes[at] !== PARTITION) return undefined;
   if (at + 9 > bytes.length)
@@ -66,7 +69,7 @@ export function partitionIdAt(bytes: Uint8Array, at: number): bigint | undefined
   return BigInt.asIntN(64, viewOf(bytes).getBigUint64(at + 1) ^ (1n << 63n));
 }
 
-/** The handle in the value of a unique index that has nothing else there. */
+/** Reads the handle from a unique index value that contains nothing else. */
 export function shortHandle(value: Uint8Array): bigint {
   if (value.length < 8) throw new QueryError('Failed to decode handle in value as i64');
   return viewOf(value).getBigInt64(0);

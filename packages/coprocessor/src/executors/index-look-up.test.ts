@@ -42,7 +42,7 @@ function plan(changes: Partial<tipb.DAGRequestInit> = {}): Uint8Array {
 const handleOf = (key: Uint8Array): number => Number(Buffer.from(key).readBigUInt64BE(11) & 0xffff_ffffn);
 const textOf = (value: unknown): string => (value instanceof Uint8Array ? Buffer.from(value).toString() : `${value}`);
 
-/** Rows as texts, in an order of their own. */
+/** Returns the rows as sorted strings. */
 function shown(chunks: readonly tipb.ChunkInit[], types: typeof ROW): string[] {
   const rows = chunks.flatMap(({ rowsData = new Uint8Array() }) => [...readRows(rowsData, types)]);
   return rows.map((row) => row.map(textOf).join()).sort();
@@ -67,7 +67,7 @@ function answer(
   }
 }
 
-test('index look-up: rows that are here are read, entries of the others come back, whatever misses', () => {
+test('index lookup: local rows are read and other entries are returned, despite cache misses', () => {
   fc.assert(
     fc.property(tables, MISSES, fc.integer({ min: 1, max: 4 }), (table, stream, share) => {
       const isHere = (id: number): boolean => id % share === 0;
@@ -88,7 +88,7 @@ test('index look-up: rows that are here are read, entries of the others come bac
   );
 });
 
-test('index look-up: steps behind it see rows; the summaries tell of each step', () => {
+test('index lookup: later executors receive rows, and each executor has a summary', () => {
   const [table] = fc.sample(tables, { numRuns: 1, seed: 7 }) as [RandomTable];
   const one = { tp: tipb.ExprType.Int64, val: new Uint8Array([128, 0, 0, 0, 0, 0, 0, 1]), fieldType: { tp: 8 } };
   const count = { tp: tipb.ExprType.Count, fieldType: { tp: 8 }, children: [one] };
@@ -107,7 +107,7 @@ test('index look-up: steps behind it see rows; the summaries tell of each step',
   );
 });
 
-test('index look-up: plans that cannot be are refused', () => {
+test('index lookup: invalid plans are rejected', () => {
   const [table] = fc.sample(tables, { numRuns: 1, seed: 7 }) as [RandomTable];
   for (const [changes, text] of [
     [{ executors: [{ ...SCAN, parentIdx: 1 }, LOOK_UP] }, 'one child executor, but got 0'],

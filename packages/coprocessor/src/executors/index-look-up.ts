@@ -1,6 +1,6 @@
 /**
- * Reads the rows behind the entries of an index, so that a client need not ask once more. Rows that are not here go back as entries of the index,
- * in an output of their own (`SelectResponse.intermediate_outputs`): the client looks them up itself.
+ * Reads the rows that index entries point to, which saves the client a round trip. Entries whose rows are not in this
+ * region are returned in `SelectResponse.intermediate_outputs`, and the client looks them up itself.
  */
 
 import type * as tipb from '@tessera/proto/tipb';
@@ -24,9 +24,9 @@ export interface LookUpOptions {
   readonly table: tipb.TableScan;
   readonly reader: RowReader;
   readonly context: EvalContext;
-  /** Whether the reader has the row of a key; undefined: no row is looked up. */
+  /** Returns whether the reader can read a row key. If it is undefined, no row is looked up. */
   readonly holds: ((key: Uint8Array) => boolean) | undefined;
-  /** Hears of the scan of each batch of rows. */
+  /** Wraps the table scan of each batch, to collect its execution summary. */
   readonly watch: (scan: Executor) => Executor;
 }
 
@@ -35,9 +35,9 @@ export class IndexLookUp implements Executor {
   readonly source: Executor;
   readonly #options: LookUpOptions;
   readonly #handleAt: number;
-  /** Entries whose rows are not here, since they were taken last. */
+  /** The entries whose rows were not looked up, since the last call to `takeLeft`. */
   #left: Batch[] = [];
-  /** The rows of the entries that were read last. */
+  /** The scan of the rows for the latest batch of entries. */
   #rows: Executor | undefined;
   #isSourceDone = false;
 
@@ -62,7 +62,7 @@ export class IndexLookUp implements Executor {
     this.#handleAt = handleAt;
   }
 
-  /** What it reads beside the ranges of the request. */
+  /** The key range that the lookup may read in addition to the request's ranges. */
   get tableRange(): KeyRange {
     return rowsOfTable(BigInt(this.#options.table.tableId ?? 0));
   }
@@ -87,12 +87,12 @@ export class IndexLookUp implements Executor {
     return new Batch(this.schema, batch.columns, batch.rows, isLast);
   }
 
-  /** Undefined: none of the rows is here. */
+  /** Returns undefined if none of the rows can be read here. */
   *#open(entries: Batch): Work<Executor | undefined> {
     const { table, reader, context, holds, watch } = this.#options;
     const keys: Uint8Array[] = [];
     let left: number[] = [];
-    // A handle of several columns is not made whole again out of what the index has of it.
+    // A clustered primary key is not reconstructed from the index columns.
     if (holds === undefined || table.primaryColumnIds.length > 0) left = Array.from(entries.rows);
     else {
       const handles = yield* entries.column(this.#handleAt, context);
@@ -122,7 +122,7 @@ function rowKeyOf(tableId: bigint, handle: bigint): Uint8Array {
   return sink.take();
 }
 
-/** The first key that does not begin with `key`, as ranges of one row end. */
+/** Returns the first key that does not have `key` as its prefix, which is the end of a point range. */
 function keyAfter(key: Uint8Array): Uint8Array {
   const after = key.slice();
   for (let i = after.length - 1; i >= 0; i--) {

@@ -1,4 +1,4 @@
-/** Reads entries of an index: its columns, the handle of the row, and the ids of partition and table when asked for. */
+/** Scans index entries. It returns the indexed columns, the row handle, and optionally the partition and table IDs. */
 
 import type * as tipb from '@tessera/proto/tipb';
 import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
@@ -32,7 +32,7 @@ export class IndexScan implements Executor {
   readonly #scanner: RangeScanner;
   readonly #reader: RowReader;
   readonly #ids: readonly number[];
-  /** Columns of the index; behind them those of the handle. */
+  /** The number of indexed columns. The handle columns follow them. */
   readonly #indexed: number;
   readonly #handles: number;
   readonly #hasIntHandle: boolean;
@@ -142,7 +142,7 @@ export class IndexScan implements Executor {
     return at;
   }
 
-  /** All columns of the index, as the row has them. */
+  /** Adds all indexed columns from the restored row. */
   #addRow(restored: Uint8Array, columns: readonly (IntColumn | DatumColumn)[]): void {
     const row = this.#row;
     row.open(restored);

@@ -18,7 +18,7 @@ const value = fc.option(
   ),
 );
 
-test('integers: the rows that a bound passes are those that lie behind it', () => {
+test('top-N bound: it skips exactly the rows that sort after it', () => {
   fc.assert(
     fc.property(
       fc.array(value, { maxLength: 12 }),
@@ -39,7 +39,7 @@ test('integers: the rows that a bound passes are those that lie behind it', () =
         while (at < values.length) {
           const next = bound.next(at, values.length, last);
           assert.ok(values.slice(at, next).every(isBehind));
-          // Where the last one is null the rest is left to who asks.
+          // If the last retained key is NULL, the caller compares the remaining rows.
           if (next < values.length && last !== null) assert.ok(!isBehind(values[next] ?? null));
           at = next + 1;
         }

@@ -1,6 +1,6 @@
 /**
- * Finds the rows that may be among the first: when N are kept, most others lie behind the last of them by their first key already. Where that
- * is an integer they are passed without a bigint a row.
+ * A fast path for top-N. Once N rows are retained, the first sort key alone excludes most other rows. If that key is an
+ * integer, those rows are skipped without allocating a bigint for each.
  */
 import { IntColumn, SIGN_BIT } from '../data/column.ts';
 import { ChosenRows, type Vector } from '../expression/vector.ts';
@@ -12,7 +12,7 @@ export class IntBound {
   readonly #rows: Int32Array;
   readonly #isUnsigned: boolean;
   readonly #isDescending: boolean;
-  /** No other key decides between rows whose first ones are equal. */
+  /** Whether this is the only sort key, so that a tie also excludes a row. */
   readonly #isAlone: boolean;
 
   private constructor(
@@ -27,15 +27,17 @@ export class IntBound {
     this.#isAlone = type.isAlone;
   }
 
-  /** Undefined: the values do not lie as it wants them. */
+  /** Returns undefined if the values are not stored in an integer column. */
   static of(values: Vector | undefined, key: IntKey): IntBound | undefined {
     if (!(values instanceof ChosenRows) || !(values.column instanceof IntColumn)) return undefined;
     return new IntBound(values.column, values.rows, key);
   }
 
-  /** The first row from `from` on, and before `end`, that is not surely behind one with the key `last`; else `end`. */
+  /**
+   * Returns the first row in `[from, end)` that may sort before a row with the key `last`, or `end` if there is none.
+   */
   next(from: number, end: number, last: Value | null): number {
-    // Nulls come first, so that only in descending order others are before them.
+    // NULL sorts first, so other values precede it only in descending order.
     if (last === null) return from;
     const { halves, nulls } = this.#column;
     const rows = this.#rows;

@@ -1,4 +1,4 @@
-/** The first rows. */
+/** The limit executors, which return the first rows of their source. */
 
 import type * as tipb from '@tessera/proto/tipb';
 import type { Work } from '../budget.ts';
@@ -14,7 +14,7 @@ import type { Executor } from './executor.ts';
 export class Limit implements Executor {
   readonly schema: readonly FieldType[];
   readonly #source: Executor;
-  /** The step before reads rows, and need read no more than are wanted. */
+  /** Whether the source is the scan, which then need not read more rows than the limit. */
   readonly #readsRows: boolean;
   #left: number;
 
@@ -41,17 +41,17 @@ export class Limit implements Executor {
   }
 }
 
-/** Rows that are read at once when it is open how many follow. */
+/** The batch size when the number of remaining rows is unknown. */
 const BATCH_ROWS = 1024;
 
-/** The first rows, and all after them that have the same keys as the last. The rows come sorted by those keys. */
+/** Returns the first rows and all further rows that tie with the last of them. The source is sorted by the keys. */
 export class RankLimit implements Executor {
   readonly schema: readonly FieldType[];
   readonly #source: Executor;
   readonly #context: EvalContext;
   readonly #keys: readonly Expression[];
   readonly #orders: readonly Order[];
-  /** As in {@link Limit}. */
+  /** Whether the source is the scan. See {@link Limit}. */
   readonly #readsRows: boolean;
   #left: number;
   #last: readonly (Value | null)[] | undefined;

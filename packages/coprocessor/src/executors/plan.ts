@@ -1,4 +1,4 @@
-/** Builds the steps of a plan: a scan, and what is done with its rows. */
+/** Builds the executors of a plan: a scan, and the operators that process its rows. */
 
 import * as tipb from '@tessera/proto/tipb';
 import type { Work } from '../budget.ts';
@@ -24,9 +24,9 @@ const NAMES = new Map(Object.entries(ExecType).map(([name, type]) => [type as nu
 export interface Plan {
   readonly root: Executor;
   readonly scanner: RangeScanner;
-  /** One for each step, in order. */
+  /** The summary of each executor, in plan order. */
   readonly summaries: readonly StepSummary[];
-  /** By the place of their step. */
+  /** The index lookups, by executor index. */
   readonly lookUps: ReadonlyMap<number, IndexLookUp>;
 }
 
@@ -36,7 +36,7 @@ export interface StepSummary {
   readonly timeMs: number;
 }
 
-/** What a step has done. */
+/** Wraps an executor and records its rows, iterations and time. */
 class ExecutorSummary implements Executor, StepSummary {
   readonly schema: Executor['schema'];
   readonly #inner: Executor;
@@ -51,7 +51,7 @@ class ExecutorSummary implements Executor, StepSummary {
     this.#nowMs = nowMs;
   }
 
-  /** Counts what another one counted before. */
+  /** Adds the counters of an earlier summary. */
   continue({ rows, iterations, timeMs }: StepSummary): this {
     this.rows += rows;
     this.iterations += iterations;
@@ -81,17 +81,17 @@ export interface PlanOptions {
   readonly ranges: readonly KeyRange[];
   readonly reader: RowReader;
   readonly context: EvalContext;
-  /** Monotonic milliseconds. */
+  /** Returns the monotonic time in milliseconds. */
   readonly nowMs: () => number;
-  /** Rows of a page; 0: there are none. */
+  /** The number of rows in a page. 0 disables paging. */
   readonly pagingSize: number;
-  /** Whether the reader has the row of a key outside of the ranges; absent: such rows are not looked up. */
+  /** Returns whether the reader can read a row key outside the ranges. If it is absent, index lookups read no rows. */
   readonly holds?: ((key: Uint8Array) => boolean) | undefined;
-  /** Columns of the last step that are returned; undefined: all. */
+  /** The columns of the last executor that are returned. The default is all of them. */
   readonly outputOffsets?: readonly number[];
 }
 
-/** Throws {@link QueryError} on what stores do not run. */
+/** Throws {@link QueryError} if the plan is invalid or not supported. */
 export function buildPlan(executors: readonly tipb.Executor[], options: PlanOptions): Plan {
   const [first, ...others] = executors;
   if (first === undefined) throw new QueryError('No executors');
@@ -130,7 +130,7 @@ export function buildPlan(executors: readonly tipb.Executor[], options: PlanOpti
 const NOTHING: StepSummary = { rows: 0, iterations: 0, timeMs: 0 };
 export const nameOf = ({ tp }: tipb.Executor): string => NAMES.get(tp ?? 0) ?? String(tp);
 
-/** The step that takes the rows of the one at `at`: the next one unless it says otherwise. */
+/** Returns the index of the executor that consumes the rows of the one at `at`. The default is the next executor. */
 function parentOf({ parentIdx = 0 }: tipb.Executor, at: number, count: number): number {
   if (parentIdx === 0) return at + 1;
   if (parentIdx > at && parentIdx < count) return parentIdx;
@@ -157,7 +157,7 @@ function buildLookUp(
     reader,
     context,
     watch,
-    // A page knows only how far the index was read.
+    // A page reports only how far the index was read, so a paged plan looks up no rows.
     holds: pagingSize > 0 ? undefined : holds,
   });
 }

@@ -1,3 +1,5 @@
+/** Computes new columns from the columns of the previous executor. */
+
 import type * as tipb from '@tessera/proto/tipb';
 import type { Work } from '../budget.ts';
 import { EvalContext } from '../context.ts';
@@ -10,11 +12,11 @@ import type { Executor } from './executor.ts';
 export class Projection implements Executor {
   readonly schema: readonly FieldType[];
   readonly #source: Executor;
-  /** Of the request. */
+  /** The context of the request, which collects this executor's warnings. */
   readonly #outer: EvalContext;
   readonly #context: EvalContext;
   readonly #expressions: readonly Expression[];
-  /** When all expressions are different columns: these stay as they are. */
+  /** Set if all expressions refer to distinct columns. Those columns are then passed through without decoding. */
   readonly #offsets: readonly number[] | undefined;
 
   constructor(expressions: readonly tipb.Expr[], source: Executor, context: EvalContext) {

@@ -1,4 +1,4 @@
-/** Walks the ranges of a request, one row at a time, and knows how far it has come. */
+/** Iterates over the key ranges of a request and tracks its progress. */
 
 import { concatBytes } from '@tessera/base';
 import type { Budget } from '../budget.ts';
@@ -10,8 +10,9 @@ export interface KeyRange {
 }
 
 /**
- * Rows that lie ready, as places in two buffers: the key of row `i` is `keyBytes[places[4 * i], places[4 * i + 1])`, its value
- * `valueBytes[places[4 * i + 2], places[4 * i + 3])`. Borrowed until the next call, but for the values: these stay as long as the snapshot.
+ * A block of rows, as offsets into two buffers. The key of row `i` is `keyBytes[places[4 * i], places[4 * i + 1])`, and
+ * its value is `valueBytes[places[4 * i + 2], places[4 * i + 3])`. The values stay valid for the lifetime of the
+ * snapshot. Everything else is borrowed until the next call.
  */
 export interface RowBlock {
   readonly keyBytes: Uint8Array;
@@ -20,23 +21,23 @@ export interface RowBlock {
   readonly count: number;
 }
 
-/** The data of a region as of the request's timestamp; keys as requests have them. Any read may throw a miss and is then repeated. */
+/** Reads a region at the request's timestamp, by user keys. Any read may throw a cache miss and is then repeated. */
 export interface RowReader {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** Means nothing unless it was asked for. */
+  /** Valid only after a call to `needCommitTs`. */
   readonly commitTs: bigint;
-  /** Asks for `commitTs`; before any read. */
+  /** Enables `commitTs`. Call this before any read. */
   needCommitTs(): void;
-  /** True: the row of exactly this key is current. */
+  /** Moves to the row with exactly this key. Returns false if there is none. */
   get(key: Uint8Array): boolean;
-  /** Begins to walk a range. */
+  /** Starts iterating over a range. */
   seek(range: KeyRange, backward: boolean): void;
-  /** True: the next row of the range is current. */
+  /** Moves to the next row of the range. Returns false at its end. */
   next(): boolean;
   /**
-   * The next rows of the range, `most` at most; undefined: there are no more. Of the last one `key` is current. Without `withKeys` places of
-   * keys mean nothing. Absent where rows come one by one.
+   * Returns up to `most` rows, or undefined at the end of the range. Afterward `key` is the key of the last row. The
+   * key offsets are valid only with `withKeys`. A reader that returns one row at a time omits this method.
    */
   readonly nextRows?: ((most: number, withKeys: boolean) => RowBlock | undefined) | undefined;
 }
@@ -47,7 +48,7 @@ const SEEK_UNITS = 512;
 export const BATCH_BYTES_MAX = 4 * 2 ** 20;
 const ZERO = new Uint8Array(1);
 
-/** `end` is the first key that does not begin with `start`, or follows a key of 0xff alone. */
+/** Returns whether a range denotes one key, which is the case if `end` is the prefix successor of `start`. */
 function isPoint({ start, end }: KeyRange): boolean {
   let at = start.length - 1;
   while (at >= 0 && start[at] === 0xff) at--;
@@ -56,7 +57,7 @@ function isPoint({ start, end }: KeyRange): boolean {
   return end.every((byte, i) => (i < at ? byte === start[i] : i === at || byte === 0));
 }
 
-/** The current row alone. Its value is copied: such readers lend it for a moment only. */
+/** Returns the current row as a block. The value is copied, because it is valid only until the next read. */
 function blockOf({ key, value }: RowReader): RowBlock {
   return {
     keyBytes: key,
@@ -70,16 +71,16 @@ export class RangeScanner implements ScanProgress {
   readonly #reader: RowReader;
   readonly ranges: readonly KeyRange[];
   readonly #backward: boolean;
-  /** Ranges of one key are read as such; keys of unique handles only. */
+  /** Whether a range of one key is read with a point lookup. This is correct only for unique keys. */
   readonly #takesPoints: boolean;
   readonly #budget: Budget;
   #index = -1;
   #inRange = false;
   #counts: number[] = [];
   scannedRows = 0;
-  /** Where the page began, in the order of the walk. */
+  /** The start of the current page, in scan order. */
   #from: Uint8Array | undefined;
-  /** The row that the reader gave last is how far the walk has come; at its end all ranges are done. */
+  /** Whether the reader's current row marks the progress of the scan, and whether all ranges are finished. */
   #isAtRow = false;
   #isAtEnd = false;
 
@@ -91,7 +92,7 @@ export class RangeScanner implements ScanProgress {
     this.#takesPoints = takesPoints;
   }
 
-  /** True: `reader` has the next row. */
+  /** Moves the reader to the next row. Returns false after the last range. */
   next(): boolean {
     for (;;) {
       if (this.#inRange) {
@@ -103,7 +104,7 @@ export class RangeScanner implements ScanProgress {
     }
   }
 
-  /** The next rows of a range, as `RowReader.nextRows` gives them; undefined: there are no more. */
+  /** Returns the next rows like `RowReader.nextRows`, or undefined after the last range. */
   nextRows(most: number, withKeys: boolean): RowBlock | undefined {
     const reader = this.#reader;
     if (reader.nextRows === undefined) return this.next() ? blockOf(reader) : undefined;
@@ -122,7 +123,10 @@ export class RangeScanner implements ScanProgress {
     }
   }
 
-  /** Begins the next range. True: it is a key whose row the reader has; false: there is no other; undefined: its rows are to be read. */
+  /**
+   * Starts the next range. Returns true if it is a point and the reader is at its row, false if no range is left, and
+   * otherwise undefined.
+   */
   #begin(): boolean | undefined {
     const range = this.ranges[this.#index + 1];
     if (range === undefined) {
@@ -162,7 +166,7 @@ export class RangeScanner implements ScanProgress {
     return counts;
   }
 
-  /** Up to where everything is read: behind the last row, or the end of the last range. */
+  /** Returns the boundary of what has been read: just past the last row, or the end of the last range. */
   #reached(): Uint8Array {
     const last = this.ranges.at(-1);
     if (this.#isAtEnd && last !== undefined) return this.#backward ? last.start : last.end;

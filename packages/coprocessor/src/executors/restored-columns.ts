@@ -1,4 +1,4 @@
-/** Texts whose index keys hold sort keys: the value of the entry has what makes them whole again. */
+/** Restores strings whose index key holds only a sort key. The entry's value has the missing information. */
 
 import { decodeBytes } from '@tessera/codec';
 import { ByteSource } from '../data/byte-source.ts';
@@ -9,11 +9,11 @@ import { QueryError } from '../eval-error.ts';
 import { ColumnType, type FieldType } from '../field-type.ts';
 import { checkLimit } from '../limits.ts';
 
-/** Collations whose sort keys are the texts without the spaces at their ends. */
+/** The collations whose sort key is the string without trailing spaces. */
 const BINARY_ORDER = new Set([-46, -83, -65, -47, -309]);
 const WHOLE = -309;
 
-/** Positive numbers and these are binary. */
+/** These collations and all non-negative IDs compare bytes. */
 const BINARY = new Set([-63, 63, 47]);
 
 export function needsRestoring(type: FieldType): boolean {
@@ -24,7 +24,7 @@ export function needsRestoring(type: FieldType): boolean {
 
 const SPACE = 0x20;
 
-/** Replaces the last value of the column, which is a sort key, by the text. */
+/** Replaces the sort key in the last row of the column with the original string. */
 export function restoreColumn(column: DatumColumn, type: FieldType, row: RowV2, id: number, bytes: Uint8Array): void {
   const last = column.length - 1;
   const datum = column.datum(last).slice();

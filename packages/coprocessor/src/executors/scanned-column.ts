@@ -1,4 +1,4 @@
-/** Takes the values of one column out of rows, in the form in which the plan wants them. */
+/** Extracts the values of one column from rows, in the representation that the plan needs. */
 import type { EvalContext } from '../context.ts';
 import { type Column, DatumColumn, half, IntColumn, SIGN_BIT } from '../data/column.ts';
 import { decodeDatum, NULL_DATUM } from '../data/datum.ts';
@@ -10,13 +10,13 @@ import type { RowBlock } from './range-scanner.ts';
 
 export interface ScannedColumn {
   readonly column: Column | DatumColumn;
-  /** The value that the row found last. */
+  /** Adds the value that `row.find` found last. */
   addValue(row: RowV2): void;
   addDatum(bytes: Uint8Array, start: number, end: number): void;
   addNull(): void;
 }
 
-/** Datums as they were stored. */
+/** Keeps datums in their stored encoding. */
 export class StoredColumn implements ScannedColumn {
   readonly column: DatumColumn;
   readonly #type: FieldType;
@@ -40,7 +40,7 @@ export class StoredColumn implements ScannedColumn {
   }
 }
 
-/** Integers that are computed with. */
+/** Decodes the integers that expressions use. */
 // HOT
 export class ScannedInts implements ScannedColumn {
   readonly column: IntColumn;
@@ -65,7 +65,7 @@ export class ScannedInts implements ScannedColumn {
     this.column.push(null);
   }
 
-  /** Eight bytes of each key, behind its first `offset`. */
+  /** Adds the eight-byte handle at `offset` in each key. */
   addHandles({ keyBytes, places }: RowBlock, from: number, to: number, offset: number): void {
     const { column } = this;
     column.reserve(to - from);
@@ -73,14 +73,15 @@ export class ScannedInts implements ScannedColumn {
     let at = 2 * column.length;
     for (let i = from; i < to; i++) {
       const start = (places[4 * i] as number) + offset;
-      if (start + 8 > (places[4 * i + 1] as number)) throw invalidData('a handle is cut off');
+      if (start + 8 > (places[4 * i + 1] as number))
+        throw invalidData('a row key is too short to contain an integer handle');
       halves[at++] = half(keyBytes, start + 4);
       halves[at++] = half(keyBytes, start) ^ SIGN_BIT;
     }
     column.length += to - from;
   }
 
-  /** The value at `place` of rows of one layout. */
+  /** Adds the value with index `place` from rows that share one layout. */
   addRun({ valueBytes, places }: RowBlock, from: number, to: number, layout: RowLayout, place: number): void {
     const { column } = this;
     const { isUnsigned } = this.#type;
@@ -94,7 +95,7 @@ export class ScannedInts implements ScannedColumn {
       const ends = row + offsetsAt + place * width;
       const start = row + valuesAt + (place === 0 ? 0 : offset(valueBytes, ends - width, isBig));
       const end = row + valuesAt + offset(valueBytes, ends, isBig);
-      if (end > (places[4 * i + 3] as number)) throw invalidData('a value lies outside of its row');
+      if (end > (places[4 * i + 3] as number)) throw invalidData('the offset of a column value is outside its row');
       let low = valueBytes[start] as number;
       let high = 0;
       switch (end - start) {
@@ -132,7 +133,7 @@ function offset(bytes: Uint8Array, at: number, isBig: boolean): number {
   return isBig ? word(bytes, at) >>> 0 : (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
 }
 
-/** A column that nobody looks at. */
+/** A column that the plan does not use. */
 export const SKIPPED: ScannedColumn = {
   column: { length: 0, get: () => null },
   addValue: () => undefined,

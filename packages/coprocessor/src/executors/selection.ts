@@ -1,4 +1,4 @@
-/** Keeps the rows for which all conditions are true; null is not. */
+/** Keeps the rows for which all conditions are true. A NULL condition is not true. */
 
 import type * as tipb from '@tessera/proto/tipb';
 import type { Work } from '../budget.ts';
@@ -14,7 +14,7 @@ import type { Executor } from './executor.ts';
 export class Selection implements Executor {
   readonly schema: readonly FieldType[];
   readonly #source: Executor;
-  /** Of the request. */
+  /** The context of the request, which collects this executor's warnings. */
   readonly #outer: EvalContext;
   readonly #context: EvalContext;
   readonly #conditions: readonly Expression[];

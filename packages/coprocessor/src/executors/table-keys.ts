@@ -1,10 +1,10 @@
 /**
- * Keys of tables:
+ * The key layout of tables:
  *
- *   row     t | table id | _r | handle: an integer, or the datums of a clustered primary key
- *   index   t | table id | _i | index id | datums of the indexed columns | handle, unless the index is unique
+ *   row     t | table ID | _r | handle: an integer, or the datums of a clustered primary key
+ *   index   t | table ID | _i | index ID | datums of the indexed columns | handle, unless the index is unique
  *
- * Ids and integer handles take eight bytes that order.
+ * IDs and integer handles are memcomparable and take eight bytes.
  */
 import { toHex } from '@tessera/base';
 import { ByteSource } from '../data/byte-source.ts';
@@ -13,7 +13,7 @@ import type { KeyRange } from './range-scanner.ts';
 
 const TABLE = 0x74;
 const PREFIX_BYTES = 11;
-/** Where the handle of a row key begins. */
+/** The offset of the handle in a row key. */
 export const HANDLE_AT = PREFIX_BYTES;
 const TABLE_PREFIX_BYTES = 9;
 const [UNDERSCORE, ROW, INDEX] = [0x5f, 0x72, 0x69];
@@ -26,7 +26,7 @@ function checkKind(key: Uint8Array, kind: number): void {
   throw invalidData(`expected key sep type ${toHex(new Uint8Array([UNDERSCORE, kind]))}, but got key ${toHex(key)})`);
 }
 
-/** Of a key that is `bytes[start, end)`. */
+/** Throws unless `bytes[start, end)` is a row key. */
 export function checkRowKey(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
   const isRow = bytes[start] === TABLE && bytes[start + 9] === UNDERSCORE && bytes[start + 10] === ROW;
   if (!isRow || end - start < PREFIX_BYTES) checkKind(bytes.subarray(start, end), ROW);
@@ -37,19 +37,19 @@ export function tableIdOf(key: Uint8Array): bigint {
   return new ByteSource(key, 1).orderedI64();
 }
 
-/** Where the handle of a row key begins. */
+/** Validates a row key and returns the offset of its handle. */
 export function handleStart(key: Uint8Array): number {
   checkKind(key, ROW);
   return PREFIX_BYTES;
 }
 
-/** Where the columns of an index key begin. */
+/** Validates an index key and returns the offset of its columns. */
 export function indexColumnsStart(key: Uint8Array): number {
   checkKind(key, INDEX);
   return PREFIX_BYTES + 8;
 }
 
-/** From `t`, the table and `_r` up to `_s`. */
+/** Returns the key range of all rows of a table, from `t{id}_r` to `t{id}_s`. */
 export function rowsOfTable(tableId: bigint): KeyRange {
   const keys = [ROW, ROW + 1].map((kind) => {
     const key = Buffer.alloc(PREFIX_BYTES);
@@ -62,7 +62,7 @@ export function rowsOfTable(tableId: bigint): KeyRange {
   return { start: keys[0] as Uint8Array, end: keys[1] as Uint8Array };
 }
 
-/** Whether all keys between the bounds are of rows of one table. */
+/** Returns whether the range can contain only row keys of one table. */
 export function holdsRowsOnly({ start, end }: KeyRange): boolean {
   const isIn = (key: Uint8Array): boolean => key[9] === UNDERSCORE && key[10] === ROW;
   const isNext = end.length === PREFIX_BYTES && end[9] === UNDERSCORE && end[10] === ROW + 1;

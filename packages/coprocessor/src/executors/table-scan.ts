@@ -1,8 +1,9 @@
 /**
- * Reads rows of a table: their handles from keys, their columns from values of either format.
+ * Scans the rows of a table. Handles come from the keys, and columns from values of either row format.
  *
- * Most plans want integers and handles of rows that were written alike. These are read column by column, many rows at a time; everything else
- * goes row by row. Columns that need no more than their row stay in it until somebody asks for a value (`late-column.ts`).
+ * Most plans read integers and handles from rows with the same layout. These are decoded column by column for many
+ * rows at once, and everything else is decoded row by row. A column that depends only on the row's value is decoded
+ * when it is first needed (`late-column.ts`).
  */
 
 import type * as tipb from '@tessera/proto/tipb';
@@ -25,7 +26,7 @@ import { BATCH_BYTES_MAX } from './range-scanner.ts';
 import { type ScannedColumn, ScannedInts, SKIPPED, StoredColumn } from './scanned-column.ts';
 import { checkRowKey, HANDLE_AT, handleStart, holdsRowsOnly, tableIdOf } from './table-keys.ts';
 
-/** Columns that no table has: the id of the partition, and when the row was committed. */
+/** The IDs of the virtual columns for the partition ID and the commit timestamp. */
 const PHYSICAL_TABLE_ID = -3;
 const COMMIT_TS = -5;
 
@@ -48,30 +49,32 @@ export class TableScan implements Executor {
   readonly #primaryIds: readonly number[];
   readonly #ids: readonly number[];
   readonly #filled: Uint8Array;
-  /** 1 for columns that nobody looks at. */
+  /** 1 for each column that the plan does not use. */
   readonly #skipped: Uint8Array;
   readonly #tableIdAt: number | undefined;
   readonly #commitTsAt: number | undefined;
   readonly #context: EvalContext;
   readonly #uses: readonly ColumnUse[] | undefined;
   readonly #row = new RowV2();
-  /** The columns that are read from values, by their ids; none that stays in its row. */
+  /** The IDs of the columns that are decoded during the scan. Late columns are not included. */
   readonly #readIds: readonly number[];
   readonly #readOffsets: readonly number[];
   readonly #readOffsetOf: ReadonlyMap<number, number>;
   readonly #layout: RowLayout;
   readonly #lateOffsets: readonly number[];
-  /** Keys matter: for handles, or because they may be of something else than rows. */
+  /** Whether keys must be read, either for their handles or to verify that they are row keys. */
   readonly #needsKeys: boolean;
-  /** Something comes from elsewhere than an integer handle or a value. */
+  /**
+   * Whether a column comes from somewhere other than the value or an integer handle, which requires row-wise decoding.
+   */
   readonly #needsRows: boolean;
-  /** A batch that a miss has interrupted. */
+  /** The batch under construction. It survives a cache miss. */
   #open: OpenBatch | undefined;
   #count = 0;
   /** The size of the values in the current batch. */
   #bytes = 0;
 
-  /** `uses`: of each column; undefined: all are returned. */
+  /** `uses` specifies how the plan uses each column. By default, all columns are returned. */
   constructor(
     plan: tipb.TableScan,
     scanner: RangeScanner,
@@ -180,7 +183,7 @@ export class TableScan implements Executor {
     }
   }
 
-  /** Rows of one layout, or of which no value is read. */
+  /** Adds rows that share one layout, or from which no value is decoded. */
   #addRun(block: RowBlock, from: number, to: number, columns: readonly ScannedColumn[]): void {
     this.#count += to - from;
     const layout = this.#layout;
@@ -274,7 +277,7 @@ export class TableScan implements Executor {
     }
   }
 
-  /** Ids of columns and their values in turn. */
+  /** A row of format 1 is a sequence of column IDs, each followed by its value. */
   #addV1(value: Uint8Array, columns: readonly ScannedColumn[]): void {
     const source = new ByteSource(value);
     let left = this.#readIds.length;

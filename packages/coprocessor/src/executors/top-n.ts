@@ -1,4 +1,4 @@
-/** The first rows in a given order: of all, or of each run of rows with equal partition keys. */
+/** Returns the first rows in a sort order, either overall or for each run of rows with equal partition keys. */
 
 import { Heap } from '@tessera/base';
 import type * as tipb from '@tessera/proto/tipb';
@@ -18,7 +18,7 @@ import type { Value } from '../value.ts';
 import type { Executor } from './executor.ts';
 import { IntBound, type IntKey } from './int-bound.ts';
 
-/** Partitions that are done leave with the batch that they ended in, so that it must be as large as TiKV's; others may take shorter steps. */
+/** Finished partitions are returned with the batch in which they ended, so partitioned top-N uses TiKV's batch size. */
 const PARTITIONED_ROWS = 1024;
 const SOURCE_ROWS = 512;
 const BINARY = new FieldType({ type: ColumnType.VarString, collate: 63 });
@@ -50,19 +50,19 @@ export interface TopNPlan {
 export class TopN implements Executor {
   readonly schema: readonly FieldType[];
   readonly #source: Executor;
-  /** Of the request. */
+  /** The context of the request, which collects this executor's warnings. */
   readonly #outer: EvalContext;
   readonly #context: EvalContext;
   readonly #limit: number;
   readonly #sorts: readonly Expression[];
   readonly #partitions: readonly Expression[];
   readonly #partitionOrders: readonly Order[];
-  /** Pages are smaller than what is wanted: whoever asks for them sorts. */
+  /** Whether a page is too small for the limit. Rows are then passed through, and the client sorts them. */
   readonly #passesOn: boolean;
   readonly #orders: readonly Order[];
   readonly #toKeys: readonly ((value: Value | null) => Value | null)[];
   readonly #firstKey: IntKey;
-  /** Rows of partitions that are done, after which a page ends; 0: none does. */
+  /** The number of rows of finished partitions after which a page ends. 0 disables paging. */
   readonly #pageRows: number;
   #rows = 0;
   /** The top of the heap is the last row in sort order. */
@@ -116,7 +116,7 @@ export class TopN implements Executor {
     const done: Row[] = [];
     if (batch.rows.length > 0) yield* this.#add(batch, done);
     this.#rows += done.length;
-    // The next page goes on behind what was read, so that the partition that is open gives its rows now.
+    // The next page continues after the rows that were read, so the open partition must return its rows now.
     const isPage = !batch.isLast && this.#pageRows > 0 && this.#rows >= this.#pageRows;
     const isEnd = batch.isLast || isPage;
     if (isEnd) yield* this.#empty(done);

@@ -1,4 +1,4 @@
-/** Rows on their way through the executors: columns, and which of their rows are still wanted, in order. */
+/** A batch of rows that passes through the executors: its columns, and the ordered list of selected rows. */
 
 import { assert } from '@tessera/base';
 import { ITEM_UNITS, type Work } from '../budget.ts';
@@ -13,9 +13,9 @@ export class Batch {
   readonly schema: readonly FieldType[];
   readonly columns: (Column | DatumColumn)[];
   rows: Int32Array;
-  /** No other batch follows. */
+  /** Whether this is the last batch. */
   readonly isLast: boolean;
-  /** The last of a page only: there is more to read. */
+  /** Whether this batch ends only a page, so that more rows remain. */
   readonly isPage: boolean;
 
   constructor(
@@ -32,17 +32,17 @@ export class Batch {
     this.isPage = isPage;
   }
 
-  /** Decoded for the wanted rows; rows that are dropped later do no harm. */
+  /** Returns a column, decoded for the selected rows. Later executors can only deselect rows. */
   *column(offset: number, context: EvalContext): Work<Column> {
     const column = this.columns[offset];
-    assert(column !== undefined, 'a column of the schema');
+    assert(column !== undefined, 'the column offset is within the schema');
     if (!(column instanceof DatumColumn)) return column;
     const decoded = yield* column.decode(this.schema[offset] as FieldType, context, this.rows);
     this.columns[offset] = decoded;
     return decoded;
   }
 
-  /** Row after row, each column as a datum; scanned ones as they were stored. */
+  /** Encodes the batch row by row as datums. Scanned columns keep their stored encoding. */
   *writeDatums(offsets: readonly number[], context: EvalContext, out: ByteSink): Work<void> {
     const { budget } = context;
     const parts = offsets.map((offset) => {
@@ -70,7 +70,7 @@ export class Batch {
 
 const SOME_ROWS = Int32Array.from({ length: 1024 }, (_, i) => i);
 
-/** The first `count` rows in order. Never written to. */
+/** Returns the row indexes 0 to `count - 1`. The result must not be modified. */
 export function firstRows(count: number): Int32Array {
   return count <= SOME_ROWS.length ? SOME_ROWS.subarray(0, count) : Int32Array.from({ length: count }, (_, i) => i);
 }

@@ -1,17 +1,17 @@
-/** Comparisons of signed integers for all rows of a batch, without a bigint a row: what most conditions are. */
+/** Compares signed integers for a whole batch without allocating bigints. Most conditions are of this kind. */
 import { type Column, IntColumn } from '../data/column.ts';
 import type { Value } from '../value.ts';
 import { ChosenRows, ConstantVector, type Vector } from './vector.ts';
 
-/** Which orders of two numbers make a comparison true. */
+/** Bit flags for the outcomes that make a comparison true. */
 export const Order = { less: 1, equal: 2, greater: 4 } as const;
 
 const NULL = 2;
 
-/** True, false or null. */
+/** A column whose values are true, false or NULL. */
 export class TruthColumn implements Column {
   readonly length: number;
-  /** 1, 0 or {@link NULL}. */
+  /** Each value is 1, 0 or {@link NULL}. */
   readonly values: Uint8Array;
 
   constructor(length: number) {
@@ -25,7 +25,7 @@ export class TruthColumn implements Column {
   }
 }
 
-/** Row 0 of a column, for every row of a batch. */
+/** Maps every row of a batch to row 0 of a column. */
 const FIRST = new Int32Array(1024);
 
 interface Ints {
@@ -44,7 +44,7 @@ function intsOf(vector: Vector, count: number): Ints | undefined {
 }
 
 // HOT
-/** Undefined: the values do not lie as it wants them. */
+/** Returns undefined if an operand is neither an integer column nor a constant. */
 export function compareInts(orders: number, first: Vector, second: Vector, count: number): TruthColumn | undefined {
   const a = intsOf(first, count);
   const b = intsOf(second, count);

@@ -1,4 +1,4 @@
-/** Constants and names of columns, as requests have them: values in the encodings of datums, without their flags. */
+/** Decodes the constants and column references of a request. They are encoded as datums without the flag byte. */
 
 import * as tipb from '@tessera/proto/tipb';
 import type { EvalContext } from '../context.ts';
@@ -20,7 +20,7 @@ const NAMES = new Map(Object.entries(ExprType).map(([name, type]) => [type as nu
 
 interface Reader {
   readonly evalType: EvalType;
-  /** For the error. */
+  /** The name of the type in error messages. */
   readonly what: string;
   read(source: ByteSource, type: FieldType, context: EvalContext): Value | null;
 }

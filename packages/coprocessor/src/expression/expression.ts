@@ -1,6 +1,7 @@
 /**
- * Expressions of a request, checked once and evaluated for whole batches: every argument for all rows first, then the function
- * row by row. Nothing is cut short, so that warnings and errors are those of TiKV.
+ * Builds and evaluates expressions. An expression is checked once and then evaluated for whole batches: first every
+ * argument for all rows, and then the function row by row. There is no short-circuit evaluation, so that warnings and
+ * errors match TiKV's.
  */
 
 import { assert } from '@tessera/base';
@@ -21,11 +22,11 @@ import { ChosenRows, ConstantVector, EnumParts, type Vector } from './vector.ts'
 
 export interface Expression {
   readonly type: FieldType;
-  /** The value of an expression that is one; undefined: it must be evaluated. */
+  /** The value of a constant expression, and otherwise undefined. */
   readonly constant: Value | null | undefined;
-  /** The column that it only names. */
+  /** The column offset of a plain column reference, and otherwise undefined. */
   readonly columnOffset: number | undefined;
-  /** The batch has rows. */
+  /** The batch must not be empty. */
   evaluate(context: EvalContext, batch: Batch): Work<Vector>;
 }
 
@@ -162,7 +163,7 @@ export function wantedType({ args, rest, last }: FunctionDefinition, index: numb
   const place = (index - args.length) % rest.length;
   const isLeftOver = last !== undefined && index === count - 1 && place === 0;
   const found = isLeftOver ? last : (args[index] ?? rest[place]);
-  assert(found !== undefined, 'the count of arguments was checked');
+  assert(found !== undefined, 'the number of arguments was checked');
   return found;
 }
 
@@ -171,7 +172,7 @@ function adapted(vector: Vector, type: FieldType, wanted: EvalType): Vector {
   return new EnumParts(vector, wanted === 'Int' ? 'value' : 'name');
 }
 
-/** Throws {@link QueryError} when the expression can not be evaluated here. `schema`: of the columns that it may name. */
+/** `schema` lists the columns that the expression may refer to. Throws {@link QueryError} if it is not supported. */
 export function buildExpression(node: tipb.Expr, schema: readonly FieldType[], context: EvalContext): Expression {
   const type = FieldType.of(node.fieldType);
   if (node.tp === tipb.ExprType.ColumnRef) {
@@ -180,7 +181,7 @@ export function buildExpression(node: tipb.Expr, schema: readonly FieldType[], c
     if (column === undefined) {
       throw new QueryError(`Invalid column offset (schema has ${schema.length} columns, access index ${offset})`);
     }
-    // Columns do not say in which character set their texts are; expressions do.
+    // A column definition has no character set, so it is taken from the expression.
     return new ColumnRef(new FieldType({ ...column, charset: type.charset }), offset);
   }
   if (node.tp !== tipb.ExprType.ScalarFunc) return new Constant(type, readConstant(node, type, context));
@@ -190,7 +191,7 @@ export function buildExpression(node: tipb.Expr, schema: readonly FieldType[], c
   return new Call(type, definition, args, node.val ?? NO_METADATA, context.budget);
 }
 
-/** A call that no request has written down. */
+/** Builds a call that is not part of the request, such as an implicit cast. */
 export function callFunction(name: string, type: FieldType, args: readonly Expression[], budget: Budget): Expression {
   return new Call(type, functionNamed(name), args, NO_METADATA, budget);
 }

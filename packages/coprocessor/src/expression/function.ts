@@ -1,10 +1,10 @@
 /**
- * How a function of SQL is defined: the types of its arguments and of its result, and what it does to the values of one row.
+ * Defines SQL functions by their argument types, their result type, and their implementation for one row.
  *
  *   AbsInt: define(['Int'], 'Int', (context, value) => ...)
  *
- * Functions see no null unless they ask for it: a null argument makes the result null. What depends on the types of a call, or on
- * constant arguments, is worked out once a request by {@link bound}.
+ * By default, a NULL argument makes the result NULL without calling the function. {@link bound} prepares anything that
+ * depends on the types or the constant arguments of a call once for each request.
  */
 
 import type * as tipb from '@tessera/proto/tipb';
@@ -15,14 +15,14 @@ import type { EvalType, FieldType } from '../field-type.ts';
 import type { Value, ValueOf } from '../value.ts';
 import type { Vector } from './vector.ts';
 
-/** What is known of a call before there are rows. */
+/** The information about a call that is available when the plan is built. */
 export interface FunctionCall {
   readonly returns: FieldType;
   readonly args: readonly FieldType[];
-  /** `Expr.val`: what some functions carry beside their arguments. */
+  /** `Expr.val`, which holds additional parameters for some functions. */
   readonly metadata: Uint8Array;
   readonly budget: Budget;
-  /** The value of an argument that is a constant; undefined: it is none. */
+  /** Returns the value of a constant argument, or undefined if the argument is not constant. */
   constant(index: number): Value | null | undefined;
 }
 
@@ -32,32 +32,32 @@ export type Result<T> = T | null | Work<T | null>;
 export type RowFunction = (context: EvalContext, ...values: never[]) => Result<Value>;
 
 export interface FunctionDefinition {
-  /** Of the first arguments. */
+  /** The types of the leading arguments. */
   readonly args: readonly EvalType[];
-  /** Of all further ones, as often as they come. */
+  /** The types of the remaining arguments, which repeat in this order. */
   readonly rest: readonly EvalType[];
-  /** Of the last one, when it begins a round of `rest` that has no end. */
+  /** The type of a final argument that would start an incomplete repetition of `rest`. */
   readonly last?: EvalType | undefined;
-  /** Arguments at least, and at most. */
+  /** The minimum and maximum number of arguments. */
   readonly least: number;
   readonly most: number;
   readonly returns: EvalType;
-  /** Gets nulls as they are. */
+  /** Whether the function is also called with NULL arguments. */
   readonly takesNulls: boolean;
-  /** Takes arguments of any type, whatever `args` says. */
+  /** Whether arguments of any type are accepted, regardless of `args`. */
   readonly takesAll?: boolean;
-  /** Gets its arguments as one array. */
+  /** Whether the arguments are passed as one array. The array is reused for the next row. */
   readonly takesList: boolean;
-  /** Throws {@link QueryError} when the call can not be. */
+  /** Returns the implementation for a call. Throws {@link QueryError} if the call is invalid. */
   bind(call: FunctionCall): RowFunction;
-  /** The same for all rows at once, where that is quicker. */
+  /** Optionally returns a faster implementation that processes a whole batch. */
   readonly bindAll?: (call: FunctionCall) => BatchFunction | undefined;
 }
 
-/** The result for the first `count` rows; undefined: the arguments are not such as it can take. */
+/** Returns the result for the first `count` rows, or undefined if it cannot handle these arguments. */
 export type BatchFunction = (args: readonly Vector[], count: number) => Column | undefined;
 
-/** By the name of the signature. */
+/** Function definitions by signature name. */
 export type FunctionTable = { readonly [name in keyof typeof tipb.ScalarFuncSig]?: FunctionDefinition };
 
 type Values<A extends readonly EvalType[]> = { readonly [I in keyof A]: ValueOf<A[I]> };
@@ -93,7 +93,7 @@ export function define<const A extends readonly EvalType[], R extends EvalType>(
   return fixed(args, returns, false, () => run);
 }
 
-/** The same for a function that sees nulls. */
+/** Defines a function that also receives NULL arguments. */
 export function defineWithNulls<const A extends readonly EvalType[], R extends EvalType>(
   args: A,
   returns: R,
@@ -102,7 +102,7 @@ export function defineWithNulls<const A extends readonly EvalType[], R extends E
   return fixed(args, returns, true, () => run);
 }
 
-/** For a function that looks at the types and constants of its call first. */
+/** Defines a function whose implementation depends on the types or the constants of the call. */
 export function bound<const A extends readonly EvalType[], R extends EvalType>(
   args: A,
   returns: R,
@@ -120,17 +120,17 @@ export function boundWithNulls<const A extends readonly EvalType[], R extends Ev
 }
 
 export interface ListShape {
-  /** Types of the first arguments. */
+  /** The types of the leading arguments. */
   readonly args?: readonly EvalType[];
-  /** Types of the others, again and again. */
+  /** The types of the remaining arguments, which repeat in this order. */
   readonly rest: readonly EvalType[];
-  /** Type of one that is left over at the end. */
+  /** The type of a final argument that would start an incomplete repetition of `rest`. */
   readonly last?: EvalType;
   readonly least?: number;
   readonly most?: number;
 }
 
-/** For a function of any number of arguments, which it gets as a list, nulls too. */
+/** Defines a variadic function. It receives its arguments as a list, including NULLs. */
 export function defineList<R extends EvalType>(
   { args = [], rest, last, least = args.length, most = Number.POSITIVE_INFINITY }: ListShape,
   returns: R,

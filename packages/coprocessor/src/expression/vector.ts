@@ -1,4 +1,4 @@
-/** What an expression gives for the rows of a batch: one value a row, read by its place among them. */
+/** The result of an expression for a batch. It has one value for each selected row, indexed from 0. */
 
 import type { Column } from '../data/column.ts';
 import { IntColumn } from '../data/column.ts';
@@ -7,7 +7,7 @@ import { memoryBytes } from '../data/value-size.ts';
 import type { Value } from '../value.ts';
 
 export interface Vector {
-  /** `null` is SQL's. */
+  /** Returns `null` for SQL NULL. */
   get(index: number): Value | null;
 }
 
@@ -23,7 +23,7 @@ export class ConstantVector implements Vector {
   }
 }
 
-/** Rows of a column, chosen by the batch. */
+/** The rows of a column that the batch selects. */
 export class ChosenRows implements Vector {
   readonly column: Column;
   readonly rows: Int32Array;
@@ -38,7 +38,7 @@ export class ChosenRows implements Vector {
   }
 }
 
-/** Enums where a function wants numbers or texts. */
+/** Presents enums as numbers or as strings, whichever a function expects. */
 export class EnumParts implements Vector {
   readonly #enums: Vector;
   readonly #part: 'value' | 'name';

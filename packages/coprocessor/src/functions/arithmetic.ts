@@ -1,4 +1,4 @@
-/** +, -, *, /, DIV and % of integers, reals and decimals. */
+/** The operators +, -, *, /, DIV and % for doubles and decimals. */
 import type { EvalContext } from '../context.ts';
 import type { Decimal } from '../data/decimal.ts';
 import {
@@ -71,7 +71,7 @@ export const arithmeticFunctions: FunctionTable = {
       if (quotient === null) return null;
       const whole = isUnsigned ? unsignedOfDecimal(quotient) : intOfDecimal(quotient);
       if (whole.loss !== 'overflow') return BigInt.asIntN(64, whole.value);
-      // A negative number above -1 is 0.
+      // A negative quotient above -1 truncates to 0.
       if (isUnsigned && intOfDecimal(quotient).value === 0n) return 0n;
       throw overflow(isUnsigned ? 'BIGINT UNSIGNED' : 'BIGINT', expressionOf(a, '/', b));
     };

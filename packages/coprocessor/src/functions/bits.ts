@@ -1,4 +1,4 @@
-/** Operations on the bits of integers; unary minus and NOT. */
+/** Bitwise operators, unary minus and NOT. */
 import type { Decimal } from '../data/decimal.ts';
 import { overflow } from '../eval-error.ts';
 import { bound, define, type FunctionTable } from '../expression/function.ts';

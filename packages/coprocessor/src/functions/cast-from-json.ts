@@ -1,3 +1,5 @@
+/** Casts of JSON to numbers and strings. */
+
 import type { EvalContext } from '../context.ts';
 import { Decimal } from '../data/decimal.ts';
 import { decimalOfReal, parseDecimal } from '../data/decimal-conversion.ts';
@@ -9,7 +11,7 @@ import { intOfReal, unsignedOfReal } from '../data/to-int.ts';
 import { QueryError, truncatedWrongValue } from '../eval-error.ts';
 import { bound, define, type FunctionTable } from '../expression/function.ts';
 
-/** Arrays, objects, times and bytes are no numbers: they count as 0, with a warning. */
+/** Arrays, objects, times and opaque values are not numbers. They convert to 0 and count as truncation. */
 function notNumber(json: Json, type: string, context: EvalContext): void {
   context.truncated(truncatedWrongValue(type, excerptOfJson(json)));
 }
@@ -62,7 +64,7 @@ const ESCAPES = new Map([
   [0x5c, '\\\\'],
 ]);
 
-/** As messages have bytes: those that are no ASCII letters and signs in octal. */
+/** Escapes bytes as TiKV's messages do. Bytes that are not printable ASCII are written in octal. */
 function escaped(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => {
     const isPlain = byte >= 0x20 && byte < 0x7f;

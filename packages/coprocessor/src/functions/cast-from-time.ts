@@ -1,4 +1,4 @@
-/** Casts of dates, times and durations to numbers and texts. */
+/** Casts of dates, times and durations to numbers and strings. */
 import { utf8 } from '@tessera/base';
 import type { EvalContext } from '../context.ts';
 import type { Decimal } from '../data/decimal.ts';
@@ -14,7 +14,7 @@ function decimalOf({ digits }: Time | Duration): Decimal {
   return (parseDecimal(digits) as { value: Decimal }).value;
 }
 
-/** Digits of the value, rounded to whole seconds before that. */
+/** Rounds the value to whole seconds and returns its digits as an integer. */
 function asInt<T extends Time | Duration>(
   type: 'DateTime' | 'Duration',
   round: (value: T, context: EvalContext) => T,

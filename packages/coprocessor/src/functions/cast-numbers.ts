@@ -1,4 +1,4 @@
-/** CAST among integers, reals, decimals and texts. */
+/** Casts between integers, doubles, decimals and strings. */
 
 import { utf8 } from '@tessera/base';
 import * as tipb from '@tessera/proto/tipb';
@@ -17,12 +17,12 @@ import { intOfDigits, intOfLiteral, isBinaryLiteral } from './cast-text-to-int.t
 const signed = (value: bigint): bigint => BigInt.asIntN(64, value);
 const unsigned = (value: bigint): bigint => BigInt.asUintN(64, value);
 
-/** Columns of a UNION that become unsigned have 0 for negative numbers. */
+/** In a UNION, a cast to an unsigned type converts negative numbers to 0. */
 function zeroesNegative({ returns, metadata }: FunctionCall): boolean {
   return returns.isUnsigned && tipb.InUnionMetadata.decode(metadata).inUnion;
 }
 
-/** Writes a value as text in the length of the type. */
+/** Formats a value and fits it to the length of the result type. */
 function asText<T>(
   { returns }: FunctionCall,
   write: (value: T) => string,
@@ -85,7 +85,7 @@ export const numberCastFunctions: FunctionTable = {
     }
     const isZeroed = zeroesNegative(call);
     return (context, value) => {
-      // An empty text warns only on its way to an unsigned number.
+      // An empty string causes a warning only if the result is unsigned.
       const found = value.length === 0 && !returns.isUnsigned ? 0 : realOfText(value, context);
       return fitReal(isZeroed && found < 0 ? 0 : found, returns, context);
     };
@@ -119,7 +119,7 @@ export const numberCastFunctions: FunctionTable = {
     };
   }),
   CastRealAsDecimal: bound(['Real'], 'Decimal', (call) => {
-    // Reals become 0 in any UNION, also where the column is signed.
+    // In a UNION, negative doubles become 0 even if the result type is signed.
     const isZeroed = tipb.InUnionMetadata.decode(call.metadata).inUnion;
     return (context, value) => {
       return fitDecimal(isZeroed && value < 0 ? Decimal.zero : decimalOfReal(value), call.returns, context);

@@ -1,4 +1,4 @@
-/** CAST(text AS SIGNED or UNSIGNED): its leading digits, or, of binary literals, the number that the bytes are. */
+/** Casts a string to an integer by its leading digits. A binary literal is read as a big-endian number instead. */
 
 import { type EvalContext, Flag } from '../context.ts';
 import { boundedInteger } from '../data/digits.ts';
@@ -13,12 +13,12 @@ const LITERAL_BYTES_MAX = 8;
 /** An error message shows at most this much of a literal. */
 const SHOWN_BYTES_MAX = 1024;
 
-/** Hexadecimal and bit literals come as constant texts of the binary collation. */
+/** Hexadecimal and bit literals arrive as constant strings with the binary collation. */
 export function isBinaryLiteral({ args, constant }: FunctionCall): boolean {
   return constant(0) !== undefined && args[0]?.isBinaryString === true;
 }
 
-/** Unsigned; the largest number when there are too many bytes. */
+/** Returns the unsigned value of a binary literal, which saturates if it has more than eight bytes. */
 export function intOfLiteral(bytes: Uint8Array, context: EvalContext): bigint {
   let first = 0;
   while (first < bytes.length - 1 && bytes[first] === 0) first++;
@@ -30,7 +30,7 @@ export function intOfLiteral(bytes: Uint8Array, context: EvalContext): bigint {
 
 interface Wanted {
   readonly isUnsigned: boolean;
-  /** Negative numbers are 0. */
+  /** Whether negative numbers become 0. */
   readonly isZeroed: boolean;
 }
 

@@ -20,7 +20,7 @@ import { ColumnType, type FieldType, TypeFlag } from '../field-type.ts';
 /** The collations that compare bytes. */
 const BINARY: ReadonlySet<number> = new Set([-63, 63, 47]);
 
-/** Of fixed length: as long as the column. */
+/** Pads a BINARY(n) value to the length of its column. */
 function padded(bytes: Uint8Array, { type, length }: FieldType, budget: Budget): Uint8Array {
   if (type !== ColumnType.String || length <= 0) return bytes;
   budget.allocateValue(length);

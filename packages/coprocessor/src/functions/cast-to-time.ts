@@ -22,7 +22,7 @@ const DAY_MS = 86_400_000;
 const YEAR_MIN = 1901n;
 const YEAR_MAX = 2155n;
 
-/** A duration counts from the beginning of today, in UTC. */
+/** Adds a duration to the start of the current day in UTC. */
 export function timeOfDuration({ nanos, fsp }: Duration, type: TimeType, context: EvalContext): Time {
   const today = dateOfEpochDay(Math.floor(context.config.nowMs() / DAY_MS));
   const micros = Number(nanos / 1000n);
@@ -31,7 +31,7 @@ export function timeOfDuration({ nanos, fsp }: Duration, type: TimeType, context
   return checkedTime(context, { type, fsp, ...parts, micro: micros - seconds * 1e6 });
 }
 
-/** Rounds to so many digits. Throws {@link EvaluationError} when there is no such time. */
+/** Rounds to the given precision. Throws {@link EvaluationError} if the result is invalid. */
 export function roundTime(time: Time, wanted: number, context: EvalContext): Time {
   const fsp = checkedFsp(wanted);
   if (time.type === 'date' || time.isZero) return time;
@@ -60,7 +60,7 @@ function timeOfYear(year: bigint, { type, fsp }: Target, context: EvalContext): 
   return checkedTime(context, { ...Time.zero(type, fsp), year: Number(year) });
 }
 
-/** Null, when the statement allows what the error says. */
+/** Returns NULL for an overflow or a truncation, if the statement tolerates it. */
 function lossy<T>(context: EvalContext, run: () => T): T | null {
   try {
     return run();

@@ -9,10 +9,10 @@ import type { Value } from '../value.ts';
 import { comparatorOf } from './comparator.ts';
 import { forTypes } from './value-types.ts';
 
-/** Null when it is not found and a null is in the list. */
+/** The result is NULL if the value is not found and the list contains a NULL. */
 function isIn(type: EvalType): FunctionDefinition {
   return defineList({ rest: [type], least: 1 }, 'Int', (call: FunctionCall) => {
-    // Each item may have a sign of its own.
+    // Each item may be signed or unsigned.
     const [first = call.returns] = call.args;
     const bySign = [0, TypeFlag.unsigned].map((flag) =>
       comparatorOf(type, { ...call, args: [first, new FieldType({ flag })] }),
@@ -34,14 +34,14 @@ function isIn(type: EvalType): FunctionDefinition {
   });
 }
 
-/** How many of the sorted bounds are at or below the value; -1 for null. */
+/** Returns the number of sorted bounds that are less than or equal to the value, or -1 for NULL. */
 function interval(type: EvalType): FunctionDefinition {
   return defineList({ rest: [type], least: 2 }, 'Int', () => (_, [value, ...bounds]) => {
     if (value === null || value === undefined) return -1n;
     const order = (bound: Value | null): number => (bound === null ? -1 : compareValues(bound, value));
     let low = 0;
     let size = bounds.length;
-    // The place that a binary search finds among equal bounds is a part of the answer.
+    // The exact steps of this binary search determine the result if bounds are equal or unsorted.
     while (size > 1) {
       const half = size >>> 1;
       if (order(bounds[low + half] as Value | null) <= 0) low += half;
@@ -52,7 +52,7 @@ function interval(type: EvalType): FunctionDefinition {
   });
 }
 
-/** `sign` 1: the largest, of equal ones the last; -1: the smallest, of equal ones the first. */
+/** If `sign` is 1, returns the last of the largest values. If it is -1, returns the first of the smallest. */
 function extremum(type: EvalType, sign: 1 | -1): FunctionDefinition {
   return defineList(
     { rest: [type], least: 2 },

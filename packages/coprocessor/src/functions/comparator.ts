@@ -1,16 +1,16 @@
-/** The order of two values of a type, as the types of a call want it: signs of integers, collations of texts. */
+/** Compares two arguments according to the call's types, which determine signedness and collation. */
 import { collationOf } from '../data/collation.ts';
 import { compareValues } from '../data/compare-values.ts';
 import type { FunctionCall } from '../expression/function.ts';
 import type { EvalType } from '../field-type.ts';
 import type { Value } from '../value.ts';
 
-/** Below 0: the first is smaller. */
+/** Returns a negative number if `a` is less than `b`. */
 export type Comparator = (a: Value, b: Value) => number;
 
 const plain: Comparator = (a, b) => (a < b ? -1 : a > b ? 1 : 0);
 
-/** Of a signed and an unsigned number the negative one is smaller. */
+/** A negative signed number is less than any unsigned number. */
 function compareInts({ args }: FunctionCall): Comparator {
   const [first, second] = args.map(({ isUnsigned }) => isUnsigned);
   const widen = (value: Value, isUnsigned: boolean | undefined): bigint =>

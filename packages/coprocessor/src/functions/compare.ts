@@ -1,4 +1,4 @@
-/** Comparisons: <, <=, >, >=, =, != and the = that knows null, for every type. */
+/** The comparison operators <, <=, >, >=, =, != and the NULL-safe <=>, for every type. */
 
 import { compareInts, Order } from '../expression/compare-ints.ts';
 import {
@@ -15,7 +15,7 @@ import { VALUE_TYPES } from './value-types.ts';
 
 const { less, equal, greater } = Order;
 
-/** The orders for which each holds. */
+/** The outcomes for which each operator is true. */
 const OPERATORS = {
   LT: less,
   LE: less | equal,
@@ -28,7 +28,7 @@ const OPERATORS = {
 const holds = (orders: number, order: number): boolean =>
   (orders & (order < 0 ? less : order > 0 ? greater : equal)) !== 0;
 
-/** Integers without a sign order otherwise. */
+/** The batch comparison supports only signed integers. */
 const allInts =
   (orders: number) =>
   ({ args }: FunctionCall): BatchFunction | undefined =>

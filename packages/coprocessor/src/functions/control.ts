@@ -1,4 +1,4 @@
-/** IF, IFNULL, CASE, COALESCE, ANY_VALUE and tests for null. */
+/** IF, IFNULL, CASE, COALESCE, ANY_VALUE and IS NULL. */
 import {
   define,
   defineList,
@@ -12,7 +12,7 @@ import { forTypes } from './value-types.ts';
 
 const isTrue = (condition: Value | null | undefined): boolean => condition !== null && condition !== 0n;
 
-/** Conditions and values in turn; a value alone at the end is that of ELSE. */
+/** Conditions and results alternate. A final unpaired value is the ELSE result. */
 function caseWhen(type: EvalType): FunctionDefinition {
   return defineList({ rest: ['Int', type], last: type }, type, () => (_, values) => {
     for (let i = 0; i < values.length; i += 2) {

@@ -1,12 +1,12 @@
-/** CONV(): a whole number written in one base, in another. */
+/** CONV(), which converts an integer from one base to another. */
 import { overflow } from '../eval-error.ts';
 
 const I64_MAX = 2n ** 63n - 1n;
 const U64_MAX = 2n ** 64n - 1n;
 
 /**
- * Null when a base is not between 2 and 36. A negative `from` takes the number as a signed one and keeps it in the range of those; a
- * negative `to` writes it as a signed one.
+ * Returns NULL if a base is not between 2 and 36. If `from` is negative, the input is signed and is clamped to the
+ * signed range. If `to` is negative, the output is signed.
  */
 export function convertBase(text: string, from: bigint, to: bigint): string | null {
   const fromBase = from < 0n ? -from : from;
@@ -31,7 +31,7 @@ export function convertBase(text: string, from: bigint, to: bigint): string | nu
   return isNegative && to < 0n ? `-${written}` : written;
 }
 
-/** As many characters as are digits of the base. */
+/** Returns the longest prefix that consists of digits of the base. */
 function digitsOf(text: string, base: number): string {
   const end = text.search(new RegExp(`[^${'0123456789abcdefghijklmnopqrstuvwxyz'.slice(0, base)}]`, 'i'));
   return end === -1 ? text : text.slice(0, end);

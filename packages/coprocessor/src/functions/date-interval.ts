@@ -1,4 +1,4 @@
-/** DATE_ADD and DATE_SUB: a signature for each type of the date, the type of the interval, and the type of the result. */
+/** DATE_ADD and DATE_SUB. There is one signature for each combination of date type, interval type and result type. */
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { EvalContext } from '../context.ts';
 import { Decimal } from '../data/decimal.ts';
@@ -26,7 +26,7 @@ import type { Value } from '../value.ts';
 import { timeOfDuration } from './cast-to-time.ts';
 import { orNull } from './time-null.ts';
 
-/** Parts of a decimal are parts of an interval: 1.30 HOUR_MINUTE is 1:30. */
+/** The integer and fractional parts of a decimal are separate fields: 1.30 HOUR_MINUTE is 1:30. */
 const DECIMAL_FORMS: Readonly<Record<string, (digits: string) => string>> = {
   HOUR_MINUTE: (digits) => digits.replace('.', ':'),
   MINUTE_SECOND: (digits) => digits.replace('.', ':'),
@@ -84,7 +84,7 @@ interface Call {
   readonly unit: IntervalUnit;
   readonly type: FieldType;
   readonly sign: Sign;
-  /** Digits behind the point of the result; -1: none are said. */
+  /** The fractional seconds precision of the result, or -1 if it is unspecified. */
   readonly fsp: number;
 }
 
@@ -121,7 +121,7 @@ function timeOf(context: EvalContext, { unit }: Call, type: EvalType, value: Val
   return time !== null && unit.isClock ? time.withType('datetime') : time;
 }
 
-/** Dates in texts and numbers give texts. */
+/** If the date is a string or a number, the result is a string. */
 function ofText(from: IntervalType, interval: IntervalType, sign: Sign): FunctionDefinition {
   return bound([from, interval, 'Bytes'], 'Bytes', (definition) => {
     const call = callOf(definition, sign);
@@ -143,7 +143,7 @@ function ofTime(interval: IntervalType, sign: Sign): FunctionDefinition {
   });
 }
 
-/** A duration counts from the beginning of today. */
+/** The duration is added to the start of the current day. */
 function ofDurationToTime(interval: IntervalType, sign: Sign): FunctionDefinition {
   return bound(['Duration', interval, 'Bytes'], 'DateTime', (definition) => {
     const call = callOf(definition, sign);

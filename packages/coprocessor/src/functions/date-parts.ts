@@ -1,4 +1,4 @@
-/** Parts of dates and times: YEAR, WEEK, HOUR and their like; dates made from numbers. */
+/** Functions that extract parts of dates and times, such as YEAR, WEEK and HOUR, or that build dates from numbers. */
 import { utf8 } from '@tessera/base';
 import { type EvalContext, SqlMode } from '../context.ts';
 import { dayNumber, daysInMonth, weekdayOf } from '../data/calendar.ts';
@@ -18,7 +18,7 @@ const text = (run: (time: Time) => string | undefined): FunctionDefinition =>
 const ofDuration = (run: (duration: Duration) => number): FunctionDefinition =>
   define(['Duration'], 'Int', (_, duration) => BigInt(run(duration)));
 
-/** For YEAR and DAYOFMONTH, which take incomplete dates. */
+/** YEAR and DAYOFMONTH also accept incomplete dates. */
 const orZero = (part: 'year' | 'day'): FunctionDefinition =>
   define(['DateTime'], 'Int', (context, time) => {
     if (!time.isZero || !context.hasMode(SqlMode.noZeroDate)) return BigInt(time[part]);
@@ -26,7 +26,7 @@ const orZero = (part: 'year' | 'day'): FunctionDefinition =>
     return null;
   });
 
-/** A year before the first one comes out as the largest number. */
+/** The result for a week in a negative year, which is the maximum unsigned 32-bit integer. */
 const YEAR_WEEK_NONE = 4_294_967_295n;
 
 function yearWeek(time: Time, mode: number): bigint {
@@ -44,7 +44,7 @@ function lastDay(context: EvalContext, time: Time): Time | null {
     context.invalidTime(incorrectDatetime(String(time)));
     return null;
   }
-  // A day 0 is the last one of the month before; the next day is in this month.
+  // Day 0 is the last day of the previous month, so the following day is in this month.
   const day = time.day > 0 ? time : addDuration(time, Duration.fromNanos(DAY_NANOS, 0), context);
   const { year, month } = day ?? time;
   return (day ?? time).with({ day: daysInMonth(year, month), hour: 0, minute: 0, second: 0, micro: 0 });
@@ -59,7 +59,7 @@ function makeDate(context: EvalContext, year: bigint, day: bigint): Time | null 
 
 const MONTHS_U64 = 12n;
 
-/** Months since the year 0 of YYYYMM or YYMM. */
+/** Converts a period YYYYMM or YYMM to the months since year 0. */
 function monthsOf(period: bigint): bigint {
   const value = BigInt.asUintN(64, period);
   if (value === 0n) return 0n;

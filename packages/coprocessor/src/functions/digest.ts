@@ -1,4 +1,4 @@
-/** MD5, SHA, PASSWORD, COMPRESS, RANDOM_BYTES. */
+/** MD5, SHA1, SHA2, PASSWORD, COMPRESS, UNCOMPRESS and RANDOM_BYTES. */
 
 import { createHash } from 'node:crypto';
 import { constants, deflateRawSync, deflateSync, inflateSync } from 'node:zlib';
@@ -18,7 +18,7 @@ const SHA2 = new Map([
   [512n, 'sha512'],
 ]);
 const RANDOM_BYTES_MAX = 1024n;
-/** The length of the text, lowest byte first, before what is compressed. */
+/** The compressed data is preceded by the original length as a little-endian u32. */
 const HEADER_BYTES = 4;
 const SPACE = 0x20;
 const DOT = 0x2e;
@@ -60,7 +60,7 @@ function* compress(bytes: Uint8Array, budget: Budget): Work<Uint8Array> {
   const header = Buffer.alloc(HEADER_BYTES);
   header.writeUInt32LE(bytes.length >>> 0);
   const all = concatBytes(header, yield* deflate(bytes, budget));
-  // Columns would lose a space at the end.
+  // A CHAR column would strip a trailing space, so a dot is appended.
   return all.at(-1) === SPACE ? concatBytes(all, new Uint8Array([DOT])) : all;
 }
 

@@ -1,4 +1,4 @@
-/** All functions that stores evaluate, by the number of their signature. */
+/** All supported scalar functions, indexed by signature. */
 import * as tipb from '@tessera/proto/tipb';
 import { QueryError } from '../eval-error.ts';
 import type { FunctionDefinition, FunctionTable } from '../expression/function.ts';
@@ -73,14 +73,14 @@ for (const table of TABLES) {
   }
 }
 
-/** Throws {@link QueryError} when stores do not evaluate it. */
+/** Throws {@link QueryError} if the function is not supported. */
 export function functionNamed(name: string): FunctionDefinition {
   const found = BY_SIGNATURE.get((tipb.ScalarFuncSig as Readonly<Record<string, number>>)[name] ?? 0);
   if (found === undefined) throw new QueryError(`ScalarFunction ${name} is not supported in batch mode`);
   return found;
 }
 
-/** Casts go by the types of both sides, whatever their signature says. */
+/** A cast is chosen by its argument and result types, regardless of its signature. */
 function nameOf({ sig = 0, children, fieldType }: tipb.Expr): string {
   const name = NAMES.get(sig) ?? 'Unspecified';
   const [child] = children;
@@ -88,7 +88,7 @@ function nameOf({ sig = 0, children, fieldType }: tipb.Expr): string {
   return castName(FieldType.of(child.fieldType).evalType, FieldType.of(fieldType).evalType);
 }
 
-/** Throws {@link QueryError} when stores do not evaluate it. */
+/** Throws {@link QueryError} if the function is not supported. */
 export function functionOf(node: tipb.Expr): { readonly name: string; readonly definition: FunctionDefinition } {
   const name = nameOf(node);
   return { name, definition: functionNamed(name) };

@@ -1,6 +1,6 @@
 /**
- * +, -, *, DIV and % of 64-bit integers. Results are exact or an error; when one of the operands is unsigned, so is the result.
- * The type that an error names differs from operator to operator, as in TiKV.
+ * The operators +, -, *, DIV and % for 64-bit integers. A result is exact, or the operator fails. The result is
+ * unsigned if either operand is. As in TiKV, each operator names a different type in its overflow error.
  */
 import { overflow } from '../eval-error.ts';
 import { bound, type FunctionCall, type FunctionTable } from '../expression/function.ts';
@@ -9,19 +9,19 @@ const I64_MIN = -(2n ** 63n);
 const I64_MAX = 2n ** 63n - 1n;
 const U64_MAX = 2n ** 64n - 1n;
 
-/** Which operands are unsigned. */
+/** Whether each operand is unsigned. */
 type Signs = readonly [a: boolean, b: boolean];
 
 interface Operator {
   readonly symbol: string;
   readonly run: (a: bigint, b: bigint) => bigint | null;
-  /** What an error calls the type of the result. */
+  /** Returns the name of the result type in an error message. */
   readonly typeName: (signs: Signs) => string;
-  /** Errors name the signed operand first. */
+  /** Whether an error message shows the signed operand first. */
   readonly swaps?: boolean;
-  /** Errors show unsigned operands as they are. */
+  /** Whether an error message shows unsigned operands as unsigned. */
   readonly showsUnsigned?: boolean;
-  /** Negative numbers times an unsigned 0 are an overflow, too. */
+  /** Whether a negative number times an unsigned 0 also counts as an overflow. */
   readonly refusesNegative?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Functions of JSON. */
+/** The JSON functions. */
 
 import { fromUtf8, utf8 } from '@tessera/base';
 import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
@@ -27,7 +27,7 @@ import type { Value } from '../value.ts';
 
 type Given = Value | null | undefined;
 
-/** Undefined when one of them is null. */
+/** Parses paths. Returns undefined if any of them is NULL. */
 function* pathsOf(values: readonly Given[], budget: Budget): Work<JsonPath[] | undefined> {
   const paths: JsonPath[] = [];
   for (const value of values) {
@@ -41,7 +41,7 @@ function* pathsOf(values: readonly Given[], budget: Budget): Work<JsonPath[] | u
   return paths;
 }
 
-/** A document, then paths and values in turn. */
+/** The arguments are a document, followed by alternating paths and values. */
 function change(kind: Change): FunctionDefinition {
   return defineList({ args: ['Json'], rest: ['Bytes', 'Json'], least: 2 }, 'Json', ({ args }) => {
     if (args.length % 2 === 0) {
@@ -143,7 +143,7 @@ function* isJson(bytes: Uint8Array, budget: Budget): Work<bigint> {
   }
 }
 
-/** By the type of its argument, whatever the signature says. */
+/** JSON_VALID depends on the type of its argument, regardless of its signature. */
 const valid: FunctionDefinition = {
   ...define(['Json'], 'Int', () => null),
   takesAll: true,
@@ -202,7 +202,7 @@ export const jsonFunctions: FunctionTable = {
     'Json',
     () =>
       function* ({ budget }, values) {
-        // Nothing before the last value that is no object matters.
+        // A value that is not an object replaces everything before it.
         const from = Math.max(
           0,
           values.findLastIndex((value) => value === null || (value as Json).type !== JsonType.object),

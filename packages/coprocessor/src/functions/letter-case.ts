@@ -1,4 +1,4 @@
-/** Upper and lower case of single characters: `ß` stays as it is. */
+/** Case mapping that maps each character to exactly one character. For example, `ß` is unchanged. */
 
 function each(text: string, change: (character: string) => string): string {
   let changed = '';

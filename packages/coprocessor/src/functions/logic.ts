@@ -1,4 +1,4 @@
-/** AND, OR, XOR and NOT, with the nulls of three-valued logic; tests for null, true and false. */
+/** AND, OR and XOR in three-valued logic. */
 import { defineWithNulls, type FunctionTable } from '../expression/function.ts';
 
 export const logicFunctions: FunctionTable = {

@@ -1,4 +1,4 @@
-/** Logarithms, powers, trigonometry, random numbers, checksums and numbers in other bases. */
+/** Logarithms, powers, trigonometry, random numbers, CRC32 and CONV. */
 import { crc32 } from 'node:zlib';
 import { fromUtf8, utf8 } from '@tessera/base';
 import { MysqlRandom } from '../data/mysql-random.ts';
@@ -8,7 +8,7 @@ import { overflow } from '../eval-error.ts';
 import { define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { convertBase } from './convert-base.ts';
 
-/** Null where there is no result. */
+/** Converts NaN and infinity to NULL. */
 function orNull(value: number): number | null {
   return Number.isFinite(value) ? value : null;
 }
@@ -17,7 +17,7 @@ function realFunction(run: (value: number) => number): FunctionDefinition {
   return define(['Real'], 'Real', (_, value) => orNull(run(value)));
 }
 
-/** Too large a result is an error, which names the function. */
+/** Defines a function whose overflow is an error that names the function. */
 function boundedFunction(name: string, run: (value: number) => number): FunctionDefinition {
   return define(['Real'], 'Real', (_, value) => {
     const result = run(value);

@@ -1,5 +1,5 @@
-/** Addresses and UUIDs. */
-// biome-ignore lint/style/noRestrictedImports: parses texts, and opens nothing
+/** Functions for IP addresses and UUIDs. */
+// biome-ignore lint/style/noRestrictedImports: these functions only parse strings and open no sockets
 import { isIPv4, isIPv6 } from 'node:net';
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { EvalContext } from '../context.ts';
@@ -12,7 +12,7 @@ const V4_BYTES = 4;
 const V6_BYTES = 16;
 const V6_GROUPS = 8;
 
-/** Fewer than four parts are a class A, B or C network and a host. Null: it is no address. */
+/** An address with fewer than four parts is a class A, B or C network and a host. Returns NULL if it is invalid. */
 function inetAton(text: string): bigint | null {
   if (!/^(\d*\.){0,3}\d+$/.test(text)) return null;
   const parts = text.split('.').map(Number);
@@ -40,12 +40,12 @@ function bytesOfV6(text: string): number[] {
 }
 
 function inet6Aton(text: string): Uint8Array | null {
-  // An address with a zone is no address of bytes.
+  // An address with a zone index has no binary form.
   if (isIPv6(text) && !text.includes('%')) return Uint8Array.from(bytesOfV6(text));
   return isIPv4(text) ? Uint8Array.from(bytesOfV4(text)) : null;
 }
 
-/** The longest run of at least two zeros is left out; of equal ones the first. */
+/** Omits the longest run of at least two zero groups, or the first if several are equally long. */
 function textOfV6(bytes: Uint8Array): string {
   const groups = Array.from(
     { length: V6_GROUPS },
@@ -70,7 +70,7 @@ function inet6Ntoa(bytes: Uint8Array): string | null {
   return bytes.length === V4_BYTES ? bytes.join('.') : null;
 }
 
-/** False for null. */
+/** Defines a predicate that is false for NULL. */
 function test(isRight: (bytes: Uint8Array) => boolean): FunctionDefinition {
   return defineWithNulls(['Bytes'], 'Int', (_, bytes) => (bytes !== null && isRight(bytes) ? 1n : 0n));
 }
@@ -79,10 +79,10 @@ function hasPrefix(bytes: Uint8Array, last: number): boolean {
   return bytes.length === V6_BYTES && bytes.subarray(0, 12).every((byte, i) => byte === (i < 10 ? 0 : last));
 }
 
-/** From 1582-10-15, where the time of UUIDs begins, to 1970, in parts of 100 ns. */
+/** The time from the UUID epoch, 1582-10-15, to 1970 in units of 100 ns. */
 const UUID_EPOCH = 0x01b2_1dd2_1381_4000n;
 
-/** A UUID of version 1, with a node of chance. */
+/** Returns a version 1 UUID with a random node ID. */
 function uuid({ config }: EvalContext): string {
   const time = BigInt(Math.trunc(config.nowMs() * 10_000)) + UUID_EPOCH;
   const clock = (config.randomU32() & 0x3fff) | 0x8000;
@@ -100,7 +100,7 @@ function uuid({ config }: EvalContext): string {
 
 const UUID = /^([\da-f]{8})-?([\da-f]{4})-?([\da-f]{4})-?[\da-f]{4}-?[\da-f]{12}$/i;
 
-/** Its 32 digits; undefined: it is none. */
+/** Returns the 32 hexadecimal digits of a UUID, or undefined if it is invalid. */
 function digitsOfUuid(text: string): string | undefined {
   const plain = text.replace(/^urn:uuid:/i, '').replace(/^\{(.*)\}$/, '$1');
   const isSplit = plain.includes('-');
@@ -109,12 +109,12 @@ function digitsOfUuid(text: string): string | undefined {
 
 const versionOf = (digits: string): number => Number.parseInt(digits[12] as string, 16);
 
-/** In microseconds. Times before 1970 come out as very late ones. */
+/** Returns the Unix time in microseconds. A time before 1970 wraps around to a very large value. */
 function sinceEpoch(ticks: string): bigint {
   return BigInt.asUintN(64, BigInt(ticks) - UUID_EPOCH) / 10n;
 }
 
-/** In seconds; null for versions without a time. */
+/** Returns the Unix time in seconds, or NULL for a UUID version that has no timestamp. */
 function uuidTime(text: string): Decimal | null {
   const digits = digitsOfUuid(text);
   if (digits === undefined) return null;

@@ -1,5 +1,6 @@
 /**
- * Regular expressions. Those of RE2 match in linear time, whatever the pattern: nobody can hold up a store with one.
+ * The regular expression functions. re2js parses and compiles a pattern, and `regexp-machine.ts` runs it without
+ * backtracking, so no pattern takes exponential time.
  */
 
 import { RE2JS } from 're2js';
@@ -34,7 +35,7 @@ function flagsOf(letters: string, ignoresCase: boolean): number {
   return flags;
 }
 
-/** Of Unicode: RE2 itself knows the ASCII ones only. */
+/** The Unicode definitions of the Perl classes. In RE2 these classes match only ASCII. */
 const CLASSES: Readonly<Record<string, string>> = {
   d: '\\p{Nd}',
   w: '\\p{L}\\p{M}\\p{Nl}\\p{Nd}\\p{Pc}\\x{200c}\\x{200d}',
@@ -168,13 +169,13 @@ function offsetOf(text: Uint8Array, from: bigint): number {
 type Run = (machine: RegexpMachine, text: Uint8Array, rest: readonly Value[], budget: Budget) => Work<Value | null>;
 
 interface Shape {
-  /** Of the arguments behind text and pattern. */
+  /** The types of the arguments after the string and the pattern. */
   readonly more: readonly EvalType[];
   readonly least?: number;
   readonly returns: EvalType;
 }
 
-/** The last argument has the letters; a null anywhere makes the result null. */
+/** The last argument is the `match_type`. Any NULL argument makes the result NULL. */
 function regexpFunction({ more, least = 2, returns }: Shape, run: Run): FunctionDefinition {
   const args: readonly EvalType[] = ['Bytes', 'Bytes', ...more];
   return defineList({ args, rest: ['Bytes'], least, most: args.length }, returns, (call) => {

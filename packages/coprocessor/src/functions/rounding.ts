@@ -31,7 +31,7 @@ function truncateReal(value: number, digits: number): number {
   return Number.isFinite(scaled) ? Math.trunc(scaled) / unit : value;
 }
 
-/** How many digits to keep: an unsigned number is never below 0. */
+/** Returns the number of digits to keep, interpreted as unsigned if its type is. */
 const digitsWanted = (isUnsigned: boolean | undefined, digits: bigint): bigint =>
   isUnsigned === true ? BigInt.asUintN(64, digits) : digits;
 

@@ -1,4 +1,4 @@
-/** GREATEST and LEAST of texts that are times. */
+/** GREATEST and LEAST for strings that are compared as times. */
 
 import { utf8 } from '@tessera/base';
 import { ITEM_UNITS } from '../budget.ts';
@@ -15,7 +15,7 @@ function fspOf(text: string): number {
   return point === -1 ? 0 : Math.min(text.length - point - 1, FSP_MAX);
 }
 
-/** `sign` 1: the latest; -1: the earliest. */
+/** Returns the latest time if `sign` is 1, and the earliest if it is -1. */
 function extremum(type: TimeType, sign: 1 | -1): FunctionDefinition {
   return defineList(
     { rest: ['Bytes'], least: 2 },

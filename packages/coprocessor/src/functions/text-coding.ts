@@ -1,4 +1,4 @@
-/** What texts consist of, and other ways to write them: lengths, hex, base64, quotes, character sets, upper and lower case. */
+/** String lengths and encodings: hexadecimal, base64, quoting, character sets and letter case. */
 
 import { utf8 } from '@tessera/base';
 import type { Budget, Work } from '../budget.ts';
@@ -19,7 +19,7 @@ const BASE64_LINE_BYTES = 57;
 
 const asIs = define(['Bytes'], 'Bytes', (_, bytes) => bytes);
 
-/** In GBK some letters have no partner. */
+/** Some letters in GBK exist in only one case. */
 const GBK_LOWER_ONLY = /[àáèéêìíòóùúüāēěīńňōūǎǐǒǔǖǘǚǜ]/;
 const GBK_UPPER_ONLY = /[\u216a\u216b]/;
 
@@ -45,7 +45,7 @@ const changed = (text: string, change: (character: number) => number): string =>
 const integer = (write: (value: bigint) => string): FunctionDefinition =>
   define(['Int'], 'Bytes', (_, value) => utf8(write(BigInt.asUintN(64, value))));
 
-/** Of the number that the text begins with. */
+/** Formats the number at the start of a string in octal. */
 function octalOf(bytes: Uint8Array): Uint8Array | null {
   if (bytes.length === 0) return null;
   const [, sign, digits = ''] = /^[ \t\n\f\r]*([-+]?)(\d*)/.exec(Buffer.from(bytes).toString('latin1')) ?? [];
@@ -88,7 +88,7 @@ const QUOTED = new Map([
   [0x1a, '\\Z'],
 ]);
 
-/** The code of the first character: its bytes as a number. */
+/** Returns the bytes of the first character as a big-endian number. */
 function ord(bytes: Uint8Array, isBinary: boolean): bigint {
   if (bytes.length === 0) return 0n;
   const length = isBinary ? 1 : widthOf(characterAt(bytes, 0));

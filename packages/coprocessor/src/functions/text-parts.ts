@@ -1,5 +1,6 @@
 /**
- * Parts of texts, and texts made of others. There are two signatures of most functions: for bytes, and for characters (`...UTF8`).
+ * Functions that extract substrings or build strings. Most have two signatures: one counts bytes, and the other
+ * (`...UTF8`) counts characters.
  */
 
 import { concatBytes, utf8 } from '@tessera/base';
@@ -13,7 +14,7 @@ import { LimitError } from '../limits.ts';
 
 const EMPTY = new Uint8Array(0);
 const SPACE = 0x20;
-/** Longer results are null. */
+/** Above this size, SPACE, LPAD and RPAD return NULL, and REPEAT fails. */
 const BYTES_MAX = 16_777_216;
 const REPEAT_MAX = 2n ** 31n - 1n;
 
@@ -53,7 +54,7 @@ function repeated(pattern: Uint8Array, length: number, budget: Budget): Uint8Arr
   return bytes;
 }
 
-/** As large as a place in a text can be: beyond it numbers are not exact. */
+/** Converts a position to a number, and clamps it to the largest safe integer. */
 function place(value: bigint): number {
   return Number(value > BigInt(Number.MAX_SAFE_INTEGER) ? BigInt(Number.MAX_SAFE_INTEGER) : value);
 }
@@ -70,7 +71,7 @@ function partsOf(units: Units) {
     return units.slice(text, Math.max(0, length - place(count)), length);
   });
 
-  /** From 1 on; a negative place counts from the end. */
+  /** `from` is 1-based. A negative position counts from the end. */
   function substring(bytes: Uint8Array, from: bigint, count: bigint): Uint8Array {
     if (from === 0n || count <= 0n) return EMPTY;
     const text = units.of(bytes);
@@ -168,7 +169,9 @@ function reverseCharacters(bytes: Uint8Array): Uint8Array {
   return out;
 }
 
-/** What is before the n-th delimiter; below 0: behind the n-th from the end. */
+/**
+ * Returns the part before the nth delimiter. A negative count returns the part after the nth delimiter from the end.
+ */
 function* substringIndex(bytes: Uint8Array, delimiter: Uint8Array, count: bigint, budget: Budget): Work<Uint8Array> {
   if (count === 0n || delimiter.length === 0) return EMPTY;
   const isForward = count > 0n;

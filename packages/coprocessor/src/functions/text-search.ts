@@ -1,4 +1,4 @@
-/** Texts in texts: LOCATE, INSTR, FIND_IN_SET, FIELD, STRCMP, LIKE. */
+/** String search functions: LOCATE, INSTR, FIND_IN_SET, FIELD, STRCMP and LIKE. */
 
 import { utf8 } from '@tessera/base';
 import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
@@ -52,7 +52,7 @@ function* lowerWhole(text: Uint8Array, budget: Budget): Work<Uint8Array> {
   return utf8(lower);
 }
 
-/** Where the first argument is among the others. */
+/** Returns the 1-based position of the first argument among the remaining arguments. */
 function field(type: 'Int' | 'Real'): FunctionDefinition {
   return defineList({ rest: [type], least: 1 }, 'Int', () => (_, [value, ...others]) => {
     return value === null ? 0n : BigInt(others.indexOf(value as Value) + 1);

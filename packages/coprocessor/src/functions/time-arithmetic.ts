@@ -15,7 +15,7 @@ import { bound, define, type FunctionDefinition, type FunctionTable } from '../e
 
 type Sign = '+' | '-';
 
-/** Undefined: the text is none. */
+/** Returns undefined if the string is not a duration. */
 function parse(text: Uint8Array, context: EvalContext): Duration | undefined {
   return attempt(() => durationOfText(fromUtf8(text), { fsp: FSP_MAX, takesDatetime: true }, context));
 }
@@ -39,7 +39,7 @@ function moveDuration(sign: Sign, type: string) {
     a.plus(signed(b, sign)) ?? tooLong(context, type, a, sign, b);
 }
 
-/** The same with a text for the duration. */
+/** Adapts a function so that it accepts the duration as a string. */
 function withText<T extends Time | Duration>(run: (context: EvalContext, value: T, duration: Duration) => T | null) {
   return (context: EvalContext, value: T, text: Uint8Array): T | null => {
     const duration = parse(text, context);
@@ -47,7 +47,7 @@ function withText<T extends Time | Duration>(run: (context: EvalContext, value: 
   };
 }
 
-/** A text that is a duration or a datetime, and stays a text. */
+/** The first argument is a string that holds a duration or a datetime. The result is also a string. */
 function moveText(sign: Sign): FunctionDefinition {
   return define(['Bytes', 'Duration'], 'Bytes', (context, bytes, duration) => {
     const text = fromUtf8(bytes);
@@ -76,7 +76,7 @@ const asDatetime = (time: Time): Time => time.withType('datetime');
 const asDate = (time: Time): Time => time.withType('date');
 const asItIs = (time: Time): Time => time;
 
-/** The longest duration when the difference is longer. */
+/** The difference saturates at the maximum duration. */
 function difference(_: EvalContext, a: Duration, b: Duration): Duration {
   return a.plus(b.negated()) ?? Duration.longest(a.isNegative, Math.max(a.fsp, b.fsp));
 }
@@ -115,7 +115,7 @@ function microsBetween(from: Time, to: Time): bigint {
   return BigInt(days) * BigInt(DAY_SECONDS * 1e6) + BigInt(microsOfDay(to) - microsOfDay(from));
 }
 
-/** Whole months, of which the last must be full to the microsecond. */
+/** Counts whole months. The last month counts only if it is complete to the microsecond. */
 function monthsBetween(from: Time, to: Time): number {
   const months = (to.year - from.year) * 12 + to.month - from.month;
   const isFull = to.day > from.day || (to.day === from.day && microsOfDay(to) >= microsOfDay(from));
@@ -124,7 +124,7 @@ function monthsBetween(from: Time, to: Time): number {
 
 const timestampDiff = bound(['Bytes', 'DateTime', 'DateTime'], 'Int', ({ constant }) => {
   const unit = constant(0);
-  if (!(unit instanceof Uint8Array)) throw new QueryError('the unit of TIMESTAMPDIFF is no constant');
+  if (!(unit instanceof Uint8Array)) throw new QueryError('the unit of TIMESTAMPDIFF must be a constant');
   const { name, isSingle } = intervalUnit(fromUtf8(unit));
   if (!isSingle) throw new QueryError(`wrong unit ${name} for timestamp_diff`);
   return (context, _, from, to) => {

@@ -1,4 +1,4 @@
-/** What functions do with dates that are none: null and a warning, or an error when the statement writes. */
+/** Handles invalid dates. They give NULL and a warning, or an error in a strict statement that writes. */
 import type { EvalContext } from '../context.ts';
 import type { Time } from '../data/time.ts';
 import { incorrectDatetime, QueryError } from '../eval-error.ts';
@@ -13,7 +13,7 @@ export function orNull<T>(context: EvalContext, run: () => T): T | null {
   }
 }
 
-/** For functions that want a month and a day. */
+/** Wraps a function that requires a nonzero month and day. */
 export function complete<T>(run: (time: Time) => T): (context: EvalContext, time: Time) => T | null {
   return (context, time) => {
     if (!time.isIncomplete) return run(time);

@@ -1,4 +1,4 @@
-/** IS TRUE and IS FALSE, and their siblings that keep null. */
+/** IS TRUE and IS FALSE, and their variants that preserve NULL. */
 
 import { isTrue } from '../data/truth.ts';
 import { define, defineWithNulls, type FunctionTable } from '../expression/function.ts';

@@ -1,4 +1,4 @@
-/** Unix time, the current time, and times by a layout: UNIX_TIMESTAMP, FROM_UNIXTIME, SYSDATE, DATE_FORMAT, STR_TO_DATE. */
+/** UNIX_TIMESTAMP, FROM_UNIXTIME, SYSDATE, DATE_FORMAT and STR_TO_DATE. */
 
 import { fromUtf8 } from '@tessera/base';
 import type { Work } from '../budget.ts';
@@ -17,11 +17,11 @@ import { dataTruncated, incorrectDatetime, truncatedWrongValue } from '../eval-e
 import { bound, define, type FunctionTable } from '../expression/function.ts';
 import { orNull } from './time-null.ts';
 
-/** 3001-01-18 23:59:59. */
+/** This is 3001-01-18 23:59:59. */
 const UNIX_SECONDS_MAX = 32_536_771_199;
 const MICROS = 1_000_000n;
 
-/** Of the time zone of the request. A time that its clocks skip is that of the change. */
+/** Converts from the request's time zone. A skipped local time maps to the transition that skips it. */
 function unixMicros(context: EvalContext, time: Time): bigint {
   const { timeZone } = context.config;
   const local = localSecondsOf(time);
@@ -30,7 +30,7 @@ function unixMicros(context: EvalContext, time: Time): bigint {
   return unix === undefined ? BigInt(timeZone.skippedAt(local)) * MICROS : BigInt(unix) * MICROS + BigInt(time.micro);
 }
 
-/** 0 for times that MySQL does not take. */
+/** Returns 0 for a time outside MySQL's range. */
 function unixTimestamp(context: EvalContext, time: Time): bigint {
   const micros = unixMicros(context, time);
   return micros < MICROS || micros >= BigInt(UNIX_SECONDS_MAX + 1) * MICROS ? 0n : micros;
@@ -60,7 +60,7 @@ function now(context: EvalContext, fsp: number): Time | null {
   });
 }
 
-/** Null with a warning when the text does not have the layout. */
+/** Returns NULL with a warning if the string does not match the format. */
 function* scan(context: EvalContext, text: Uint8Array, layout: Uint8Array, isDuration = false): Work<Time | null> {
   const { isTime, time } = yield* scanTime(fromUtf8(text), fromUtf8(layout), context);
   const isRefused = !isDuration && context.hasMode(SqlMode.noZeroDate) && (time.year === 0 || time.isIncomplete);
@@ -69,7 +69,7 @@ function* scan(context: EvalContext, text: Uint8Array, layout: Uint8Array, isDur
   return null;
 }
 
-/** As a byte: a type that says nothing means all digits. */
+/** A type that does not specify a precision displays all digits. */
 const shownDigits = (decimal: number): number => (decimal < 0 ? FSP_MAX : Math.min(decimal, FSP_MAX));
 
 export const unixTimeFunctions: FunctionTable = {

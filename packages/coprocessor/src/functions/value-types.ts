@@ -1,4 +1,4 @@
-/** The types that functions of any type come in, by the part of the signature's name. */
+/** The types of polymorphic functions, indexed by the name that appears in their signatures. */
 import type { EvalType } from '../field-type.ts';
 
 export const VALUE_TYPES = {
@@ -14,7 +14,7 @@ export const VALUE_TYPES = {
 
 export type ValueTypeName = keyof typeof VALUE_TYPES;
 
-/** `make` for each type but vectors, which few functions take. */
+/** Calls `make` for each type. By default vectors are excluded, because few functions accept them. */
 export function forTypes<T>(
   make: (type: EvalType, name: ValueTypeName) => Readonly<Record<string, T>>,
   names: readonly ValueTypeName[] = ['Int', 'Real', 'Decimal', 'String', 'Time', 'Duration', 'Json'],

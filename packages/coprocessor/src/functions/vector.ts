@@ -1,4 +1,4 @@
-/** Functions of vectors: distances in single precision, as the numbers are stored. */
+/** The vector functions. Distances are computed in single precision, in which the elements are stored. */
 import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
 import { ValueWriter } from '../data/value-writer.ts';
 import { QueryError } from '../eval-error.ts';
@@ -6,7 +6,7 @@ import { define, type FunctionDefinition, type FunctionTable } from '../expressi
 
 const { fround } = Math;
 
-/** Adds `part` of each pair of numbers. */
+/** Sums `part` over each pair of elements. */
 function folded(a: Float32Array, b: Float32Array, part: (x: number, y: number) => number): number {
   if (a.length !== b.length) throw new QueryError(`vectors have different dimensions: ${a.length} and ${b.length}`);
   let sum = 0;
@@ -16,7 +16,7 @@ function folded(a: Float32Array, b: Float32Array, part: (x: number, y: number) =
 
 const product = (x: number, y: number): number => x * y;
 
-/** Undefined for a vector of zeros. */
+/** Returns NULL if a vector is zero. */
 function cosineDistance(a: Float32Array, b: Float32Array): number | null {
   const similarity = folded(a, b, product) / Math.sqrt(folded(a, a, product) * folded(b, b, product));
   return Number.isNaN(similarity) ? null : 1 - Math.min(1, Math.max(-1, similarity));
@@ -25,7 +25,7 @@ function cosineDistance(a: Float32Array, b: Float32Array): number | null {
 const distance = (of: (a: Float32Array, b: Float32Array) => number | null): FunctionDefinition =>
   define(['VectorFloat32', 'VectorFloat32'], 'Real', (_, a, b) => of(a, b));
 
-/** The shortest digits that make the same number of single precision. */
+/** Returns the shortest representation that identifies a single-precision number. */
 function textOfSingle(value: number): string {
   for (let digits = 1; digits <= 9; digits++) {
     const short = Number(value.toPrecision(digits));
@@ -34,7 +34,7 @@ function textOfSingle(value: number): string {
   return plainDigits(value);
 }
 
-/** Without an exponent. */
+/** Formats a number without an exponent. */
 function plainDigits(value: number): string {
   const text = String(value);
   if (!text.includes('e')) return Object.is(value, -0) ? '-0' : text;

@@ -1,4 +1,4 @@
-/** The rows of an answer in the chunk encoding. */
+/** Decodes the rows of a response in the chunk encoding. */
 import type * as tipb from '@tessera/proto/tipb';
 import { configOf, EvalContext } from '../context.ts';
 import { ByteSource } from '../data/byte-source.ts';
@@ -8,10 +8,10 @@ import type { KeyRange } from '../executors/range-scanner.ts';
 import type { FieldType } from '../field-type.ts';
 import { MemoryRows } from '../memory-rows.ts';
 
-/** The bytes of a value; undefined: null. */
+/** The bytes of a value, or undefined for NULL. */
 export type Cell = Uint8Array | undefined;
 
-/** `ranges`: any that the plan takes; nothing is read. */
+/** `ranges` can be any ranges that the plan accepts. No rows are read. */
 export function chunkRows(
   request: tipb.DAGRequest,
   ranges: readonly KeyRange[],

@@ -1,4 +1,4 @@
-/** For tests: rows in memory, and the columns of answers. */
+/** Test support: rows in memory, response decoding, and the function sweep. */
 export { type MemoryRow, MemoryRows } from '../memory-rows.ts';
 export { type Cell, chunkRows } from './chunk-rows.ts';
 

@@ -1,11 +1,11 @@
-/** Random steps of plans, and what each does to rows, in plain code. */
+/** Generates random executors, together with a simple reference implementation of each. */
 import * as tipb from '@tessera/proto/tipb';
 import fc from 'fast-check';
 import { decimalOfInt } from '../data/decimal-conversion.ts';
 import { ColumnType, FieldType } from '../field-type.ts';
 import { writeConstant } from '../format.ts';
 
-/** `sum`: a decimal without digits behind the point. */
+/** `sum` is a decimal without fractional digits. */
 export type Kind = 'int' | 'text' | 'sum';
 export type PlainValue = bigint | string | null;
 export type PlainRow = readonly PlainValue[];
@@ -18,7 +18,7 @@ export const TYPES: Readonly<Record<Kind, FieldType>> = {
 
 export interface Columns {
   readonly kinds: readonly Kind[];
-  /** The column by which the rows come in order. */
+  /** The column by which the rows are sorted. */
   readonly sorted: number | undefined;
 }
 
@@ -26,11 +26,11 @@ export interface Step {
   readonly executor: tipb.ExecutorInit;
   readonly columns: Columns;
   apply(rows: readonly PlainRow[]): PlainRow[];
-  /** Of the answers over parts of the rows: that over all. */
+  /** Merges the results for parts of the rows into the result for all rows. */
   merge(rows: readonly PlainRow[]): PlainRow[];
 }
 
-/** What a step does; the numbers choose among what the columns before it allow. */
+/** Describes a random executor. The numbers select among the options that its input columns allow. */
 export interface Choice {
   readonly kind: 'selection' | 'projection' | 'aggregation' | 'topN' | 'partitionTopN' | 'limit';
   readonly first: number;
@@ -69,7 +69,7 @@ function constant(kind: Kind, size: number): { readonly value: bigint | string; 
   return { value, node: { tp, val: writeConstant(stored, TYPES[kind]), fieldType: fieldType(kind) } };
 }
 
-/** Nulls are the smallest. */
+/** NULL sorts first. */
 function compare(a: PlainValue, b: PlainValue): number {
   if (a === b) return 0;
   if (a === null || b === null) return a === null ? -1 : 1;
@@ -92,7 +92,7 @@ function selection({ kinds, sorted }: Columns, { first, size }: Choice): Step {
   };
 }
 
-/** Two columns, which may be the same, and with `flag` an integer that is computed. */
+/** Projects two columns, which may be the same. With `flag`, it adds a computed integer. */
 function projection({ kinds, sorted }: Columns, { first, second, size, flag }: Choice): Step {
   const offsets = [first % kinds.length, second % kinds.length];
   const added = flag ? kinds.indexOf('int') : -1;
@@ -123,7 +123,7 @@ const extremum =
   (values) =>
     values.reduce((a, b) => (a === null || compare(b, a) * sign > 0 ? b : a), null);
 
-/** Groups in the order of their first rows. */
+/** Returns the groups in the order of their first rows. */
 function grouped(
   rows: readonly PlainRow[],
   keysOf: (row: PlainRow) => PlainRow,
@@ -138,7 +138,7 @@ function grouped(
   ]);
 }
 
-/** COUNT, MIN, MAX, and SUM of what is a number; with `flag` by a column, of sorted rows where there are. */
+/** Computes COUNT, MIN, MAX and, for numbers, SUM. With `flag` it groups by a column, as a stream if that is sorted. */
 function aggregation({ kinds, sorted }: Columns, { first, second, flag, size }: Choice): Step {
   const offset = first % kinds.length;
   const kind = kinds[offset] as Kind;
@@ -181,7 +181,10 @@ function aggregation({ kinds, sorted }: Columns, { first, second, flag, size }: 
   };
 }
 
-/** By one column, then by all, so that only rows that are the same are equal. With `partition` so many of each run of its values. */
+/**
+ * Sorts by one column and then by all, so that only identical rows tie. With `partition`, the limit applies to each
+ * run.
+ */
 function topN(columns: Columns, { first, size, flag }: Choice, partition?: number): Step {
   const { kinds, sorted } = columns;
   const order = [first % kinds.length, ...kinds.keys()];

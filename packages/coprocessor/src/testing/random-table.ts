@@ -1,4 +1,4 @@
-/** Random tables with ranges over them, and a reader that misses. */
+/** Generates random tables with key ranges, and provides a reader that throws cache misses. */
 import fc from 'fast-check';
 import type { KeyRange, RowReader } from '../executors/range-scanner.ts';
 import { ByteSink, writeKeyDatum, writeRow } from '../format.ts';
@@ -8,7 +8,7 @@ import { type Columns, type PlainRow, TYPES } from './plan-steps.ts';
 export const TABLE_ID = 7;
 const GROUP_IDS = 4;
 
-/** An id, a number that grows with it, a number and a text. */
+/** The columns are an ID, a number that increases with the ID, another number, and a string. */
 export const TABLE_COLUMNS: Columns = { kinds: ['int', 'int', 'int', 'text'], sorted: 1 };
 export const SCAN_COLUMNS = [
   { columnId: 1, tp: 8, pkHandle: true },
@@ -17,11 +17,11 @@ export const SCAN_COLUMNS = [
   { columnId: 4, tp: 15, collation: 63 },
 ];
 
-/** An index of the last two columns, which ends with the id. */
+/** An index on the last two columns, followed by the ID. */
 export const INDEX_COLUMNS: Columns = { kinds: ['int', 'text', 'int'], sorted: 0 };
 export const INDEX_SCAN_COLUMNS = [2, 3, 0].map((i) => SCAN_COLUMNS[i] as (typeof SCAN_COLUMNS)[number]);
 
-/** `t`, the table, `_r` or `_i`, and the id of the row or the index. */
+/** Builds `t`, the table ID, `_r` or `_i`, and the row or index ID. */
 function prefixedKey(kind: '_r' | '_i', id: number): Uint8Array {
   const key = Buffer.alloc(19);
   key.write('t');
@@ -46,12 +46,12 @@ function indexEntry([id, , number, text]: PlainRow): MemoryRow {
 const bytesOf = (text: string | null): Uint8Array | null => (text === null ? null : new Uint8Array(Buffer.from(text)));
 
 export interface RandomTable {
-  /** Those in `spans`. */
+  /** The rows within `spans`. */
   readonly rows: readonly PlainRow[];
-  /** Those of the index, in no order. */
+  /** The index entries, in no particular order. */
   readonly indexed: readonly PlainRow[];
   readonly stored: MemoryRows;
-  /** Of ids, in order; some of a single one. */
+  /** Sorted ranges of IDs. Some contain a single ID. */
   readonly spans: readonly (readonly [number, number])[];
 }
 
@@ -64,7 +64,7 @@ const cells = fc.record({
   text: fc.option(fc.string({ unit: fc.constantFrom('a', 'c', 'f', 'm'), maxLength: 3 })),
 });
 
-/** Some are long, so that they take many batches. */
+/** Some tables are long enough to need many batches. */
 export const tables: fc.Arbitrary<RandomTable> = fc
   .record({
     parts: fc.array(cells, { maxLength: 20 }),
@@ -89,7 +89,7 @@ export const tables: fc.Arbitrary<RandomTable> = fc
     const sorted = [...cuts].sort((a, b) => a - b);
     const ends = sorted.length % 2 === 0 ? sorted : sorted.slice(1);
     const spans = ends.flatMap((start, i): [number, number][] => (i % 2 === 0 ? [[start, ends[i + 1] as number]] : []));
-    // The last one goes to the end of what is long.
+    // In a long table, the last range extends to the end.
     const last = spans.at(-1) as [number, number];
     if (id > 60) last[1] = id + 1;
     const isWanted = ([id]: PlainRow): boolean => spans.some(([start, end]) => Number(id) >= start && Number(id) < end);
@@ -103,10 +103,10 @@ export const tables: fc.Arbitrary<RandomTable> = fc
 
 class Miss extends Error {}
 
-/** True: the call misses. */
+/** An endless sequence in which true means that a call throws a cache miss. */
 export const MISSES = fc.infiniteStream(fc.integer({ min: 0, max: 3 }).map((chance) => chance === 0));
 
-/** Any call may miss, as `misses` says; values are gone with the next call, as those of an engine are. */
+/** Throws a cache miss whenever `misses` returns true. As in the engine, a value is invalid after the next call. */
 export function missingReader(inner: RowReader, misses: () => boolean): RowReader {
   let value = new Uint8Array(0);
   let keys = new Uint8Array(0);
@@ -141,7 +141,7 @@ export function missingReader(inner: RowReader, misses: () => boolean): RowReade
   };
 }
 
-/** Repeats what misses. */
+/** Repeats a call until it does not throw a cache miss. */
 export function persistently<T>(call: () => T): T {
   for (;;) {
     try {

@@ -1,6 +1,6 @@
 /**
- * One request with tasks of other regions: TiDB asks a store once for several of its regions. Each task is a request of its own; the
- * answer goes out when all are done.
+ * A request with batched tasks, which lets a client query several regions of a store at once. Each task runs as a
+ * separate request, and the response is sent when all have finished.
  */
 
 import { concatBytes } from '@tessera/base';

@@ -1,6 +1,6 @@
 /**
- * Push-down as a read of many keys: it waits for its region, meets locks and takes turns with others as every long read does, and a
- * plan instead of a loop decides what is done with the rows.
+ * Runs a coprocessor request as a long read. Like a scan, it waits for a region snapshot, checks locks, and is
+ * time-sliced by the read pool. A plan determines what happens to the rows.
  */
 
 import { compareBytes } from '@tessera/base';
@@ -39,19 +39,19 @@ export interface CoprocessorWorld {
   readonly random: Random;
   readonly tasks: Tasks;
   readonly limits: CoprocessorLimits;
-  /** Into which parts a region is divided; undefined: into none. */
+  /** Returns the buckets of a region, or undefined if it has none. */
   readonly bucketsOf: (regionId: number) => BucketMetaInit | undefined;
-  /** Hears of each step of a plan that is run. */
+  /** Called with the name of each executor of a plan that is opened. */
   readonly runs?: ((step: string) => void) | undefined;
 }
 
 export interface CoprocessorLimits {
   readonly memory: MemoryQuota;
-  /** Of a request that does not say how long it may take. */
+  /** Returns the timeout of a request that does not specify one. */
   readonly durationMs: () => number;
 }
 
-/** What an open plan takes beside its request and its answer: columns of a batch, expressions. */
+/** The fixed memory charge of an open plan, which covers small allocations. */
 const PLAN_BYTES = 64 * 1024;
 const LATE = 'Coprocessor task terminated due to exceeding the deadline';
 const FULL = 'Coprocessor task canceled due to exceeding max pending tasks';
@@ -65,7 +65,7 @@ function rangesOf({ ranges }: coprocessor.Request): KeyRange[] {
 
 function failed(error: KeyErrorInit): Response {
   return error.locked === undefined
-    ? { otherError: error.abort ?? error.retryable ?? 'the read failed' }
+    ? { otherError: error.abort ?? error.retryable ?? 'the coprocessor could not read the region' }
     : { locked: error.locked };
 }
 
@@ -78,26 +78,26 @@ function rejection(thrown: unknown): Response {
   throw thrown;
 }
 
-/** The first key that the region does not hold. */
+/** Returns a bound of the range that is outside the region, if there is one. */
 function keyOutside({ start, end }: KeyRange, { region }: RegionSnapshot): Uint8Array | undefined {
   const [lower, upper] = [encodeBytes(start), encodeBytes(end)];
   if (compareBytes(lower, region.startKey) < 0) return lower;
   return region.endKey.length > 0 && compareBytes(upper, region.endKey) > 0 ? upper : undefined;
 }
 
-/** Where the messages of a stream go. */
+/** Receives the messages of a stream. */
 export interface StreamSink {
   send(response: Response): void;
-  /** Nobody listens any more. */
+  /** Whether the client has closed the stream. */
   readonly closed: boolean;
-  /** Pending while the client has not taken what it was sent; undefined: it has. */
+  /** Resolves when the client has consumed the sent messages. It is undefined if the stream is writable. */
   readonly drained: Promise<void> | undefined;
 }
 
-/** The end of a stream, after its messages. */
+/** The response that ends a stream successfully. */
 export const STREAMED: Response = {};
 
-/** Sends messages as they are made; its answer is their end. */
+/** Sends messages as they are produced. Its result marks the end of the stream. */
 class StreamRun implements CoprocessorRun {
   readonly alsoReads = [];
   readonly #sink: StreamSink;
@@ -116,19 +116,19 @@ class StreamRun implements CoprocessorRun {
     return isLast ? END : undefined;
   }
 
-  /** After what the message has cost was counted: it tells that. */
+  /** Call this after the read statistics have been updated, because the message includes them. */
   send(): void {
     if (this.#message !== undefined) this.#sink.send(this.#message);
     this.#message = undefined;
   }
 }
 
-/** Work over the rows of one region, a batch a step. */
+/** Runs a request over the rows of one region, one time slice in each step. */
 class RowsTask implements LongTask<Response> {
   readonly #rows: mvcc.MvccRows;
   readonly #run: CoprocessorRun;
   readonly #sink: StreamSink | undefined;
-  /** Goes with answers to plans. */
+  /** The cache version, which only responses to plans have. */
   readonly #cacheLastVersion: number | undefined;
   readonly #count: (rows: mvcc.MvccRows) => void;
   readonly #bucketsVersion: number | undefined;
@@ -138,7 +138,7 @@ class RowsTask implements LongTask<Response> {
   #answer: CoprocessorAnswer | undefined;
   #failure: Response | undefined;
 
-  /** `count` notes after each step what was read. With a `sink` the answer goes there, message by message. */
+  /** `count` is called after each step to record read statistics. With a `sink`, the response is streamed to it. */
   constructor(
     request: coprocessor.Request,
     region: RegionSnapshot,
@@ -156,7 +156,7 @@ class RowsTask implements LongTask<Response> {
     this.#rows = new mvcc.MvccRows(region.data, view);
     if (request.isCacheEnabled) this.#rows.needHoldsForLater();
     if (request.tp === RequestType.dag) this.#cacheLastVersion = region.appliedIndex;
-    // The leader of a replica was asked about the ranges alone.
+    // A replica or stale read has checked only the request's ranges for locks, so it must not look up other rows.
     const looksUp = request.context?.replicaRead !== true && request.context?.staleRead !== true;
     const reserve = (usedBytes: number): void => {
       const bytes = requestBytes(request) + usedBytes;
@@ -185,7 +185,7 @@ class RowsTask implements LongTask<Response> {
       sink === undefined ? openRequest(tp, data, options) : new StreamRun(sink, openStream(tp, data, options));
   }
 
-  /** See `CoprocessorRun`. */
+  /** See `CoprocessorRun.alsoReads`. */
   get alsoReads(): readonly KeyRange[] {
     return this.#run.alsoReads;
   }
@@ -213,7 +213,7 @@ class RowsTask implements LongTask<Response> {
       return;
     }
     const cacheLastVersion = this.#cacheLastVersion;
-    // Rows that are looked up may be written while the index stays as it is.
+    // A row that was looked up can change without a change to the index.
     const canBeCached = cacheLastVersion !== undefined && this.#rows.holdsForLater && this.alsoReads.length === 0;
     const latestBucketsVersion = this.#bucketsVersion;
     reply.done(this.#failure ?? { ...this.#answer, cacheLastVersion, canBeCached, latestBucketsVersion });
@@ -227,7 +227,7 @@ class RowsTask implements LongTask<Response> {
 
 const END: CoprocessorAnswer = { data: new Uint8Array(0) };
 
-/** The lock in memory that stops the read. */
+/** Returns the in-memory lock that blocks the read, if there is one. */
 function prepareRanges(
   ranges: readonly KeyRange[],
   { context, startTs }: Pick<coprocessor.Request, 'context' | 'startTs'>,
@@ -237,7 +237,7 @@ function prepareRanges(
   return txn.prepareRanges(keys, startTs, context, env);
 }
 
-/** With a `sink` for one request: that of a stream. */
+/** With a `sink`, the returned command serves one streaming request. */
 export function coprocessorRead(
   world: CoprocessorWorld,
   sink?: StreamSink,
@@ -260,10 +260,13 @@ export function coprocessorRead(
       const { appliedIndex } = region;
       const buckets = world.bucketsOf(region.region.id);
       const known = request.context?.bucketsVersion ?? 0;
-      // The client has cut its request by borders that are not those any more.
+      // The client split its request at bucket boundaries that have changed since.
       if (known !== 0 && (buckets?.version ?? 0) > known) {
         return {
-          regionError: { message: 'the buckets of the region have changed', bucketVersionNotMatch: { ...buckets } },
+          regionError: {
+            message: 'the buckets of the region have changed; retry with the current buckets',
+            bucketVersionNotMatch: { ...buckets },
+          },
         };
       }
       if (sink === undefined && request.isCacheEnabled && request.cacheIfMatchVersion === appliedIndex) {
@@ -273,7 +276,7 @@ export function coprocessorRead(
       if (!memory.set(requestBytes(request))) return quotaExceeded();
       try {
         const task = new RowsTask(request, region, world, memory, (rows) => reads.count(rows, region, work), sink);
-        // As in `prepare`: nothing has happened since the snapshot was taken.
+        // This check is as valid as the one in `prepare`, because nothing has run since the snapshot was taken.
         const blocked = task.alsoReads.length > 0 && prepareRanges(task.alsoReads, request, reads.env);
         if (!blocked) return task;
         task.end();

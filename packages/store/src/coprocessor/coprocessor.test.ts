@@ -15,7 +15,7 @@ const TABLE = 7;
 const TABLE_KEY_BYTES = 19;
 const INT = { tp: 8, flag: 0 };
 
-/** `t`, the table, `_r` and the handle. */
+/** Builds `t`, the table ID, `_r` and the handle. */
 function rowKey(handle: number): Uint8Array {
   const key = Buffer.alloc(TABLE_KEY_BYTES);
   key.write('t');
@@ -25,7 +25,7 @@ function rowKey(handle: number): Uint8Array {
   return new Uint8Array(key);
 }
 
-/** Format 2 with one column: id 2, a byte. */
+/** A row of format 2 with a one-byte value in column 2. */
 const row = (value: number): Uint8Array => new Uint8Array([128, 0, 1, 0, 0, 0, 2, 1, 0, value]);
 
 async function commit(rows: ReadonlyMap<number, number>, startVersion: bigint): Promise<void> {
@@ -76,7 +76,7 @@ const ask = (startTs: bigint, rest: object = {}) => ({
   ...rest,
 });
 
-/** The first value of each row: a flag and eight bytes. */
+/** Decodes the first value of each row, which is a flag and eight bytes. */
 function values(data: Uint8Array): number[] {
   const rows = Buffer.concat(
     tipb.SelectResponse.decode(data).chunks.map(({ rowsData }) => rowsData ?? new Uint8Array()),
@@ -94,7 +94,7 @@ before(async () => {
 });
 after(() => cluster.close());
 
-test('coprocessor: a plan runs over the rows of its moment, alone and in a batch', async () => {
+test('coprocessor: a plan reads the snapshot at its timestamp, as a unary call and in a batch', async () => {
   assert.deepEqual(values((await client.unary(Tikv.Coprocessor, ask(15n))).data), [50]);
   assert.deepEqual(values((await client.unary(Tikv.Coprocessor, ask(30n))).data), [49]);
   const batch = new TestBatch(client);
@@ -104,16 +104,16 @@ test('coprocessor: a plan runs over the rows of its moment, alone and in a batch
   assert.deepEqual(values(answer.value.data), [49]);
 });
 
-test('coprocessor: an answer tells how many rows the plan has read, and their bytes', async () => {
+test('coprocessor: a response reports the rows and bytes that were read', async () => {
   const { execDetailsV2 } = await client.unary(Tikv.Coprocessor, ask(15n));
   const { processedVersions, processedVersionsSize, totalVersions } = execDetailsV2?.scanDetailV2 ?? assert.fail();
-  // With each row goes its key in memcomparable form: three groups of nine bytes.
+  // Each row also counts its memcomparable key, which is three groups of nine bytes.
   assert.deepEqual([processedVersions, processedVersionsSize], [100, 100 * (27 + row(50).length)]);
   assert.ok(totalVersions >= 100);
   assert.ok(execDetailsV2?.timeDetailV2 !== undefined);
 });
 
-test('coprocessor: a plan may ask when rows were committed, whether it walks a range or asks for one key', async () => {
+test('coprocessor: a plan can read commit timestamps in range scans and point lookups', async () => {
   const columns = [{ columnId: -5, tp: 8 }];
   const data = tipb.DAGRequest.encode({
     executors: [{ tp: tipb.ExecType.TypeTableScan, tblScan: { tableId: TABLE, columns } }],
@@ -126,7 +126,7 @@ test('coprocessor: a plan may ask when rows were committed, whether it walks a r
   }
 });
 
-test('coprocessor: pages join without gap or repeat', async () => {
+test('coprocessor: pages have no gaps or duplicates', async () => {
   const found: number[] = [];
   let start = rowKey(0);
   for (let pages = 1; ; pages++) {
@@ -143,7 +143,7 @@ test('coprocessor: pages join without gap or repeat', async () => {
   );
 });
 
-test('coprocessor: an answer can be kept until somebody writes; what a later read would see otherwise is not', async () => {
+test('coprocessor: a response is cacheable until the next write, unless newer versions exist', async () => {
   const cached = async (startTs: bigint, rest: object = {}) => {
     const { data, canBeCached, isCacheHit, cacheLastVersion } = await client.unary(
       Tikv.Coprocessor,
@@ -156,7 +156,7 @@ test('coprocessor: an answer can be kept until somebody writes; what a later rea
   assert.deepEqual(first, { counted: [49], canBeCached: true, isCacheHit: false, cacheLastVersion });
   const hit = { counted: [], canBeCached: false, isCacheHit: true, cacheLastVersion };
   assert.deepEqual(await cached(31n, { cacheIfMatchVersion: cacheLastVersion }), hit);
-  // The row of handle 0 has changed since.
+  // The row with handle 0 has changed since that timestamp.
   assert.equal((await cached(15n)).canBeCached, false);
   assert.equal((await client.unary(Tikv.Coprocessor, ask(30n))).canBeCached, false);
   await commit(new Map([[1000, 1]]), 32n);
@@ -164,7 +164,7 @@ test('coprocessor: an answer can be kept until somebody writes; what a later rea
   assert.deepEqual([later.isCacheHit, later.counted, later.cacheLastVersion > cacheLastVersion], [false, [49], true]);
 });
 
-test('coprocessor: a lock in the way is the answer; a key outside and a plan that is none say so', async () => {
+test('coprocessor: locks, keys outside the region and invalid plans are reported', async () => {
   const mutations = [{ op: kvrpcpb.Op.Put, key: rowKey(5), value: row(1) }];
   const lock = { context, mutations, primaryLock: rowKey(5), startVersion: 40n, lockTtl: 3000, txnSize: 1 };
   assert.deepEqual((await client.unary(Tikv.KvPrewrite, lock)).errors, []);
@@ -174,7 +174,7 @@ test('coprocessor: a lock in the way is the answer; a key outside and a plan tha
   assert.ok((await client.unary(Tikv.Coprocessor, ask(30n, { context: { ...context, regionId: 999 } }))).regionError);
 });
 
-test('coprocessor: tasks of other regions come with the answer, each with its own errors; it says what was read', async () => {
+test('coprocessor: each batched task has its own result, error and read statistics', async () => {
   const { regionId, regionEpoch, peer } = context;
   const ranges = [{ start: rowKey(10), end: rowKey(20) }];
   const tasks = [
@@ -191,7 +191,7 @@ test('coprocessor: tasks of other regions come with the answer, each with its ow
   assert.equal(eighth.execDetailsV2, undefined);
 });
 
-/** All messages of a stream. */
+/** Returns all messages of a stream. */
 function streamed(request: object): Promise<coprocessor.Response[]> {
   return new Promise((resolve, reject) => {
     const messages: coprocessor.Response[] = [];
@@ -209,7 +209,7 @@ const rowsOf = ({ data }: coprocessor.Response): number[] => {
   return values(tipb.SelectResponse.encode({ chunks: [{ rowsData }] }));
 };
 
-test('coprocessor: a stream has messages of at most 128 rows, whose ranges join; failures are its last message', async () => {
+test('coprocessor: a stream has messages of at most 128 rows, adjacent ranges, and any error as its last message', async () => {
   await commit(new Map(Array.from({ length: 300 }, (_, i) => [2000 + i, 1])), 60n);
   const ranges = [{ start: rowKey(2000), end: rowKey(3000) }];
   const data = tipb.DAGRequest.encode({
@@ -248,7 +248,7 @@ test('coprocessor: a stream has messages of at most 128 rows, whose ranges join;
   assert.deepEqual(await streamed(ask(70n, { data, ranges: [{ start: rowKey(5000), end: rowKey(6000) }] })), []);
 });
 
-test('coprocessor: rows behind an index are read with it; a lock on one of them stops the read', async () => {
+test('coprocessor: an index lookup reads rows, and a lock on one of them blocks the read', async () => {
   const indexKey = (value: number, handle: number): Uint8Array => {
     const datums = [value, handle].flatMap((one) => [3, 128, 0, 0, 0, 0, 0, one >> 8, one & 0xff]);
     return new Uint8Array([...rowKey(1).subarray(0, 9), 0x5f, 0x69, 128, 0, 0, 0, 0, 0, 0, 1, ...datums]);
@@ -285,7 +285,7 @@ test('coprocessor: rows behind an index are read with it; a lock on one of them 
   assert.deepEqual((await client.unary(Tikv.KvPrewrite, later)).errors, []);
   assert.equal((await client.unary(Tikv.Coprocessor, ask(90n, { data, ranges }))).locked?.lockVersion, 85n);
 
-  // A replica's leader is asked about the index alone: the client looks the rows up.
+  // A replica read checks only the index range with the leader, so the client must look up the rows.
   const left = await client.unary(
     Tikv.Coprocessor,
     ask(90n, { data, ranges, context: { ...context, replicaRead: true } }),
@@ -336,8 +336,10 @@ test('coprocessor: a single expensive call lets other requests run and stops at 
     Tikv.Coprocessor,
     ask(9010n, { data, ranges, context: { ...context, maxExecutionDurationMs: 100 } }),
   );
-  const { value } = await client.unary(Tikv.KvGet, { context, key: rowKey(90_000), version: 9010n });
-  assert.equal(value.length, row(1).length);
+  assert.deepEqual(
+    values((await client.unary(Tikv.Coprocessor, ask(9010n, { ranges, data: projection(columnRef(0)) }))).data),
+    [90_000],
+  );
   cluster.env.clock.advance(200);
   const response = await pending;
   assert.match(response.regionError?.message ?? '', /exceeding the deadline/, response.otherError);

@@ -5,7 +5,7 @@ import * as tipb from '@tessera/proto/tipb';
 import { TestCluster } from '../testing/test-cluster.ts';
 import { MemoryQuota } from './memory-quota.ts';
 
-test('memory quota: shares grow and shrink within the limit, and are free again at their end', () => {
+test('memory quota: reservations grow and shrink within the limit, and can be released', () => {
   let limitBytes = 100;
   const quota = new MemoryQuota(() => limitBytes);
   const [a, b] = [quota.open(), quota.open()];

@@ -1,4 +1,6 @@
-/** Push-down for requests. Its code comes with the first of them: it would be a good part of what a store loads at its start. */
+/**
+ * The entry point for coprocessor requests. The coprocessor is loaded on first use, which shortens the store's startup.
+ */
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import { continueRequest, type Reply, type TxnStorage } from '@tessera/storage';
 import { runWithTasks } from './batch-tasks.ts';
@@ -7,11 +9,11 @@ import type { CoprocessorWorld, StreamSink } from './coprocessor-read.ts';
 type Loaded = typeof import('./coprocessor-read.ts');
 type Answer = Reply<coprocessor.ResponseInit>;
 
-/** For who must know when it comes: a simulation has a time of its own. */
+/** Loads the coprocessor. A simulation calls this in advance, because loading does not follow its virtual time. */
 export const loadPushDown = (): Promise<Loaded> => import('./coprocessor-read.ts');
 
 export class PushDown {
-  /** Steps of plans that were run, by name. */
+  /** The number of executors that have run, by name. */
   readonly steps = new Map<string, number>();
   readonly #world: CoprocessorWorld;
   #read: ReturnType<Loaded['coprocessorRead']> | undefined;
@@ -30,7 +32,7 @@ export class PushDown {
     });
   }
 
-  /** Messages go to `sink`; `reply` gets what ends the stream: a failure, or that there was none. */
+  /** Sends messages to `sink`. `reply` receives the final response, which is either an error or empty. */
   stream(txn: TxnStorage, request: coprocessor.Request, sink: StreamSink, reply: Answer): void {
     this.#withCode(reply, ({ coprocessorRead }) => txn.read(coprocessorRead(this.#world, sink), request, reply));
   }
@@ -48,7 +50,7 @@ export class PushDown {
       },
       (error) => {
         this.#loading = undefined;
-        reply.done({ otherError: `push-down cannot be loaded: ${(error as Error).message}` });
+        reply.done({ otherError: `failed to load the coprocessor module: ${(error as Error).message}` });
       },
     );
   }

@@ -1,4 +1,4 @@
-/** What one task of a batch has cost: its part of the answer says so, as clients charge each. */
+/** The execution details of one batched task. Clients use them to account for each task separately. */
 import type { ExecDetailsV2Init } from '@tessera/proto/kvrpcpb';
 import type { RequestWork, WorkTimes } from '@tessera/storage';
 
