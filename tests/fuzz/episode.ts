@@ -44,6 +44,7 @@ export interface EpisodeReport {
 }
 
 const REQUESTS = 150;
+const SPLIT_KEYS_MAX = 100;
 /** Growth of the heap and of buffers that an episode may cause. No generated request is larger than a few MiB. */
 const MEMORY_BYTES_MAX = 1024 * 1024 * 1024;
 /** How long a call may stay open, in virtual time, before the fuzzer cancels it. Streams and lock waits do that. */
@@ -200,6 +201,8 @@ class Episode {
     this.#isDisrupted ||= target.isPrivileged;
     generator.wildness = random.pick([0, 0, 0.02, 0.1, 0.3]);
     generator.repeatsMax = random.chance(isLarge ? 0.3 : 0.01) ? Math.ceil(repeatsMax / random.pick([1, 1, 10])) : 0;
+    // Each split key creates a region, and thousands of regions would make the rest of the episode slow.
+    if (/split/i.test(target.name)) generator.repeatsMax = Math.min(generator.repeatsMax, SPLIT_KEYS_MAX);
     generator.aim(target.name.includes('/Raw') ? 'raw' : 'txn', target.name.includes('/Coprocessor') ? 't' : 'k');
     const [isAccepted, outcome] = await (target.kind === 'grpc'
       ? this.#call(target, generator, uploads)
