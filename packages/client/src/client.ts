@@ -14,7 +14,7 @@ import { connectError, connectPd } from './connect-pd.ts';
 import { copyArgument } from './copy-argument.ts';
 import { InvalidArgumentError } from './errors.ts';
 import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './key-space.ts';
-import { SNAPSHOT_OPTIONS } from './known-options.ts';
+import { GC_OPTIONS, SNAPSHOT_OPTIONS } from './known-options.ts';
 import { OptionCheck } from './option-check.ts';
 import { RawClient } from './raw-client.ts';
 import type { Bytes } from './raw-options.ts';
@@ -270,8 +270,9 @@ export class Client {
   }
 
   /** Lets old versions be collected, after resolving the locks that transactions left. */
-  gc(options: GcOptions = {}): Promise<GcResult> {
-    return collectGarbage(this.#txn, options);
+  async gc(options: GcOptions = {}): Promise<GcResult> {
+    GC_OPTIONS.check('gc', options);
+    return await collectGarbage(this.#txn, options);
   }
 
   /** Ends transactions whose clients are gone, as a reader does who meets their locks. The answer is how many locks there were. */

@@ -2,6 +2,7 @@
 import { advise, OptionCheck } from './option-check.ts';
 import type { PutOptions, RangeOptions, RawOptions, ScanOptions, WriteOptions } from './raw-options.ts';
 import type { CallOptions } from './router.ts';
+import type { GcOptions } from './txn/gc.ts';
 import type { BeginOptions, LockKeysOptions, LockOptions, SnapshotOptions, TxnScanOptions } from './txn/txn-options.ts';
 import type { WatchOptions } from './watch/watch.ts';
 
@@ -55,6 +56,13 @@ export const BEGIN_OPTIONS = new OptionCheck<BeginOptions & SnapshotOptions & { 
   maxTxnBytes: true,
   maxAttempts: true,
 });
+export const GC_OPTIONS = new OptionCheck<GcOptions>(
+  { ...CALL, safePoint: true, keepMs: true, keyspaceId: true },
+  advise(
+    'keep keepMs keepSeconds keepVersionsMs lifeTime lifeTimeMs safePoint olderThan before',
+    'use keepMs or safePoint',
+  ),
+);
 export const WATCH_OPTIONS = new OptionCheck<WatchOptions>(
   { ...RANGE, from: true, order: true, previous: true, maxBufferBytes: true, signal: true },
   { ...BOUNDS, ...advise('since startTs token revision', 'use from') },

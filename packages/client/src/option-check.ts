@@ -34,12 +34,13 @@ export class OptionCheck<O> {
     if (ArrayBuffer.isView(options))
       throw new InvalidArgumentError(`${method}: expected an object with options, not bytes`);
     for (const name in options) {
-      if (!this.#known.has(name) && options[name] !== undefined) this.#unknown(method, name);
+      if (!this.#known.has(name) && options[name] !== undefined) this.#unknown(method, name, options[name]);
     }
   }
 
-  #unknown(method: string, name: string): void {
-    const advice = this.#rejected.get(normalized(name));
+  #unknown(method: string, name: string, value: unknown): void {
+    // Ignoring `offset: 0` or `desc: false` does not change the result.
+    const advice = value ? this.#rejected.get(normalized(name)) : undefined;
     if (advice !== undefined) throw new InvalidArgumentError(`${method}: there is no option "${name}"; ${advice}`);
     const id = `${method} ${name}`;
     if (warned.has(id) || warned.size >= WARNINGS_MAX) return;
