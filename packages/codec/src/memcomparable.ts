@@ -74,6 +74,20 @@ export function encodedBytesEnd(bytes: Uint8Array, offset = 0): number {
   }
 }
 
+/**
+ * Returns where the encoding at the start of `bytes` ends, or -1 if there is none. Use it for keys that may be raw: an
+ * exception for each of them would cost far more than the check.
+ */
+export function findEncodedEnd(bytes: Uint8Array): number {
+  let end = GROUP + 1;
+  while (bytes[end - 1] === 0xff) end += GROUP + 1;
+  if (end > bytes.length) return -1;
+  const pad = 0xff - (bytes[end - 1] as number);
+  if (pad > GROUP) return -1;
+  for (let i = end - 1 - pad; i < end - 1; i++) if (bytes[i] !== 0) return -1;
+  return end;
+}
+
 /** The bytes whose encoding starts at `offset`, owned by the caller. What follows is ignored; throws {@link CodecError}. */
 export function decodeBytes(bytes: Uint8Array, offset = 0): Uint8Array {
   const end = encodedBytesEnd(bytes, offset);

@@ -17,7 +17,7 @@
  * The ninth byte tells them apart: the mark of a uuid there, or a small positive number's first.
  */
 import { concatBytes, copyBytes } from '@tessera/base';
-import { CodecError, decodeBytes, encodeBytes } from '@tessera/codec';
+import { decodeBytes, encodeBytes, findEncodedEnd } from '@tessera/codec';
 import { Reader, Writer } from '@tessera/proto';
 import { KeyRange, LockInfo } from '@tessera/proto/kvrpcpb';
 import { ReadIndexRequest } from '@tessera/proto/raft_cmdpb';
@@ -138,12 +138,7 @@ function withKeys(request: ReadIndexRequest, change: (key: Uint8Array) => Uint8A
 
 /** Bounds of our own reads are whole keys. */
 function userKey(encoded: Uint8Array): Uint8Array {
-  try {
-    return decodeBytes(encoded);
-  } catch (error) {
-    if (error instanceof CodecError) return encoded;
-    throw error;
-  }
+  return findEncodedEnd(encoded) < 0 ? encoded : decodeBytes(encoded);
 }
 
 function answerRelease1(context: Uint8Array, check: Check): Uint8Array | undefined {

@@ -8,7 +8,7 @@
  * pass here: those of the size and load checks, of PD and of clients. Merging parts nothing.
  */
 import { compareBytes, prefixEnd } from '@tessera/base';
-import { CodecError, decodeBytes, encodeBytes, encodedBytesEnd, keyModeOf } from '@tessera/codec';
+import { decodeBytes, encodeBytes, findEncodedEnd, keyModeOf } from '@tessera/codec';
 import type { Region } from '@tessera/proto/metapb';
 
 const OPEN = 0x7b;
@@ -41,10 +41,5 @@ function groupOf(border: Uint8Array): { readonly start: Uint8Array; readonly end
 }
 
 function isEncodedKey(key: Uint8Array): boolean {
-  try {
-    return key.length > 0 && encodedBytesEnd(key) === key.length;
-  } catch (error) {
-    if (!(error instanceof CodecError)) throw error;
-    return false;
-  }
+  return findEncodedEnd(key) === key.length;
 }

@@ -6,7 +6,7 @@
  * are walked, a page at a time between which others run.
  */
 import { compareBytes, copyBytes } from '@tessera/base';
-import { CodecError, DATA_PREFIX, dataEndKey, dataKey, encodedBytesEnd, TIMESTAMP_BYTES } from '@tessera/codec';
+import { DATA_PREFIX, dataEndKey, dataKey, findEncodedEnd, TIMESTAMP_BYTES } from '@tessera/codec';
 import { CF, type ColumnFamily, type EngineSnapshot, runRead } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, AdminRequest, BatchSplitRequest, SplitRequest } from '@tessera/proto/raft_cmdpb';
@@ -208,13 +208,8 @@ function rowOf(key: Uint8Array): Uint8Array {
 
 /** All versions of a row must stay together. A raw key that looks like one with a version loses its end: a good place to cut as well. */
 function withoutVersion(key: Uint8Array): Uint8Array {
-  try {
-    const end = encodedBytesEnd(key);
-    return key.length === end + TIMESTAMP_BYTES ? key.subarray(0, end) : key;
-  } catch (error) {
-    if (error instanceof CodecError) return key;
-    throw error;
-  }
+  const end = findEncodedEnd(key);
+  return end >= 0 && key.length === end + TIMESTAMP_BYTES ? key.subarray(0, end) : key;
 }
 
 /** Those of `keys` at which the region can be cut, without versions, ascending. */
