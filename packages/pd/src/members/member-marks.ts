@@ -30,7 +30,7 @@ const MARKS_FILE = 'member-marks';
 const HEADER_BYTES = 8;
 /** A start is a counter times this number, plus a nonce that distinguishes starts from two copies of one directory. */
 const NONCES = 65_536;
-/** After a power loss the marks are at most this old. */
+/** After a power loss the marks of the other members are at most this old. The own mark is synced at once. */
 const SYNC_DELAY_MS = 1000;
 /** Far more than the members of a cluster. Marks of further members are ignored. */
 const MARKS_MAX = 256;
@@ -114,7 +114,9 @@ export class MemberMarks {
 
   /** Records that this member has the log on disk up to the committed `index`. */
   advance(index: number): void {
-    if (this.#merge({ node: this.#node, start: this.#start, index })) this.#save();
+    if (!this.#merge({ node: this.#node, start: this.#start, index })) return;
+    this.#save();
+    this.#sync();
   }
 
   /** Takes over the marks that another member knows, except the mark of this member. */
@@ -136,7 +138,6 @@ export class MemberMarks {
   }
 
   async close(): Promise<void> {
-    this.#syncTimer?.cancel();
     if (this.#syncTimer !== undefined || this.#writing !== undefined) this.#sync();
     while (this.#writing !== undefined) await this.#writing;
     const file = this.#file;
@@ -166,6 +167,7 @@ export class MemberMarks {
   }
 
   #sync(): void {
+    this.#syncTimer?.cancel();
     this.#syncTimer = undefined;
     if (this.#file === undefined) return;
     this.#isSyncDue = true;

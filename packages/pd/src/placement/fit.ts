@@ -1,6 +1,6 @@
 /**
- * Which peers of a region stand for which rule. Of all ways to divide them the best one is taken, rule by rule in their order: first
- * the one with more peers, then with more of them in the wanted role, then with peers farther apart (as TiKV PD's `fit.go`).
+ * Assigns the peers of a region to its rules. Assignments are compared rule by rule, by the number of peers and then by
+ * the number of peers in the wanted role. Among equal ones, the assignment with the better isolation wins.
  */
 import * as metapb from '@tessera/proto/metapb';
 import type { RegionInfo } from '../cluster/region-info.ts';
@@ -104,12 +104,17 @@ function hasRole(region: RegionInfo, peer: metapb.Peer, role: RuleRole): boolean
 }
 
 function compareFits(a: RuleFit, b: RuleFit): number {
-  return a.peers.length - b.peers.length || b.misfits.length - a.misfits.length || a.isolation - b.isolation;
+  return a.peers.length - b.peers.length || b.misfits.length - a.misfits.length;
 }
 
 function compareAll(a: readonly RuleFit[], b: readonly RuleFit[]): number {
   for (const [i, fit] of a.entries()) {
     const order = compareFits(fit, b[i] as RuleFit);
+    if (order !== 0) return order;
+  }
+  // Isolation comes last, so that spreading the peers of one rule never takes a peer that a later rule needs.
+  for (const [i, fit] of a.entries()) {
+    const order = fit.isolation - (b[i] as RuleFit).isolation;
     if (order !== 0) return order;
   }
   return 0;

@@ -321,5 +321,34 @@ function improve(view: View, region: RegionInfo, { fits }: RegionFit): Verdict {
       reason: `store ${best.id} is farther from the other peers of ${nameOf(rule)} by ${rule.locationLabels.join(', ') || 'host'}`,
     });
   }
+  return swapWithLearner(view, region, fits);
+}
+
+/** Exchanges the roles of a learner and a voter, if that takes the quorum off a single host. */
+function swapWithLearner(view: View, region: RegionInfo, fits: RegionFit['fits']): Verdict {
+  if (!fits.some(({ rule }) => rule.role === 'learner') || view.quorumHost(region) === undefined) return undefined;
+  const seats = view.holders(region).flatMap((store) => {
+    const seat = view.seatOf(region, store.id);
+    return seat === undefined ? [] : [{ store, ...seat }];
+  });
+  for (const voter of seats.filter(({ store, others, place }) => view.formsHostQuorum(store, others, place))) {
+    const learner = seats.find(
+      ({ store, others, place }) =>
+        place.role === 'learner' &&
+        !view.formsHostQuorum(store, voter.others, voter.place) &&
+        view.refusesPlace(store, voter.others, voter.place) === undefined &&
+        view.refusesPlace(voter.store, others, place) === undefined,
+    );
+    if (learner === undefined) continue;
+    const members = region.meta.peers.map((peer): Wanted => {
+      const isSwapped = peer.storeId === voter.store.id || peer.storeId === learner.store.id;
+      return { storeId: peer.storeId, role: isLearner(peer) !== isSwapped ? 'learner' : 'voter' };
+    });
+    return order(view, region, members, undefined, {
+      desc: 'move-to-better-location',
+      priority: Priority.low,
+      reason: `the host of store ${voter.store.id} holds a quorum, and the learner on store ${learner.store.id} can vote instead`,
+    });
+  }
   return undefined;
 }
