@@ -4,11 +4,13 @@
  */
 import assert from 'node:assert/strict';
 import {
+  checkLog,
   compactStore,
   flashback,
   flushLog,
   PairLoader,
   type Place,
+  readLog,
   startLog,
   stopLog,
   backup as takeBackup,
@@ -113,10 +115,17 @@ export class ModelSource {
     await this.#prng.pick(steps.flatMap(([weight, run]) => Array.from({ length: weight }, () => run)))();
   }
 
-  /** Stops the log, and checks that the model describes the source itself. */
+  /** Stops the log, verifies all logs, and checks that the model describes the source itself. */
   async finish(check: (scope: Scope, contents: Contents) => Promise<void>): Promise<void> {
     if (this.#runningLog !== undefined) await this.toggleLog();
+    await this.#verifyLogs();
     for (const [scope, contents] of this.#contents) await check(scope, contents);
+  }
+
+  async #verifyLogs(): Promise<void> {
+    for (const { storage, cipher } of this.logs.map(({ location }) => location)) {
+      assert.deepEqual(await checkLog(storage, await readLog(storage), cipher), []);
+    }
   }
 
   // ---- changes
@@ -237,6 +246,9 @@ export class ModelSource {
     } finally {
       store.close();
     }
+    // The log is checked at once, because a split or a crash before the next checkpoint would log the value again.
+    await this.#point();
+    await this.#verifyLogs();
   }
 
   // ---- maintenance and faults

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { openEmbedded } from '@tessera/embedded';
+import type { Command } from 'commander';
+import { terminal } from '../terminal.ts';
+import { backupCommand, listCommand, restoreCommand, verifyCommand } from './backup.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'tessera-backup-commands-'));
+after(() => rmSync(root, { recursive: true, force: true }));
+
+test('backup commands: a chain is listed, verified and restored, also with the deprecated flags', async (t) => {
+  let output = '';
+  for (const stream of ['out', 'err'] as const) t.mock.method(terminal, stream, (text: string) => (output += text));
+  const run = async (command: Command, ...args: string[]): Promise<string> => {
+    output = '';
+    await command.parseAsync(args, { from: 'user' });
+    return output;
+  };
+  const [source, target] = [join(root, 'source'), join(root, 'target')];
+  const [full, incremental] = [join(root, 'backups/full'), join(root, 'backups/incremental')];
+  {
+    await using db = await openEmbedded(source);
+    await db.transaction((txn) => txn.put('key', 'value'));
+    await db.raw.put('raw', 'value');
+  }
+  const taken = await run(backupCommand(), '--embedded', source, full);
+  assert.match(taken, /warning: the database also has raw keys/);
+  const [, since = ''] = /\((\d+)\)/.exec(taken) ?? [];
+  await run(backupCommand(), '--embedded', source, '--since', since, incremental);
+  await assert.rejects(run(backupCommand(), 'log', 'start', '--since', since, full), /--since does not apply/);
+
+  assert.match(await run(listCommand(), join(root, 'backups')), /incremental {2}changes .* since .* cluster \d+/);
+  assert.match(await run(verifyCommand(), full, incremental), /1 files are intact/);
+  await assert.rejects(run(restoreCommand(), '--embedded', target, incremental, full), /is a full backup/);
+  assert.equal(existsSync(target), false);
+  assert.doesNotMatch(await run(restoreCommand(), '--embedded', target, '--no-check', full, incremental), /checksums/);
+  assert.match(await run(restoreCommand(), '--embedded', target, '--over', full), /^1 pairs from 1 files/);
+});
