@@ -272,3 +272,14 @@ test('an increment with a range deletion that is restored a second time and inte
     await restore(target.client(), incremental);
     assert.deepEqual(await contentsOf(target), { b: '2' });
   }));
+
+test('an import does not use the next timestamp, which a finished async commit may have as its commit timestamp', () =>
+  simulate(async (_, open) => {
+    const client = (await open('V1')).client();
+    const latest = await client.pd.getTimestamp();
+    const loader = new PairLoader(client);
+    await loader.load([{ key: utf8('key'), value: utf8('imported') }]);
+    loader.close();
+    assert.equal(await (await client.snapshot(latest + 1n)).get('key'), undefined);
+    assert.notEqual(await (await client.snapshot()).get('key'), undefined);
+  }));

@@ -1,21 +1,20 @@
-/** Fixed seeds of the backup model, one for each combination of API version and kind of keys. See `backup-model.ts`. */
+/** Fixed seeds of the backup model. See `backup-model.ts` for longer runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BackupModel } from './backup-model.ts';
 
-const SEEDS = [0, 1, 2, 5];
+/** The first three seeds cover all API versions. The others run only as long as a required event has not occurred. */
+const SEEDS = [0, 2, 5, 1, 3, 4, 6, 7, 9, 10];
+const REQUIRED = ['restored full backup', 'restored increments', 'restored log', 'gc', 'crash', 'expired keys'];
 
 test('backup model: a restore equals the source, or it fails with the reason', async () => {
   const counts = new Map<string, number>();
-  for (const seed of SEEDS) {
+  const missing = (): string[] => REQUIRED.filter((event) => !counts.has(event));
+  for (const [i, seed] of SEEDS.entries()) {
+    if (i >= 3 && missing().length === 0) break;
     await new BackupModel(seed, counts).run().catch((cause: unknown) => {
-      throw new Error(`replay with: node tests/contract/backup-model.ts ${seed} --trace`, { cause });
+      throw new Error(`replay with: npm run backup-model -- ${seed} --trace`, { cause });
     });
   }
-  const required = ['restored full backup', 'restored increments', 'restored log', 'gc', 'crash', 'expired keys'];
-  assert.deepEqual(
-    required.filter((event) => !counts.has(event)),
-    [],
-    'the seeds no longer cover these events',
-  );
+  assert.deepEqual(missing(), [], 'the seeds no longer cover these events');
 });

@@ -5,7 +5,7 @@
  * The model alone decides whether a chain is valid. A valid chain must restore the model's contents, and an invalid
  * one must fail with the expected reason and leave the target unchanged.
  *
- *   node tests/contract/backup-model.ts [SEED] [--minutes N] [--trace]
+ *   npm run backup-model -- [SEED] [--minutes N] [--trace]
  *
  * Without a seed, the run starts from a fresh one. With `--minutes`, it continues with the following seeds.
  */
@@ -201,7 +201,8 @@ export class BackupModel {
       await this.#restore(target, keyspace, rest);
       const contents = chain.log?.point.contents.get(last.scope) ?? last.contents;
       await this.#compare(target, { keyspace, isRaw: last.scope.isRaw }, contents, 'the restored cluster');
-      this.#record(`restored ${chain.log ? 'log' : backups.length > 1 ? 'increments' : 'full backup'}`);
+      this.#record(backups.length > 1 ? 'restored increments' : 'restored full backup');
+      if (chain.log !== undefined) this.#record('restored log');
     } else {
       const undo = invalid === undefined ? await this.#corrupt(this.#prng.pick(rest.backups).location) : undefined;
       const reason = invalid === undefined ? 'corrupt' : (faultsOf(chain)[0] as string);
@@ -285,7 +286,7 @@ async function main(): Promise<void> {
     const model = new BackupModel(seed, counts);
     await model.run().catch((error: unknown) => {
       failures++;
-      console.log(`FAILED: node tests/contract/backup-model.ts ${seed} --trace\n  after: ${model.trace.at(-1)}`);
+      console.log(`FAILED: npm run backup-model -- ${seed} --trace\n  after: ${model.trace.at(-1)}`);
       console.log(values.trace === true ? error : `  ${error}`);
     });
     if (values.trace === true) console.log(model.trace.join('\n'));

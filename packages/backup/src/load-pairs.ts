@@ -82,7 +82,9 @@ export class PairLoader {
   async #form(): Promise<PairForm> {
     const { client } = this.#cluster;
     const { raw = false, ttlSeconds = 0 } = this.#options;
-    const ts = await client.pd.getTimestamp();
+    // An async commit may already have used the next timestamp as its commit timestamp. Two different versions of a key
+    // with one timestamp would be restored from a log in either order, so the load takes the timestamp after that.
+    const ts = (await client.pd.getTimestamps(2)) + 1n;
     if (!raw) return { kind: 'txn', commitTs: ts };
     this.#api ??= await readRawApi(this.#cluster);
     if (ttlSeconds > 0 && this.#api === 'V1')
