@@ -5,7 +5,7 @@
  * The model alone decides whether a chain is valid. A valid chain must restore the model's contents, and an invalid
  * one must fail with the expected reason and leave the target unchanged.
  *
- *   npm run backup-model -- [SEED] [--minutes N] [--trace]
+ *   npm run test:backups -- [SEED] [--minutes N] [--trace]
  *
  * Without a seed, the run starts from a fresh one. With `--minutes`, it continues with the following seeds.
  */
@@ -286,7 +286,7 @@ async function main(): Promise<void> {
     const model = new BackupModel(seed, counts);
     await model.run().catch((error: unknown) => {
       failures++;
-      console.log(`FAILED: npm run backup-model -- ${seed} --trace\n  after: ${model.trace.at(-1)}`);
+      console.log(`FAILED: npm run test:backups -- ${seed} --trace\n  after: ${model.trace.at(-1)}`);
       console.log(values.trace === true ? error : `  ${error}`);
     });
     if (values.trace === true) console.log(model.trace.join('\n'));
