@@ -16,6 +16,8 @@ export const Limits = {
   columns: 5000,
   /** Size of a computed value or a collation sort key. HEX() of the longest result of SPACE() just fits. */
   valueBytes: 32 * 2 ** 20,
+  /** Size of a string whose sort key is built from collation weights. This is the default size limit of a write. */
+  collatedBytes: 8 * 2 ** 20,
   /** Total size of the arguments of one function call for one row. */
   argumentBytes: 128 * 2 ** 20,
   /** Nesting depth of JSON text. The binary form copies a value once for each level that encloses it. */
@@ -47,6 +49,7 @@ const DESCRIPTIONS: Readonly<Record<LimitName, readonly [subject: string, remedy
 
   columns: ['number of columns', 'request fewer columns'],
   valueBytes: ['size of a computed value in bytes', 'compute the value in the application'],
+  collatedBytes: ['size of a string in bytes for this collation', 'compare a prefix, or use a binary collation'],
   argumentBytes: ['size of the arguments of a function in bytes', 'pass fewer or shorter arguments'],
   jsonTextDepth: ['nesting depth of JSON text', 'flatten the document'],
   jsonDepth: ['nesting depth of a JSON value', 'flatten the document'],

@@ -77,7 +77,7 @@ function insideOf(keyspace: Uint8Array, options: DagOptions): DagOptions {
  */
 export function openStream(type: number, data: Uint8Array, options: DagOptions): { step(): StreamStep } {
   if (type !== RequestType.dag)
-    throw new QueryError(`request type ${type} cannot be streamed; send it to Coprocessor instead`);
+    throw new QueryError(`unsupported tp ${type} for a stream; only plans (tp ${RequestType.dag}) can be streamed`);
   const keyspace = keyspaceOf(options.ranges[0]?.start);
   if (keyspace === undefined) return new DagStream(data, options);
   const stream = new DagStream(data, insideOf(keyspace, options));

@@ -78,7 +78,8 @@ class KeyBuffer {
   #bytes = new Uint8Array(KeyBuffer.#KEPT_BYTES);
   #length = 0;
 
-  begin(): void {
+  begin(text: Uint8Array): void {
+    checkLimit('collatedBytes', text.length);
     this.#length = 0;
   }
 
@@ -150,7 +151,7 @@ class WeightCollation implements Collation {
     const { all, starts, characters } = this.#weights;
     const bytes = isPadded ? withoutEndingSpaces(text) : text;
     const narrowMax = isNarrow ? 0xff : -1;
-    keyBuffer.begin();
+    keyBuffer.begin(bytes);
     for (let at = 0; at < bytes.length; ) {
       const character = characterAt(bytes, at);
       at += widthOf(character);
@@ -230,7 +231,7 @@ function keyOfWeights(
   bytesOf: (weight: number) => number,
 ): Uint8Array {
   const bytes = withoutEndingSpaces(text);
-  keyBuffer.begin();
+  keyBuffer.begin(bytes);
   for (let at = 0; at < bytes.length; ) {
     const character = characterAt(bytes, at);
     at += widthOf(character);

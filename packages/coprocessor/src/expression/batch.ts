@@ -9,6 +9,10 @@ import { type Column, DatumColumn } from '../data/column.ts';
 import { encodeDatum } from '../data/datum.ts';
 import type { FieldType } from '../field-type.ts';
 
+/** Encoded values are charged to the budget in runs of at most this many values or bytes. */
+const RUN_CELLS = 64;
+const RUN_BYTES = 16 * 1024;
+
 export class Batch {
   readonly schema: readonly FieldType[];
   readonly columns: (Column | DatumColumn)[];
@@ -49,14 +53,27 @@ export class Batch {
       const type = this.schema[offset] as FieldType;
       return { column: this.columns[offset] as Column | DatumColumn, type, evalType: type.evalTypeOrNone };
     });
-    for (const row of this.rows) {
-      for (const { column, type, evalType } of parts) {
-        const before = out.length;
+    const { rows } = this;
+    const cells = rows.length * parts.length;
+    // The inner loop is not part of the generator, because it runs faster in a plain function.
+    const writeFrom = (from: number): number => {
+      const lengthMax = out.length + RUN_BYTES;
+      const end = Math.min(cells, from + RUN_CELLS);
+      let cell = from;
+      for (; cell < end && out.length < lengthMax; cell++) {
+        const row = rows[Math.trunc(cell / parts.length)] as number;
+        const { column, type, evalType } = parts[cell % parts.length] as (typeof parts)[number];
         if (column instanceof DatumColumn) column.writeTo(out, row);
         else encodeDatum(column.get(row), type, evalType ?? 'Int', context, out);
-        budget.hold(out.length - before);
-        if (budget.spend(ITEM_UNITS + out.length - before)) yield;
       }
+      return cell;
+    };
+    for (let cell = 0; cell < cells; ) {
+      const before = out.length;
+      const next = writeFrom(cell);
+      budget.hold(out.length - before);
+      if (budget.spend(ITEM_UNITS * (next - cell) + out.length - before)) yield;
+      cell = next;
     }
   }
 

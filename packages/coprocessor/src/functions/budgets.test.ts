@@ -133,13 +133,14 @@ test('functions: an argument beyond a limit fails with an error that names the l
     ['Concat', [large, large, large], /size of a computed value in bytes is 37748736, and the maximum is 33554432/],
     ['Replace', ['aaa', 'a', large], /size of a computed value/],
     ['GreatestString', Array.from({ length: 11 }, () => large), /size of the arguments/],
+    ['Strcmp', [large, large.with(-1, 1)], /size of a string in bytes for this collation/],
     ['CastStringAsJson', ['['.repeat(N)], /nesting depth of JSON text/],
     ['JsonDepthSig', [nestedArrays(100_001)], /nesting depth of a JSON value/],
     ['RegexpLikeSig', ['a', `(${a(1000)}){1000}`], /expanded size of a regular expression/],
     ['RegexpLikeSig', ['a', a(N)], /regular expression size/],
   ] as const) {
     assert.throws(
-      () => call(name, args),
+      () => call(name, args, { type: { collate: -45 } }),
       (error) => error instanceof LimitError && message.test(error.message),
       name,
     );

@@ -18,6 +18,7 @@ const REPLACEMENT_CHARACTER = 0xfffd;
 const ANY_ONE = -1;
 const ANY_RUN = -2;
 const UNIT_WORK = 4;
+const SHORT_TEXT_BYTES = 256;
 
 interface Matching {
   readonly isBytewise: boolean;
@@ -59,6 +60,18 @@ function* unitsOf(
   return count === units.length ? units : units.subarray(0, count);
 }
 
+/** Converts a short string without yielding, into a buffer that is reused for the next row. */
+// HOT
+function shortUnitsOf(bytes: Uint8Array, { isBytewise, classOf }: Matching, units: Int32Array): Int32Array {
+  let count = 0;
+  for (let at = 0; at < bytes.length; ) {
+    const character = isBytewise ? (bytes[at] as number) : characterAt(bytes, at);
+    at += isBytewise ? 1 : widthOf(character);
+    units[count++] = classOf(character === INVALID ? REPLACEMENT_CHARACTER : character);
+  }
+  return units.subarray(0, count);
+}
+
 /** Returns how many units of `pattern[start, end)` match the string from `at` on. */
 function matchedLength(text: Int32Array, at: number, pattern: Int32Array, start: number, end: number): number {
   let i = start;
@@ -86,6 +99,7 @@ function* isLike(text: Int32Array, pattern: Int32Array, budget: Budget): Work<bo
       at = yield* new SubstringSearch(pattern.subarray(start, end), budget).find(text, at);
     } else {
       for (; at + length <= textEnd; at++) {
+        if (pattern[start] !== ANY_ONE && length > 0 && pattern[start] !== text[at]) continue;
         const matched = matchedLength(text, at, pattern, start, end);
         if (budget.spend(UNIT_WORK + matched)) yield;
         if (matched === length) break;
@@ -94,6 +108,7 @@ function* isLike(text: Int32Array, pattern: Int32Array, budget: Budget): Work<bo
     if (at === -1 || at + length > textEnd) return false;
     at += length;
     start = end + 1;
+    if (budget.spend(UNIT_WORK)) yield;
   }
   return true;
 }
@@ -102,12 +117,19 @@ export const like: FunctionDefinition = bound(['Bytes', 'Bytes', 'Int'], 'Int', 
   const matching = matchingOf(returns);
   const isConstant = constant(1) !== undefined && constant(2) !== undefined;
   let compiled: Int32Array | undefined;
+  let buffer: Int32Array | undefined;
   return function* ({ budget }, text, pattern, escapeCode) {
     const units = compiled ?? (yield* unitsOf(pattern, matching, budget, Number(BigInt.asUintN(32, escapeCode))));
     if (isConstant && compiled === undefined) {
       budget.hold(4 * pattern.length);
       compiled = units;
     }
-    return (yield* isLike(yield* unitsOf(text, matching, budget), units, budget)) ? 1n : 0n;
+    if (buffer === undefined) {
+      budget.hold(4 * SHORT_TEXT_BYTES);
+      buffer = new Int32Array(SHORT_TEXT_BYTES);
+    }
+    const textUnits =
+      text.length <= SHORT_TEXT_BYTES ? shortUnitsOf(text, matching, buffer) : yield* unitsOf(text, matching, budget);
+    return (yield* isLike(textUnits, units, budget)) ? 1n : 0n;
   };
 });

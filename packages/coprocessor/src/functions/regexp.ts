@@ -63,6 +63,8 @@ const TOKEN =
 const UNICODE_CLASS_SIZE = 100;
 /** Case folding visits each character of a range, so a range beyond ASCII can be as expensive as this. */
 const FOLDED_RANGE_SIZE = 2000;
+/** The cost of a folded range that ends below U+0800. */
+const SHORT_FOLDED_RANGE_SIZE = 100;
 
 /** Estimates the cost of compiling a pattern, in instructions, because the compiler cannot be interrupted. */
 function sizeOf(pattern: string, flags: number): number {
@@ -83,6 +85,7 @@ function sizeOf(pattern: string, flags: number): number {
       if (token === '(') groupStarts.push(size);
       item = token === ')' ? size - (groupStarts.pop() ?? 0) + 1 : /^[*+?]$/.test(token) ? item + 1 : 1;
       classes += UNICODE_CLASS_SIZE * (token.match(/\\[pP]/g)?.length ?? 0);
+      if (mayFold) classes += SHORT_FOLDED_RANGE_SIZE * (token.match(/-[\u0080-\u07ff]/g)?.length ?? 0);
       if (mayFold) classes += FOLDED_RANGE_SIZE * (token.match(/-(?:\\x\{|[^\0-\u07ff])/gu)?.length ?? 0);
     }
   }
