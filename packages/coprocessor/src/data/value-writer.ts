@@ -8,7 +8,7 @@ import { characterStart } from './utf8.ts';
 /** Strings are collected up to this length before they are encoded, because each encoding call is expensive. */
 const PENDING_LENGTH_MAX = 4096;
 /** The number of bytes that a slow per-character conversion processes between checks of the budget. */
-export const CHUNK_BYTES = 4096;
+const CHUNK_BYTES = 4096;
 
 export class ValueWriter {
   readonly #budget: Budget;
