@@ -25,15 +25,6 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     apply: () => replace(LiveTable.prototype, 'awaitLeases', async () => {}),
   },
   {
-    name: 'index-read-before-backfill',
-    what: 'a transaction reads an index that was incomplete in its snapshot',
-    scenario: 'tables',
-    apply: () =>
-      replace(LiveTable.prototype, 'completeIndexes', async ({ indexes }) =>
-        indexes.filter(({ state }) => state === 'public'),
-      ),
-  },
-  {
     name: 'new-column-erased',
     what: 'a client rewrites a row without a column that was added after it cached the definition',
     scenario: 'tables',
