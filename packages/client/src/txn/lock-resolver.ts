@@ -6,6 +6,7 @@
  *                                   -> committed / rolled back: ResolveLock
  *                                   -> async commit whose client is gone: CheckSecondaryLocks decides
  */
+import { latin1 } from '@tessera/base';
 import { physicalMsOf, TS_MAX } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { RefusedError } from '../errors.ts';
@@ -53,7 +54,7 @@ interface LockWorld {
 
 export class LockResolver {
   readonly #world: LockWorld;
-  readonly #ended = new Map<bigint, TxnStatus & { kind: 'ended' }>();
+  readonly #ended = new Map<string, TxnStatus & { kind: 'ended' }>();
 
   constructor(world: LockWorld) {
     this.#world = world;
@@ -70,13 +71,16 @@ export class LockResolver {
     return waitMs;
   }
 
-  /** The same; returns the locks of living transactions. */
+  /**
+   * Resolves the locks that GC has scanned, and returns those of live transactions. It names every key, because a
+   * request for a whole region would also resolve locks that have the same start timestamp and another primary key.
+   */
   async end(locks: readonly Lock[], operation: Operation): Promise<Lock[]> {
     const alive: Lock[] = [];
     for (const group of byTxn(locks)) {
       const { status } = await this.#look(group[0] as Lock, 0n, operation);
       if (status.kind === 'alive') alive.push(...group);
-      else await this.#clear(group, status, operation);
+      else await this.#clear(group, status, operation, false);
     }
     return alive;
   }
@@ -120,7 +124,7 @@ export class LockResolver {
   }
 
   async #look(lock: Lock, callerTs: bigint, operation: Operation): Promise<{ status: TxnStatus; leftMs: number }> {
-    const known = this.#ended.get(lock.startTs);
+    const known = this.#ended.get(txnId(lock));
     if (known !== undefined) return { status: known, leftMs: 0 };
     const isOver = lock.ttlMs === 0 || lock.startTs < this.#world.aloneSince;
     const now = isOver ? TS_MAX : await this.#world.timestamp(operation);
@@ -150,7 +154,7 @@ export class LockResolver {
         continue;
       }
       const { primary, ttlMs } = answer;
-      if (ttlMs === 0 && isFinal(answer)) return this.#remember(lock.startTs, answer.commitTs, undefined);
+      if (ttlMs === 0 && isFinal(answer)) return this.#remember(lock, answer.commitTs, undefined);
       if (ttlMs === 0) return { kind: 'ended', commitTs: 0n, allKeys: undefined };
       if (primary?.useAsyncCommit !== true || !isExpired(lock, primary.ttlMs, currentTs)) {
         const pushed = answer.action === kvrpcpb.Action.MinCommitTSPushed;
@@ -206,25 +210,30 @@ export class LockResolver {
     let missing = false;
     for (const answer of answers) {
       if (answer instanceof Locked) return undefined;
-      if (answer.commitTs > 0n) return this.#remember(startVersion, answer.commitTs, allKeys);
+      if (answer.commitTs > 0n) return this.#remember(primary, answer.commitTs, allKeys);
       missing ||= answer.locks.length < answer.asked;
       for (const { useAsyncCommit, minCommitTs } of answer.locks) {
         if (!useAsyncCommit) return undefined;
         if (minCommitTs > commitTs) commitTs = minCommitTs;
       }
     }
-    return this.#remember(startVersion, missing ? 0n : commitTs, allKeys);
+    return this.#remember(primary, missing ? 0n : commitTs, allKeys);
   }
 
-  #remember(startTs: bigint, commitTs: bigint, allKeys: readonly Uint8Array[] | undefined): TxnStatus {
+  #remember(lock: Lock, commitTs: bigint, allKeys: readonly Uint8Array[] | undefined): TxnStatus {
     const status = { kind: 'ended', commitTs, allKeys } as const;
-    if (this.#ended.size >= MAX_REMEMBERED) this.#ended.delete(this.#ended.keys().next().value as bigint);
-    this.#ended.set(startTs, status);
+    if (this.#ended.size >= MAX_REMEMBERED) this.#ended.delete(this.#ended.keys().next().value as string);
+    this.#ended.set(txnId(lock), status);
     return status;
   }
 
   /** `locks` are of one transaction, which has ended. */
-  async #clear(locks: readonly Lock[], status: TxnStatus & { kind: 'ended' }, operation: Operation): Promise<void> {
+  async #clear(
+    locks: readonly Lock[],
+    status: TxnStatus & { kind: 'ended' },
+    operation: Operation,
+    mayResolveRegion = true,
+  ): Promise<void> {
     const { route, router, keys, commands } = this.#world;
     const startVersion = (locks[0] as Lock).startTs;
     const pessimistic = locks.filter(({ isPessimistic }) => isPessimistic);
@@ -237,7 +246,7 @@ export class LockResolver {
     const [first] = written;
     if (first === undefined) return;
     const { commitTs: commitVersion } = status;
-    if (status.allKeys === undefined && first.txnSize >= BIG_TXN_KEYS) {
+    if (mayResolveRegion && status.allKeys === undefined && first.txnSize >= BIG_TXN_KEYS) {
       const place = { key: keys.regionKey(first.key) };
       await router.run(commands.resolveLock, { startVersion, commitVersion }, place, operation.limits);
       return;
@@ -258,12 +267,18 @@ function isExpired({ startTs }: Lock, ttlMs: number, now: bigint): boolean {
   return physicalMsOf(startTs) + ttlMs < physicalMsOf(now);
 }
 
+/** Any writer can create a lock with any start timestamp, so an outcome holds only for locks with the same primary key. */
+function txnId({ startTs, primary }: Lock): string {
+  return `${startTs} ${latin1(primary)}`;
+}
+
 /** The locks of each transaction together; one that was written first: what is said of it holds for the others too. */
 function byTxn(locks: readonly Lock[]): Iterable<readonly Lock[]> {
-  const groups = new Map<bigint, Lock[]>();
+  const groups = new Map<string, Lock[]>();
   for (const lock of locks) {
-    const group = groups.get(lock.startTs);
-    if (group === undefined) groups.set(lock.startTs, [lock]);
+    const id = txnId(lock);
+    const group = groups.get(id);
+    if (group === undefined) groups.set(id, [lock]);
     else if (lock.isPessimistic) group.push(lock);
     else group.unshift(lock);
   }

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { fromUtf8, latin1, utf8 } from '@tessera/base';
 import { composeTimestamp, encodeBytes } from '@tessera/codec';
 import { GrpcError, Status } from '@tessera/grpc';
-import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { Client } from '../client.ts';
 import { InvalidArgumentError } from '../errors.ts';
@@ -451,5 +451,33 @@ test('API V2: transactions and raw pairs of a keyspace live beside each other', 
   };
   await put(client, { a: '1' });
   assert.deepEqual(keys, ['x\x00\x00\x07a']);
+  await cluster.stop();
+});
+
+test('gc: a forged lock with the same start timestamp does not decide another transaction', async () => {
+  const cluster = await TestCluster.start();
+  const client = await cluster.client();
+  const { ts: startVersion } = await client.snapshot();
+  const region = cluster.regions[0] ?? assert.fail();
+  const peer = region.peers.find(({ storeId }) => storeId === region.leaderStore);
+  const context = { regionId: region.id, regionEpoch: cluster.meta(region).regionEpoch, peer };
+  const send = (kind: string, request: object): Promise<unknown> =>
+    cluster.until(new Promise((resolve) => cluster.txn.run(kind, request as never, resolve)));
+  const prewrite = (names: readonly string[], txnSize: number): Promise<unknown> => {
+    const mutations = names.map((name) => ({ key: utf8(name), value: utf8('new') }));
+    const request = { context, mutations, primaryLock: mutations[0]?.key, startVersion, lockTtl: 1, txnSize };
+    return send('prewrite', kvrpcpb.PrewriteRequest.decode(kvrpcpb.PrewriteRequest.encode(request)));
+  };
+  await prewrite(['real/primary', 'real/secondary'], 2);
+  const commit = { context, keys: [utf8('real/primary')], startVersion, commitVersion: (await client.snapshot()).ts };
+  await send('commit', kvrpcpb.CommitRequest.decode(kvrpcpb.CommitRequest.encode(commit)));
+  // A large transaction size asks resolvers to resolve the whole region.
+  await prewrite(['forged/primary', 'forged/secondary'], 1000);
+  assert.deepEqual(cluster.txn.locks(), ['forged/primary', 'forged/secondary', 'real/secondary']);
+  cluster.env.clock.advance(1000);
+
+  await cluster.until(client.gc({ keepMs: 0 }));
+  const values = await cluster.until((await client.snapshot()).batchGet(['real/secondary', 'forged/secondary']));
+  assert.deepEqual(values.map(text), ['new', undefined]);
   await cluster.stop();
 });
