@@ -384,7 +384,7 @@ export class ModelSource {
   }
 }
 
-export function describeScope({ keyspace, isRaw }: Scope): string {
+function describeScope({ keyspace, isRaw }: Scope): string {
   return `${isRaw ? 'raw' : 'txn'}@${keyspace}`;
 }
 
