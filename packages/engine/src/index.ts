@@ -4,6 +4,7 @@ export * from './kv-engine.ts';
 export { LmdbEngine } from './lmdb/lmdb-engine.ts';
 export type { CompactionFilter, FilterJob, MergePolicy, PolicyModule } from './lsm/compaction/policy.ts';
 export { checkTable, checkTableFile } from './lsm/ingest.ts';
+export type { KeySchema } from './lsm/key-schema.ts';
 export { LsmEngine } from './lsm/lsm-engine.ts';
 export type { BlobSettings, LsmOptions } from './lsm/options.ts';
 export { type OpenedSnapshot, openSnapshot } from './lsm/read/sequential-snapshot.ts';

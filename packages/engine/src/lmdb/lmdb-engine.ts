@@ -66,7 +66,11 @@ export class LmdbEngine implements KvEngine {
     try {
       db = lmdb.open<Uint8Array, Uint8Array>({
         path: options.directory,
-        ...{ keyEncoding: 'binary', encoding: 'binary', noSubdir: false, cache: false, maxReaders: 4096 },
+        keyEncoding: 'binary',
+        encoding: 'binary',
+        noSubdir: false,
+        cache: false,
+        maxReaders: 4096,
         noSync: options.noSync ?? false,
       } as never);
     } catch (cause) {

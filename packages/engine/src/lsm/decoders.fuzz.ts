@@ -45,8 +45,14 @@ interface Samples {
 async function makeSamples(): Promise<Samples> {
   const disk = new MemoryDisk();
   const engine = await LsmEngine.open({
-    ...{ directory: '/db', disk, tasks: microtasks, wal: true, blockBytes: 256, automaticCompaction: false },
-    ...{ compression: ['none'], blobs: { mode: 'normal', minBytes: 200, compression: 'zstd' } },
+    directory: '/db',
+    disk,
+    tasks: microtasks,
+    wal: true,
+    blockBytes: 256,
+    automaticCompaction: false,
+    compression: ['none'],
+    blobs: { mode: 'normal', minBytes: 200, compression: 'zstd' },
   });
   const batch = new WriteBatch();
   for (let i = 0; i < 120; i++) {

@@ -24,8 +24,14 @@ function root(): { path: string } & Disposable {
 
 function openIn(directory: string, more: Partial<LsmOptions> = {}): Promise<LsmEngine> {
   return LsmEngine.open({
-    ...{ directory, disk: env.disk, tasks: env.tasks, helpers: env.helpers, memtableBytes: 256 * 1024 },
-    ...{ levelBaseBytes: 512 * 1024, tableBytes: 128 * 1024, levelSizeFactor: 4 },
+    directory,
+    disk: env.disk,
+    tasks: env.tasks,
+    helpers: env.helpers,
+    memtableBytes: 256 * 1024,
+    levelBaseBytes: 512 * 1024,
+    tableBytes: 128 * 1024,
+    levelSizeFactor: 4,
     ...more,
   });
 }

@@ -70,7 +70,11 @@ export class Ingestion {
       const sequence = firstSequence + i;
       const file: TableFile = {
         ...summary,
-        ...{ cf, number, globalSequence: sequence, smallestSequence: sequence, largestSequence: sequence },
+        cf,
+        number,
+        globalSequence: sequence,
+        smallestSequence: sequence,
+        largestSequence: sequence,
         table: new Table(options.disk, path, summary.sizeBytes, sequence),
         references: 0,
       };
@@ -174,17 +178,39 @@ function summaryOf({ path, sizeBytes, tombstones }: Table, check: TableCheck): T
   });
   if (entries === 0 && rangeDeletions === 0) throw new EngineError('KV:Engine:Invalid', `${path}: the table is empty`);
   return {
-    ...{ sizeBytes, entries, deletions, rangeDeletions, smallest, largest, largestExclusive, samples },
-    ...{ smallestSequence: 0, largestSequence: 0, blobs: [] },
+    sizeBytes,
+    entries,
+    deletions,
+    rangeDeletions,
+    smallest,
+    largest,
+    largestExclusive,
+    samples,
+    smallestSequence: 0,
+    largestSequence: 0,
+    blobs: [],
   };
 }
 
 /** Enough of a table file to walk all of it. */
 export function wholeTable(table: Table, cf: ColumnFamily): TableFile {
   return {
-    ...{ number: 0, cf, globalSequence: 0, table, references: 0, sizeBytes: table.sizeBytes },
-    ...{ entries: 0, deletions: 0, rangeDeletions: 0, smallest: '', largest: '', largestExclusive: false },
-    ...{ smallestSequence: 0, largestSequence: 0, samples: [], blobs: [] },
+    number: 0,
+    cf,
+    globalSequence: 0,
+    table,
+    references: 0,
+    sizeBytes: table.sizeBytes,
+    entries: 0,
+    deletions: 0,
+    rangeDeletions: 0,
+    smallest: '',
+    largest: '',
+    largestExclusive: false,
+    smallestSequence: 0,
+    largestSequence: 0,
+    samples: [],
+    blobs: [],
   };
 }
 

@@ -15,8 +15,14 @@ const bytes = fromLatin1;
 
 function openOn(disk: MemoryDisk, more: Partial<LsmOptions> = {}): Promise<LsmEngine> {
   return LsmEngine.open({
-    ...{ directory: '/db', disk, tasks: microtasks, memtableBytes: 1 << 20, blockBytes: 256, tableBytes: 2048 },
-    ...{ compression: ['none'], automaticCompaction: false },
+    directory: '/db',
+    disk,
+    tasks: microtasks,
+    memtableBytes: 1 << 20,
+    blockBytes: 256,
+    tableBytes: 2048,
+    compression: ['none'],
+    automaticCompaction: false,
     ...more,
   });
 }
@@ -182,7 +188,11 @@ it('deleteFilesInRange: drops whole tables only, and snapshots still see them', 
 
 async function externalTable(disk: MemoryDisk, path: string, rows: Record<string, string>): Promise<void> {
   const builder = new TableBuilder(CF.default, {
-    ...{ blockBytes: 128, restartInterval: 4, bloomBitsPerKey: 10, compression: 'none', sampleEveryBytes: 1024 },
+    blockBytes: 128,
+    restartInterval: 4,
+    bloomBitsPerKey: 10,
+    compression: 'none',
+    sampleEveryBytes: 1024,
   });
   for (const [key, value] of Object.entries(rows)) {
     builder.add(bytes(key), 0, key.length, 0, KIND_PUT, bytes(value), 0, value.length);
@@ -546,7 +556,10 @@ it('collectors: their properties are in every table, of the range that was asked
 it('stats: say what flushes and compactions did, what is refused, what is where', async () => {
   const clock = new ManualClock();
   const engine = await openOn(new MemoryDisk(), {
-    ...{ clock, policy: { module: policy, settings: () => ({}) }, memtableBytes: 64 * 1024, memtablesMax: 1 },
+    clock,
+    policy: { module: policy, settings: () => ({}) },
+    memtableBytes: 64 * 1024,
+    memtablesMax: 1,
   });
   put(engine, 'a1', 'gone');
   put(engine, 'a1', 'gone');

@@ -21,20 +21,20 @@ import { type ExternalTable, Ingestion, type IngestionContext } from './ingest.t
 import type { Memtable } from './memtable/memtable.ts';
 import type { BlobSettings } from './options.ts';
 import { type LsmOptions, type ResolvedOptions, resolveOptions } from './options.ts';
+import { BackgroundReads } from './read/background-reads.ts';
 import { propertiesOf, rangeStatsOf, signalsOf, splitKeysOf } from './read/estimates.ts';
-import { GapScout } from './read/gap-scout.ts';
+import { InlineBlockReader } from './read/inline-block-reader.ts';
 import { LentSnapshot } from './read/lent-snapshot.ts';
 import { LiveView } from './read/live-view.ts';
 import { Loads } from './read/loads.ts';
-import { LockFilters } from './read/lock-filter.ts';
 import type { LsmSnapshot } from './read/lsm-snapshot.ts';
-import { PromptBlocks } from './read/prompt-blocks.ts';
-import { ReadsBeside } from './read/reads-beside.ts';
 import { SnapshotList } from './read/snapshot-list.ts';
+import { TombstoneScanner } from './read/tombstone-scanner.ts';
+import { TransientFilters } from './read/transient-filter.ts';
 import { checkFiles, removeStrays } from './startup.ts';
 import { type EngineStats, holdingsOf } from './statistics.ts';
+import { BlockBufferPool } from './table/block-buffer-pool.ts';
 import { BlockCache } from './table/block-cache.ts';
-import { BlockRooms } from './table/block-rooms.ts';
 import { checkpoint } from './version/checkpoint.ts';
 import { removalWithin, type Version, type VersionEdit } from './version/version.ts';
 import { VersionSet } from './version/version-set.ts';
@@ -47,7 +47,7 @@ const REVEALING = { revealing: true };
 export class LsmEngine implements KvEngine {
   readonly options: ResolvedOptions;
   readonly cache: BlockCache;
-  readonly promptBlocks: PromptBlocks;
+  readonly inlineReader: InlineBlockReader;
   readonly #lock: { release(): Promise<void> };
   readonly #versions: VersionSet;
   readonly #wal: WriteAheadLog;
@@ -57,12 +57,12 @@ export class LsmEngine implements KvEngine {
   readonly #writes: WritePath;
   readonly #view: LiveView;
   readonly #snapshots = new SnapshotList();
-  readonly #scout: GapScout;
-  readonly #lockFilters: LockFilters;
+  readonly #scanner: TombstoneScanner;
+  readonly #transientFilters: TransientFilters;
   readonly #flusher: Flusher;
   readonly #obsolete: ObsoleteTables;
   readonly #loads: Loads;
-  readonly readBeside: ReadsBeside['run'];
+  readonly readBeside: BackgroundReads['run'];
   readonly health: Health;
 
   private constructor(parts: {
@@ -79,13 +79,18 @@ export class LsmEngine implements KvEngine {
     this.#wal = parts.wal;
     this.health = new Health(parts.options.log, parts.options.stopped);
     this.cache = new BlockCache(parts.options.blockCacheBytes);
-    const rooms = new BlockRooms(this.#snapshots);
-    this.promptBlocks = new PromptBlocks(this.cache, rooms);
+    const rooms = new BlockBufferPool(this.#snapshots);
+    this.inlineReader = new InlineBlockReader(this.cache, rooms);
     this.#loads = new Loads(this.cache, rooms, parts.options.tasks);
     this.#view = new LiveView(parts.options, parts.versions, parts.wal, () => this.#changed());
-    this.#scout = new GapScout(this, this.#view, this.#snapshots);
-    this.#lockFilters = new LockFilters(() => this.#view.current.version, this.#loads, this.health);
-    this.readBeside = new ReadsBeside(this, this.#view, this.#loads).run;
+    this.#scanner = new TombstoneScanner(this, this.#view, this.#snapshots);
+    this.#transientFilters = new TransientFilters(
+      parts.options.transientFamily,
+      () => this.#view.current.version,
+      this.#loads,
+      this.health,
+    );
+    this.readBeside = new BackgroundReads(this, this.#view, this.#loads).run;
     const newFileNumber = (): number => this.#versions.newFileNumber();
     this.#context = { options: this.options, newFileNumber, health: this.health };
     this.#runner = new MergeRunner({
@@ -105,8 +110,12 @@ export class LsmEngine implements KvEngine {
       flushed: () => this.#compactor.schedule(),
     });
     this.#writes = new WritePath(parts.versions.lastSequence, {
-      ...{ view: this.#view, flusher: this.#flusher, snapshots: this.#snapshots, scout: this.#scout },
-      ...{ log: parts.wal, logsAll: parts.options.wal },
+      view: this.#view,
+      flusher: this.#flusher,
+      snapshots: this.#snapshots,
+      scanner: this.#scanner,
+      log: parts.wal,
+      logsAll: parts.options.wal,
     });
     this.#compactor = new Compactor({
       context: this.#context,
@@ -139,7 +148,7 @@ export class LsmEngine implements KvEngine {
       const wal = new WriteAheadLog(disk, directory, () => versions.newFileNumber());
       const engine = new LsmEngine({ options, lock, versions, obsolete, wal });
       await engine.#replay();
-      engine.#lockFilters.renew();
+      engine.#transientFilters.renew();
       // Levels are as the last process left them, which may never write again.
       options.tasks.defer(() => engine.#compactor.schedule());
       return engine;
@@ -193,9 +202,14 @@ export class LsmEngine implements KvEngine {
     const { arenas, disk } = this.options;
     return {
       ...statistics,
-      ...{ writesRefused: this.#view.refused, rateWaits: rate.waits, snapshots: this.#snapshots.count },
-      ...{ cacheUsedBytes: this.cache.usedBytes, memtableBytes: this.signals().memtableBytes },
-      ...{ memtableFreeBytes: arenas.freeBytes, openFiles: disk.openFiles, fileOpens: disk.opens },
+      writesRefused: this.#view.refused,
+      rateWaits: rate.waits,
+      snapshots: this.#snapshots.count,
+      cacheUsedBytes: this.cache.usedBytes,
+      memtableBytes: this.signals().memtableBytes,
+      memtableFreeBytes: arenas.freeBytes,
+      openFiles: disk.openFiles,
+      fileOpens: disk.opens,
       ...holdingsOf(this.version, this.#obsolete.blobs),
     };
   }
@@ -348,8 +362,8 @@ export class LsmEngine implements KvEngine {
   }
 
   #changed(): void {
-    this.#scout.renew();
-    this.#lockFilters.renew();
+    this.#scanner.renew();
+    this.#transientFilters.renew();
     this.#removeObsolete();
   }
 

@@ -3,6 +3,7 @@ import type { Logger } from '@tessera/base';
 import { type Clock, type Disk, type Helpers, InlineHelpers, type Tasks } from '@tessera/env';
 import type { ColumnFamily, EngineError } from '../kv-engine.ts';
 import type { PolicyModule } from './compaction/policy.ts';
+import { DEFAULT_KEY_SCHEMA, type KeySchema } from './key-schema.ts';
 import { Arenas } from './memtable/arenas.ts';
 import { Memtable } from './memtable/memtable.ts';
 import { GAP_KEYS_MIN } from './read/gaps.ts';
@@ -29,8 +30,12 @@ export interface BlobSettings {
 
 /** Off: what is there can be read. */
 const BLOB_DEFAULTS: BlobSettings = {
-  ...{ mode: 'read-only', minBytes: 32 * 1024, discardableRatio: 0.5, compression: 'zstd' },
-  ...{ fileBytes: 256 * 1024 * 1024, disableGc: false },
+  mode: 'read-only',
+  minBytes: 32 * 1024,
+  discardableRatio: 0.5,
+  compression: 'zstd',
+  fileBytes: 256 * 1024 * 1024,
+  disableGc: false,
 };
 
 export interface GarbageOptions {
@@ -44,10 +49,13 @@ export interface GarbageOptions {
 
 /** TiKV's keys region-compact-* count by region, about ten tables; these are a tenth. */
 const GARBAGE_DEFAULTS: GarbageOptions = {
-  ...{ tombstonesMin: 1000, tombstonesPercent: 30, redundantMin: 5000, redundantPercent: 20 },
+  tombstonesMin: 1000,
+  tombstonesPercent: 30,
+  redundantMin: 5000,
+  redundantPercent: 20,
 };
 
-export interface LsmOptions {
+export interface LsmOptions extends Partial<KeySchema> {
   readonly directory: string;
   readonly disk: Disk;
   readonly tasks: Tasks;
@@ -66,8 +74,6 @@ export interface LsmOptions {
   readonly restartInterval?: number;
   /** 10 bits: 1 % of absent keys cost a block; 0 writes no filters. */
   readonly bloomBitsPerKey?: number;
-  /** Families whose keys end in a timestamp: filters tell whether any version of a key is there. Others' filters have whole keys. */
-  readonly versionedFamilies?: readonly ColumnFamily[];
   /** By level; the last item holds for all deeper ones. */
   readonly compression?: readonly Compression[];
   readonly level0CompactionTrigger?: number;
@@ -98,8 +104,9 @@ export interface LsmOptions {
 }
 
 export type ResolvedOptions = Required<
-  Omit<LsmOptions, 'log' | 'stopped' | 'clock' | 'helpers' | 'policy' | 'blobs' | 'disk'>
+  Omit<LsmOptions, 'log' | 'stopped' | 'clock' | 'helpers' | 'policy' | 'blobs' | 'disk' | keyof KeySchema>
 > &
+  KeySchema &
   Pick<LsmOptions, 'log' | 'stopped' | 'clock' | 'policy'> & {
     blobs: BlobSettings;
     /** Compactions that would leave less free on the disk are given up: flushes, and others, need it more. 0: nobody looks. Changes while it runs. */
@@ -122,7 +129,7 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
     blockBytes: 16 * 1024,
     restartInterval: 16,
     bloomBitsPerKey: 10,
-    versionedFamilies: [],
+    ...DEFAULT_KEY_SCHEMA,
     compression: ['none', 'none', 'zstd'],
     level0CompactionTrigger: 4,
     levelBaseBytes: 256 * 1024 * 1024,
@@ -134,7 +141,9 @@ export function resolveOptions(options: LsmOptions): ResolvedOptions {
     rateBytesPerSec: 0,
     garbage: GARBAGE_DEFAULTS,
     ...options,
-    ...{ memtableBytes, memtablesMax, arenas: new Arenas(Memtable.arenaBytes(memtableBytes), memtablesMax) },
+    memtableBytes,
+    memtablesMax,
+    arenas: new Arenas(Memtable.arenaBytes(memtableBytes), memtablesMax),
     openFilesMax,
     freeBytesMin: 0,
     helpers,

@@ -5,8 +5,8 @@
 import { TransientMap } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import type { ColumnFamily } from '../../kv-engine.ts';
+import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import { CacheEntry } from '../table/block-cache.ts';
-import type { BlockRooms } from '../table/block-rooms.ts';
 import { corruption } from '../table/coding.ts';
 import { LazyFile } from '../table/lazy-file.ts';
 import { BLOB_FOOTER_BYTES, type BlobTotals, blobRecordSize, readBlobRecord } from './blob-format.ts';
@@ -26,7 +26,7 @@ export class BlobValue extends CacheEntry {
   readonly value: Uint8Array;
   /** Where the value lies, if that is a room of `rooms`. It goes back there when the cache lets go of the value. */
   readonly room: DataView | undefined;
-  rooms: BlockRooms | undefined;
+  rooms: BlockBufferPool | undefined;
 
   constructor(file: BlobFile, offset: number, value: Uint8Array, room?: DataView) {
     super(value.length + 160);

@@ -14,8 +14,14 @@ const BLOBS: Partial<BlobSettings> = { mode: 'normal', minBytes: 100, compressio
 
 function openOn(disk: MemoryDisk, more: Partial<LsmOptions> = {}): Promise<LsmEngine> {
   return LsmEngine.open({
-    ...{ directory: '/db', disk, tasks: microtasks, memtableBytes: 1 << 18, tableBytes: 4096, blockBytes: 512 },
-    ...{ level0CompactionTrigger: 2, blobs: BLOBS },
+    directory: '/db',
+    disk,
+    tasks: microtasks,
+    memtableBytes: 1 << 18,
+    tableBytes: 4096,
+    blockBytes: 512,
+    level0CompactionTrigger: 2,
+    blobs: BLOBS,
     ...more,
   });
 }

@@ -12,9 +12,9 @@ import type { CompactionReason } from '../statistics.ts';
 import { LEVELS, overlaps, type TableFile, type Version, type VersionEdit } from '../version/version.ts';
 import { areDisjoint, type Compaction, compactionOf, pickCompaction } from './compaction-picker.ts';
 import { coveredTables, hasRangeDeletions } from './covered-tables.ts';
+import { NoRoom } from './disk-space.ts';
 import { Garbage } from './garbage.ts';
 import { compactionTask, type Merged, type MergeRunner } from './merge-runner.ts';
-import { NoRoom } from './no-room.ts';
 
 export interface CompactorOwner {
   readonly context: { readonly options: ResolvedOptions; readonly health: Health };
@@ -234,16 +234,18 @@ export class Compactor {
     }
     const { read, dropped, filtered, files, blobs, moved } = merged;
     options.log?.debug?.('compacted', {
-      ...{
-        cf: CF_NAMES[cf],
-        reason,
-        level,
-        outputLevel,
-        inputs: inputs.length,
-        overlapped: overlapped.length,
-        outputs: files.length,
-      },
-      ...{ read, dropped, filtered, blobs: blobs.length, moved },
+      cf: CF_NAMES[cf],
+      reason,
+      level,
+      outputLevel,
+      inputs: inputs.length,
+      overlapped: overlapped.length,
+      outputs: files.length,
+      read,
+      dropped,
+      filtered,
+      blobs: blobs.length,
+      moved,
     });
     return merged;
   }

@@ -13,8 +13,11 @@ const keyOf = (i: number): Uint8Array => fromLatin1(`k${String(i).padStart(4, '0
 test('covered tables: a range deletion frees tables within it on a full disk, and a snapshot keeps what it sees', async () => {
   const quota = { totalBytes: 2 ** 30 };
   const engine = await LsmEngine.open({
-    ...{ directory: '/db', disk: new MemoryDisk({ quota }), tasks: microtasks },
-    ...{ memtableBytes: 1 << 20, tableBytes: 64 * 1024 },
+    directory: '/db',
+    disk: new MemoryDisk({ quota }),
+    tasks: microtasks,
+    memtableBytes: 1 << 20,
+    tableBytes: 64 * 1024,
   });
   const used = async (): Promise<number> => {
     await engine.settle();
@@ -59,7 +62,9 @@ test('covered tables: a range deletion frees tables within it on a full disk, an
 test('covered tables: on a nearly full disk, a small table that is mostly deleted is rewritten, and its values go', async () => {
   const disk = new MemoryDisk();
   const engine = await LsmEngine.open({
-    ...{ directory: '/db', disk, tasks: microtasks },
+    directory: '/db',
+    disk,
+    tasks: microtasks,
     garbage: { tombstonesMin: 1e6, tombstonesPercent: 30, redundantMin: 1e6, redundantPercent: 30 },
     blobs: { mode: 'normal', minBytes: 512 },
   });

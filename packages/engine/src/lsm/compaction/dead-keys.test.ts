@@ -15,8 +15,14 @@ const keyOf = (i: number): string => `k${String(i).padStart(6, '0')}`;
 /** Without a cache: every block that a walk meets is missing at first. */
 async function open(more: Partial<LsmOptions> = {}): Promise<LsmEngine> {
   return await LsmEngine.open({
-    ...{ directory: '/db', disk: new MemoryDisk(), tasks: microtasks, blockCacheBytes: 0 },
-    ...{ blockBytes: 512, tableBytes: 16 * 1024, automaticCompaction: false, ...more },
+    directory: '/db',
+    disk: new MemoryDisk(),
+    tasks: microtasks,
+    blockCacheBytes: 0,
+    blockBytes: 512,
+    tableBytes: 16 * 1024,
+    automaticCompaction: false,
+    ...more,
   });
 }
 
@@ -115,12 +121,16 @@ test('dead keys: random deletions over levels, memtables and snapshots: walks bo
     const random = new Prng(seed);
     const gapKeysMin = random.pick([1, 8, 64]);
     const engine = await open({
-      ...{ memtableBytes: 64 * 1024, memtablesMax: 1000, blockBytes: 2048, gapKeysMin },
+      memtableBytes: 64 * 1024,
+      memtablesMax: 1000,
+      blockBytes: 2048,
+      gapKeysMin,
       // Tables of many ages beside one another.
       ...(random.chance(0.5)
         ? { automaticCompaction: true, tableBytes: 2048, levelBaseBytes: 8192, blockBytes: 512 }
         : {}),
-      ...{ levelSizeFactor: 2, level0CompactionTrigger: 2 },
+      levelSizeFactor: 2,
+      level0CompactionTrigger: 2,
     });
     const KEYS = 1500;
     const model = new Set<string>();

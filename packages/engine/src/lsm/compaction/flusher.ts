@@ -142,7 +142,9 @@ export class Flusher {
     };
     await this.#owner.install(edit, memtables.length);
     context.options.log?.debug?.('flushed', {
-      ...{ sequence: newest.lastSequence, memtables: memtables.length, tables: files.length },
+      sequence: newest.lastSequence,
+      memtables: memtables.length,
+      tables: files.length,
       blobs: edit.addedBlobs?.length ?? 0,
     });
   }

@@ -8,8 +8,11 @@ import { LsmEngine } from '../lsm-engine.ts';
 
 it('garbage: a table full of deletions is compacted though no level is too large; a few deletions, or a snapshot that needs them, are left alone', async () => {
   const engine = await LsmEngine.open({
-    ...{ directory: '/db', disk: new MemoryDisk(), tasks: microtasks },
-    ...{ level0CompactionTrigger: 100, tableBytes: 1 << 20 },
+    directory: '/db',
+    disk: new MemoryDisk(),
+    tasks: microtasks,
+    level0CompactionTrigger: 100,
+    tableBytes: 1 << 20,
     garbage: { tombstonesMin: 50, tombstonesPercent: 50, redundantMin: 1e9, redundantPercent: 100 },
   });
   const put = (i: number): void => {

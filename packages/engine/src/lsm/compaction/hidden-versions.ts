@@ -3,10 +3,10 @@
  * newer table are tried on the filters of the older ones, or looked for in their blocks where a filter has keys with their timestamps.
  */
 import { EMPTY_BYTES } from '@tessera/base';
+import { VERSION_BYTES } from '../key-schema.ts';
 import { SoughtKey } from '../read/sought-key.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { SEQUENCE_MAX, sameBytes } from '../table/coding.ts';
-import { VERSION_BYTES } from '../table/newest-version.ts';
 import type { DataBlock } from '../table/table.ts';
 import { fileAtOrAfter, filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
 

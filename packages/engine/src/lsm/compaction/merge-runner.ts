@@ -148,7 +148,11 @@ export class MergeRunner {
     const { disk } = this.#owner.options;
     return tables.map(({ number, path, summary }) => ({
       ...summary,
-      ...{ number, cf, globalSequence: 0, table: new Table(disk, path, summary.sizeBytes), references: 0 },
+      number,
+      cf,
+      globalSequence: 0,
+      table: new Table(disk, path, summary.sizeBytes),
+      references: 0,
     }));
   }
 
@@ -208,17 +212,15 @@ export function flushTask(
   const filled = memtables.filter((memtable) => (memtable.entries[cf] as number) > 0);
   if (tombstones.length === 0 && filled.length === 0) return undefined;
   return {
-    ...{
-      cf,
-      snapshots,
-      tombstones,
-      covering: [],
-      runs: [],
-      deeper: [],
-      others: [],
-      mayDropDeletions: false,
-      filtered: false,
-    },
+    cf,
+    snapshots,
+    tombstones,
+    covering: [],
+    runs: [],
+    deeper: [],
+    others: [],
+    mayDropDeletions: false,
+    filtered: false,
     memtables: filled.map((memtable) => ({ buffer: memtable.buffer })),
     table: tableOptionsAt(options, cf, 0),
     tableBytes: Number.POSITIVE_INFINITY,
@@ -245,7 +247,13 @@ export function compactionTask(
     if (level > outputLevel && near.length > 0) deeper.push(near.map(boundsOf));
   }
   return {
-    ...{ cf, snapshots, deeper, others, memtables: [], tombstones: [], filtered: true },
+    cf,
+    snapshots,
+    deeper,
+    others,
+    memtables: [],
+    tombstones: [],
+    filtered: true,
     covering: coveringOf(version, cf, hull),
     // Older tables of level 0 may hold what a deletion there hides.
     mayDropDeletions: outputLevel > 0,

@@ -181,19 +181,17 @@ class MergeRun implements FilterJob {
     covering.addAll(tombstones);
     const filter = filtered ? this.#policy.filter?.(this) : undefined;
     const merge = new MergeJob({
-      ...{
-        cf,
-        merge: new LoserTree(inputs),
-        tombstones,
-        covering,
-        snapshots,
-        deeper,
-        mayDropDeletions,
-        filter,
-        tableBytes,
-        blobs,
-        out,
-      },
+      cf,
+      merge: new LoserTree(inputs),
+      tombstones,
+      covering,
+      snapshots,
+      deeper,
+      mayDropDeletions,
+      filter,
+      tableBytes,
+      blobs,
+      out,
       table: () => ({ ...table, collectors: this.#policy.collectors?.(cf, filtered) }),
     });
     const tables = await writeTables(writer, merge, source, blobs);
@@ -201,8 +199,13 @@ class MergeRun implements FilterJob {
     try {
       return {
         ...(await this.#finishFilter(filter)),
-        ...{ moved: blobs?.moved ?? 0, movedBytes: blobs?.movedBytes ?? 0 },
-        ...{ tables, blobs: blobFiles, read: merge.read, dropped: merge.dropped, filtered: merge.filtered },
+        moved: blobs?.moved ?? 0,
+        movedBytes: blobs?.movedBytes ?? 0,
+        tables,
+        blobs: blobFiles,
+        read: merge.read,
+        dropped: merge.dropped,
+        filtered: merge.filtered,
       };
     } catch (error) {
       await removeOutputs(this.#context.disk, [...tables, ...blobFiles]);

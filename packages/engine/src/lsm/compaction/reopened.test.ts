@@ -9,7 +9,11 @@ import { LsmEngine } from '../lsm-engine.ts';
 
 test('automatic compaction: what a restart interrupted goes on without a write', async () => {
   const options = {
-    ...{ directory: '/db', disk: new MemoryDisk(), tasks: microtasks, memtableBytes: 1 << 20, tableBytes: 2048 },
+    directory: '/db',
+    disk: new MemoryDisk(),
+    tasks: microtasks,
+    memtableBytes: 1 << 20,
+    tableBytes: 2048,
     automaticCompaction: false,
   };
   const tables = (engine: LsmEngine): number => (engine.version.levels[CF.default] ?? []).flat().length;

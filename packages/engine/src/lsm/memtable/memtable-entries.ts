@@ -34,88 +34,13 @@ export const HEADS_BYTES = COLUMN_FAMILIES.length * HEAD_WORDS * 4;
 export const WORD_BASE = 4_294_967_296;
 
 // HOT
-export class MemtableEntries {
-  readonly buffer: SharedArrayBuffer;
-  readonly bytes: Uint8Array;
-  readonly words: Int32Array;
-  readonly view: DataView;
-
-  constructor(buffer: SharedArrayBuffer) {
-    this.buffer = buffer;
-    this.bytes = new Uint8Array(buffer);
-    this.words = new Int32Array(buffer);
-    this.view = new DataView(buffer);
-  }
-
-  kind(entry: number): number {
-    return (this.words[headerOf(entry)] as number) & KIND_MASK;
-  }
-
-  sequence(entry: number): number {
-    const { words } = this;
-    const header = headerOf(entry);
-    return (words[header + SEQUENCE_HIGH] as number) * WORD_BASE + ((words[header + SEQUENCE_LOW] as number) >>> 0);
-  }
-
-  /** Offset of the value's bytes. */
-  valueAt(entry: number): number {
-    return entry + ((this.words[headerOf(entry)] as number) >>> 4);
-  }
-
-  /** A view of the arena. */
-  value(entry: number): Uint8Array {
-    const start = this.valueAt(entry);
-    return this.bytes.subarray(start, start + (this.words[headerOf(entry) + VALUE_LENGTH] as number));
-  }
-
-  /** Where the bytes of a key entry's key end; they begin at the entry. */
-  keyEnd(keyEntry: number): number {
-    return keyEntry + ((this.words[headerOf(keyEntry)] as number) >>> 4);
-  }
-
-  /** The newest version at or before `sequence` of a key entry's key, 0 when all are newer. */
-  versionAt(keyEntry: number, sequence: number): number {
-    const { words } = this;
-    let version = words[headerOf(keyEntry) + NEWEST] as number;
-    if (this.sequence(version) <= sequence) return version;
-    let express = words[headerOf(keyEntry) + EXPRESS] as number;
-    while (express !== 0 && this.sequence(express) > sequence) {
-      version = express;
-      express = words[headerOf(express) + EXPRESS] as number;
-    }
-    do {
-      if (version === keyEntry) return 0;
-      version = words[headerOf(version) + OLDER] as number;
-    } while (this.sequence(version) > sequence);
-    return version;
-  }
-
-  /** Order of a key entry's key and `key[start, end)`, which have the first `known` bytes in common. */
-  protected compare(keyEntry: number, key: Uint8Array, start: number, end: number, known: number): number {
-    const { bytes } = this;
-    const length = (this.words[headerOf(keyEntry)] as number) >>> 4;
-    const shorter = Math.min(length, end - start);
-    for (let i = known; i < shorter; i++) {
-      const diff = (bytes[keyEntry + i] as number) - (key[start + i] as number);
-      if (diff !== 0) return diff;
-    }
-    return length - (end - start);
-  }
-
-  /** How many bytes the keys of two key entries begin with in common. */
-  commonBytes(a: number, b: number): number {
-    const { words } = this;
-    const length = Math.min(this.keyEnd(a) - a, this.keyEnd(b) - b);
-    for (let i = 0; i < length; i += 4) {
-      const difference = (words[(a + i) >>> 2] as number) ^ (words[(b + i) >>> 2] as number);
-      // The first byte is the lowest.
-      if (difference !== 0) return Math.min(length, i + ((31 - Math.clz32(difference & -difference)) >>> 3));
-    }
-    return length;
-  }
-}
-
 /** The first word of an entry's header. */
 export function headerOf(entry: number): number {
   return (entry >>> 2) - HEADER_WORDS;
+}
+
+// HOT
+/** Returns the offset at which the key of a key entry ends. The key begins at the entry's own offset. */
+export function keyEndOf(words: Int32Array, keyEntry: number): number {
+  return keyEntry + ((words[headerOf(keyEntry)] as number) >>> 4);
 }

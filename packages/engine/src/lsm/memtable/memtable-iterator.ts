@@ -9,8 +9,8 @@ import type { MergeInput } from '../compaction/loser-tree.ts';
 import type { Rows } from '../read/rows.ts';
 import { KIND_PUT } from '../table/coding.ts';
 import type { Memtable } from './memtable.ts';
-import { headerOf, IS_VERSION, NEWER, NEWEST, OLDER, VALUE_LENGTH } from './memtable-entries.ts';
-import { AGE_MAX } from './memtable-nodes.ts';
+import { headerOf, IS_VERSION, keyEndOf, NEWER, NEWEST, OLDER, VALUE_LENGTH } from './memtable-entries.ts';
+import { AGE_MAX, type MemtableTree } from './memtable-tree.ts';
 
 /** A fill that finds mostly deletions ends after so many entries. */
 const FILL_STEPS_MAX = 4096;
@@ -29,7 +29,8 @@ export class MemtableIterator implements MergeInput {
   valueEnd = 0;
   readonly keyView: DataView;
   readonly valueView: DataView;
-  readonly #table: Memtable;
+  readonly #memtable: Memtable;
+  readonly #tree: MemtableTree;
   readonly #cf: ColumnFamily;
   /** The current version; its key's entry is or was at this place. */
   #entry = 0;
@@ -38,17 +39,18 @@ export class MemtableIterator implements MergeInput {
   /** Where the key before the last move of {@link next} begins. */
   #previousKey = 0;
 
-  constructor(table: Memtable, cf: ColumnFamily) {
-    this.#table = table;
+  constructor(memtable: Memtable, cf: ColumnFamily) {
+    this.#memtable = memtable;
+    this.#tree = memtable.tree;
     this.#cf = cf;
-    this.keyBytes = table.bytes;
-    this.valueBytes = table.bytes;
-    this.keyView = table.view;
-    this.valueView = table.view;
+    this.keyBytes = memtable.bytes;
+    this.valueBytes = memtable.bytes;
+    this.keyView = memtable.view;
+    this.valueView = memtable.view;
   }
 
   get common(): number {
-    return this.#table.commonBytes(this.#previousKey, this.keyStart);
+    return this.#tree.commonBytes(this.#previousKey, this.keyStart);
   }
 
   get newestSequence(): number {
@@ -56,22 +58,23 @@ export class MemtableIterator implements MergeInput {
   }
 
   seekToFirst(): void {
-    this.#leaf = this.#table.firstLeaf(this.#cf);
+    this.#leaf = this.#tree.firstLeaf(this.#cf);
     this.#index = 0;
     this.#standOnKey(true);
   }
 
   seekToLast(): void {
-    this.#leaf = this.#table.lastLeaf(this.#cf);
-    this.#index = this.#table.count(this.#leaf) - 1;
+    this.#leaf = this.#tree.lastLeaf(this.#cf);
+    this.#index = this.#tree.count(this.#leaf) - 1;
     this.#standOnKey(false);
   }
 
   seek(key: Uint8Array, sequence: number): void {
-    const table = this.#table;
+    const memtable = this.#memtable;
+    const tree = this.#tree;
     if (this.#locate(key)) {
-      const keyEntry = table.entryAt(this.#leaf, this.#index);
-      const version = table.versionAt(keyEntry, sequence);
+      const keyEntry = tree.entryAt(this.#leaf, this.#index);
+      const version = memtable.versionAt(keyEntry, sequence);
       if (version !== 0) {
         this.#setKey(keyEntry);
         this.#stand(version);
@@ -83,11 +86,12 @@ export class MemtableIterator implements MergeInput {
   }
 
   seekBefore(key: Uint8Array, sequence: number): void {
-    const table = this.#table;
+    const memtable = this.#memtable;
+    const tree = this.#tree;
     if (this.#locate(key)) {
-      const keyEntry = table.entryAt(this.#leaf, this.#index);
-      const version = table.versionAt(keyEntry, sequence);
-      const newer = version === 0 ? keyEntry : (table.words[headerOf(version) + NEWER] as number);
+      const keyEntry = tree.entryAt(this.#leaf, this.#index);
+      const version = memtable.versionAt(keyEntry, sequence);
+      const newer = version === 0 ? keyEntry : (memtable.words[headerOf(version) + NEWER] as number);
       if (newer > 0) {
         this.#setKey(keyEntry);
         this.#stand(newer);
@@ -100,15 +104,15 @@ export class MemtableIterator implements MergeInput {
 
   /** The place of `key`, or of the first one behind it; false: it is not there. */
   #locate(key: Uint8Array): boolean {
-    const table = this.#table;
-    const found = table.locate(this.#cf, key, 0, key.length);
-    this.#leaf = table.leaf;
-    this.#index = table.index;
+    const tree = this.#tree;
+    const found = tree.locate(this.#cf, key, 0, key.length);
+    this.#leaf = tree.leaf;
+    this.#index = tree.index;
     return found;
   }
 
   next(): void {
-    const { words } = this.#table;
+    const { words } = this.#memtable;
     const header = headerOf(this.#entry);
     this.#previousKey = this.keyStart;
     if (((words[header] as number) & IS_VERSION) !== 0) {
@@ -123,7 +127,7 @@ export class MemtableIterator implements MergeInput {
   }
 
   prev(): void {
-    const newer = this.#table.words[headerOf(this.#entry) + NEWER] as number;
+    const newer = this.#memtable.words[headerOf(this.#entry) + NEWER] as number;
     if (newer > 0) {
       this.#stand(newer);
       return;
@@ -136,10 +140,10 @@ export class MemtableIterator implements MergeInput {
     this.#settle(this.keyStart);
     let [leaf, index] = [this.#leaf, 0];
     if (this.#newestIn(leaf) > sequence) return;
-    const table = this.#table;
-    table.locate(this.#cf, key, 0, key.length);
-    while (leaf !== table.leaf && this.#newestIn(leaf) <= sequence) leaf = table.nextNode(leaf);
-    if (this.#newestIn(leaf) <= sequence) index = table.index;
+    const tree = this.#tree;
+    tree.locate(this.#cf, key, 0, key.length);
+    while (leaf !== tree.leaf && this.#newestIn(leaf) <= sequence) leaf = tree.nextNode(leaf);
+    if (this.#newestIn(leaf) <= sequence) index = tree.index;
     this.#leaf = leaf;
     this.#index = index;
     this.#standOnKey(true);
@@ -149,23 +153,24 @@ export class MemtableIterator implements MergeInput {
     this.#settle(this.keyStart);
     let leaf = this.#leaf;
     if (this.#newestIn(leaf) > sequence) return;
-    const table = this.#table;
-    table.locate(this.#cf, key, 0, key.length);
-    while (leaf !== table.leaf && this.#newestIn(leaf) <= sequence) leaf = table.previousNode(leaf);
-    this.#index = (this.#newestIn(leaf) <= sequence ? table.index : table.count(leaf)) - 1;
+    const tree = this.#tree;
+    tree.locate(this.#cf, key, 0, key.length);
+    while (leaf !== tree.leaf && this.#newestIn(leaf) <= sequence) leaf = tree.previousNode(leaf);
+    this.#index = (this.#newestIn(leaf) <= sequence ? tree.index : tree.count(leaf)) - 1;
     this.#leaf = leaf;
     this.#standOnKey(false);
   }
 
   #newestIn(leaf: number): number {
-    const { firstSequence, lastSequence } = this.#table;
-    const age = this.#table.newestAge(leaf);
+    const { firstSequence, lastSequence } = this.#memtable;
+    const age = this.#tree.newestAge(leaf);
     return age === AGE_MAX ? lastSequence : firstSequence + age;
   }
 
   fillRows(rows: Rows, snapshot: number): boolean {
-    const table = this.#table;
-    const { words } = table;
+    const memtable = this.#memtable;
+    const tree = this.#tree;
+    const { words } = memtable;
     const bytes = this.keyBytes;
     rows.keyBytes = bytes;
     rows.valueBytes = bytes;
@@ -177,16 +182,16 @@ export class MemtableIterator implements MergeInput {
         this.#stand(words[header + OLDER] as number);
       } else {
         this.#settle(this.#entry);
-        let next = table.entryAt(this.#leaf, this.#index + 1);
+        let next = tree.entryAt(this.#leaf, this.#index + 1);
         if (next !== 0) this.#index++;
         else {
-          const leaf = table.nextNode(this.#leaf);
+          const leaf = tree.nextNode(this.#leaf);
           // At the end it stays on the last entry: `next` finds out.
           if (leaf === 0) break;
-          table.fetch(leaf);
+          tree.fetch(leaf);
           this.#leaf = leaf;
           this.#index = 0;
-          next = table.entryAt(leaf, 0);
+          next = tree.entryAt(leaf, 0);
         }
         this.#setKey(next);
         this.#stand(words[headerOf(next) + NEWEST] as number);
@@ -206,25 +211,26 @@ export class MemtableIterator implements MergeInput {
 
   /** Makes the place that of this key again. False: the key is gone, and the place is that of the one before it. */
   #settle(keyEntry: number): boolean {
-    const table = this.#table;
-    if (table.entryAt(this.#leaf, this.#index) === keyEntry) return true;
-    const found = table.locateEntry(this.#cf, keyEntry);
-    this.#leaf = table.leaf;
-    this.#index = found ? table.index : table.index - 1;
+    const tree = this.#tree;
+    if (tree.entryAt(this.#leaf, this.#index) === keyEntry) return true;
+    const found = tree.locateEntry(this.#cf, keyEntry);
+    this.#leaf = tree.leaf;
+    this.#index = found ? tree.index : tree.index - 1;
     return found;
   }
 
   /** Stands on the newest version of the key at the place, which may be just behind its leaf, or on the oldest, where it may be just before. */
   #standOnKey(newest: boolean): void {
-    const table = this.#table;
-    let entry = this.#leaf === 0 || this.#index < 0 ? 0 : table.entryAt(this.#leaf, this.#index);
+    const memtable = this.#memtable;
+    const tree = this.#tree;
+    let entry = this.#leaf === 0 || this.#index < 0 ? 0 : tree.entryAt(this.#leaf, this.#index);
     if (entry === 0 && this.#leaf !== 0) {
       // No leaf is empty.
-      this.#leaf = newest ? table.nextNode(this.#leaf) : table.previousNode(this.#leaf);
-      this.#index = newest || this.#leaf === 0 ? 0 : table.count(this.#leaf) - 1;
+      this.#leaf = newest ? tree.nextNode(this.#leaf) : tree.previousNode(this.#leaf);
+      this.#index = newest || this.#leaf === 0 ? 0 : tree.count(this.#leaf) - 1;
       if (this.#leaf !== 0) {
-        table.fetch(this.#leaf);
-        entry = table.entryAt(this.#leaf, this.#index);
+        tree.fetch(this.#leaf);
+        entry = tree.entryAt(this.#leaf, this.#index);
       }
     }
     if (entry === 0) {
@@ -232,23 +238,23 @@ export class MemtableIterator implements MergeInput {
       return;
     }
     this.#setKey(entry);
-    this.#stand(newest ? (table.words[headerOf(entry) + NEWEST] as number) : entry);
+    this.#stand(newest ? (memtable.words[headerOf(entry) + NEWEST] as number) : entry);
   }
 
   #setKey(keyEntry: number): void {
     this.keyStart = keyEntry;
-    this.keyEnd = this.#table.keyEnd(keyEntry);
+    this.keyEnd = keyEndOf(this.#memtable.words, keyEntry);
   }
 
   /** On a version of the key that is set. */
   #stand(entry: number): void {
-    const table = this.#table;
+    const memtable = this.#memtable;
     this.#entry = entry;
     this.valid = true;
-    const valueAt = table.valueAt(entry);
+    const valueAt = memtable.valueAt(entry);
     this.valueStart = valueAt;
-    this.valueEnd = valueAt + (table.words[headerOf(entry) + VALUE_LENGTH] as number);
-    this.kind = table.kind(entry);
-    this.sequence = table.sequence(entry);
+    this.valueEnd = valueAt + (memtable.words[headerOf(entry) + VALUE_LENGTH] as number);
+    this.kind = memtable.kind(entry);
+    this.sequence = memtable.sequence(entry);
   }
 }

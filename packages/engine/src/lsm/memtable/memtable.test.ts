@@ -83,7 +83,7 @@ for (const firstSequence of [1, 2 ** 32 - 300, 2 ** 50]) {
         assert.equal(table.get(CF.lock, fromLatin1(key), sequence), 0);
       }
     }
-    assert.equal(memtable.firstLeaf(CF.default), 0, 'other families are empty');
+    assert.equal(memtable.tree.firstLeaf(CF.default), 0, 'other families are empty');
   });
 }
 
@@ -211,7 +211,7 @@ it('memtable: short keys and values at every place of a batch and of its buffer 
 it('memtable: deleted locks count as gaps when they go in order, other keys in any order', () => {
   const keyOf = (i: number): Uint8Array => fromLatin1(String(i).padStart(6, '0'));
   const counted = (cf: typeof CF.lock | typeof CF.write, stride: number): number => {
-    const memtable = Memtable.create(4 << 20);
+    const memtable = Memtable.create(4 << 20, undefined, CF.lock);
     const batch = new WriteBatch();
     for (let i = 0; i < 10_000; i++) batch.put(cf, keyOf(i), keyOf(i));
     for (let i = 0; i < 10_000; i++) batch.delete(cf, keyOf((i * stride) % 10_000));

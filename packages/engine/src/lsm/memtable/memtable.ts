@@ -5,8 +5,9 @@
  * Range deletions are few and live beside it as {@link RangeTombstones}.
  */
 import { assert, copyPart, LONG_COPY_BYTES, latin1, viewOf } from '@tessera/base';
-import { CF, COLUMN_FAMILIES, type ColumnFamily, type RangeStats } from '../../kv-engine.ts';
+import { COLUMN_FAMILIES, type ColumnFamily, type RangeStats } from '../../kv-engine.ts';
 import { BATCH_DELETE, BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor } from '../../write-batch.ts';
+import { NO_FAMILY } from '../key-schema.ts';
 import { compareRanges, copyRange, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { Arenas } from './arenas.ts';
@@ -17,6 +18,7 @@ import {
   headerOf,
   IS_VERSION,
   KIND_MASK,
+  keyEndOf,
   NEWER,
   NEWEST,
   OLDER,
@@ -25,8 +27,7 @@ import {
   VALUE_LENGTH,
   WORD_BASE,
 } from './memtable-entries.ts';
-import { AGE_MAX } from './memtable-nodes.ts';
-import { EMPTY_TREES_BYTES, MemtableTree, treeBytesMax } from './memtable-tree.ts';
+import { AGE_MAX, EMPTY_TREES_BYTES, MemtableTree, treeBytesMax } from './memtable-tree.ts';
 
 /** Half as many: twice the links to keep; twice as many: twice the steps between two of them. */
 const EXPRESS_EVERY = 64;
@@ -35,19 +36,27 @@ const ENTRY_BYTES_MAX = HEADER_WORDS * 4 + 3;
 /** An estimate looks at so many keys at least, where there are. */
 const SAMPLE = 256;
 /** More locks than a small transaction has beside one another. */
-const UNLOCKED_IN_ROW = 8;
+const ADJACENT_DELETIONS_MIN = 8;
 const NO_VIEW: DataView = new DataView(new ArrayBuffer(0));
 
 /** What lies beneath a memtable in the lock family. */
 export interface OlderKeys {
   /** False: no older memtable and no table has a lock on the key `bytes[start, end)`. */
-  mayHold(bytes: Uint8Array, start: number, end: number): boolean;
+  mayHold(cf: ColumnFamily, bytes: Uint8Array, start: number, end: number): boolean;
 }
 
 const ANY_KEY: OlderKeys = { mayHold: () => true };
 
 // HOT
-export class Memtable extends MemtableTree {
+export class Memtable {
+  readonly buffer: SharedArrayBuffer;
+  readonly bytes: Uint8Array;
+  readonly words: Int32Array;
+  readonly view: DataView;
+  /** Orders the key entries of every column family. */
+  readonly tree: MemtableTree;
+  /** See `KeySchema.transientFamily`. */
+  readonly #transientFamily: number;
   readonly tombstones: RangeTombstones[] = COLUMN_FAMILIES.map(() => new RangeTombstones());
   readonly entries: number[] = COLUMN_FAMILIES.map(() => 0);
   /** Deletions of single keys that may have left gaps, and the key entry of the last one. */
@@ -55,7 +64,7 @@ export class Memtable extends MemtableTree {
   readonly lastDeleted: number[] = COLUMN_FAMILIES.map(() => 0);
   /** Keys that were added to the trees, and of the lock family those that have left again. */
   readonly #keys: number[] = COLUMN_FAMILIES.map(() => 0);
-  #forgottenLocks = 0;
+  #removedKeys = 0;
   /** First and last sequence in it, 0 when empty. */
   firstSequence = 0;
   lastSequence = 0;
@@ -74,12 +83,17 @@ export class Memtable extends MemtableTree {
   /** Of the batch being applied. */
   #batchView = NO_VIEW;
   /** Where the last lock was deleted, and how many before it in order. */
-  #unlockedLeaf = 0;
-  #unlockedInRow = 0;
+  #lastDeletionLeaf = 0;
+  #adjacentDeletions = 0;
   #random = 0x2545f491;
 
-  private constructor(buffer: SharedArrayBuffer, arenas?: Arenas) {
-    super(buffer);
+  private constructor(buffer: SharedArrayBuffer, arenas?: Arenas, transientFamily: number = NO_FAMILY) {
+    this.buffer = buffer;
+    this.bytes = new Uint8Array(buffer);
+    this.words = new Int32Array(buffer);
+    this.view = new DataView(buffer);
+    this.tree = new MemtableTree(this.bytes, this.words, this.view);
+    this.#transientFamily = transientFamily;
     this.#arenas = arenas;
   }
 
@@ -88,12 +102,12 @@ export class Memtable extends MemtableTree {
     return (capacityBytes + HEADS_BYTES + EMPTY_TREES_BYTES + 3) & ~3;
   }
 
-  static create(capacityBytes: number, arenas?: Arenas): Memtable {
+  static create(capacityBytes: number, arenas?: Arenas, transientFamily?: ColumnFamily): Memtable {
     const size = Memtable.arenaBytes(capacityBytes);
     const buffer = arenas?.take(size) ?? new SharedArrayBuffer(size);
     // The rest of an arena may be what another memtable left in it.
     new Uint8Array(buffer, 0, HEADS_BYTES).fill(0);
-    return new Memtable(buffer, arenas);
+    return new Memtable(buffer, arenas, transientFamily);
   }
 
   retain(): void {
@@ -112,7 +126,7 @@ export class Memtable extends MemtableTree {
 
   /** What it takes of memory now. */
   get memoryBytes(): number {
-    return this.#used + this.treeBytes + this.#tombstoneBytes;
+    return this.#used + this.tree.treeBytes + this.#tombstoneBytes;
   }
 
   /** All that was written to it: what writing it anew would take. */
@@ -133,7 +147,7 @@ export class Memtable extends MemtableTree {
   fits(encodedBytes: number, operations: number): boolean {
     let keys = 0;
     for (let cf = 0; cf < this.#keys.length; cf++) keys += this.#keys[cf] as number;
-    const bytes = encodedBytes + operations * ENTRY_BYTES_MAX + this.growthBytesMax(keys, operations);
+    const bytes = encodedBytes + operations * ENTRY_BYTES_MAX + this.tree.growthBytesMax(keys, operations);
     return this.memoryBytes + bytes <= this.bytes.length;
   }
 
@@ -141,16 +155,16 @@ export class Memtable extends MemtableTree {
    * Applies a batch that {@link fits}; its operations get the sequences from `firstSequence` on. Versions after `seenSequence`, the
    * newest one that a snapshot sees, are overwritten.
    */
-  apply(encoded: Uint8Array, firstSequence: number, seenSequence: number, olderLocks = ANY_KEY): void {
+  apply(encoded: Uint8Array, firstSequence: number, seenSequence: number, olderKeys = ANY_KEY): void {
     assert(firstSequence > this.lastSequence, 'a batch is newer than those before it');
     this.#batchView = viewOf(encoded);
     const cursor = new BatchCursor(encoded);
     const first = this.firstSequence || firstSequence;
     let sequence = firstSequence;
     while (cursor.next()) {
-      this.age = Math.min(sequence - first, AGE_MAX);
+      this.tree.age = Math.min(sequence - first, AGE_MAX);
       if (cursor.kind === BATCH_DELETE_RANGE) this.#deleteRange(cursor, sequence);
-      else this.#insert(cursor, sequence, seenSequence, olderLocks);
+      else this.#insert(cursor, sequence, seenSequence, olderKeys);
       sequence++;
     }
     this.#batchView = NO_VIEW;
@@ -161,44 +175,83 @@ export class Memtable extends MemtableTree {
 
   /** The newest entry of exactly this key at or before `sequence`, 0 when there is none. */
   get(cf: ColumnFamily, key: Uint8Array, sequence: number): number {
-    if (!this.locate(cf, key, 0, key.length)) return 0;
-    return this.versionAt(this.entryAt(this.leaf, this.index), sequence);
+    if (!this.tree.locate(cf, key, 0, key.length)) return 0;
+    return this.versionAt(this.tree.entryAt(this.tree.leaf, this.tree.index), sequence);
+  }
+
+  kind(entry: number): number {
+    return (this.words[headerOf(entry)] as number) & KIND_MASK;
+  }
+
+  sequence(entry: number): number {
+    const { words } = this;
+    const header = headerOf(entry);
+    return (words[header + SEQUENCE_HIGH] as number) * WORD_BASE + ((words[header + SEQUENCE_LOW] as number) >>> 0);
+  }
+
+  /** Offset of the value's bytes. */
+  valueAt(entry: number): number {
+    return entry + ((this.words[headerOf(entry)] as number) >>> 4);
+  }
+
+  /** A view of the arena. */
+  value(entry: number): Uint8Array {
+    const start = this.valueAt(entry);
+    return this.bytes.subarray(start, start + (this.words[headerOf(entry) + VALUE_LENGTH] as number));
+  }
+
+  /** The newest version at or before `sequence` of a key entry's key, 0 when all are newer. */
+  versionAt(keyEntry: number, sequence: number): number {
+    const { words } = this;
+    let version = words[headerOf(keyEntry) + NEWEST] as number;
+    if (this.sequence(version) <= sequence) return version;
+    let express = words[headerOf(keyEntry) + EXPRESS] as number;
+    while (express !== 0 && this.sequence(express) > sequence) {
+      version = express;
+      express = words[headerOf(express) + EXPRESS] as number;
+    }
+    do {
+      if (version === keyEntry) return 0;
+      version = words[headerOf(version) + OLDER] as number;
+    } while (this.sequence(version) > sequence);
+    return version;
   }
 
   /** Estimates of keys and their newest values. */
   stats(cf: ColumnFamily, start: Uint8Array | undefined, end: Uint8Array | undefined): RangeStats {
     const found = { sizeBytes: 0, keys: 0 };
-    const total = (this.#keys[cf] as number) - (cf === CF.lock ? this.#forgottenLocks : 0);
+    const total = (this.#keys[cf] as number) - (cf === this.#transientFamily ? this.#removedKeys : 0);
     if (total === 0) return found;
     if (start !== undefined && end !== undefined && compareRanges(start, 0, start.length, end, 0, end.length) >= 0) {
       return found;
     }
     const { words } = this;
-    this.sample(cf, total, SAMPLE, start, end, (entry, keys) => {
+    this.tree.sample(cf, total, SAMPLE, start, end, (entry, keys) => {
       const newest = words[headerOf(entry) + NEWEST] as number;
       const valueBytes = words[headerOf(newest) + VALUE_LENGTH] as number;
       found.keys += keys;
-      found.sizeBytes += (this.keyEnd(entry) - entry + valueBytes) * keys;
+      found.sizeBytes += (keyEndOf(words, entry) - entry + valueBytes) * keys;
     });
     return found;
   }
 
-  #insert(cursor: BatchCursor, sequence: number, seenSequence: number, olderLocks: OlderKeys): void {
+  #insert(cursor: BatchCursor, sequence: number, seenSequence: number, olderKeys: OlderKeys): void {
     const { cf, bytes, keyStart, keyEnd } = cursor;
-    const isThere = this.locateToWrite(cf, bytes, this.#batchView, keyStart, keyEnd);
-    const isUnlock = cf === CF.lock && cursor.kind === BATCH_DELETE;
-    if (isUnlock && (!isThere || this.#mayLeave(seenSequence)) && !olderLocks.mayHold(bytes, keyStart, keyEnd)) {
+    const { tree } = this;
+    const isThere = tree.locateToWrite(cf, bytes, this.#batchView, keyStart, keyEnd);
+    const isTransient = cf === this.#transientFamily && cursor.kind === BATCH_DELETE;
+    if (isTransient && (!isThere || this.#mayLeave(seenSequence)) && !olderKeys.mayHold(cf, bytes, keyStart, keyEnd)) {
       if (isThere) {
-        this.remove(this.leaf, this.index);
-        this.#forgottenLocks++;
+        tree.remove(tree.leaf, tree.index);
+        this.#removedKeys++;
       }
       // The log holds it all the same.
       this.#overwrittenBytes += keyEnd - keyStart;
       return;
     }
     if (isThere) {
-      const keyEntry = this.entryAt(this.leaf, this.index);
-      this.noteAge(this.leaf);
+      const keyEntry = tree.entryAt(tree.leaf, tree.index);
+      tree.noteAge(tree.leaf);
       if (cursor.kind === BATCH_DELETE) this.#noteDeletion(cf, keyEntry);
       if (this.#overwrite(cursor, sequence, seenSequence, keyEntry)) return;
       this.#addVersion(cursor, sequence, keyEntry);
@@ -206,7 +259,7 @@ export class Memtable extends MemtableTree {
       const entry = this.#newEntry(cursor, sequence, (keyEnd - keyStart) << 4, keyStart);
       this.words[headerOf(entry) + NEWEST] = entry;
       this.#keys[cf] = (this.#keys[cf] as number) + 1;
-      this.addKey(cf, entry);
+      tree.addKey(cf, entry);
       if (cursor.kind === BATCH_DELETE) this.#noteDeletion(cf, entry);
     }
     this.entries[cf] = (this.entries[cf] as number) + 1;
@@ -214,16 +267,17 @@ export class Memtable extends MemtableTree {
 
   /** Whether the key that was located may leave its tree: it is not its leaf's first, and no snapshot sees even its oldest version. */
   #mayLeave(seenSequence: number): boolean {
-    return this.index > 0 && this.sequence(this.entryAt(this.leaf, this.index)) > seenSequence;
+    return this.tree.index > 0 && this.sequence(this.tree.entryAt(this.tree.leaf, this.tree.index)) > seenSequence;
   }
 
   #noteDeletion(cf: ColumnFamily, keyEntry: number): void {
-    if (cf === CF.lock) {
+    if (cf === this.#transientFamily) {
       // Every transaction deletes its locks, each in another place, and soon there are new ones between them. Only large ones leave gaps.
-      const goesOn = this.leaf === this.#unlockedLeaf || this.previousNode(this.leaf) === this.#unlockedLeaf;
-      this.#unlockedLeaf = this.leaf;
-      this.#unlockedInRow = goesOn ? Math.min(this.#unlockedInRow + 1, UNLOCKED_IN_ROW) : 0;
-      if (this.#unlockedInRow < UNLOCKED_IN_ROW) return;
+      const isAdjacent =
+        this.tree.leaf === this.#lastDeletionLeaf || this.tree.previousNode(this.tree.leaf) === this.#lastDeletionLeaf;
+      this.#lastDeletionLeaf = this.tree.leaf;
+      this.#adjacentDeletions = isAdjacent ? Math.min(this.#adjacentDeletions + 1, ADJACENT_DELETIONS_MIN) : 0;
+      if (this.#adjacentDeletions < ADJACENT_DELETIONS_MIN) return;
     }
     this.deletions[cf] = (this.deletions[cf] as number) + 1;
     this.lastDeleted[cf] = keyEntry;
@@ -268,7 +322,7 @@ export class Memtable extends MemtableTree {
     const header = this.#used >>> 2;
     const entry = this.#used + HEADER_WORDS * 4;
     const end = entry + cursor.valueEnd - from;
-    assert(end <= this.bytes.length - this.treeBytes, 'a memtable write was reserved');
+    assert(end <= this.bytes.length - this.tree.treeBytes, 'a memtable write was reserved');
     this.#used = (end + 3) & ~3;
     this.#fill(header, cursor, sequence, first);
     words[header + NEWER] = 0;

@@ -14,7 +14,11 @@ const keyOf = (i: number): string => `k${String(i).padStart(6, '0')}`;
 
 async function open(more: Partial<LsmOptions> = {}): Promise<LsmEngine & AsyncDisposable> {
   const engine = await LsmEngine.open({
-    ...{ directory: '/db', disk: new MemoryDisk(), tasks: microtasks, automaticCompaction: false, ...more },
+    directory: '/db',
+    disk: new MemoryDisk(),
+    tasks: microtasks,
+    automaticCompaction: false,
+    ...more,
   });
   return Object.assign(engine, { [Symbol.asyncDispose]: () => engine.close() });
 }
@@ -47,7 +51,7 @@ async function scan(engine: LsmEngine, wanted: number, backward = false): Promis
   return { keys, passed: readCounts.deletesSkipped + readCounts.keysSkipped - before };
 }
 
-/** What engine, disk and scout do in microtasks is over then. */
+/** What engine, disk and scanner do in microtasks is over then. */
 const quiet = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test('gaps: equal a list of what is known of each key', () => {
@@ -128,7 +132,11 @@ test('gaps: rows of an ingestion show, though reads during it saw nothing there'
   write(engine, 0, 100);
   write(engine, 1, 99, true);
   const builder = new TableBuilder(CF.default, {
-    ...{ blockBytes: 512, restartInterval: 4, bloomBitsPerKey: 10, compression: 'none', sampleEveryBytes: 512 },
+    blockBytes: 512,
+    restartInterval: 4,
+    bloomBitsPerKey: 10,
+    compression: 'none',
+    sampleEveryBytes: 512,
   });
   for (let i = 40; i < 60; i++) {
     const key = fromLatin1(keyOf(i));
@@ -156,9 +164,15 @@ async function history(seed: number): Promise<void> {
   const KEYS = 400;
   const random = new Prng(seed);
   await using engine = await open({
-    ...{ automaticCompaction: true, memtableBytes: 1 << 16, memtablesMax: 1000, blockBytes: 128, levelSizeFactor: 3 },
-    ...{ tableBytes: random.pick([512, 2048]), levelBaseBytes: random.pick([1024, 4096]) },
-    ...{ level0CompactionTrigger: random.pick([1, 2]), gapKeysMin: random.pick([8, 16]) },
+    automaticCompaction: true,
+    memtableBytes: 1 << 16,
+    memtablesMax: 1000,
+    blockBytes: 128,
+    levelSizeFactor: 3,
+    tableBytes: random.pick([512, 2048]),
+    levelBaseBytes: random.pick([1024, 4096]),
+    level0CompactionTrigger: random.pick([1, 2]),
+    gapKeysMin: random.pick([8, 16]),
     garbage: { tombstonesMin: 1e9, tombstonesPercent: 100, redundantMin: 1e9, redundantPercent: 100 },
   });
   const model = new Set<string>();

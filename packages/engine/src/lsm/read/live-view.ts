@@ -102,7 +102,7 @@ export class LiveView {
   }
 
   #newMemtable(capacityBytes: number): Memtable {
-    const memtable = Memtable.create(capacityBytes, this.#options.arenas);
+    const memtable = Memtable.create(capacityBytes, this.#options.arenas, this.#options.transientFamily);
     memtable.logNumber = this.#wal.begin();
     return memtable;
   }

@@ -2,8 +2,8 @@
 import { Cancellation, type Tasks } from '@tessera/env';
 import type { BlockLoads, BlockMiss } from '../../kv-engine.ts';
 import type { MissingBlob } from '../blob/blob-file.ts';
+import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
-import type { BlockRooms } from '../table/block-rooms.ts';
 import type { MissingBlocks } from '../table/table.ts';
 import { type LsmSnapshot, PAUSE } from './lsm-snapshot.ts';
 
@@ -12,13 +12,13 @@ const LOAD_BYTES_MAX = 1024 * 1024;
 
 export class Loads {
   readonly #cache: BlockCache;
-  readonly #rooms: BlockRooms;
+  readonly #rooms: BlockBufferPool;
   readonly #tasks: Tasks;
   readonly #underWay = new Set<Promise<unknown>>();
   /** Of reading in other threads. */
   readonly cancellation = new Cancellation();
 
-  constructor(cache: BlockCache, rooms: BlockRooms, tasks: Tasks) {
+  constructor(cache: BlockCache, rooms: BlockBufferPool, tasks: Tasks) {
     this.#cache = cache;
     this.#rooms = rooms;
     this.#tasks = tasks;
@@ -52,7 +52,7 @@ export class Loads {
 /** Loads what a read missed into the cache, pinned by its snapshot. */
 async function loadMissing(
   cache: BlockCache,
-  rooms: BlockRooms,
+  rooms: BlockBufferPool,
   missing: MissingBlocks | MissingBlob,
   snapshot: LsmSnapshot,
   loaded: BlockLoads,

@@ -113,9 +113,15 @@ async function compare(
 async function history(seed: number): Promise<void> {
   const random = new Prng(seed);
   const engine = await LsmEngine.open({
-    ...{ directory: '/db', disk: new MemoryDisk(), tasks: microtasks, memtableBytes: 1 << 22, compression: ['none'] },
-    ...{ blockBytes: random.pick([128, 1024, 16_384]), tableBytes: random.pick([4096, 65_536]) },
-    ...{ blockCacheBytes: random.pick([0, 20_000, 1 << 24]), automaticCompaction: false },
+    directory: '/db',
+    disk: new MemoryDisk(),
+    tasks: microtasks,
+    memtableBytes: 1 << 22,
+    compression: ['none'],
+    blockBytes: random.pick([128, 1024, 16_384]),
+    tableBytes: random.pick([4096, 65_536]),
+    blockCacheBytes: random.pick([0, 20_000, 1 << 24]),
+    automaticCompaction: false,
     blobs: { mode: 'normal', minBytes: random.pick([64, 1000, Number.MAX_SAFE_INTEGER]) },
   });
   const model = new Map<string, string>();

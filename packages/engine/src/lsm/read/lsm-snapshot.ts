@@ -5,7 +5,6 @@
 import { assert, latin1, prefixEnd } from '@tessera/base';
 import {
   BlockMiss,
-  CF,
   type ColumnFamily,
   type EngineIterator,
   type EngineSnapshot,
@@ -20,20 +19,20 @@ import { Deletions } from '../compaction/deletions.ts';
 import type { Health } from '../health.ts';
 import { MemtableIterator } from '../memtable/memtable-iterator.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
+import { BlockCursor, Found } from '../table/block-cursor.ts';
 import { KIND_BLOB, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
-import { Found, PointCursor } from '../table/point-cursor.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from '../table/table.ts';
 import { fileAtOrAfter, overlaps, type TableFile } from '../version/version.ts';
 import type { Gaps } from './gaps.ts';
+import type { InlineBlockReader } from './inline-block-reader.ts';
 import type { InternalIterator } from './internal-iterator.ts';
-import { mayHaveLock } from './lock-filter.ts';
 import { LsmIterator } from './lsm-iterator.ts';
 import { MergingIterator } from './merging-iterator.ts';
 import { nearest } from './near-row.ts';
-import type { PromptBlocks } from './prompt-blocks.ts';
 import { RunIterator } from './run-iterator.ts';
 import { SoughtKey } from './sought-key.ts';
+import { mayHoldKey } from './transient-filter.ts';
 import type { View } from './view.ts';
 
 /** Blocks read at once by a long forward scan: one disk read of about a megabyte at the default block size. */
@@ -49,7 +48,7 @@ export const PAUSE = 'pause';
 /** What snapshots need of their engine. */
 export interface SnapshotOwner {
   readonly cache: BlockCache;
-  readonly promptBlocks: PromptBlocks;
+  readonly inlineReader: InlineBlockReader;
   readonly health: Health;
   released(snapshot: LsmSnapshot): void;
 }
@@ -202,16 +201,16 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
 
   block(table: Table, ordinal: number, ahead: number): DataBlock {
     const now = ahead <= BLOCKS_NOW_MAX;
-    const block = table.blocks[ordinal] ?? (now ? this.#owner.promptBlocks.read(table, ordinal) : undefined);
+    const block = table.blocks[ordinal] ?? (now ? this.#owner.inlineReader.read(table, ordinal) : undefined);
     if (block === undefined) return this.#miss(table, ordinal, ordinal + Math.min(ahead, READ_AHEAD_BLOCKS_MAX - 1));
     block.touched = true;
     readCounts.blocksUsed++;
     return block;
   }
 
-  /** For one look: see `PromptBlocks`. */
+  /** For one look: see `InlineBlockReader`. */
   passingBlock(table: Table, ordinal: number): DataBlock {
-    const block = table.blocks[ordinal] ?? this.#owner.promptBlocks.pass(table, ordinal);
+    const block = table.blocks[ordinal] ?? this.#owner.inlineReader.pass(table, ordinal);
     if (block === undefined) return this.#miss(table, ordinal, ordinal);
     block.touched = true;
     readCounts.blocksUsed++;
@@ -226,7 +225,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   #getFromTables(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
     const levels = this.view.version.levels[cf] as readonly (readonly TableFile[])[];
     sought.set(key, 0, key.length);
-    if (cf === CF.lock && !mayHaveLock(this.view.version, sought)) return undefined;
+    if (!mayHoldKey(this.view.version, cf, sought)) return undefined;
     for (const file of levels[0] as readonly TableFile[]) if (this.#findIn(file, key)) return this.#found(cf, key);
     for (let level = 1; level < levels.length; level++) {
       const files = levels[level] as readonly TableFile[];
@@ -258,7 +257,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   }
 
   kept(bytes: Uint8Array, start: number, end: number): Uint8Array {
-    return this.#owner.promptBlocks.kept(bytes, start, end);
+    return this.#owner.inlineReader.kept(bytes, start, end);
   }
 
   blobValue(bytes: Uint8Array, start: number, end: number, ahead: number): Uint8Array {
@@ -266,7 +265,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     const use = this.view.version.blobs.get(number);
     assert(use !== undefined, 'a version names every blob file that its tables refer to');
     const found =
-      use.file.values.get(offset) ?? (ahead > 0 ? undefined : this.#owner.promptBlocks.value(use.file, offset, size));
+      use.file.values.get(offset) ?? (ahead > 0 ? undefined : this.#owner.inlineReader.value(use.file, offset, size));
     if (found === undefined) {
       // What a small cache cannot hold until it is wanted is not read ahead.
       const aheadMax = Math.min(BLOB_AHEAD_BYTES_MAX, this.#owner.cache.capacityBytes / 16);
@@ -307,7 +306,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
 }
 
 /** Point reads are synchronous and leave nothing behind: all of them share one cursor and one key. */
-const pointCursor = new PointCursor();
+const pointCursor = new BlockCursor();
 const sought = new SoughtKey();
 
 /** The part of a sorted level that may hold keys in the bounds. */

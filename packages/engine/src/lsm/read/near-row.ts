@@ -6,10 +6,11 @@
  * deleted, or a table ends meanwhile, the caller takes an iterator after all.
  */
 import { BlockMiss, type ColumnFamily, type NearRow } from '../../kv-engine.ts';
+import { VERSION_BYTES } from '../key-schema.ts';
 import type { Memtable } from '../memtable/memtable.ts';
+import { keyEndOf } from '../memtable/memtable-entries.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { compareRanges, KIND_PUT, SEQUENCE_MAX } from '../table/coding.ts';
-import { VERSION_BYTES } from '../table/newest-version.ts';
 import type { DataBlock, Table, TableMeta } from '../table/table.ts';
 import type { TableFile } from '../version/version.ts';
 import { SoughtKey } from './sought-key.ts';
@@ -82,16 +83,17 @@ class Nearest implements NearRow {
     key: Uint8Array,
     prefixLength: number,
   ): void {
-    memtable.locate(cf, key, 0, key.length);
-    let { leaf, index } = memtable;
+    const { tree } = memtable;
+    tree.locate(cf, key, 0, key.length);
+    let { leaf, index } = tree;
     while (leaf !== 0) {
-      const entry = memtable.entryAt(leaf, index);
+      const entry = tree.entryAt(leaf, index);
       if (entry === 0) {
-        leaf = memtable.nextNode(leaf);
+        leaf = tree.nextNode(leaf);
         index = 0;
         continue;
       }
-      const end = memtable.keyEnd(entry);
+      const end = keyEndOf(memtable.words, entry);
       if (!beginsAs(memtable.bytes, entry, end, key, prefixLength)) return;
       const version = memtable.versionAt(entry, sequence);
       if (version !== 0) {

@@ -4,11 +4,11 @@
  */
 import { latin1 } from '@tessera/base';
 import type { MergeInput } from '../compaction/loser-tree.ts';
+import { BlockCursor } from '../table/block-cursor.ts';
 import { SEQUENCE_MAX } from '../table/coding.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import type { BlockSource, DataBlock, Table } from '../table/table.ts';
 import { endsBefore, fileAtOrAfter } from '../version/version.ts';
-import { RowCursor } from './row-cursor.ts';
 
 /** A table of a run. */
 export interface RunTable extends KeyBounds {
@@ -18,7 +18,7 @@ export interface RunTable extends KeyBounds {
 }
 
 // HOT
-export class RunIterator extends RowCursor implements MergeInput {
+export class RunIterator extends BlockCursor implements MergeInput {
   valid = false;
   readonly #files: readonly RunTable[];
   readonly #source: BlockSource;

@@ -8,15 +8,15 @@ import type { BlockMiss, EngineSnapshot } from '../../kv-engine.ts';
 import { BlobFile } from '../blob/blob-file.ts';
 import { Health } from '../health.ts';
 import { Memtable } from '../memtable/memtable.ts';
+import { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import { BlockCache } from '../table/block-cache.ts';
-import { BlockRooms } from '../table/block-rooms.ts';
 import { FileCache } from '../table/file-cache.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 import { type DataBlock, Table } from '../table/table.ts';
 import { type TableFile, Version } from '../version/version.ts';
+import { InlineBlockReader } from './inline-block-reader.ts';
 import { Loads } from './loads.ts';
 import { LsmSnapshot } from './lsm-snapshot.ts';
-import { PromptBlocks } from './prompt-blocks.ts';
 import type { ShippedMemtable, ShippedSnapshot, ShippedTable } from './shipped-snapshot.ts';
 import { View } from './view.ts';
 
@@ -47,8 +47,8 @@ export function openSnapshot(given: unknown, context: JobContext): OpenedSnapsho
   const version = versionOf(shipped, disk);
   const view = new View(shipped.memtables.map(attach), version);
   // The one snapshot never ends, so no memory is used twice.
-  const rooms = new BlockRooms();
-  const owner = { cache, promptBlocks: new PromptBlocks(cache, rooms), health: new Health(), released: () => {} };
+  const rooms = new BlockBufferPool();
+  const owner = { cache, inlineReader: new InlineBlockReader(cache, rooms), health: new Health(), released: () => {} };
   const loads = new Loads(cache, rooms, { defer: (task) => void context.pause().then(task) });
   const snapshot = new SequentialSnapshot(owner, view, shipped.sequence, undefined);
   return {
@@ -75,8 +75,14 @@ function attach({ buffer, firstSequence, lastSequence, entries, tombstones }: Sh
 
 function versionOf({ levels, blobs }: ShippedSnapshot, disk: FileCache): Version {
   const fileOf = (table: ShippedTable, cf: number): TableFile => ({
-    ...{ ...table, cf: cf as TableFile['cf'], references: 0 },
-    ...{ entries: 0, deletions: 0, smallestSequence: 0, samples: [], blobs: [] },
+    ...table,
+    cf: cf as TableFile['cf'],
+    references: 0,
+    entries: 0,
+    deletions: 0,
+    smallestSequence: 0,
+    samples: [],
+    blobs: [],
     table: new Table(disk, table.path, table.sizeBytes, table.globalSequence),
   });
   const files = levels.map((ofFamily, cf) => ofFamily.map((tables) => tables.map((table) => fileOf(table, cf))));

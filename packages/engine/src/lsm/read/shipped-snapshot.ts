@@ -111,7 +111,10 @@ function sharedOf(
   seen: number,
 ): ShippedMemtable {
   return {
-    ...{ buffer, firstSequence, lastSequence, entries: [...entries] },
+    buffer,
+    firstSequence,
+    lastSequence,
+    entries: [...entries],
     tombstones: tombstones.map((ofFamily) => {
       const found: Tombstone[] = [];
       ofFamily.each('', undefined, (start, end, sequences) => {

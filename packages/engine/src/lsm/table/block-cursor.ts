@@ -13,10 +13,14 @@ import {
   KIND_PUT,
   KIND_SINGLE_DELETE,
   readSequence,
+  sameBytes,
   sequenceOf,
   TRAILER_BYTES,
 } from './coding.ts';
 import type { DataBlock } from './table.ts';
+
+export const Found = { yes: 1, no: 0, /** All entries of the block are before it. */ beyond: -1 } as const;
+export type Found = (typeof Found)[keyof typeof Found];
 
 const EMPTY = new DataView(new ArrayBuffer(0));
 
@@ -89,16 +93,16 @@ export class BlockCursor {
     if ((shared | unshared | valueLength) < 0x80) at += 3;
     else {
       this.reading = at;
-      shared = this.varint();
-      unshared = this.varint();
-      valueLength = this.varint();
+      shared = this.#varint();
+      unshared = this.#varint();
+      valueLength = this.#varint();
       at = this.reading;
     }
     const keyLength = shared + unshared;
     const valueStart = at + unshared;
     const valueEnd = valueStart + valueLength;
-    if (valueEnd > this.end || shared > this.keyLength || keyLength < TRAILER_BYTES) this.malformed();
-    if (keyLength > this.keyBytes.length - 3) this.growKey(keyLength);
+    if (valueEnd > this.end || shared > this.keyLength || keyLength < TRAILER_BYTES) this.#malformed();
+    if (keyLength > this.keyBytes.length - 3) this.#growKey(keyLength);
     const key = this.keyBytes;
     const { valueView: view, keyView: scratchView } = this;
     const keyEnd = keyLength - TRAILER_BYTES;
@@ -115,7 +119,7 @@ export class BlockCursor {
     const high =
       unshared >= TRAILER_BYTES ? view.getInt32(valueStart - 4, true) : scratchView.getInt32(keyEnd + 4, true);
     const kind = low & 0xff;
-    this.kind = kind <= KIND_PUT ? kind : this.otherKind(kind);
+    this.kind = kind <= KIND_PUT ? kind : this.#otherKind(kind);
     this.sequence = this.globalSequence > 0 ? this.globalSequence : sequenceOf(low, high);
     this.valueStart = valueStart;
     this.valueEnd = valueEnd;
@@ -140,6 +144,102 @@ export class BlockCursor {
     return true;
   }
 
+  /** See `InternalIterator.fillRows`. Stays within the block, so it never misses. */
+  fillRows(rows: Rows, snapshot: number): boolean {
+    const { end, valueView: view, valueBytes: bytes, globalSequence } = this;
+    this.#beginRows(rows);
+    const { places, max, scratch: keys, scratchView: target } = rows;
+    // Bytes that the last key has in common with the limit, -1 without one: a next key that shares more need not be compared.
+    let common = rows.limitEnd < 0 ? -1 : rows.commonWithLimit(0, this.keyEnd, 0);
+    let at = this.nextAt;
+    let { at: entry, valueStart, valueEnd, keyLength: length } = this;
+    let start = 0;
+    let low = 0;
+    let high = 0;
+    let count = 1;
+    let decided = true;
+    let kept = true;
+    while (at < end && count < max) {
+      let shared = bytes[at] as number;
+      let unshared = bytes[at + 1] as number;
+      let valueLength = bytes[at + 2] as number;
+      let keyAt = at + 3;
+      if ((shared | unshared | valueLength) >= 0x80) {
+        this.reading = at;
+        shared = this.#varint();
+        unshared = this.#varint();
+        valueLength = this.#varint();
+        keyAt = this.reading;
+      }
+      const userLength = shared + unshared - TRAILER_BYTES;
+      const keyEnd = keyAt + unshared;
+      if (keyEnd + valueLength > end || shared > length || userLength < 0) this.#malformed();
+      const previous = start;
+      if (kept) start += length;
+      if (start + userLength + TRAILER_BYTES + 3 > keys.length) {
+        start = previous;
+        break;
+      }
+      const sameLength = userLength + TRAILER_BYTES === length;
+      if (!(sameLength && sameBytes(keys, previous + shared, previous + userLength, bytes, keyAt))) decided = false;
+      if (kept) copyWords(target, start, target, previous, shared);
+      copyWords(target, start + shared, view, keyAt, unshared);
+      const previousUserLength = length - TRAILER_BYTES;
+      length = userLength + TRAILER_BYTES;
+      entry = at;
+      valueStart = keyEnd;
+      valueEnd = at = keyEnd + valueLength;
+      low = unshared < TRAILER_BYTES ? target.getInt32(start + userLength, true) : view.getInt32(keyEnd - 8, true);
+      high = unshared < TRAILER_BYTES ? target.getInt32(start + userLength + 4, true) : view.getInt32(keyEnd - 4, true);
+      if (common >= 0 && (shared <= common || common >= previousUserLength)) {
+        common = rows.commonWithLimit(start, start + userLength, Math.min(shared, common));
+        if (common < 0) break;
+      }
+      kept = false;
+      if (decided || (globalSequence > 0 ? globalSequence : sequenceOf(low, high)) > snapshot) continue;
+      const kind = low & 0xff;
+      if (kind === KIND_PUT) {
+        const place = count++ * 4;
+        places[place] = start;
+        places[place + 1] = start + userLength;
+        places[place + 2] = valueStart;
+        places[place + 3] = valueEnd;
+        kept = true;
+      } else if (kind !== KIND_DELETE && this.#otherKind(kind) === KIND_BLOB) break;
+      decided = true;
+    }
+    rows.end = count;
+    if (entry !== this.at) {
+      this.at = entry;
+      this.nextAt = at;
+      this.valueStart = valueStart;
+      this.valueEnd = valueEnd;
+      this.#setCurrent(rows, start, length, low, high);
+    }
+    return decided;
+  }
+
+  /** The current entry is the first row. */
+  #beginRows(rows: Rows): void {
+    const { keyLength, keyView } = this;
+    rows.reserve(keyLength);
+    rows.keyBytes = rows.scratch;
+    rows.valueBytes = this.valueBytes;
+    copyWords(rows.scratchView, 0, keyView, 0, keyLength);
+    rows.push(0, this.keyEnd, this.valueStart, this.valueEnd);
+  }
+
+  /** Makes an entry the current one whose key was rebuilt in the rows' buffer and whose trailer is `low` and `high`. */
+  #setCurrent(rows: Rows, start: number, length: number, low: number, high: number): void {
+    if (length > this.keyBytes.length - 3) this.#growKey(length);
+    copyWords(this.keyView, 0, rows.scratchView, start, length);
+    this.keyLength = length;
+    this.keyEnd = length - TRAILER_BYTES;
+    const kind = low & 0xff;
+    this.kind = kind <= KIND_PUT ? kind : this.#otherKind(kind);
+    this.sequence = this.globalSequence > 0 ? this.globalSequence : sequenceOf(low, high);
+  }
+
   /** See `InternalIterator.fillRowsBack`. */
   fillRowsBack(rows: Rows, first: RowPlace, snapshot: number, lower: Uint8Array | undefined): boolean {
     const passed = this.#passed;
@@ -152,7 +252,7 @@ export class BlockCursor {
 
   /** First entry at or after (key, sequence). */
   seekInBlock(key: Uint8Array, sequence: number): boolean {
-    this.#restart(this.lastRestartBefore(key, sequence));
+    this.#restart(this.#lastRestartBefore(key, sequence));
     // How many bytes the entry before, which is lower, begins with as `key` does. Most entries are told by that and `common` alone.
     let matched = 0;
     for (let common = 0; this.nextInBlock(); common = -1) {
@@ -175,8 +275,71 @@ export class BlockCursor {
     return this.prevInBlock();
   }
 
+  /** The newest version of exactly `key` at or before `sequence`; kind, sequence and value are then its own, the key is not. */
+  find(block: DataBlock, key: Uint8Array, sequence: number): Found {
+    this.enter(block);
+    const { valueBytes: bytes, end } = this;
+    const { length } = key;
+    let at = this.#offsetOfRestart(this.#lastRestartBefore(key, sequence));
+    // How long the key of the entry before is, and how many of its bytes are those of `key`: it is lower.
+    let lastLength = 0;
+    let matched = 0;
+    while (at < end) {
+      let shared = bytes[at] as number;
+      let unshared = bytes[at + 1] as number;
+      let valueLength = bytes[at + 2] as number;
+      if ((shared | unshared | valueLength) < 0x80) at += 3;
+      else {
+        this.reading = at;
+        shared = this.#varint();
+        unshared = this.#varint();
+        valueLength = this.#varint();
+        at = this.reading;
+      }
+      // RocksDB's tables may share parts of trailers.
+      if (unshared < TRAILER_BYTES || shared > lastLength) return this.#findBySeek(key, sequence);
+      const trailerAt = at + unshared - TRAILER_BYTES;
+      const valueStart = at + unshared;
+      if (valueStart + valueLength > end) this.#malformed();
+      lastLength = shared + unshared - TRAILER_BYTES;
+      // At a restart the key is there as a whole, whatever it shares.
+      if (shared === 0) matched = 0;
+      if (shared < matched) return Found.no;
+      if (shared === matched) {
+        const start = at - shared;
+        const limit = Math.min(lastLength, length);
+        while (matched < limit && bytes[start + matched] === key[matched]) matched++;
+        if (matched < limit) {
+          if ((bytes[start + matched] as number) > (key[matched] as number)) return Found.no;
+        } else if (lastLength > length) return Found.no;
+        else if (lastLength === length && this.#decodeMatch(trailerAt, valueStart, valueLength) <= sequence)
+          return Found.yes;
+      }
+      at = valueStart + valueLength;
+    }
+    return Found.beyond;
+  }
+
+  #decodeMatch(trailerAt: number, valueStart: number, valueLength: number): number {
+    const { valueView: view } = this;
+    const low = view.getInt32(trailerAt, true);
+    const kind = low & 0xff;
+    this.kind = kind <= KIND_PUT ? kind : this.#otherKind(kind);
+    this.sequence = this.globalSequence > 0 ? this.globalSequence : sequenceOf(low, view.getInt32(trailerAt + 4, true));
+    this.valueStart = valueStart;
+    this.valueEnd = valueStart + valueLength;
+    return this.sequence;
+  }
+
+  #findBySeek(key: Uint8Array, sequence: number): Found {
+    if (!this.seekInBlock(key, sequence)) return Found.beyond;
+    if (this.keyEnd !== key.length) return Found.no;
+    for (let i = key.length - 1; i >= 0; i--) if (this.keyBytes[i] !== key[i]) return Found.no;
+    return Found.yes;
+  }
+
   /** The last restart whose entry is before (key, sequence), 0 when none: from there on one walks. */
-  protected lastRestartBefore(key: Uint8Array, sequence: number): number {
+  #lastRestartBefore(key: Uint8Array, sequence: number): number {
     let low = 0;
     let high = (this.block as DataBlock).restarts - 1;
     // What lies between two keys begins with what they have in common.
@@ -198,13 +361,13 @@ export class BlockCursor {
   /** `known` bytes of both keys are the same; how many are is left in `#matched`. */
   #isRestartBefore(restart: number, key: Uint8Array, sequence: number, known: number): boolean {
     const bytes = this.valueBytes;
-    const at = this.offsetOfRestart(restart);
+    const at = this.#offsetOfRestart(restart);
     let start = at + 3;
     let length = bytes[at + 1] as number;
     if ((length | (bytes[at + 2] as number)) >= 0x80) {
       this.reading = at + 1;
-      length = this.varint();
-      this.varint();
+      length = this.#varint();
+      this.#varint();
       start = this.reading;
     }
     const keyLength = length - TRAILER_BYTES;
@@ -224,20 +387,20 @@ export class BlockCursor {
     let high = (this.block as DataBlock).restarts - 1;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
-      if (this.offsetOfRestart(middle) < target) low = middle;
+      if (this.#offsetOfRestart(middle) < target) low = middle;
       else high = middle - 1;
     }
     return low;
   }
 
-  protected offsetOfRestart(restart: number): number {
+  #offsetOfRestart(restart: number): number {
     const offset = this.valueView.getUint32(this.end + restart * 4, true);
     if (offset >= this.end && offset > 0) this.#corrupt('restart beyond the entries');
     return offset;
   }
 
   #restart(restart: number): boolean {
-    this.nextAt = this.offsetOfRestart(restart);
+    this.nextAt = this.#offsetOfRestart(restart);
     this.keyLength = 0;
     if (this.#passed !== undefined) this.#passed.count = 0;
     this.keyBytes = this.#scratch;
@@ -246,7 +409,7 @@ export class BlockCursor {
     return this.nextAt < this.end;
   }
 
-  protected varint(): number {
+  #varint(): number {
     const bytes = this.valueBytes;
     let value = 0;
     for (let scale = 1; scale <= 0x10000000; scale *= 0x80) {
@@ -257,14 +420,14 @@ export class BlockCursor {
     this.#corrupt('malformed length');
   }
 
-  protected otherKind(kind: number): number {
+  #otherKind(kind: number): number {
     if (kind === KIND_BLOB) return KIND_BLOB;
     if (kind === KIND_SINGLE_DELETE) return KIND_DELETE;
     this.#corrupt(`entry of unknown kind ${kind}`);
   }
 
   /** Room for a key of `length` bytes and the word that its last bytes are copied with. */
-  protected growKey(length: number): void {
+  #growKey(length: number): void {
     const grown = new Uint8Array(length * 2 + 8);
     grown.set(this.keyBytes);
     this.keyBytes = grown;
@@ -273,7 +436,7 @@ export class BlockCursor {
     this.#scratchView = this.keyView;
   }
 
-  protected malformed(): never {
+  #malformed(): never {
     this.#corrupt('malformed entry');
   }
 

@@ -5,17 +5,17 @@
  *   +--------------------+----------------+
  * The high bits of a key's hash choose the line, a second mix of it the bits in the line. At 10 bits a key about 1 % of absent keys pass.
  */
+import { VERSION_BYTES } from '../key-schema.ts';
 
 /** The prefix tells RocksDB that it is a filter (sst_dump aborts on meta blocks of no kind); an unknown name after it is ignored. */
 export const FILTER_NAME = 'fullfilter.tessera.Bloom';
 /** Of tables whose keys end in a timestamp: their filter has what stands before it, so it has a key once and tells whether any version is there. */
 export const VERSIONED_FILTER_NAME = 'fullfilter.tessera.VersionedBloom';
-const TIMESTAMP_BYTES = 8;
 const LINE_BYTES = 64;
 
 /** How much of a key of `length` bytes is in the filter. */
 export function filteredBytes(length: number, versioned: boolean): number {
-  return versioned ? Math.max(0, length - TIMESTAMP_BYTES) : length;
+  return versioned ? Math.max(0, length - VERSION_BYTES) : length;
 }
 
 /** 32 bits over `bytes[start, end)`; stored in files by its effect, so it never changes. */

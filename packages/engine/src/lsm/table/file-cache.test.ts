@@ -105,8 +105,15 @@ it('too many open files: the engine gives up half of those it keeps and goes on;
   const warnings: string[] = [];
   const log = { warn: (message: string) => void warnings.push(message), child: () => log };
   const engine = await LsmEngine.open({
-    ...{ directory: '/db', disk, tasks: microtasks, tableBytes: 1024, blockBytes: 256, blockCacheBytes: 0, log },
-    ...{ automaticCompaction: false, compression: ['none'] },
+    directory: '/db',
+    disk,
+    tasks: microtasks,
+    tableBytes: 1024,
+    blockBytes: 256,
+    blockCacheBytes: 0,
+    log,
+    automaticCompaction: false,
+    compression: ['none'],
   });
   const keys = Array.from({ length: 600 }, (_, i) => `key-${String(i).padStart(4, '0')}`);
   const write = (value: string): void => {

@@ -3,10 +3,10 @@
  * key already need not look into the table: the usual case for keys that are written often. Deletions count: one that is passed over could bring back
  * what it deletes.
  */
+import { VERSION_BYTES } from '../key-schema.ts';
 
 /** In the table's properties: eight bytes as in the keys. A table without it may hold anything. */
 export const NEWEST_VERSION = 'tessera.newest-version';
-export const VERSION_BYTES = 8;
 
 // HOT: each key that is written to such a table, and each table that a read meets.
 export class NewestVersion {

@@ -76,7 +76,7 @@ it('reading ahead: the first read of a table takes its tail, its index, its filt
   await engine.close();
 });
 
-it('reading ahead: the scout of gaps asks for all that a load brings as soon as it goes on', async () => {
+it('reading ahead: the scanner of gaps asks for all that a load brings as soon as it goes on', async () => {
   const disk = new WatchedDisk(new MemoryDisk());
   const engine = await withRows(disk, 9000);
   for (const from of [0, 4096]) {

@@ -6,7 +6,7 @@
  * Ours have XXH3, which takes half the time of crc32c, and those that travel to any RocksDB masked crc32c. The footer says which.
  */
 import { crc32c, xxh3Low } from '@tessera/base';
-import { bytesOf, type RoomFor } from './block-rooms.ts';
+import { bytesOf, type RoomFor } from './block-buffer-pool.ts';
 import { ByteReader, type ByteWriter, corruption, maskCrc, readU32 } from './coding.ts';
 import { type Unpack, unpackDeflate, unpackLz4, unpackSnappy } from './decompress.ts';
 import { KEPT_STREAM_BYTES_MAX, packZstd, unpackZstd } from './zstd.ts';

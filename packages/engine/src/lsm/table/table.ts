@@ -4,8 +4,8 @@
  */
 import { lowerBound, TransientMap, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
+import { type BlockBufferPool, bytesOf, type RoomFor } from './block-buffer-pool.ts';
 import { CacheEntry } from './block-cache.ts';
-import { type BlockRooms, bytesOf, type RoomFor } from './block-rooms.ts';
 import { FILTER_NAME, filteredBytes, mayContain, VERSIONED_FILTER_NAME } from './bloom.ts';
 import { corruption } from './coding.ts';
 import { LazyFile, type TableFiles } from './lazy-file.ts';
@@ -65,7 +65,7 @@ export class DataBlock extends CacheEntry {
   readonly restartsAt: number;
   readonly restarts: number;
   /** Where its memory goes when the cache lets go of it. */
-  rooms: BlockRooms | undefined;
+  rooms: BlockBufferPool | undefined;
 
   /** The block is the first `length` bytes. */
   constructor(table: Table, ordinal: number, bytes: Uint8Array, length = bytes.length, view = viewOf(bytes)) {
@@ -204,7 +204,7 @@ export class Table {
    * Reads blocks `[first, last]` in one go; those beyond the table are left out. The meta was loaded before. Equal reads at one time are one.
    * The blocks take their memory from `rooms`, and give it back when the cache lets go of them.
    */
-  loadBlocks(first: number, last: number, rooms: BlockRooms): Promise<DataBlock[]> {
+  loadBlocks(first: number, last: number, rooms: BlockBufferPool): Promise<DataBlock[]> {
     const key = `${first}-${last}`;
     const known = this.#loadingBlocks.get(key);
     if (known !== undefined) {

@@ -181,8 +181,20 @@ function decodeFile(reader: ByteReader, { disk, directory }: FilePlace): TableFi
     blobs.push({ number: reader.varint(), entries: reader.varint(), bytes: reader.varint() });
   }
   return {
-    ...{ cf, number, sizeBytes, entries, deletions, rangeDeletions, smallestSequence, largestSequence },
-    ...{ globalSequence, smallest, largest, largestExclusive, samples, blobs },
+    cf,
+    number,
+    sizeBytes,
+    entries,
+    deletions,
+    rangeDeletions,
+    smallestSequence,
+    largestSequence,
+    globalSequence,
+    smallest,
+    largest,
+    largestExclusive,
+    samples,
+    blobs,
     table: new Table(disk, `${directory}/${tableName(number)}`, sizeBytes, globalSequence),
     references: 0,
   };

@@ -4,9 +4,10 @@
  * For one user key, what a shallower level (or a newer table of level 0) holds is newer.
  * A table file is deleted when no version that names it is referenced any more.
  */
-import { assert } from '@tessera/base';
+import { assert, EMPTY_BYTES } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
 import type { BlobFile } from '../blob/blob-file.ts';
+import { NO_FAMILY } from '../key-schema.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { Table } from '../table/table.ts';
@@ -91,8 +92,10 @@ export class Version {
   /** `[family][level]`. */
   readonly levels: readonly (readonly (readonly TableFile[])[])[];
   references = 0;
-  /** Over the locks in its tables, empty where they have none; undefined: not known (`lock-filter.ts`). */
-  lockFilter: Uint8Array | undefined;
+  /** Over the locks in its tables, empty where they have none; undefined: not known (`transient-filter.ts`). */
+  transientFilter: Uint8Array = EMPTY_BYTES;
+  /** The column family that `transientFilter` covers, or `NO_FAMILY` while there is no filter. */
+  filteredFamily: number = NO_FAMILY;
   readonly #tombstones: (RangeTombstones | undefined)[] = [];
   readonly #onObsolete: OnObsolete;
 

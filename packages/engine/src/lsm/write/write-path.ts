@@ -5,17 +5,17 @@
 import { BATCH_DELETE_RANGE, BatchCursor, type WriteBatch } from '../../write-batch.ts';
 import type { Flusher } from '../compaction/flusher.ts';
 import type { Memtable } from '../memtable/memtable.ts';
-import type { GapScout } from '../read/gap-scout.ts';
 import type { LiveView } from '../read/live-view.ts';
 import type { SnapshotList } from '../read/snapshot-list.ts';
-import { OlderLocks } from './older-locks.ts';
+import type { TombstoneScanner } from '../read/tombstone-scanner.ts';
+import { OlderKeyLookup } from './older-key-lookup.ts';
 import type { LoggedBatch, WriteAheadLog } from './write-ahead-log.ts';
 
 export interface WritePathParts {
   readonly view: LiveView;
   readonly flusher: Flusher;
   readonly snapshots: SnapshotList;
-  readonly scout: GapScout;
+  readonly scanner: TombstoneScanner;
   readonly log: WriteAheadLog;
   /** Whether the log holds every write, or only what filters delete. */
   readonly logsAll: boolean;
@@ -31,14 +31,14 @@ export class WritePath {
   /** Of the last write. */
   sequence: number;
   readonly #parts: WritePathParts;
-  readonly #olderLocks: OlderLocks;
+  readonly #olderKeys: OlderKeyLookup;
   /** The last deletion that a filter asked for and that still may be in the newest memtable; 0: none is. */
   #filteredSequence = 0;
 
   constructor(sequence: number, parts: WritePathParts) {
     this.sequence = sequence;
     this.#parts = parts;
-    this.#olderLocks = new OlderLocks(parts.view, parts.flusher);
+    this.#olderKeys = new OlderKeyLookup(parts.view, parts.flusher);
   }
 
   write(batch: WriteBatch): number {
@@ -74,14 +74,14 @@ export class WritePath {
 
   #write(batch: WriteBatch, isLogged: boolean): number {
     if (batch.count === 0) return this.sequence;
-    const { log, snapshots, scout } = this.#parts;
+    const { log, snapshots, scanner } = this.#parts;
     const encoded = batch.encoded();
     if (batch.hasRangeDeletions) this.#setApart(encoded);
     const memtable = this.#memtableFor(batch.sizeBytes, batch.count);
     if (isLogged) log.append(memtable.logNumber, this.sequence + 1, encoded);
-    memtable.apply(encoded, this.sequence + 1, snapshots.newestSequence, this.#olderLocks);
+    memtable.apply(encoded, this.sequence + 1, snapshots.newestSequence, this.#olderKeys);
     this.sequence += batch.count;
-    scout.written(memtable);
+    scanner.written(memtable);
     return this.sequence;
   }
 

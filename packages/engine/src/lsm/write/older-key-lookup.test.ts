@@ -12,7 +12,11 @@ const keyOf = (i: number): string => `k${String(i).padStart(6, '0')}`;
 
 async function open(more: Partial<LsmOptions> = {}): Promise<LsmEngine & AsyncDisposable> {
   const engine = await LsmEngine.open({
-    ...{ directory: '/db', disk: new MemoryDisk(), tasks: microtasks, automaticCompaction: false, ...more },
+    directory: '/db',
+    disk: new MemoryDisk(),
+    tasks: microtasks,
+    automaticCompaction: false,
+    ...more,
   });
   return Object.assign(engine, { [Symbol.asyncDispose]: () => engine.close() });
 }
@@ -66,6 +70,20 @@ for (const [order, keyAt] of [
   });
 }
 
+for (const transientFamily of [undefined, CF.write]) {
+  test(`older locks: lock tombstones are kept if the transient column family is ${transientFamily}`, async () => {
+    await using engine = await open({ transientFamily });
+    for (let i = 0; i < 50; i++) {
+      const batch = new WriteBatch();
+      for (const cf of [CF.lock, CF.write]) batch.delete(cf, fromLatin1(keyOf(i)));
+      engine.write(batch);
+    }
+    await engine.flush();
+    assert.equal(newestEntries(engine), 50);
+    assert.equal(engine.version.level(CF.write, 0).length, transientFamily === CF.write ? 0 : 1);
+  });
+}
+
 test('older locks: beside tables with locks, and after a start, deletions of other keys leave next to nothing', async () => {
   const disk = new MemoryDisk();
   const first = await open({ disk });
@@ -101,7 +119,11 @@ test('older locks: a deletion during an ingestion hides the ingested lock', asyn
   const disk = new MemoryDisk();
   await using engine = await open({ disk });
   const builder = new TableBuilder(CF.lock, {
-    ...{ blockBytes: 512, restartInterval: 4, bloomBitsPerKey: 10, compression: 'none', sampleEveryBytes: 512 },
+    blockBytes: 512,
+    restartInterval: 4,
+    bloomBitsPerKey: 10,
+    compression: 'none',
+    sampleEveryBytes: 512,
   });
   for (const key of ['b', 'c'].map(fromLatin1)) builder.add(key, 0, 1, 0, 1, key, 0, 1);
   builder.finish();

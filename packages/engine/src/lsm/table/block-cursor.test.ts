@@ -1,20 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { compareBytes, Prng, viewOf } from '@tessera/base';
-import { BlockCursor } from './block-cursor.ts';
+import { BlockCursor, Found } from './block-cursor.ts';
 import { ByteWriter, KIND_PUT, TRAILER_BYTES, trailerHigh, trailerLow } from './coding.ts';
-import { Found, PointCursor } from './point-cursor.ts';
 import { DataBlock, type Table } from './table.ts';
 import { BlockBuilder } from './table-format.ts';
 
 const table = { path: 'a table', globalSequence: 0, offsetOf: () => 0 } as unknown as Table;
-
-class Walk extends BlockCursor {
-  constructor(block: DataBlock) {
-    super();
-    this.enter(block);
-  }
-}
 
 interface Version {
   readonly key: Uint8Array;
@@ -55,10 +47,11 @@ it('a point lookup finds in every block what a walk finds', () => {
         return before === undefined || before.sequence !== sequence || compareBytes(before.key, key) !== 0;
       });
     const block = blockOf(versions, random.pick([1, 2, 3, 16]), random.chance(0.5), random.pick([0, 3, 200]));
-    const cursor = new PointCursor();
+    const cursor = new BlockCursor();
     for (let i = 0; i < 30; i++) {
       const [key, sequence] = [draw(), random.int(0, 10)];
-      const walk = new Walk(block);
+      const walk = new BlockCursor();
+      walk.enter(block);
       const at = walk.seekInBlock(key, sequence);
       const isThere = at && compareBytes(walk.keyBytes.subarray(0, walk.keyEnd), key) === 0;
       const found = cursor.find(block, key, sequence);

@@ -14,6 +14,7 @@ import {
 } from '../../kv-engine.ts';
 import { PAUSE_EVERY } from '../compaction/dead-keys.ts';
 import type { Memtable } from '../memtable/memtable.ts';
+import { keyEndOf } from '../memtable/memtable-entries.ts';
 import type { Gaps } from './gaps.ts';
 import { PAUSE, type SnapshotOwner } from './lsm-snapshot.ts';
 import { SequentialSnapshot } from './sequential-snapshot.ts';
@@ -44,7 +45,7 @@ interface ScoutedEngine extends SnapshotOwner {
 }
 
 // HOT: each write asks it.
-export class GapScout {
+export class TombstoneScanner {
   readonly #engine: ScoutedEngine;
   readonly #view: { readonly current: View };
   readonly #snapshots: SnapshotList;
@@ -89,7 +90,7 @@ export class GapScout {
     const passes = ((memtable.deletions[cf] as number) - (this.#seen[cf] as number)) * PASSED_MAX;
     this.#seen[cf] = memtable.deletions[cf] as number;
     const entry = memtable.lastDeleted[cf] as number;
-    const key = memtable.bytes.slice(entry, memtable.keyEnd(entry));
+    const key = memtable.bytes.slice(entry, keyEndOf(memtable.words, entry));
     // From the mark before it the way leads forward, which costs less.
     this.#add({ cf, key: this.#last[cf] ?? key, passes });
     this.#last[cf] = key;

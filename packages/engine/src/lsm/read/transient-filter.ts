@@ -5,7 +5,7 @@
  * It is made in the background whenever the tables change. Until then, and while a large transaction fills the tables, a version has none.
  */
 import { EMPTY_BYTES } from '@tessera/base';
-import { CF } from '../../kv-engine.ts';
+import type { ColumnFamily } from '../../kv-engine.ts';
 import type { Health } from '../health.ts';
 import { BlockCursor } from '../table/block-cursor.ts';
 import { buildFilter, hashKey, mayContain } from '../table/bloom.ts';
@@ -14,18 +14,20 @@ import type { HashedKey, Table } from '../table/table.ts';
 import type { TableFile, Version } from '../version/version.ts';
 
 /** Their filter takes 128 KiB, and milliseconds to build for each version. */
-const LOCKS_MAX = 65_536;
+const KEYS_MAX = 65_536;
 /** Of all tables: read in a tenth of a second. More are deletions of a large transaction, which a compaction is about to drop. */
 const TABLE_BYTES_MAX = 16 * 1024 * 1024;
 /** One absent key in a thousand passes. */
-const BITS_PER_LOCK = 16;
+const BITS_PER_KEY = 16;
 /** Looked through before others run: a fraction of a millisecond. */
 const READ_BYTES = 64 * 1024;
 
 // HOT
 /** False: no table of the version has a lock on the key. */
-export function mayHaveLock({ lockFilter }: Version, key: HashedKey): boolean {
-  return lockFilter === undefined || (lockFilter.length > 0 && mayContain(lockFilter, key.hash(key.length)));
+export function mayHoldKey(version: Version, cf: ColumnFamily, key: HashedKey): boolean {
+  if (cf !== version.filteredFamily) return true;
+  const filter = version.transientFilter;
+  return filter.length > 0 && mayContain(filter, key.hash(key.length));
 }
 
 /** The end of the engine waits for these. */
@@ -33,7 +35,8 @@ interface Readings {
   during<T>(reading: Promise<T>): Promise<T>;
 }
 
-export class LockFilters {
+export class TransientFilters {
+  readonly #cf: ColumnFamily | undefined;
   readonly #current: () => Version;
   readonly #loads: Readings;
   readonly #health: Health;
@@ -41,7 +44,8 @@ export class LockFilters {
   readonly #hashes = new WeakMap<Table, readonly number[]>();
   #isReading = false;
 
-  constructor(current: () => Version, loads: Readings, health: Health) {
+  constructor(cf: ColumnFamily | undefined, current: () => Version, loads: Readings, health: Health) {
+    this.#cf = cf;
     this.#current = current;
     this.#loads = loads;
     this.#health = health;
@@ -50,14 +54,16 @@ export class LockFilters {
   /** Gives the current version its filter: at once where its tables have been read. */
   renew(): void {
     const version = this.#current();
-    if (version.lockFilter !== undefined || this.#health.closed) return;
-    const files = (version.levels[CF.lock] as readonly (readonly TableFile[])[]).flat();
-    const locks = files.reduce((sum, file) => sum + file.entries - file.deletions, 0);
-    if (locks > LOCKS_MAX || files.reduce((sum, file) => sum + file.sizeBytes, 0) > TABLE_BYTES_MAX) return;
+    const cf = this.#cf;
+    if (cf === undefined || version.filteredFamily === cf || this.#health.closed) return;
+    const files = (version.levels[cf] as readonly (readonly TableFile[])[]).flat();
+    const keys = files.reduce((sum, file) => sum + file.entries - file.deletions, 0);
+    if (keys > KEYS_MAX || files.reduce((sum, file) => sum + file.sizeBytes, 0) > TABLE_BYTES_MAX) return;
     const unread = files.find(({ table }) => !this.#hashes.has(table));
     if (unread === undefined) {
       const hashes = Uint32Array.from(files.flatMap(({ table }) => this.#hashes.get(table) ?? []));
-      version.lockFilter = hashes.length === 0 ? EMPTY_BYTES : buildFilter(hashes, BITS_PER_LOCK);
+      version.transientFilter = hashes.length === 0 ? EMPTY_BYTES : buildFilter(hashes, BITS_PER_KEY);
+      version.filteredFamily = cf;
     } else if (!this.#isReading) {
       // Who reads the table next meets the same failure, and says so. The next version tries again.
       this.#loads.during(this.#read(version.retain(), unread.table)).then(

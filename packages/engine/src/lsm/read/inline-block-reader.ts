@@ -8,8 +8,8 @@
 import { viewOf, xxh3Room } from '@tessera/base';
 import { readCounts } from '../../read-counts.ts';
 import type { BlobFile, BlobValue } from '../blob/blob-file.ts';
+import { type BlockBufferPool, bytesOf } from '../table/block-buffer-pool.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
-import { type BlockRooms, bytesOf } from '../table/block-rooms.ts';
 import { copyRange } from '../table/coding.ts';
 import type { DataBlock, Table } from '../table/table.ts';
 
@@ -33,9 +33,9 @@ const ROOM_BYTES = 64 * 1024;
 const newRoom = (): DataView => viewOf(new Uint8Array(ROOM_BYTES));
 
 // HOT
-export class PromptBlocks {
+export class InlineBlockReader {
   readonly #cache: BlockCache;
-  readonly #rooms: BlockRooms;
+  readonly #rooms: BlockBufferPool;
   #passed = 0;
   #copies = viewOf(new Uint8Array(COPIES_BYTES));
   #copied = 0;
@@ -44,7 +44,7 @@ export class PromptBlocks {
   readonly #roomToPass = (bytes: number): DataView =>
     bytes > ROOM_BYTES ? this.#rooms.take(bytes) : (unpackedRoom ??= newRoom());
 
-  constructor(cache: BlockCache, rooms: BlockRooms) {
+  constructor(cache: BlockCache, rooms: BlockBufferPool) {
     this.#cache = cache;
     this.#rooms = rooms;
   }

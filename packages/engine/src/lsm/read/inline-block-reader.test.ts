@@ -44,7 +44,12 @@ async function filled(
   // With inline helpers themselves snapshots would lend copies.
   const helpers: Helpers = { threads: 0, run: (job, input, call) => inline.run(job, input, call) };
   const engine = await LsmEngine.open({
-    ...{ directory: '/db', disk, tasks: microtasks, helpers, blockCacheBytes: 4 * sizeOf(0), ...more },
+    directory: '/db',
+    disk,
+    tasks: microtasks,
+    helpers,
+    blockCacheBytes: 4 * sizeOf(0),
+    ...more,
   });
   const batch = new WriteBatch();
   for (let i = 0; i < KEYS; i++) batch.put(CF.default, keyOf(i), new Uint8Array(sizeOf(i)).fill(i));

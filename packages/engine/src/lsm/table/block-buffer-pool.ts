@@ -28,7 +28,7 @@ export interface SnapshotNumbers {
 }
 
 // HOT
-export class BlockRooms {
+export class BlockBufferPool {
   readonly #snapshots: SnapshotNumbers | undefined;
   /** In the order in which they were left. */
   readonly #waiting: DataView[] = [];

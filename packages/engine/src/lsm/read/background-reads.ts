@@ -18,7 +18,7 @@ interface ReadEngine {
   flush(options: { readonly inBackground: boolean }): Promise<void>;
 }
 
-export class ReadsBeside {
+export class BackgroundReads {
   readonly #engine: ReadEngine;
   readonly #view: LiveView;
   readonly #loads: Loads;

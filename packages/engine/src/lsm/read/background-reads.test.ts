@@ -13,8 +13,15 @@ const KEYS = 1000;
 
 function openOn(disk: MemoryDisk): Promise<LsmEngine> {
   return LsmEngine.open({
-    ...{ directory: '/db', disk, tasks: microtasks, memtableBytes: 1 << 20, blockBytes: 512, tableBytes: 16 * 1024 },
-    ...{ levelBaseBytes: 32 * 1024, levelSizeFactor: 4, blobs: { mode: 'normal', minBytes: 600 } },
+    directory: '/db',
+    disk,
+    tasks: microtasks,
+    memtableBytes: 1 << 20,
+    blockBytes: 512,
+    tableBytes: 16 * 1024,
+    levelBaseBytes: 32 * 1024,
+    levelSizeFactor: 4,
+    blobs: { mode: 'normal', minBytes: 600 },
   });
 }
 

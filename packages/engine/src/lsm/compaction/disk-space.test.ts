@@ -16,8 +16,12 @@ async function crowded() {
   const quota = { totalBytes: 1.5 * KEYS * VALUE_BYTES };
   let failures = 0;
   const engine = await LsmEngine.open({
-    ...{ directory: '/db', disk: new MemoryDisk({ quota }), tasks: microtasks },
-    ...{ memtableBytes: 1 << 20, tableBytes: 64 * 1024, level0CompactionTrigger: TABLES },
+    directory: '/db',
+    disk: new MemoryDisk({ quota }),
+    tasks: microtasks,
+    memtableBytes: 1 << 20,
+    tableBytes: 64 * 1024,
+    level0CompactionTrigger: TABLES,
     log: { child: () => silentLogger, error: () => failures++ },
   });
   engine.options.freeBytesMin = 1;

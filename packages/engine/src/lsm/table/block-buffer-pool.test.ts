@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { BlockRooms } from './block-rooms.ts';
+import { BlockBufferPool } from './block-buffer-pool.ts';
 
 const BLOCK_BYTES = 16 * 1024;
 
 it('rooms of blocks: used again once all snapshots have ended that were there when the block went', () => {
   const snapshots = { last: 3, oldest: 2 };
-  const rooms = new BlockRooms(snapshots);
+  const rooms = new BlockBufferPool(snapshots);
   const room = rooms.take(BLOCK_BYTES);
   assert.ok(room.byteLength >= BLOCK_BYTES);
   rooms.leave(room);
@@ -24,7 +24,7 @@ it('rooms of blocks: used again once all snapshots have ended that were there wh
 
 it('rooms of blocks: what is lent holds while a snapshot of then is there', () => {
   const snapshots = { last: 7, oldest: 7 };
-  const rooms = new BlockRooms(snapshots);
+  const rooms = new BlockBufferPool(snapshots);
   const lent = rooms.lend(5000);
   assert.notEqual(rooms.lend(5000), lent);
   snapshots.last = 8;
@@ -33,7 +33,7 @@ it('rooms of blocks: what is lent holds while a snapshot of then is there', () =
 });
 
 it('rooms of blocks: one serves for about its size, whichever was left first', () => {
-  const rooms = new BlockRooms({ last: 0, oldest: Number.POSITIVE_INFINITY });
+  const rooms = new BlockBufferPool({ last: 0, oldest: Number.POSITIVE_INFINITY });
   const [small, large] = [rooms.take(BLOCK_BYTES), rooms.take(16 * BLOCK_BYTES)];
   rooms.leave(small);
   rooms.leave(large);
@@ -47,7 +47,7 @@ it('rooms of blocks: 64 wait at most, and 16 MiB', () => {
     [BLOCK_BYTES, 64],
     [500 * 1024, 30],
   ] as const) {
-    const rooms = new BlockRooms({ last: 0, oldest: Number.POSITIVE_INFINITY });
+    const rooms = new BlockBufferPool({ last: 0, oldest: Number.POSITIVE_INFINITY });
     const left = Array.from({ length: 100 }, () => rooms.take(bytes));
     for (const room of left) rooms.leave(room);
     assert.equal(left.filter(() => left.includes(rooms.take(bytes))).length, most);
