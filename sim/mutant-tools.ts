@@ -40,7 +40,7 @@ export function completeAnyhow(receiver: Receiver): Receiver {
     try {
       await finish();
     } catch (error) {
-      if (!String(error).includes('it was given up')) throw error;
+      if (!String(error).includes('the transfer was aborted')) throw error;
       Object.defineProperty(receiver, 'complete', { value: true });
     }
   };

@@ -1,94 +1,106 @@
-/** What a store of regions can be told, with the reasons of the defaults. Names follow TiKV's `raftstore.*` keys. */
+/** The raftstore's settings and the reasons for their defaults. The comments name TiKV's `raftstore.*` keys. */
 import type { RaftConfig } from '@tessera/raft';
 
 export interface RaftstoreConfig {
   /**
-   * `raft-base-tick-interval`. With the election timeout of 10 to 20 ticks a leader that dies is replaced within
-   * 2 s (pre-vote and vote add two round trips): the budget for failover is 3 s. TiKV's 1 s would need ten times that.
+   * `raft-base-tick-interval`. With an election timeout of 10 to 20 ticks, a failed leader is replaced within 2 s plus
+   * two round trips for pre-vote and vote. That meets the failover budget of 3 s. TiKV's 1 s tick takes ten times as
+   * long.
    */
   readonly tickMs: number;
   /** `raft-heartbeat-ticks`. */
   readonly heartbeatTicks: number;
   /** `raft-election-timeout-ticks`. */
   readonly electionTicks: number;
-  /** `raft-min-election-timeout-ticks` and `raft-max-election-timeout-ticks`, between which each wait is drawn; 0: `electionTicks`, and twice that. */
+  /**
+   * `raft-min-election-timeout-ticks` and `raft-max-election-timeout-ticks`: the range of the randomized election
+   * timeout. 0 means `electionTicks` and twice `electionTicks`, respectively.
+   */
   readonly electionTicksMin: number;
   readonly electionTicksMax: number;
   /**
-   * `raft-store-max-leader-lease`. Below `(electionTicks - 1) * tickMs`, with a tenth left for clocks that drift apart.
+   * `raft-store-max-leader-lease`. It must be below `(electionTicks - 1) * tickMs`, with a 10% margin for clock drift.
    */
   readonly leaseMs: number;
-  /** `raft-entry-max-size`, for writes of clients. Changeable while running. */
+  /** `raft-entry-max-size`: the limit for client writes. It can be changed at runtime. */
   entryBytesMax: number;
-  /** Bytes of writes a region has proposed and not yet applied; more is answered with ServerIsBusy. */
+  /** The maximum size of a region's proposed but unapplied writes. Further writes fail with ServerIsBusy. */
   readonly pendingBytesMax: number;
-  /** Writes a region waits for, and reads likewise; more are answered with ServerIsBusy. */
+  /**
+   * The maximum number of pending writes, and of pending reads, per region. Further requests fail with ServerIsBusy.
+   */
   readonly pendingMax: number;
-  /** From so many concurrent writers on, the leader waits for most of them, so that they share an entry (`proposal-batcher.ts`). */
+  /** With at least this many concurrent writers, the leader waits to batch their writes (`proposal-batcher.ts`). */
   readonly batchWritersMin: number;
-  /** `defer-spare-replicas`: with so many writers, replicas that a commit does not need get several entries at a time (`spare-replicas.ts`). */
+  /** `defer-spare-replicas`: with many writers, batch appends to replicas outside the quorum (`spare-replicas.ts`). */
   readonly defersSpares: boolean;
   /** `raft-max-inflight-msgs`. */
   readonly inflightMax: number;
   /** `raft-max-size-per-msg`. */
   readonly messageBytesMax: number;
-  /** `leader-transfer-max-log-lag`: entries that the target of a transfer may lag; the region takes no write until it is over. */
+  /**
+   * `leader-transfer-max-log-lag`: the maximum lag of a transfer target, in entries. Writes block during a transfer.
+   */
   readonly transferLagMax: number;
   /** `raft-log-gc-tick-interval`, in ticks. */
   readonly logGcTicks: number;
-  /** `raft-log-gc-threshold`: entries that all replicas have before the log is cut. */
+  /** `raft-log-gc-threshold`: compact the log once this many entries are on all replicas. */
   readonly logGcThreshold: number;
-  /** `raft-log-gc-count-limit`: entries kept for a replica that lags before it must take a snapshot. */
+  /** `raft-log-gc-count-limit`: the maximum number of entries kept for a lagging replica before it needs a snapshot. */
   readonly logGcCountLimit: number;
-  /** Files of the raft log above this make the engine flush, so that the log may be cut. */
+  /** When the raft log's files exceed this size, the engine is flushed so that the log can be compacted. */
   readonly logBytesMax: number;
-  /** Files of the raft log above this go as soon as hardly anything in the oldest is needed: two segments. */
+  /** When the raft log's files exceed this size (two segments), the oldest is purged if it has little live data. */
   readonly logTrimBytes: number;
   /** `concurrent-send-snap-limit`. */
   readonly snapshotsMax: number;
-  /** `snap-io-max-bytes-per-sec`: of all snapshots that this store writes to files, and of all it sends. */
+  /**
+   * `snap-io-max-bytes-per-sec`: the store-wide rate limit for writing snapshot files, and separately for sending them.
+   */
   readonly snapshotBytesPerSecond: number;
-  /** Data of one chunk of a snapshot. */
+  /** The size of one snapshot chunk. */
   readonly snapshotChunkBytes: number;
-  /** `max-snapshot-file-raw-size`: a file of a snapshot ends there, and another begins. */
+  /** `max-snapshot-file-raw-size`: the size at which a new snapshot file is started. */
   readonly snapshotTableBytes: number;
   /** `snap-min-ingest-size`: a smaller snapshot is installed in one batch, from memory. */
   readonly snapshotIngestBytesMin: number;
-  /** Ticks without a byte after which a snapshot that is being received is given up. */
+  /** An incoming snapshot is aborted after this many ticks without data. */
   readonly snapshotIdleTicks: number;
-  /** `hibernate-regions`: idle ticks after which a region goes to sleep; 0 never. */
+  /** `hibernate-regions`: the number of idle ticks after which a region hibernates. 0 disables hibernation. */
   readonly hibernateTicks: number;
-  /** While more peers than this are awake on a store, its leaders go to sleep one heartbeat after their last request. */
+  /** While more peers than this are awake on a store, its leaders hibernate one heartbeat after their last request. */
   readonly awakePeersMax: number;
-  /** Ticks without a leader after which a peer asks the others whether it is still a member. */
+  /** After this many ticks without a leader, a peer asks the other members whether it has been removed. */
   readonly staleCheckTicks: number;
-  /** `region-max-size`: a region that has grown beyond it is split. */
+  /** `region-max-size`: a region larger than this is split. */
   readonly regionMaxBytes: number;
-  /** `region-split-size`: what its pieces hold. */
+  /** `region-split-size`: the target size of the regions after a split. */
   readonly regionSplitBytes: number;
   /** `region-max-keys`. */
   readonly regionMaxKeys: number;
   /** `region-split-keys`. */
   readonly regionSplitKeys: number;
-  /** `batch-split-limit`: keys of one split. */
+  /** `batch-split-limit`: the maximum number of split keys in one split. */
   readonly batchSplitMax: number;
   /** `split-region-check-tick-interval`, in ticks. */
   readonly splitCheckTicks: number;
-  /** `region-split-check-diff`: a region that took less since it was last looked at is not looked at. */
+  /** `region-split-check-diff`: a region is checked for a split only after this many bytes were written to it. */
   readonly splitCheckDiffBytes: number;
-  /** `merge-max-log-gap`: entries that a member may lack when its region is to be merged; the merge carries them. */
+  /**
+   * `merge-max-log-gap`: the maximum lag of a member of a merge source, in entries. CommitMerge carries these entries.
+   */
   readonly mergeMaxLogGap: number;
   /** `merge-check-tick-interval`, in ticks. */
   readonly mergeCheckTicks: number;
-  /** `consistency-check-interval`, in ticks: one region a store each; 0 never. */
+  /** `consistency-check-interval`, in ticks. Each store checks one region per interval. 0 disables the check. */
   readonly consistencyCheckTicks: number;
-  /** `max-peer-down-duration`: PD is told of a member that was silent for so long. */
+  /** `max-peer-down-duration`: a member that has not responded for this long is reported to PD as down. */
   readonly maxPeerDownMs: number;
-  /** Full memtables that make apply wait; the engine itself refuses at 16. */
+  /** Apply stalls at this many immutable memtables. The engine itself rejects writes at 16. */
   readonly memtablesMax: number;
   /**
-   * The data came from snapshots of volumes, each of another moment: no peer campaigns by itself, because only one may have all that another has applied.
-   * Clients are refused.
+   * Set when the data was restored from volume snapshots taken at different times. No peer campaigns automatically,
+   * because only one of them may have all entries that another has applied. Client requests are rejected.
    */
   readonly isRecovering: boolean;
 }
@@ -105,7 +117,7 @@ export const DEFAULT_RAFTSTORE_CONFIG: RaftstoreConfig = {
   entryBytesMax: 8 * MIB,
   pendingBytesMax: 64 * MIB,
   pendingMax: 16_384,
-  // Fewer gain less from sharing than a millisecond is worth to them.
+  // With fewer writers, batching saves less than the added millisecond of latency costs.
   batchWritersMin: 16,
   defersSpares: true,
   inflightMax: 256,
@@ -121,14 +133,16 @@ export const DEFAULT_RAFTSTORE_CONFIG: RaftstoreConfig = {
   snapshotChunkBytes: MIB,
   snapshotTableBytes: 100 * MIB,
   snapshotIngestBytesMin: 2 * MIB,
-  // A minute: a sender that waits for its rate is faster, one that is gone need not be waited for.
+  // One minute: longer than a rate-limited sender pauses, and short enough to give up on a failed one.
   snapshotIdleTicks: 600,
-  // Two election timeouts: shorter and regions with a write now and then would fall asleep between them, longer and a restart costs more.
+  // Two election timeouts. With less, regions would hibernate between occasional writes. With more, a restart costs
+  // more.
   hibernateTicks: 20,
-  // Their heartbeats take some per cent of a core.
+  // The heartbeats of this many peers use a few percent of a core.
   awakePeersMax: 128,
   staleCheckTicks: 100,
-  // Old TiKV's sizes: a region's snapshot is a third of today's 256 MB, and so is what a store holds of it on the way.
+  // The defaults of older TiKV versions. Snapshots, and the space that they occupy in transit, are about a third of the
+  // size that TiKV's current 256 MB gives.
   regionMaxBytes: 144 * MIB,
   regionSplitBytes: 96 * MIB,
   regionMaxKeys: 1_440_000,
@@ -148,7 +162,9 @@ export function electionMsOf({ electionTicks, tickMs }: RaftstoreConfig): number
   return electionTicks * tickMs;
 }
 
-/** For a peer that waits for its leader for `ms` at least, which may be longer than configured. */
+/**
+ * Returns the election timeouts for a peer that must wait at least `ms` for its leader, which may exceed the setting.
+ */
 export function electionTicksOf(
   { tickMs, electionTicks, electionTicksMin, electionTicksMax }: RaftstoreConfig,
   ms: number,

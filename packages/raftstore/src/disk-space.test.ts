@@ -12,7 +12,7 @@ import { TestStores } from './testing/test-stores.ts';
 
 const { Normal, AlmostFull, AlreadyFull } = DiskUsage;
 const { NotAllowedOnFull, AllowedOnAlmostFull, AllowedOnAlreadyFull } = DiskFullOpt;
-/** Stores say how full they are every other tick; half of an election timeout is plenty. */
+/** Stores report their disk usage every other tick, so half an election timeout is enough. */
 const HEARD_MS = 500;
 
 async function write(stores: TestStores, peer: Peer, option: DiskFullOpt, key = 'k'): Promise<RegionError | undefined> {
@@ -44,7 +44,7 @@ const has = (stores: TestStores, id: number, key: string): boolean => {
   return snapshot.get(CF.default, dataKey(utf8(key))) !== undefined;
 };
 
-test('disk space: a store alone takes what its disk allows, and everything again when there is room', async () => {
+test('disk space: a single store accepts the writes that its disk usage allows, and all writes once space is free', async () => {
   const { stores, leader } = await open(1);
   for (const usage of [Normal, AlmostFull, AlreadyFull, Normal]) {
     await fill(stores, { 1: usage });
@@ -58,7 +58,7 @@ test('disk space: a store alone takes what its disk allows, and everything again
   await stores.close();
 });
 
-test('disk space: a full follower gets no entries, and what it lacks when it has room', async () => {
+test('disk space: a full follower receives no entries and catches up once space is free', async () => {
   const { stores, leader, others } = await open(3);
   const [full = 0, roomy = 0] = others;
   await fill(stores, { [full]: AlmostFull });
@@ -71,7 +71,7 @@ test('disk space: a full follower gets no entries, and what it lacks when it has
   await stores.close();
 });
 
-test('disk space: a follower that got room while its region slept gets entries again', async () => {
+test('disk space: a follower that freed space while its region was hibernated receives entries again', async () => {
   const { stores, leader, others } = await open(3);
   const [full = 0] = others;
   assert.equal(await write(stores, leader, NotAllowedOnFull), undefined);
@@ -84,7 +84,7 @@ test('disk space: a follower that got room while its region slept gets entries a
   await stores.close();
 });
 
-test('disk space: a region whose quorum needs a full disk refuses writes and names the stores', async () => {
+test('disk space: a region whose quorum needs a full disk rejects writes and names the stores', async () => {
   const { stores, leader, others } = await open(3);
   const [one = 0, two = 0] = others;
   await fill(stores, { [one]: AlmostFull, [two]: AlreadyFull });
@@ -101,7 +101,7 @@ test('disk space: a region whose quorum needs a full disk refuses writes and nam
   await stores.close();
 });
 
-test('disk space: a full member is needed, and written to, when another one is gone', async () => {
+test('disk space: a full member receives entries when another member is down', async () => {
   const { stores, leader, others } = await open(3);
   const [full = 0, gone = 0] = others;
   await fill(stores, { [full]: AlmostFull });
@@ -112,7 +112,7 @@ test('disk space: a full member is needed, and written to, when another one is g
   await stores.close();
 });
 
-test('disk space: a leader whose disk is full hands over to a member with room, which keeps the lead', async () => {
+test('disk space: a leader with a full disk transfers leadership to a member with free space, which keeps it', async () => {
   const { stores, leader, own, others } = await open(3);
   const [full = 0, roomy = 0] = others;
   await fill(stores, { [own]: AlmostFull, [full]: AlmostFull });
@@ -130,7 +130,7 @@ test('disk space: a leader whose disk is full hands over to a member with room, 
   await stores.close();
 });
 
-test('disk space: reads go on at the leader; a replica on a full disk sends them there', async () => {
+test('disk space: leader reads continue, and a replica with a full disk rejects follower reads', async () => {
   const { stores, leader, own, others } = await open(3);
   const [full = 0] = others;
   await fill(stores, { [own]: AlreadyFull, [full]: AlreadyFull });

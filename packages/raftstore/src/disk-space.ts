@@ -1,13 +1,15 @@
 /**
- * What full disks mean for regions, after TiKV (`disk_full_peers` of its `peer.rs`). Every store measures its own disk and names its usage in
- * all its raft messages. A leader then knows for each region how full the disks of a quorum are at least:
+ * Handles full disks, like `disk_full_peers` in TiKV's `peer.rs`. Every store measures its own disk and includes the
+ * usage in all its raft messages. For each region, the leader finds the least full quorum of live members:
  *
- *   the leader's disk, and those of some quorum of living members, are   Normal       every write goes
- *                                                                        AlmostFull   those that are allowed on almost full disks
- *                                                                        AlreadyFull  those that are allowed on full ones: deletions
+ *   usage of the leader and that quorum   accepted writes
+ *   Normal                                all
+ *   AlmostFull                            those allowed on almost full disks
+ *   AlreadyFull                           those allowed on full disks, such as deletions
  *
- * Members whose disks are fuller than that quorum's get no entries (`Raft.hold`), so a full follower stays as it is until it has room or PD has
- * moved it. Reads at leaders, changes of members, transfers, and what shortens the log go on whatever the disks say.
+ * Members with fuller disks than that quorum receive no entries (`Raft.hold`). A full follower therefore stops growing
+ * until it has free space or PD moves it. Leader reads, membership changes, leader transfers and log compaction
+ * continue regardless of disk usage.
  */
 import { isNoSpace, usageOfSpace } from '@tessera/env';
 import { DiskUsage } from '@tessera/proto/disk_usage';
@@ -20,11 +22,11 @@ import type { StoreCore } from './store-core.ts';
 const USAGES = ['Normal', 'AlmostFull', 'AlreadyFull'] as const;
 const OPTIONS = ['NotAllowedOnFull', 'AllowedOnAlmostFull', 'AllowedOnAlreadyFull'] as const;
 
-/** A byte goes to the raft log, whose files have unused ends, and to a table. */
+/** Each byte is written to the raft log, whose files have unused tails, and to an SST file. */
 const DISK_BYTES_OF_EACH = 3;
-/** More than one: a store that has just got away from the reserve would else be back in a moment. */
+/** Greater than one, so that a store that has just freed its reserve does not run into it again immediately. */
 const TIGHT_RESERVES = 2;
-/** Between two attempts of work that found no room. */
+/** The interval between retries of work that failed for lack of space. */
 const RETRY_TICKS = 10;
 
 interface StoreAmongOthers extends StoreCore {
@@ -32,20 +34,20 @@ interface StoreAmongOthers extends StoreCore {
 }
 
 export class DiskSpace {
-  /** Of this store's disk; set by whoever measures it, and raised by what was written since (`wrote`). */
+  /** The usage of this store's disk: the last measurement, raised by the writes since then (`wrote`). */
   usage: DiskUsage = DiskUsage.Normal;
   #availableBytes = Number.POSITIVE_INFINITY;
   #reserveBytes = 0;
-  /** Writes that were answered with DiskFull. */
+  /** The number of writes rejected with DiskFull. */
   writesRefused = 0;
-  /** Orders to take over a region that came while the disk was full. */
+  /** The number of MsgTimeoutNow messages dropped because the disk was full. */
   timeoutsDropped = 0;
   readonly #store: StoreAmongOthers;
-  /** Of other stores, as they said last; absent: Normal. */
+  /** The last usage that each other store reported. Stores with normal usage are omitted. */
   readonly #others = new Map<number, DiskUsage>();
-  /** Some members may be held. */
+  /** Whether replication to some members may be paused. */
   #holds = false;
-  /** Work that waits for room. */
+  /** Work that is waiting for free space. */
   #waiting: (() => void)[] = [];
   #ticks = 0;
 
@@ -53,19 +55,19 @@ export class DiskSpace {
     this.#store = store;
   }
 
-  /** Nobody's disk is full, as far as is known here. */
+  /** Whether all disks have normal usage, as far as this store knows. */
   get isPlenty(): boolean {
     return this.usage === DiskUsage.Normal && this.#others.size === 0;
   }
 
-  /** The disk was looked at. */
+  /** Records a disk space measurement. */
   measured(usage: DiskUsage, availableBytes: number, reserveBytes: number): void {
     this.usage = usage;
     this.#availableBytes = availableBytes;
     this.#reserveBytes = reserveBytes;
   }
 
-  /** Between two looks a burst of writes could use up the reserve. */
+  /** Accounts for writes between measurements, because a burst could use up the reserve. */
   // HOT: every applied entry passes here.
   wrote(bytes: number): void {
     this.#availableBytes -= DISK_BYTES_OF_EACH * bytes;
@@ -73,7 +75,7 @@ export class DiskSpace {
     this.usage = Math.max(this.usage, usageOfSpace(this.#availableBytes, this.#reserveBytes));
   }
 
-  /** Little is free besides the reserve: files that could go should. */
+  /** Whether little space is free beyond the reserve. Obsolete files should then be removed promptly. */
   get isTight(): boolean {
     return this.#availableBytes < TIGHT_RESERVES * this.#reserveBytes;
   }
@@ -89,10 +91,10 @@ export class DiskSpace {
     } else this.#others.set(storeId, usage);
   }
 
-  /** Why a write of this leader's region cannot go; undefined when it can. */
+  /** Returns the error for a write to this leader's region, or undefined if the write is allowed. */
   refusal(peer: Peer, option: DiskFullOpt): RegionError | undefined {
     if (this.isPlenty) return undefined;
-    // An option that is not known here allows nothing.
+    // An unknown option is treated as the strictest one.
     const allowed = OPTIONS[option] === undefined ? DiskFullOpt.NotAllowedOnFull : option;
     const needed = this.#neededUsage(peer);
     this.#hold(peer, needed);
@@ -105,13 +107,13 @@ export class DiskSpace {
     );
   }
 
-  /** A replica whose log may be held would wait for long, or answer with old data. */
+  /** Rejects follower reads on a full disk. Replication may be paused, so the read would block or return stale data. */
   replicaRefusal(): RegionError | undefined {
     if (this.usage === DiskUsage.Normal) return undefined;
     return diskFull([this.#store.storeId], 'reject follower read request when self disk is full');
   }
 
-  /** Where a region goes whose leader's disk is full, in order of preference. */
+  /** Returns the transfer targets for a leader whose disk is full, in order of preference. */
   successorsOf(peer: Peer): readonly MetaPeer[] {
     return peer.region.peers.filter(
       ({ id, storeId, role }) =>
@@ -119,7 +121,10 @@ export class DiskSpace {
     );
   }
 
-  /** Runs `work` until the disk has room for it: it must bear to be begun again. Rejects with any other error, and when the store stops. */
+  /**
+   * Runs `work` and retries it while the disk is full, so it must be safe to repeat. Rejects on any other error, and
+   * when the store stops.
+   */
   async whenRoom(work: () => Promise<void>): Promise<void> {
     for (;;) {
       try {
@@ -132,7 +137,7 @@ export class DiskSpace {
     }
   }
 
-  /** Whoever waits for room looks again. */
+  /** Retries all work that is waiting for free space. */
   retry(): void {
     for (const resume of this.#waiting.splice(0)) resume();
   }
@@ -142,7 +147,7 @@ export class DiskSpace {
     if (this.isPlenty && !this.#holds) return;
     const { regions, hibernation } = this.#store;
     for (const storeId of this.#others.keys()) if (!regions.stores.has(storeId)) this.#others.delete(storeId);
-    // A sleeper's turn comes when it wakes; but after the last full disk there are no more turns.
+    // Hibernated peers are updated when they wake. The final pass, once no disk is full, must cover all peers.
     const isLast = this.isPlenty;
     for (const peer of isLast ? regions.peers : hibernation.awake) {
       if (peer.isLeader) this.#hold(peer, this.#neededUsage(peer));
@@ -150,7 +155,10 @@ export class DiskSpace {
     this.#holds = !isLast;
   }
 
-  /** The least usage that some quorum of living members does not exceed. Without such a quorum disks are not what is in the way. */
+  /**
+   * Returns the lowest usage that some quorum of live members does not exceed. Without a live quorum, disk space is not
+   * the problem, and the result is Normal.
+   */
   #neededUsage({ region }: Peer): DiskUsage {
     for (const usage of [DiskUsage.Normal, DiskUsage.AlmostFull, DiskUsage.AlreadyFull]) {
       const fits = ({ storeId }: MetaPeer): boolean => this.usageOf(storeId) <= usage && this.#isAlive(storeId);
@@ -167,14 +175,14 @@ export class DiskSpace {
     this.#holds = true;
     for (const { id, storeId } of peer.region.peers) {
       if (id === peer.peerId) continue;
-      // A merge needs all members on their way.
+      // A merge needs all members to keep replicating.
       peer.raft.hold(id, !peer.merging && this.usageOf(storeId) > needed);
     }
     if (peer.raft.hasReady()) this.#store.markDirty(peer);
   }
 }
 
-/** Of each half of a joint state. */
+/** In a joint configuration, both halves need a majority. */
 function hasQuorum(peers: readonly MetaPeer[], fits: (peer: MetaPeer) => boolean): boolean {
   return [PeerRole.IncomingVoter, PeerRole.DemotingVoter].every((role) => {
     const voters = peers.filter((peer) => peer.role === PeerRole.Voter || peer.role === role);

@@ -1,12 +1,12 @@
-/** Region errors that only replication gives. */
+/** Region errors that are specific to replication. */
 import { TesseraError } from '@tessera/base';
 import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import type { ProposeResult } from '@tessera/raft';
 import { notLeader, type RegionError, raftEntryTooLarge } from '@tessera/storage';
 
 /**
- * A committed entry asks for something that this version cannot do. Other replicas may have done it, so skipping it would
- * make this replica differ from them: the peer stops before the entry (`Peer.halted`).
+ * A committed entry contains an operation that this version cannot apply. Other replicas may have applied it, so
+ * skipping it would make this replica diverge. The peer halts before the entry instead (`Peer.halted`).
  */
 export class UnknownEntryError extends TesseraError {
   override name = 'UnknownEntryError';
@@ -16,7 +16,7 @@ export class UnknownEntryError extends TesseraError {
   }
 }
 
-/** What answers say of the peer that gives them. */
+/** The fields of a peer that its errors include. */
 interface Refusing {
   readonly peerId: number;
   readonly region: Region;
@@ -28,19 +28,19 @@ export function raftstoreIsBusy(): RegionError {
   return { message: 'raftstore is busy', serverIsBusy: { reason: 'raftstore is busy' } };
 }
 
-/** The write may or may not have happened. */
+/** The write may or may not have taken effect. */
 export function undetermined(message: string): RegionError {
   return { message, undeterminedResult: { message } };
 }
 
-/** For reads at a replica that can not apply an entry: another one has the data. */
+/** The error for requests to a halted replica. Another replica can serve them. */
 export function peerHalted({ peerId, region, halted }: Refusing): RegionError {
   return {
     message: `peer ${peerId} of region ${region.id} stopped before entry ${halted?.index}: ${halted?.reason}`,
   };
 }
 
-/** What a client hears of a proposal that raft did not take. */
+/** Returns the client's error for a proposal that raft dropped. */
 export function proposalRefused({ region, leader }: Refusing, result: ProposeResult, bytes: number): RegionError {
   switch (result) {
     case 'entry-too-large':
@@ -48,11 +48,12 @@ export function proposalRefused({ region, leader }: Refusing, result: ProposeRes
     case 'uncommitted-limit':
       return raftstoreIsBusy();
     case 'transferring':
-      // Soon over, here or elsewhere: clients ask again after milliseconds, where ServerIsBusy would keep them away for seconds.
+      // A transfer finishes quickly. Clients retry NotLeader within milliseconds, but back off for seconds on
+      // ServerIsBusy.
       return notLeader(region.id, undefined);
     case 'conf-change-pending':
     case 'conf-change-invalid':
-      return { message: `change of members refused: ${result}` };
+      return { message: `membership change rejected: ${result}` };
     default:
       return notLeader(region.id, leader);
   }

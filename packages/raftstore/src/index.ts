@@ -1,4 +1,4 @@
-/** Many regions of one store over raft: the face of the package. */
+/** The package's entry point: the raft-replicated regions of one store. */
 export { listenTo, stopListening } from './apply/listeners.ts';
 export { DEFAULT_RAFTSTORE_CONFIG, type RaftstoreConfig } from './config.ts';
 export { raftMemoryBytes } from './memory-pressure.ts';

@@ -5,7 +5,7 @@ import { encodeGreeting, OtherStores } from './messages/other-stores.ts';
 import { newEpoch, newPeer, newRegion } from './region/region.ts';
 import { TestStores } from './testing/test-stores.ts';
 
-test('lateness: a late tick asks for patience, which ends by itself', () => {
+test('lateness: a late tick starts a grace period that expires automatically', () => {
   const lateness = new Lateness();
   const patience: number[] = [];
   let nowMs = 0;
@@ -16,14 +16,14 @@ test('lateness: a late tick asks for patience, which ends by itself', () => {
   for (let i = 0; i < 10; i++) pass(i % 2 === 0 ? 100 : 350);
   assert.deepEqual(patience, [], 'a busy turn is no delay');
   pass(3000);
-  // Shorter ones change nothing.
+  // Shorter delays change nothing.
   pass(700);
   assert.deepEqual(patience, [4096]);
   for (let i = 0; i < 600; i++) pass(100);
   assert.deepEqual(patience, [4096, 2048, 1024, 512, 0]);
 });
 
-test('lateness: who is asked for patience gives it, and no lease grows by it', () => {
+test('lateness: stores honor an announced grace period without extending any lease', () => {
   const peers = [1, 2, 3].map((storeId) => newPeer(10 + storeId, storeId));
   const region = newRegion(1, new Uint8Array(0), new Uint8Array(0), newEpoch(1, 1), peers);
   const others = new OtherStores(() => {});
@@ -36,12 +36,12 @@ test('lateness: who is asked for patience gives it, and no lease grows by it', (
   assert.deepEqual(times(), [810, 1000, 0]);
   others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100, patienceMs: 4096 }));
   assert.deepEqual(times(), [810, 1000, 4096]);
-  // As stores say it that know of no patience.
+  // The greeting of a store that does not support grace periods.
   others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100, patienceMs: 4096 }).subarray(0, 9));
   assert.deepEqual(times(), [810, 1000, 0]);
 });
 
-test('lateness: a leader on a store that ran late is waited for, and replaced when it does not come back', async () => {
+test('lateness: a leader on a lagging store gets its grace period and is replaced if it does not return', async () => {
   for (const hibernateTicks of [0, 20]) {
     const stores = await TestStores.open({ count: 3, config: { hibernateTicks } });
     try {

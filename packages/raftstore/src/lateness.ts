@@ -1,25 +1,24 @@
 /**
- * How late the event loop of this store runs: because others use up the processors, because the process stood still, or because it has
- * more to do than it can. Who gets its ticks late hears the others late, and is heard late by them. So a store tells the others of it,
- * and all of them wait for one another so much longer, instead of electing leaders that are no better off.
+ * Measures event-loop lag, which is caused by CPU contention, a process pause or overload. A lagging store also
+ * receives and sends messages late. It therefore announces a grace period (`patienceMs`) that all stores add to their
+ * timeouts, instead of electing new leaders that would lag just as much.
  *
- *   tick late by more than LATE_TICKS -> patience = that delay, up to a power of two; for HOLD_MS, then half of it, and so on
- *
- * It is only ever added to what a promise lasts for, never taken away.
+ * When a tick is more than LATE_TICKS late, the grace period becomes that delay, rounded up to a power of two. It is
+ * halved after every HOLD_MS without such a delay. It only ever lengthens the time for which a follower rejects votes.
  */
 
-/** A tick that is late by no more than that is one of a busy turn. */
+/** A delay of up to this many ticks can be caused by one busy iteration. */
 const LATE_TICKS = 3;
 export const PATIENCE_MS_MAX = 16_384;
 const HOLD_MS = 10_000;
 
 export class Lateness {
-  /** For how much longer than usual this store is to be waited for, and waits for others. */
+  /** The grace period: how much longer than usual other stores wait for this one, and this one for them. */
   patienceMs = 0;
   #tickedMs: number | undefined;
   #heldUntilMs = 0;
 
-  /** Whether the tick that is due now comes late. */
+  /** Whether the tick that is now due is late. */
   isLate(nowMs: number, tickMs: number): boolean {
     return this.#delayMs(nowMs, tickMs) > LATE_TICKS * tickMs;
   }
@@ -28,7 +27,7 @@ export class Lateness {
     return this.#tickedMs === undefined ? 0 : nowMs - this.#tickedMs - tickMs;
   }
 
-  /** A tick. True when the patience has changed. */
+  /** Records a tick. Returns true if the grace period has changed. */
   ticked(nowMs: number, tickMs: number): boolean {
     const before = this.patienceMs;
     if (this.isLate(nowMs, tickMs)) {

@@ -16,7 +16,7 @@ async function valueAt(stores: TestStores, storeId: number, key: string): Promis
 const leaderOf = (stores: TestStores): Peer => must(stores.leader(1), 'a leader');
 const put = (stores: TestStores, key: string, value = key) => stores.put(leaderOf(stores), [[utf8(key), utf8(value)]]);
 
-test('memory pressure: a follower without memory rejects appends and not heartbeats; it is not flooded, and catches up afterwards', async () => {
+test('memory pressure: a follower rejects appends but not heartbeats, is not flooded, and catches up afterwards', async () => {
   const stores = await TestStores.open({ count: 3 });
   const leader = leaderOf(stores);
   const { term } = leader;
@@ -38,7 +38,7 @@ test('memory pressure: a follower without memory rejects appends and not heartbe
   await stores.close();
 });
 
-test('memory pressure: without a quorum that takes entries a write waits, and is made when memory is there again', async () => {
+test('memory pressure: a write waits while no quorum accepts entries, and commits when memory is available again', async () => {
   const stores = await TestStores.open({ count: 3 });
   const leader = leaderOf(stores);
   const others = [1, 2, 3].filter((id) => stores.nodeOf(leader) !== stores.node(id));
@@ -56,7 +56,7 @@ test('memory pressure: without a quorum that takes entries a write waits, and is
   await stores.close();
 });
 
-test('memory pressure: a leader without memory refuses writes with ServerIsBusy, applies what it has and takes them again', async () => {
+test('memory pressure: a leader rejects writes with ServerIsBusy, applies pending entries, and recovers', async () => {
   const stores = await TestStores.open({ count: 3 });
   assert.equal(await put(stores, 'a'), undefined);
   const { pressure } = stores.nodeOf(leaderOf(stores)).store;
@@ -72,7 +72,7 @@ test('memory pressure: a leader without memory refuses writes with ServerIsBusy,
   await stores.close();
 });
 
-test('memory pressure: coming and going on all stores, with restarts, it loses nothing that was acknowledged', async () => {
+test('memory pressure: no acknowledged write is lost under intermittent pressure and restarts on all stores', async () => {
   for (let seed = 1; seed <= 2; seed++) {
     const stores = await TestStores.open({ count: 3 });
     const random = new Prng(seed);
@@ -81,7 +81,7 @@ test('memory pressure: coming and going on all stores, with restarts, it loses n
       const id = random.int(1, 4);
       const { pressure } = stores.node(id).store;
       const held = [...stores.nodes.values()].filter(({ store }) => store.pressure.rejectAppends).length;
-      // Two that take no entries would make every write wait for ever.
+      // If two stores rejected entries, every write would block forever.
       pressure.rejectAppends = !pressure.rejectAppends && held === 0;
       pressure.refuseWrites = random.int(0, 4) === 0;
       if (i % 60 === 59) await stores.restart(id);
@@ -93,7 +93,7 @@ test('memory pressure: coming and going on all stores, with restarts, it loses n
       Object.assign(store.pressure, { rejectAppends: false, refuseWrites: false });
     }
     await stores.until(() => stores.leader(1) !== undefined);
-    // Behind everything of earlier leaders.
+    // This follows all entries of earlier leaders.
     assert.equal(await put(stores, 'end'), undefined);
     await stores.advance(3000);
     assert.ok(acknowledged.size > 20);

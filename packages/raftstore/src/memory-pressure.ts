@@ -1,7 +1,9 @@
 /**
- * What a store does when its process is short of memory: the owner of the process sets it. Appends are dropped; leaders on
- * stores of ours hear so (MsgRejectRaftLogCausedByMemoryUsage) and go on with one append at a time. New writes get ServerIsBusy.
- * Heartbeats, votes, reads and what is applied already are not touched, so leaders stay and memory drains.
+ * Backpressure for a process that is low on memory. The owner of the process sets the flags.
+ *
+ * Appends are dropped. Tessera leaders are notified (MsgRejectRaftLogCausedByMemoryUsage) and continue with one append
+ * at a time. New writes fail with ServerIsBusy. Heartbeats, votes, reads and apply are unaffected, so leaders are
+ * stable while memory drains.
  */
 import type { RegionError } from '@tessera/storage';
 import type { StoreCore } from './store-core.ts';
@@ -9,11 +11,11 @@ import type { StoreCore } from './store-core.ts';
 export class MemoryPressure {
   rejectAppends = false;
   refuseWrites = false;
-  /** So far. */
+  /** Cumulative counters. */
   appendsRejected = 0;
   writesRefused = 0;
 
-  /** Of a new write. */
+  /** Returns the error for a new write, or undefined if it is allowed. */
   refusal(): RegionError | undefined {
     if (!this.refuseWrites) return undefined;
     this.writesRefused++;
@@ -21,14 +23,17 @@ export class MemoryPressure {
   }
 }
 
-/** Memory of entries: waiting for the raft log's disk, in its cache, and proposed but not applied. Some count twice: they are in memory in two forms. */
+/**
+ * Returns the memory used by entries that are waiting to be written to the raft log, cached, or proposed but not
+ * applied. An entry that is in memory in two forms counts twice.
+ */
 export function raftMemoryBytes(store: Pick<StoreCore, 'raftLog' | 'peers'>): number {
   let bytes = store.raftLog.pendingBytes + store.raftLog.cache.bytes;
   for (const peer of store.peers.values()) bytes += peer.proposedBytes;
   return bytes;
 }
 
-/** Clients back off and come again. */
+/** Clients back off and retry. */
 function memoryIsShort(): RegionError {
   return {
     message: 'raftstore is busy: memory usage is above its high water mark',

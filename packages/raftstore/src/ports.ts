@@ -1,4 +1,4 @@
-/** What a store of regions needs from its surroundings besides the ports of `env`: a way to other stores, and a listener for events. */
+/** The raftstore's dependencies other than `env`: a transport to other stores and an observer for events. */
 import type { ExternalTable, KvEngine, WriteBatch } from '@tessera/engine';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
@@ -13,35 +13,37 @@ import type { Proposal } from './propose/proposals.ts';
 
 export interface RaftStoreOptions {
   readonly storeId: number;
-  /** Both stay the caller's to close, after the store. */
+  /** The caller closes the engine and the raft log, after the store. */
   readonly engine: KvEngine;
   readonly raftLog: RaftLog;
   readonly transport: Transport;
-  /** For snapshots on their way; this store's alone. Made when missing. */
+  /** The directory for snapshots in transit, exclusive to this store. It is created if it is missing. */
   readonly snapshotDirectory: string;
-  /** Stores that are not of this release, as PD knows them. More may come to be known later: `RaftStore.others`. */
+  /**
+   * The stores that PD reports as running TiKV or release 0.1.0. More can be added later through `RaftStore.others`.
+   */
   readonly otherStores?: ReadonlyMap<number, StoreKind>;
   readonly observer?: Observer;
   readonly config?: Partial<RaftstoreConfig>;
-  /** Absent: entries that bring tables stop their regions. */
+  /** Without it, an IngestSST entry halts its peer. */
   readonly imports?: ImportedTables;
 }
 
-/** Tables that clients have brought to this store, for entries that make them a part of a region. */
+/** The SST files that clients have uploaded to this store for ingestion. */
 export interface ImportedTables {
-  /** Where the table lies. Rejects when it is not here, or not whole. */
+  /** Returns the file's location. Rejects if the file is missing or incomplete. */
   locate(meta: SSTMeta): Promise<ExternalTable>;
-  /** The engine has their data on disk, and that it was applied: their files may go. */
+  /** Called when the files' data and the applied index are durable. The files can then be deleted. */
   release(metas: readonly SSTMeta[]): void;
 }
 
-/** Delivers or loses; order between two calls is not needed. Must not call back into the store before it returns. */
+/** Messages may be lost, and reordered between calls. A method must not call back into the store before it returns. */
 export interface Transport {
-  /** Everything of this turn for one store. The messages belong to the transport. */
+  /** Sends all messages of one iteration to one store. The transport takes ownership of them. */
   send(storeId: number, messages: readonly RaftMessage[]): void;
   /**
-   * Sends `head` (its raft message carries the snapshot) and then the chunks. `done` exactly once: true when the other
-   * store has taken all of it.
+   * Sends `head`, whose raft message carries the snapshot, and then the chunks. Calls `done` exactly once, with true if
+   * the other store accepted the whole snapshot.
    */
   sendSnapshot(
     storeId: number,
@@ -52,11 +54,11 @@ export interface Transport {
 }
 
 /**
- * Hears what the entries of one region write here, each once and in the order of the log: `Peer.changes`. A peer without one pays nothing.
- * The data is not in the engine yet: whoever wants to read must wait for the end of the turn.
+ * Receives the writes of one region's entries, exactly once and in log order (`Peer.changes`). A peer without a
+ * listener has no overhead. The data is not in the engine yet, so reads must wait until the end of the iteration.
  */
 export interface ChangeListener {
-  /** `operations` are those of the entry at `index`, as a `WriteBatch` encodes them; borrowed for the call. */
+  /** `operations` is the entry at `index` in `WriteBatch` encoding. It is valid only during the call. */
   applied(index: number, operations: Uint8Array): void;
   /**
    * Called if `applied` throws, after the listener has been detached. The entry is applied regardless. Without this
@@ -65,44 +67,47 @@ export interface ChangeListener {
   abort?(error: unknown): void;
 }
 
-/** Events; called inside a turn, must not call back into the store before they return. */
+/** Receives events during an iteration. A method must not call back into the store before it returns. */
 export interface Observer {
   /** An entry that this store proposed has been applied. */
   proposalApplied?(proposal: Proposal): void;
-  /** `leader` is a peer id; 0 when none is known. */
+  /** `leader` is a peer id, or 0 if the leader is unknown. */
   leaderChanged?(region: Region, peerId: number, leader: number, term: number): void;
-  /** PD should hear of this region now: its leader began, it changed, or a member that lagged has caught up. */
+  /** A region heartbeat to PD is due: a leader was elected, the region changed, or a lagging member caught up. */
   heartbeatDue?(regionId: number): void;
-  /** The region is too large; `keys` cut it into good pieces. The listener asks PD for ids and orders the split. */
+  /** The region is too large and should be split at `keys`. The observer gets ids from PD and proposes the split. */
   splitWanted?(region: Region, keys: readonly Uint8Array[]): void;
   /**
-   * A replica reads for a transaction, and this leader may hold a lock that is only in its memory: returns that lock. Called before the
-   * round that confirms the read begins, so that no later write can be older than the read.
+   * Returns an in-memory lock of this leader that conflicts with a transactional replica read. It is called before the
+   * read's ReadIndex round starts, so that no later write can commit with a timestamp below the read's.
    */
   readIndex?(regionId: number, request: ReadIndexRequest): LockInfo | undefined;
-  /** A region was looked at because it has taken much. */
+  /** A split check has finished. */
   splitChecked?(durationMs: number, isWanted: boolean): void;
-  /** The peer has not heard of a leader for long. PD may know that it is no member any more: see `removeStalePeer`. */
+  /** The peer has had no leader for a long time. PD may know that it was removed: see `removeStalePeer`. */
   leaderMissing?(region: Region, peerId: number): void;
-  /** Members or range changed. */
+  /** The region's members or key range changed. */
   regionChanged?(region: Region): void;
   split?(derived: Region, created: readonly Region[]): void;
-  /** `source` was merged into its neighbour, whose region is now `target`. */
+  /** `source` was merged into its neighbor. `target` is the resulting region. */
   merged?(target: Region, source: Region): void;
-  /** Tables that a client has brought are data of the region now, on this store. */
+  /** SST files were ingested into the region on this store. */
   ingested?(region: Region, tables: readonly SSTMeta[]): void;
   destroyed?(regionId: number, peerId: number): void;
   /**
-   * Leadership is about to move to another store. Returns the pessimistic locks that are only in this leader's memory; they are
-   * proposed before, so that the next leader has them.
+   * Called before a leader transfer. Returns the leader's in-memory pessimistic locks, which are proposed first so that
+   * the next leader has them.
    */
   beforeTransfer?(regionId: number): WriteBatch | undefined;
-  /** The same, because the region is about to be merged into another. From here on no lock may be kept only in memory. */
+  /**
+   * Called before the region is merged into another. Returns its in-memory pessimistic locks. After this call, no lock
+   * may be kept only in memory.
+   */
   beforeMerge?(regionId: number): WriteBatch | undefined;
-  /** The merge that `beforeMerge` announced does not happen. */
+  /** The merge announced by `beforeMerge` was rejected or rolled back. */
   mergeOver?(regionId: number): void;
-  /** An entry took effect on this store: for checkers. */
+  /** An entry was applied on this store. The simulator's checkers use this. */
   applied?(regionId: number, entry: Entry): void;
-  /** The store has stopped: a broken disk or a broken invariant. It answers nothing any more. */
+  /** The store has stopped after a disk failure or a violated invariant, and serves no more requests. */
   failed?(error: unknown): void;
 }

@@ -15,7 +15,7 @@ import { peerById } from './region/region.ts';
 import { batchSplit } from './region/split-check.ts';
 import { TestStores } from './testing/test-stores.ts';
 
-/** A store whose engine has stopped by itself. */
+/** A store whose engine has stopped after a background error. */
 async function stopped(): Promise<{ stores: TestStores; leader: Peer; failed: unknown[] }> {
   const failed: unknown[] = [];
   const stores = await TestStores.open({ observer: () => ({ failed: (error) => void failed.push(error) }) });
@@ -23,7 +23,7 @@ async function stopped(): Promise<{ stores: TestStores; leader: Peer; failed: un
   return { stores, leader: must(stores.leader(1), 'a leader'), failed };
 }
 
-test('raftstore: an engine that has stopped stops the store: a read is refused', async () => {
+test('raftstore: an engine failure stops the store and rejects a read', async () => {
   const { stores, leader, failed } = await stopped();
   const { kv, store } = stores.node(1);
   await stores.advance(1000);
@@ -35,7 +35,7 @@ test('raftstore: an engine that has stopped stops the store: a read is refused',
   assert.deepEqual([store.stopped, failed.length], [true, 1]);
 });
 
-test('raftstore: an engine that has stopped stops the store: a write hears that its end is not known', async () => {
+test('raftstore: an engine failure stops the store and fails a write as undetermined', async () => {
   const { stores, leader, failed } = await stopped();
   const { kv, store } = stores.node(1);
   const batch = new WriteBatch();
@@ -47,7 +47,7 @@ test('raftstore: an engine that has stopped stops the store: a write hears that 
   assert.deepEqual([store.stopped, failed.length], [true, 1]);
 });
 
-test('raftstore: a peer that PD knows to be removed ends, one that knows better stays', async () => {
+test('raftstore: a peer that PD reports as removed is destroyed unless its configuration is newer', async () => {
   const stores = await TestStores.open({ count: 3 });
   const { store } = stores.node(3);
   const peer = must(store.peers.get(1), 'a peer');
@@ -61,7 +61,7 @@ test('raftstore: a peer that PD knows to be removed ends, one that knows better 
   await stores.close();
 });
 
-test('raftstore: a write that waits for other writers is refused when its leader led again meanwhile: others may have written', async () => {
+test('raftstore: a batched write is rejected if its leader was re-elected meanwhile', async () => {
   const stores = await TestStores.open({ config: { batchWritersMin: 16 } });
   const peer = must(stores.leader(1), 'a leader');
   const { kv, store } = stores.node(1);
@@ -83,7 +83,7 @@ test('raftstore: a write that waits for other writers is refused when its leader
   await stores.close();
 });
 
-test('raftstore: no snapshot is made while entries are being applied: it would name an index whose data it lacks', async () => {
+test('raftstore: no snapshot is taken while entries are being applied, because it would lack their data', async () => {
   const stores = await TestStores.open();
   const peer = must(stores.leader(1), 'a leader');
   const { store } = stores.node(1);
@@ -94,7 +94,7 @@ test('raftstore: no snapshot is made while entries are being applied: it would n
   await stores.close();
 });
 
-test('raftstore: raft hears that entries are applied after the engine has them, not before', async () => {
+test('raftstore: raft learns of applied entries only after the engine write', async () => {
   const stores = await TestStores.open();
   const peer = must(stores.leader(1), 'a leader');
   const { store } = stores.node(1);
@@ -113,7 +113,7 @@ test('raftstore: raft hears that entries are applied after the engine has them, 
   await stores.close();
 });
 
-/** The leader of region 1, another member, and the order to hand over to it. */
+/** The leader of region 1, another member, and a request to transfer leadership to it. */
 function transferOf(stores: TestStores): { leader: Peer; target: MetaPeer; request: AdminRequest } {
   const leader = must(stores.leader(1), 'a leader');
   const target = must(
@@ -127,12 +127,12 @@ function transferOf(stores: TestStores): { leader: Peer; target: MetaPeer; reque
   return { leader, target, request };
 }
 
-test('raftstore: leadership is not handed to a member that is silent, which would keep writes waiting', async () => {
+test('raftstore: leadership is not transferred to an unresponsive member', async () => {
   const stores = await TestStores.open({ count: 3 });
   const { leader, target, request } = transferOf(stores);
   stores.cut.add(target.storeId);
   await stores.advance(1500);
-  assert.match((await stores.admin(leader, request))?.message ?? '', /does not answer/);
+  assert.match((await stores.admin(leader, request))?.message ?? '', /is not responding/);
   assert.equal(await stores.put(leader, [[utf8('k'), utf8('v')]]), undefined);
   stores.cut.clear();
   await stores.advance(500);
@@ -141,7 +141,7 @@ test('raftstore: leadership is not handed to a member that is silent, which woul
   await stores.close();
 });
 
-test('raftstore: leadership is not handed to a member that lags far behind', async () => {
+test('raftstore: leadership is not transferred to a member that lags far behind', async () => {
   const stores = await TestStores.open({ count: 3, config: { electionTicks: 100 } });
   const { leader, target, request } = transferOf(stores);
   stores.cut.add(target.storeId);
@@ -150,22 +150,22 @@ test('raftstore: leadership is not handed to a member that lags far behind', asy
   await stores.close();
 });
 
-/** The change of a member's role; without one, the end of the joint state. */
+/** A change of a member's role. Without a change, the request leaves the joint state. */
 function changeOf(...changes: readonly [changeType: number, peer: MetaPeer][]): AdminRequest {
   const changePeerV2 = { changes: changes.map(([changeType, peer]) => ({ changeType, peer })) };
   return AdminRequest.decode(AdminRequest.encode({ cmdType: AdminCmdType.ChangePeerV2, changePeerV2 }));
 }
 
-test('raftstore: leadership is not handed over while members change, which may make a learner of the new leader', async () => {
+test('raftstore: leadership is not transferred during a membership change', async () => {
   const stores = await TestStores.open({ count: 3 });
   const { leader, target, request } = transferOf(stores);
   const change = stores.admin(leader, changeOf([ConfChangeType.AddLearnerNode, target]));
-  assert.match((await stores.admin(leader, request))?.message ?? '', /change of members is under way/);
+  assert.match((await stores.admin(leader, request))?.message ?? '', /membership change is in progress/);
   assert.equal(await change, undefined);
   await stores.close();
 });
 
-test('raftstore: a leader that is to be demoted does not end the joint state: its region would be without a leader', async () => {
+test('raftstore: a leader that is being demoted does not leave the joint state', async () => {
   const stores = await TestStores.open({ count: 3 });
   const { leader, target, request } = transferOf(stores);
   const other = must(
@@ -179,21 +179,21 @@ test('raftstore: a leader that is to be demoted does not end the joint state: it
   await stores.until(() => stores.leader(1)?.peerId === target.id);
   const demoted = must(stores.leader(1), 'a leader');
   await stores.until(() => demoted.appliedTerm === demoted.term);
-  assert.match((await stores.admin(demoted, changeOf()))?.message ?? '', /the leader can not demote itself/);
+  assert.match((await stores.admin(demoted, changeOf()))?.message ?? '', /the leader cannot demote itself/);
   assert.equal(demoted.isLeader, true);
   const role = demoted.region.peers.find(({ id }) => id === target.id)?.role;
   assert.equal(role, PeerRole.DemotingVoter);
   await stores.close();
 });
 
-test('raftstore: a leader may enter a joint state that is to demote it, as PD orders, and hands over before the end of it', async () => {
+test('raftstore: a leader may enter a joint state that demotes it, and transfers leadership before leaving it', async () => {
   const stores = await TestStores.open({ count: 3 });
   const { leader, target, request } = transferOf(stores);
   const self = must(peerById(leader.region, leader.peerId), 'the leader is a member');
   const demotion: [number, MetaPeer] = [ConfChangeType.AddLearnerNode, self];
-  assert.match((await stores.admin(leader, changeOf(demotion)))?.message ?? '', /the leader can not demote itself/);
+  assert.match((await stores.admin(leader, changeOf(demotion)))?.message ?? '', /the leader cannot demote itself/);
   const removal = changeOf([ConfChangeType.RemoveNode, self]);
-  assert.match((await stores.admin(leader, removal))?.message ?? '', /the leader can not remove itself/);
+  assert.match((await stores.admin(leader, removal))?.message ?? '', /the leader cannot remove itself/);
   assert.equal(await stores.admin(leader, changeOf([ConfChangeType.AddLearnerNode, target])), undefined);
   assert.equal(await stores.admin(leader, changeOf([ConfChangeType.AddNode, target], demotion)), undefined);
   assert.equal(peerById(leader.region, self.id)?.role, PeerRole.DemotingVoter);
@@ -206,7 +206,7 @@ test('raftstore: a leader may enter a joint state that is to demote it, as PD or
   await stores.close();
 });
 
-test('raftstore: a member that came after one that was removed, and has no data yet, keeps its vote over a restart', async () => {
+test('raftstore: an uninitialized successor of a removed peer keeps its vote across a restart', async () => {
   const stores = await TestStores.open({ count: 3 });
   const leader = must(stores.leader(1), 'a leader');
   const removed = must(
@@ -233,7 +233,7 @@ test('raftstore: a member that came after one that was removed, and has no data 
   await stores.close();
 });
 
-/** Of a candidate in term 50, to a member that is added later than all there is. */
+/** A vote request in term 50, to a member that is newer than all existing ones. */
 function voteRequest(regionId: number, fromPeer: MetaPeer, to: { id: number; storeId: number }): RaftMessage {
   const [msgType, from] = [MessageType.MsgRequestVote, fromPeer.id];
   const message = { msgType, from, to: to.id, term: 50, logTerm: 49, index: 100 };
@@ -241,7 +241,7 @@ function voteRequest(regionId: number, fromPeer: MetaPeer, to: { id: number; sto
   return RaftMessage.decode(RaftMessage.encode({ regionId, fromPeer, toPeer: to, regionEpoch, message }));
 }
 
-test('raftstore: a write during a transfer is told to look for the leader again, which takes no seconds', async () => {
+test('raftstore: a write during a leader transfer fails with NotLeader, which clients retry quickly', async () => {
   const stores = await TestStores.open({ count: 3 });
   const { leader, target, request } = transferOf(stores);
   stores.cut.add(target.storeId);
@@ -253,7 +253,7 @@ test('raftstore: a write during a transfer is told to look for the leader again,
   await stores.close();
 });
 
-test('raftstore: a peer without a leader for long says so', async () => {
+test('raftstore: a peer reports a prolonged absence of a leader', async () => {
   const missing: number[] = [];
   const stores = await TestStores.open({
     count: 3,
@@ -266,7 +266,7 @@ test('raftstore: a peer without a leader for long says so', async () => {
   await stores.close();
 });
 
-test('raftstore: a snapshot takes as long as its rate says', async () => {
+test('raftstore: a snapshot respects its rate limit', async () => {
   const config = {
     logGcTicks: 2,
     logGcThreshold: 1,
@@ -297,7 +297,7 @@ test('raftstore: a snapshot takes as long as its rate says', async () => {
   await stores.close();
 });
 
-test('raftstore: a large snapshot is installed in steps, in engines that take no tables too; meanwhile nobody reads', async () => {
+test('raftstore: a large snapshot is installed in steps and blocks reads, also on engines without SST ingestion', async () => {
   const config = { logGcTicks: 2, logGcThreshold: 1, logGcCountLimit: 4, snapshotIngestBytesMin: 0 };
   const stores = await TestStores.open({ count: 3, config });
   const leader = must(stores.leader(1), 'a leader');
@@ -324,7 +324,7 @@ test('raftstore: a large snapshot is installed in steps, in engines that take no
   await stores.close();
 });
 
-test('raftstore: a store whose snapshot is gone in the middle of its install does not start', async () => {
+test('raftstore: a store does not start if the files of an interrupted snapshot installation are missing', async () => {
   const stores = await TestStores.open({ count: 1 });
   const { store, engine } = stores.node(1);
   const region = must(store.peers.get(1), 'a peer').region;
@@ -332,11 +332,14 @@ test('raftstore: a store whose snapshot is gone in the middle of its install doe
   putRegionState(batch, region, PeerState.Applying, region.regionEpoch);
   putApplyState(batch, 1, { applied: 50, truncatedIndex: 50, truncatedTerm: 7 });
   engine.write(batch);
-  await assert.rejects(stores.restart(1), /region 1 was being installed from a snapshot at 50, which is not in \/snap/);
+  await assert.rejects(
+    stores.restart(1),
+    /region 1 was being installed from a snapshot at 50, but its files are missing from \/snap/,
+  );
   await engine.close();
 });
 
-test('raftstore: a snapshot whose rate is low comes in small chunks, and is not given up', async () => {
+test('raftstore: a slowly rate-limited snapshot uses small chunks and does not time out', async () => {
   const limits = { snapshotBytesPerSecond: 2000, snapshotIdleTicks: 20 };
   const config = { logGcTicks: 2, logGcThreshold: 1, logGcCountLimit: 4, ...limits };
   const stores = await TestStores.open({ count: 3, config });
@@ -352,7 +355,7 @@ test('raftstore: a snapshot whose rate is low comes in small chunks, and is not 
   await stores.close();
 });
 
-test('raftstore: a region made by a split campaigns where it was led, though the lead of its parent moves before the split is on disk', async () => {
+test('raftstore: a new region campaigns on the store that led the split, even if the parent leader moves before it is durable', async () => {
   const stores = await TestStores.open({ count: 3 });
   const { leader, target, request } = transferOf(stores);
   const node = must(peerById(leader.region, leader.peerId), 'itself').storeId;
@@ -365,8 +368,8 @@ test('raftstore: a region made by a split campaigns where it was led, though the
   };
   const split = stores.admin(leader, batchSplit([utf8('m')], [{ newRegionId: 9, newPeerIds: [91, 92, 93] }], true));
   assert.equal(kv.changesRange(1), true);
-  // Locks in memory would be proposed behind the split, and be lost.
-  assert.match((await stores.admin(leader, request))?.message ?? '', /a split is under way/);
+  // In-memory locks would be proposed after the split and be lost.
+  assert.match((await stores.admin(leader, request))?.message ?? '', /a split or merge is in progress/);
   assert.equal(await split, undefined);
   assert.equal(kv.changesRange(1), false);
   assert.equal(await stores.admin(leader, request), undefined);
@@ -377,7 +380,7 @@ test('raftstore: a region made by a split campaigns where it was led, though the
   await stores.close();
 });
 
-test('raftstore: a store that is behind gets the new region of a split with the split, not with a snapshot', async () => {
+test('raftstore: a lagging store gets a new region by applying the split, not from a snapshot', async () => {
   const stores = await TestStores.open({ count: 3 });
   const leader = must(stores.leader(1), 'a leader');
   await stores.put(leader, [[utf8('x'), utf8('1')]]);
@@ -389,7 +392,7 @@ test('raftstore: a store that is behind gets the new region of a split with the 
   assert.equal(await stores.admin(leader, order), undefined);
   await stores.until(() => stores.leader(9) !== undefined);
   await stores.put(must(stores.leader(9), 'a leader'), [[utf8('b'), utf8('2')]]);
-  // It knows of the region, and has nothing to begin with.
+  // The store has an uninitialized peer of the region.
   const early = must(stores.node(behind).store.peers.get(9), 'a peer');
   assert.deepEqual([early.initialized, early.applied], [false, 0]);
   await stores.advance(200);

@@ -1,16 +1,17 @@
 /**
- * All regions of one store on one event loop. Messages, proposals and ticks mark peers dirty; one turn then runs all dirty
- * peers:
+ * Runs all regions of one store on one event loop. Messages, proposals and ticks mark peers dirty. One iteration of the
+ * ready loop (`#turn`) then processes all dirty peers:
  *
- *   ready of each -> messages leave at once -> one append to the raft log for all, one sync off the loop
- *                 -> committed entries of all into one batch of the engine -> answers
- *   sync done     -> acknowledgements leave, raft is told, next turn
+ *   each peer's Ready -> send messages -> one raft log append for all peers, one sync off the event loop
+ *                     -> committed entries of all peers into one engine batch -> responses
+ *   sync done         -> send acknowledgements, notify raft, next iteration
  *
  * Invariants:
- * - a peer's region, applied index and data move in one batch of the engine;
- * - a peer writes to the raft log only when the region it belongs to is on the engine's disk (or it has no log yet);
- * - the raft log is cut only below what the engine has on disk, and forgotten only when the peer's tombstone is on disk;
- * - initialised peers (and snapshots being installed) never overlap.
+ * - A peer's region, applied index and data change in one engine batch.
+ * - A peer writes to the raft log only if its region is durable in the engine, or if it has no log yet.
+ * - The raft log is compacted only below what the engine has persisted, and removed only after the tombstone is
+ *   durable.
+ * - Initialized peers, including those that are installing a snapshot, never overlap.
  */
 import type { FlushOptions, KvEngine } from '@tessera/engine';
 import type { Env } from '@tessera/env';
@@ -58,16 +59,16 @@ export class RaftStore {
   readonly observer: Observer;
   readonly snapshots: Snapshots;
   readonly outbox: Outbox;
-  /** By region. */
+  /** The peers by region id. */
   readonly peers = new Map<number, Peer>();
   readonly regions = new RegionIndex();
-  /** Regions whose peer here was removed or merged away. */
+  /** Regions whose local peer was removed or merged. */
   readonly tombstones = new Map<number, Tombstone>();
-  /** Regions whose tombstone is not on disk yet: no new peer of them may begin here. */
+  /** Regions whose tombstone is not durable yet. No new peer may be created for them. */
   readonly ending = new Set<number>();
-  /** Data of users that was applied here since the start, by leaders and followers. */
+  /** The user data that leaders and followers on this store have applied since it started. */
   readonly written = { bytes: 0, keys: 0 };
-  /** Elections that peers here won, since the start. */
+  /** The number of elections that local peers have won since the store started. */
   electionsWon = 0;
   readonly lifecycle: PeerLifecycle;
   readonly gc: LogGc;
@@ -84,13 +85,13 @@ export class RaftStore {
   readonly pause = new RegionPause(() => this.nowMs());
   #dirty: Peer[] = [];
   #turnDue = false;
-  /** Syncs of the raft log under way. */
+  /** The number of raft log syncs in flight. */
   #syncs = 0;
   readonly #batcher: ProposalBatcher<Peer>;
   readonly #spares = new SpareReplicas(this);
   readonly #ticker: Ticker;
   #stopped = false;
-  /** Called before each write to the engine: `RegionKv` gives up the snapshot that the reads of this turn share. */
+  /** Called before each engine write, so that `RegionKv` can release the snapshot that reads share. */
   beforeWrite: () => void = () => {};
   readonly #runTurn = (): void => {
     this.#turnDue = false;
@@ -105,8 +106,11 @@ export class RaftStore {
     this.observer = options.observer ?? {};
     this.config = { ...DEFAULT_RAFTSTORE_CONFIG, ...options.config };
     this.snapshots = new Snapshots({
-      ...{ env, engine: options.engine, config: this.config },
-      ...{ transport: options.transport, directory: options.snapshotDirectory },
+      env,
+      engine: options.engine,
+      config: this.config,
+      transport: options.transport,
+      directory: options.snapshotDirectory,
       formatOf: (storeId) => (this.others.kindOf(storeId) === 'release1' ? 'release1' : 'tikv'),
     });
     this.others = new OtherStores((storeId) => {
@@ -137,7 +141,7 @@ export class RaftStore {
     ]);
   }
 
-  /** Continues from what engine and raft log hold. Rejects when either cannot be read. */
+  /** Opens the store from the state in the engine and the raft log. Rejects if either cannot be read. */
   static async open(env: Env, options: RaftStoreOptions): Promise<RaftStore> {
     const store = new RaftStore(env, options);
     for (const [storeId, kind] of options.otherStores ?? []) store.others.described(storeId, kind);
@@ -146,12 +150,14 @@ export class RaftStore {
     return store;
   }
 
-  /** Writes a region that begins here, its peers being all that it has. Resolves when that is on disk. */
+  /** Creates a new, empty region with its initial peers. Resolves when the region is durable. */
   bootstrap(region: Region): Promise<void> {
     return bootstrapRegion(this, region);
   }
 
-  /** `restarted` also covers a peer whose former self answered messages: it may have promised its vote. */
+  /**
+   * Pass `restarted` also if the peer replaces one that has responded to messages, because that peer may have voted.
+   */
   createPeer(peerId: number, region: Region, apply: ApplyState, restarted = false): Peer {
     const known = restarted || this.raftLog.state(region.id) !== undefined;
     const storage: PeerStorage = new PeerStorage(this.raftLog, region.id, apply, confStateOf(region), {
@@ -180,7 +186,7 @@ export class RaftStore {
     return this.#stopped;
   }
 
-  /** Apply waits for the engine to flush, so new writes are refused. */
+  /** Whether apply is stalled on an engine flush. New writes are rejected meanwhile. */
   get busy(): boolean {
     return this.applies.blocked;
   }
@@ -189,7 +195,7 @@ export class RaftStore {
     return this.env.clock.monotonicMs();
   }
 
-  // ---- the turn
+  // ---- the ready loop
 
   markDirty(peer: Peer): void {
     if (peer.dirty || peer.destroyed) return;
@@ -198,7 +204,7 @@ export class RaftStore {
     this.schedule();
   }
 
-  /** A request came for the peer's region: it wakes up and takes part in the next turn. */
+  /** Wakes the peer for a new request and schedules it for the next iteration. */
   activate(peer: Peer, isRead = false): void {
     peer.idleTicks = 0;
     if (isRead) this.hibernation.wakeToRead(peer);
@@ -303,7 +309,7 @@ export class RaftStore {
 
   // ---- apply
 
-  /** Writes what `lifecycle` has collected. */
+  /** Writes the batch that `lifecycle` has collected. */
   write(): number {
     this.beforeWrite();
     const sequence = this.engine.write(this.lifecycle.batch);
@@ -311,7 +317,7 @@ export class RaftStore {
     return sequence;
   }
 
-  /** Calls `done` when all that was written so far is on disk. */
+  /** Calls `done` when all previous writes are durable. */
   flushEngine(done: () => void, options?: FlushOptions): void {
     const flushed = (): void => {
       if (!this.#stopped) done();
@@ -319,9 +325,9 @@ export class RaftStore {
     this.space.whenRoom(() => this.engine.flush(options)).then(flushed, (error) => this.fail(error));
   }
 
-  // ---- end
+  // ---- shutdown
 
-  /** Runs what enters the store from outside. When it throws (a stopped engine, a broken invariant), the store stops. */
+  /** Runs `work` at an entry point of the store. An exception (engine failure, violated invariant) stops the store. */
   guard(work: () => void): void {
     if (this.#stopped) return;
     try {
@@ -338,21 +344,21 @@ export class RaftStore {
     this.observer.failed?.(error);
   }
 
-  /** Answers everything that waits and does nothing any more. */
+  /** Fails all pending requests and stops the store. */
   close(): void {
     if (this.#stopped) return;
     this.#stopped = true;
     this.#ticker.close();
     this.#spares.close();
     this.#batcher.close();
-    // Writes of a turn that broke off: they are committed, and may be visible after the next start.
+    // The writes of an interrupted iteration are committed and may become visible after a restart.
     for (const answer of this.lifecycle.answers.splice(0)) answer(undetermined('the store has stopped'));
     for (const peer of this.peers.values()) peer.end(storeIsClosing());
     this.snapshots.close();
     this.space.retry();
   }
 
-  /** After `close`: resolves when it does nothing on the disk any more; then raft log and engine may be closed. */
+  /** After `close`, resolves when all disk I/O has finished. The raft log and the engine can then be closed. */
   finished(): Promise<void> {
     return this.snapshots.finished();
   }

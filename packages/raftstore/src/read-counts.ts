@@ -1,19 +1,19 @@
-/** Reads by how regions served them, since the start: for metrics. HOT: plain numbers. */
+/** Cumulative read counters for metrics, by how the read was served. HOT: plain numbers. */
 import type { RegionError, RegionRefusal, RegionSnapshot } from '@tessera/storage';
 
 export class ReadCounts {
   all = 0;
-  /** At once, under the leader's lease. */
+  /** Reads served immediately under the leader's lease. */
   leased = 0;
-  /** Of replicas that may lag, from what they have applied. */
+  /** Stale reads, served from a replica's applied data. */
   stale = 0;
-  /** Asked of a follower that must not lag, and answered by one. */
+  /** Follower reads that were requested, and those that were served. */
   follower = 0;
   followerServed = 0;
-  /** Without a valid lease, and behind entries that were not applied yet: both wait. */
+  /** Reads that waited because the lease had expired, or for committed entries to be applied. */
   leaseExpired = 0;
   behind = 0;
-  /** By what was wrong with the request. */
+  /** Rejected reads, by reason. */
   readonly refused = { no_region: 0, no_lease: 0, epoch: 0, other: 0 };
 
   wait(isFollower: boolean, isLeased: boolean): void {

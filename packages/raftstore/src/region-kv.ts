@@ -1,8 +1,9 @@
 /**
- * Implements `RaftKv`, through which commands reach a region, over the peers of a store. It checks the request in TiKV's order. Then a
- * read under the leader's lease is answered at once, any other read after a ReadIndex round, and a write when it is applied.
+ * Implements `RaftKv`, the interface through which commands reach a region. Requests are validated in TiKV's order. A
+ * read under the leader's lease is served immediately, any other read after a ReadIndex round, and a write is
+ * acknowledged when it is applied.
  *
- * Reads of one turn share one engine snapshot until a write or the end of the turn.
+ * Reads share one engine snapshot until the next write or the end of the event-loop iteration.
  */
 import { assert, must } from '@tessera/base';
 import type { WriteBatch } from '@tessera/engine';
@@ -79,11 +80,11 @@ export class RegionKv implements RaftKv {
     reads.all++;
     const error = this.#checkRead(context, peer, readTs);
     if (error !== undefined) return reads.refuse(error);
-    assert(peer !== undefined, 'a context that passed has its peer');
+    assert(peer !== undefined, 'a validated context has a peer');
     let check: Uint8Array | undefined;
     if (lockCheck !== undefined && context.replicaRead) {
       check = ReadIndexRequest.encode(lockCheck);
-      // A leader looks into its own memory; a follower's question travels with its ReadIndex round.
+      // A leader checks its own in-memory locks. A follower sends the check with its ReadIndex request.
       const lock = peer.isLeader
         ? this.#store.observer.readIndex?.(peer.region.id, ReadIndexRequest.decode(check))
         : undefined;
@@ -106,17 +107,17 @@ export class RegionKv implements RaftKv {
     return this.reads.local(this.#again(context, readTs));
   }
 
-  /** What the peer has applied, whether it leads or not. */
+  /** Returns a snapshot of the data that the peer has applied, whether or not it is the leader. */
   localSnapshot(peer: Peer): RegionSnapshot | RegionRefusal {
     return this.#view(peer);
   }
 
-  /** After the round: the region may have changed meanwhile. */
+  /** Validates the request again after the ReadIndex round, because the region may have changed. */
   #again(context: Context, readTs: bigint | undefined): RegionSnapshot | RegionRefusal {
     const peer = this.#store.peers.get(context.regionId);
     const error = this.#checkRead(context, peer, readTs);
     if (error !== undefined) return { kind: 'refused', error };
-    assert(peer !== undefined, 'a context that passed has its peer');
+    assert(peer !== undefined, 'a validated context has a peer');
     if (context.replicaRead) this.reads.followerServed++;
     return this.#view(peer);
   }
@@ -146,8 +147,9 @@ export class RegionKv implements RaftKv {
   }
 
   /**
-   * Runs ChangePeerV2, BatchSplit, PrepareMerge, TransferLeader, or what begins and ends a flashback. The listener is told when the command was applied or refused; for a
-   * transfer, when it was ordered: the next `leaderChanged` event tells whether it happened.
+   * Runs ChangePeerV2, BatchSplit, PrepareMerge, TransferLeader, PrepareFlashback or FinishFlashback. The listener is
+   * called when the command is applied or rejected. For a transfer, it is called when the transfer starts, and the next
+   * `leaderChanged` event reports the outcome.
    */
   admin(context: Context, request: AdminRequest, listener: WriteListener): void {
     const peer = this.#store.peers.get(context.regionId);
@@ -189,7 +191,7 @@ export class RegionKv implements RaftKv {
     this.admin(context, request, listener);
   }
 
-  /** Makes tables that all members of the region have a part of its data, all or none. The listener hears of it as of a write. */
+  /** Atomically ingests SST files that have been uploaded to all members. The listener is called as for a write. */
   ingest(context: Context, metas: readonly SSTMeta[], listener: WriteListener): void {
     const peer = this.#store.peers.get(context.regionId);
     let error = this.#checkWrite(context, peer) ?? this.#store.pause.refusal('tables');
@@ -210,7 +212,7 @@ export class RegionKv implements RaftKv {
     return this.#store.peers.get(regionId)?.changingRange === true;
   }
 
-  /** Why a command of this context may not run at its region's leader here; undefined when it may. */
+  /** Returns the error for a command with this context, or undefined if the local leader can run it. */
   refusal(context: Context): RegionError | undefined {
     return this.#checkWrite(context, this.#store.peers.get(context.regionId));
   }
@@ -246,7 +248,7 @@ export class RegionKv implements RaftKv {
       return peerHalted(peer);
     }
     if (error !== undefined || peer === undefined) {
-      // The region sleeps and no leader is known: wake it, so that it elects one.
+      // Wake a hibernated region that has no known leader, so that it elects one.
       if (error?.notLeader !== undefined && peer?.asleep === true && peer.leader === undefined)
         this.#store.activate(peer);
       return error;
@@ -259,12 +261,13 @@ export class RegionKv implements RaftKv {
     if (peer.installing) return { message: `peer ${peer.peerId} is applying snapshot` };
     const full = isRead && context.replicaRead && !peer.isLeader ? this.#store.space.replicaRefusal() : undefined;
     if (full !== undefined) return full;
-    // A merge that is only proposed does not stop reads: they wait for what is committed, and this leader is the first to know of that.
+    // A merge that is only proposed does not block reads. They wait for all committed entries, and this leader is the
+    // first to know when PrepareMerge commits.
     if (isRead) return peer.merge === undefined ? undefined : readIndexNotReady(regionId);
     return peer.merging ? proposalInMergingMode(regionId) : undefined;
   }
 
-  /** The region as it is and those that were split from it, so that a client learns all of them at once. */
+  /** Returns the region and those split from it, so that a client can update its cache in one step. */
   current(peer: Peer): Region[] {
     const regions = [peer.region];
     for (const id of peer.siblings) {
@@ -292,7 +295,7 @@ export class RegionKv implements RaftKv {
         return refusal(changeFlaw(peer, request));
       case AdminCmdType.BatchSplit: {
         if (!sameEpoch(sent, region.regionEpoch)) return epochNotMatch(sent, region, [region]);
-        if (request.splits === undefined) return refusal('a split without requests');
+        if (request.splits === undefined) return refusal('invalid BatchSplit request: the splits field is missing');
         const result = splitRegion(region, request.splits);
         if (typeof result === 'string') return refusal(result);
         return this.#store.space.refusal(peer, DiskFullOpt.AllowedOnAlmostFull);
@@ -309,11 +312,11 @@ export class RegionKv implements RaftKv {
         if (!sameEpoch(sent, region.regionEpoch)) return epochNotMatch(sent, region, [region]);
         return refusal(
           this.#store.others.has(region, 'release1')
-            ? 'a member of the region is on a store of our first release, which knows no flashback'
+            ? 'a peer of the region is on a store running release 0.1.0, which does not support flashback; upgrade that store'
             : undefined,
         );
       default:
-        return refusal(`admin command ${request.cmdType} is not known here`);
+        return refusal(`unsupported admin command ${request.cmdType}`);
     }
   }
 
@@ -322,7 +325,7 @@ export class RegionKv implements RaftKv {
       try {
         this.#shared = new SharedData(this.#store.engine.snapshot());
       } catch (error) {
-        // The engine has stopped by itself, in the background.
+        // The engine has stopped because of a background error.
         this.#store.fail(error);
         return { kind: 'refused', error: storeIsClosing() };
       }

@@ -1,4 +1,4 @@
-/** The data of one region at one moment, over an engine snapshot that the reads of a turn share. */
+/** A point-in-time view of one region, backed by an engine snapshot that the reads of one iteration share. */
 import { assert } from '@tessera/base';
 import type { EngineSnapshot, KvEngine } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';

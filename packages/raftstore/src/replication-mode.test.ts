@@ -24,7 +24,10 @@ class TwoCentres {
 
   order(state: DRAutoSyncState, available: readonly number[] = []): void {
     const mode: ReplicationMode = {
-      ...{ state, stateId: ++this.#stateId, groups: GROUPS, availableStores: new Set(available) },
+      state,
+      stateId: ++this.#stateId,
+      groups: GROUPS,
+      availableStores: new Set(available),
     };
     for (const { store } of this.stores.nodes.values()) store.replicating.switchTo(mode);
   }
@@ -46,7 +49,7 @@ class TwoCentres {
     }
   }
 
-  /** Whether a write is answered within 300 ms. */
+  /** Whether a write is acknowledged within 300 ms. */
   async writes(): Promise<boolean> {
     let done = false;
     const write = this.stores.put(await this.leader(), [[utf8(`k${this.#writes++}`), utf8('v')]]);
@@ -61,7 +64,7 @@ class TwoCentres {
   }
 }
 
-test('replication mode: a write waits for the second data centre, except while that is given up or catches up', async () => {
+test('replication mode: a write waits for the second data center, except in the async and sync_recover states', async () => {
   const centres = new TwoCentres(await TestStores.open({ count: 3, config: { logGcThreshold: 3 } }));
   const { stores } = centres;
   assert.equal(await centres.state(), undefined);

@@ -1,11 +1,12 @@
 /**
- * Two data centres, of which the second has all that was answered: DR auto-sync, as PD orders it.
+ * DR auto-sync: synchronous replication between two data centers, in the state that PD specifies.
  *
- *   sync, async_wait   a write counts when members in both data centres have it
- *   async              the second one is away: a majority is enough, and nobody talks to stores outside of the first
- *   sync_recover       it is back: a majority is enough until a region's members there have caught up, then both again
+ *   sync, async_wait   A write commits when members in both data centers have it.
+ *   async              The second data center is down. A majority suffices, and only the first receives messages.
+ *   sync_recover       It has returned. A majority suffices until the region's members there have caught up.
  *
- * Every peer is told, leader or not: whoever is elected next commits by the same rule. Behaves as TiKV's `replication_mode.rs`.
+ * Followers are configured too, so that the next leader commits by the same rule. The behavior follows TiKV's
+ * `replication_mode.rs`.
  */
 import type { Region } from '@tessera/proto/metapb';
 import {
@@ -19,15 +20,15 @@ import type { Observer } from './ports.ts';
 
 export interface ReplicationMode {
   readonly state: DRAutoSyncState;
-  /** Grows with each order of PD. */
+  /** Increases with each state change by PD. */
   readonly stateId: number;
-  /** The data centre of each store, from 1 on. */
+  /** The data center of each store, numbered from 1. */
   readonly groups: ReadonlyMap<number, number>;
-  /** Messages go to these stores only; empty: to all. */
+  /** Messages are sent only to these stores. An empty set means all stores. */
   readonly availableStores: ReadonlySet<number>;
 }
 
-/** What it needs of the store. */
+/** The parts of the store that this component uses. */
 interface Store {
   readonly config: RaftstoreConfig;
   readonly peers: ReadonlyMap<number, Peer>;
@@ -37,10 +38,10 @@ interface Store {
 }
 
 export class Replicating {
-  /** Undefined: a majority decides. */
+  /** Undefined in majority mode. */
   #mode: ReplicationMode | undefined;
   readonly #store: Store;
-  /** Regions whose members in both data centres have caught up in the present state. */
+  /** Regions whose members in both data centers have caught up in the current state. */
   readonly #synced = new Set<number>();
 
   constructor(store: Store) {
@@ -51,7 +52,7 @@ export class Replicating {
     return this.#mode;
   }
 
-  /** Undefined: a majority is enough, whoever that is. */
+  /** Undefined selects majority mode, in which any majority can commit. */
   switchTo(mode: ReplicationMode | undefined): void {
     const { peers, observer } = this.#store;
     this.#store.guard(() => {
@@ -65,7 +66,7 @@ export class Replicating {
     });
   }
 
-  /** `peer` is new, or its region has changed. */
+  /** Configures the commit groups of a peer that is new or whose region has changed. */
   tell({ raft, region }: Peer): void {
     const mode = this.#mode;
     if (mode === undefined || mode.state === DRAutoSyncState.ASYNC) raft.setCommitGroups(NO_GROUPS, false);
@@ -80,7 +81,7 @@ export class Replicating {
     return available === undefined || available.size === 0 || available.has(storeId);
   }
 
-  /** What PD hears of a region that is led here. */
+  /** Returns the replication status that a local leader reports to PD. */
   statusOf(peer: Peer): RegionReplicationStatusInit | undefined {
     const mode = this.#mode;
     if (mode === undefined) return undefined;
@@ -89,7 +90,7 @@ export class Replicating {
     if (this.#synced.has(peer.region.id)) return { state: RegionReplicationState.INTEGRITY_OVER_LABEL, stateId };
     if (peer.appliedTerm !== peer.term) return { state: RegionReplicationState.UNKNOWN, stateId };
     const { groupLag } = peer.raft;
-    // So little is under way at any time.
+    // A small lag is normal, because some entries are always in flight.
     const isSynced = groupLag !== undefined && groupLag < this.#store.config.logGcThreshold;
     if (!isSynced) return { state: RegionReplicationState.SIMPLE_MAJORITY, stateId };
     this.#synced.add(peer.region.id);
@@ -97,12 +98,12 @@ export class Replicating {
     return { state: RegionReplicationState.INTEGRITY_OVER_LABEL, stateId };
   }
 
-  /** PD waits for the region: it should hear of it soon. */
+  /** Whether PD is waiting for the region to catch up, so that its heartbeat should be sent soon. */
   isCatchingUp(regionId: number): boolean {
     return this.#mode?.state === DRAutoSyncState.SYNC_RECOVER && !this.#synced.has(regionId);
   }
 
-  /** Whether the members of the region have caught up is to be seen anew. */
+  /** After a leader change, the region must be checked again for whether its members have caught up. */
   newLeader(peer: Peer): void {
     this.#synced.delete(peer.region.id);
     this.tell(peer);

@@ -19,7 +19,7 @@ function rounds(score: SlowScore, count: number, slow: number, startMs = 0): num
   return nowMs;
 }
 
-test('slow score: quick syncs leave it at 1, a tenth of slow ones doubles it a round, up to 100', () => {
+test('slow score: fast syncs keep it at 1, and 10% slow syncs double it each round up to 100', () => {
   const score = new SlowScore();
   const nowMs = rounds(score, 5, 0);
   assert.equal(score.value, 1);
@@ -29,7 +29,7 @@ test('slow score: quick syncs leave it at 1, a tenth of slow ones doubles it a r
   assert.equal(score.value, 100);
 });
 
-test('slow score: a few slow ones raise it by their share, and it is well again after five quiet minutes', () => {
+test('slow score: a few slow syncs raise it proportionally, and it recovers within five minutes', () => {
   const score = new SlowScore();
   rounds(score, 1, 5);
   assert.equal(score.value, 1.5);
@@ -41,7 +41,7 @@ test('slow score: a few slow ones raise it by their share, and it is well again 
   assert.equal(score.value, 1);
 });
 
-test('slow score: a sync that does not end counts, also while nothing else does', () => {
+test('slow score: a stuck sync counts, even if no other sync finishes', () => {
   const score = new SlowScore();
   score.began(0);
   assert.equal(score.round(50), 1);
@@ -53,7 +53,7 @@ test('slow score: a sync that does not end counts, also while nothing else does'
   assert.equal(score.round(3 * ROUND_MS), 8);
 });
 
-test('slow score: a round in which the loop itself was late says nothing', () => {
+test('slow score: a round with event-loop lag is ignored', () => {
   const score = new SlowScore();
   const nowMs = rounds(score, 2, 100);
   assert.equal(score.value, 4);

@@ -1,17 +1,17 @@
 /**
- * How slow the disk of a store is, from 1 (well) to 100: by the share of syncs of the raft log that take longer than they should.
- * TiKV probes its disk for this; here the syncs that happen anyhow are looked at, so an idle store writes nothing.
- * PD gives a slow store no more replicas and leaders, and clients prefer others.
+ * Rates a store's disk from 1 (healthy) to 100 (slow) by the fraction of raft log syncs that exceed a threshold. TiKV
+ * probes its disk for this. Tessera times the regular syncs, so an idle store writes nothing. PD assigns no more
+ * replicas or leaders to a slow store, and clients prefer other stores.
  */
 
 /** `raftstore.inspect-interval`. */
 const SLOW_MS = 100;
-/** So many of all: the score doubles in that round. */
+/** If at least this fraction of a round's syncs is slow, the score doubles. */
 const SLOW_SHARE = 0.1;
-/** From the worst to well again. */
+/** The time to recover from the worst score to the best. */
 const RECOVERY_MS = 300_000;
 const WORST = 100;
-/** A tick that comes so late was kept back by more than a busy turn. */
+/** A longer interval between ticks cannot be explained by one busy iteration. */
 const LATE_TICKS = 2;
 
 export class SlowScore {
@@ -19,21 +19,21 @@ export class SlowScore {
   #syncs = 0;
   #slow = 0;
   #sumMs = 0;
-  /** Of a sync in the last round; undefined when it had none. */
+  /** The mean sync duration in the last round, or undefined if there was no sync. */
   meanSyncMs: number | undefined;
   #underWay = 0;
-  /** Since when the oldest sync is under way, or the one before it was done. */
+  /** When the oldest pending sync started, or when the previous one finished. */
   #sinceMs = 0;
   #roundMs: number | undefined;
   #starved = false;
   #tickedMs = Number.POSITIVE_INFINITY;
 
-  /** A sync begins. */
+  /** Records the start of a sync. */
   began(nowMs: number): void {
     if (this.#underWay++ === 0) this.#sinceMs = nowMs;
   }
 
-  /** Syncs end in the order in which they began. */
+  /** Records the end of a sync. Syncs finish in the order in which they started. */
   ended(beganMs: number, nowMs: number): void {
     this.#underWay--;
     this.#sinceMs = nowMs;
@@ -42,13 +42,13 @@ export class SlowScore {
     if (nowMs - beganMs > SLOW_MS) this.#slow++;
   }
 
-  /** A tick of the loop. When it was late, for want of a processor or because the process stood still, the round says nothing of the disk. */
+  /** Records a tick. A late tick means CPU starvation or a process pause, so the round says nothing about the disk. */
   ticked(nowMs: number, tickMs: number): void {
     if (nowMs - this.#tickedMs > LATE_TICKS * tickMs) this.#starved = true;
     this.#tickedMs = nowMs;
   }
 
-  /** Judges what came since the last call; what hangs counts too. */
+  /** Updates the score from the syncs since the last call, including one that is stuck. */
   round(nowMs: number): number {
     const hangs = this.#underWay > 0 && nowMs - this.#sinceMs > SLOW_MS ? 1 : 0;
     const slow = this.#slow + hangs;

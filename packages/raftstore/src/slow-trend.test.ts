@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SlowTrend } from './slow-trend.ts';
 
-test('slow trend: what is usual is no change, a lasting one is, and after a while it is usual', () => {
+test('slow trend: ignores normal variation, reports a lasting change, and eventually adapts to it', () => {
   const trend = new SlowTrend();
   const rounds = (count: number, syncMs: number, requests: number) => {
     let last = trend.round(syncMs, requests);

@@ -1,13 +1,14 @@
 /**
- * Whether a store becomes slower, long before it is slow: its last rounds beside those before them. PD compares the stores, and acts when one became
- * slower while the cluster as a whole answers less (`evict-slow-trend-scheduler`). Stands in for TiKV's `tikv_util::trend`.
+ * Detects early that a store is slowing down, by comparing its latest rounds with earlier ones. PD's
+ * `evict-slow-trend-scheduler` acts when one store has slowed down while the cluster's throughput has dropped. This
+ * corresponds to TiKV's `tikv_util::trend`.
  */
 import type { SlowTrendInit } from '@tessera/proto/pdpb';
 
-/** Rounds are heartbeats, 10 s apart. */
+/** A round is one store heartbeat interval, 10 s. */
 const LATELY = 3;
 const BEFORE = 12;
-/** A change below this, or that was usual before, is none. */
+/** A change is ignored if it is below this fraction or within the earlier variation. */
 const CHANGE_MIN = 0.1;
 const DEVIATIONS = 3;
 
@@ -23,7 +24,7 @@ class Trend {
     return mean(this.#values.slice(-LATELY));
   }
 
-  /** By which part of what it was before the value has changed; 0 while that is not certain. */
+  /** The relative change of the value, or 0 if the change is not significant. */
   get rate(): number {
     if (this.#values.length < LATELY + BEFORE) return 0;
     const before = this.#values.slice(0, BEFORE);
@@ -35,19 +36,21 @@ class Trend {
 }
 
 export class SlowTrend {
-  /** Microseconds of a sync. */
+  /** The sync duration in microseconds. */
   readonly #cause = new Trend();
-  /** Requests a second. */
+  /** Requests per second. */
   readonly #result = new Trend();
 
-  /** `syncMs`: mean of the round; undefined when there was none. */
+  /** `syncMs` is the round's mean sync duration, or undefined if there was no sync. */
   round(syncMs: number | undefined, requestsPerSecond: number): SlowTrendInit {
     if (syncMs !== undefined) this.#cause.add(syncMs * 1000);
     this.#result.add(requestsPerSecond);
     const [cause, result] = [this.#cause, this.#result];
     return {
-      ...{ causeValue: cause.value, causeRate: cause.rate },
-      ...{ resultValue: result.value, resultRate: result.rate },
+      causeValue: cause.value,
+      causeRate: cause.rate,
+      resultValue: result.value,
+      resultRate: result.rate,
     };
   }
 }

@@ -1,6 +1,6 @@
 /**
- * What the parts of a store see of it. Each adds what it needs of its siblings in an interface of its own, so that no part depends on the
- * store as a whole.
+ * The view of the store that its components share. Each component extends it with the other components that it needs,
+ * so that none depends on the whole store.
  */
 import type { FlushOptions, KvEngine } from '@tessera/engine';
 import type { Env } from '@tessera/env';
@@ -20,32 +20,32 @@ export interface StoreCore {
   readonly raftLog: RaftLog;
   readonly config: RaftstoreConfig;
   readonly observer: Observer;
-  /** By region. */
+  /** The peers by region id. */
   readonly peers: Map<number, Peer>;
   readonly regions: RegionIndex;
   readonly others: OtherStores;
   readonly replicating: Replicating;
-  /** Regions whose peer here was removed or merged away. */
+  /** Regions whose local peer was removed or merged. */
   readonly tombstones: Map<number, Tombstone>;
-  /** Regions whose tombstone is not on disk yet: no new peer of them may begin here. */
+  /** Regions whose tombstone is not durable yet. No new peer may be created for them. */
   readonly ending: Set<number>;
   readonly stopped: boolean;
-  /** Monotonic. */
+  /** Returns the monotonic time. */
   nowMs(): number;
-  /** The peer takes part in the next turn. */
+  /** Schedules the peer for the next iteration of the ready loop. */
   markDirty(peer: Peer): void;
-  /** And wakes up. */
+  /** Wakes the peer from hibernation and marks it dirty. */
   activate(peer: Peer): void;
   schedule(): void;
-  /** Runs what enters the store from outside; when it throws, the store stops. */
+  /** Runs `work` at an entry point of the store. An exception stops the store. */
   guard(work: () => void): void;
   fail(error: unknown): void;
 }
 
-/** A store whose engine is written between turns of its parts. */
+/** The view of the store for components that write to the engine. */
 export interface WritingStore extends StoreCore {
-  /** Writes what the lifecycle has collected. */
+  /** Writes the batch that the lifecycle has collected. */
   write(): number;
-  /** Calls `done` when all that was written so far is on disk. */
+  /** Calls `done` when all previous writes are durable. */
   flushEngine(done: () => void, options?: FlushOptions): void;
 }

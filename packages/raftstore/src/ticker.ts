@@ -1,4 +1,4 @@
-/** The ticks of a store, and what it learns from how late they come (`lateness.ts`). */
+/** Drives the store's ticks and measures their delay (`lateness.ts`). */
 import type { Env, Timer } from '@tessera/env';
 import { Lateness } from './lateness.ts';
 
@@ -25,13 +25,13 @@ export class Ticker {
   }
 
   /**
-   * The timer is set anew after each tick. After a pause of the process ticks must not come in a burst: this store would vote before the lease
-   * that it granted to a leader elsewhere is over.
+   * Sets the timer for one tick. Ticks must not come in a burst after a process pause, or this store could vote before
+   * the lease that it granted to a leader on another store has expired.
    */
   arm(): void {
     const { env, config } = this.#owner;
     this.#timer = env.clock.setTimer(config.tickMs, () => {
-      // A loop that was held up sees its timers before its sockets: what the others said meanwhile comes first.
+      // After a stall, the event loop runs timers before it reads sockets. Process the queued messages first.
       if (this.#lateness.isLate(env.clock.monotonicMs(), config.tickMs)) env.tasks.defer(() => this.#run());
       else this.#run();
     });

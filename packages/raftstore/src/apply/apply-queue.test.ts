@@ -1,4 +1,4 @@
-/** What waits before it can be applied, and what comes behind it meanwhile. */
+/** Entries that must wait before they are applied, and the entries committed meanwhile. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
@@ -7,7 +7,7 @@ import { CF, type ExternalTable, ExternalTableWriter } from '@tessera/engine';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
 import { TestStores } from '../testing/test-stores.ts';
 
-test('apply: entries that are committed while one waits for its tables come behind it', async () => {
+test('apply: entries committed during an ingestion are applied after it', async () => {
   let open = (): void => {};
   const gate = new Promise<void>((resolve) => {
     open = resolve;
@@ -33,7 +33,7 @@ test('apply: entries that are committed while one waits for its tables come behi
   const written = (what: string) => ({ written: () => void answers.push(what) });
   kv.ingest(stores.contextOf(leader), [meta], written('tables'));
   await stores.advance(50);
-  // One after the other, so that some are committed in the very turn in which the tables have gone in.
+  // Write sequentially, so that some writes commit in the iteration in which the ingestion finishes.
   const puts = Array.from({ length: 50 }, async (_, i) => {
     for (let j = 0; j < 10 * i; j++) await undefined;
     if (i === 10) open();

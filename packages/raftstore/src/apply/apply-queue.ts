@@ -1,7 +1,6 @@
 /**
- * Committed entries of all regions that wait to be applied. They go into one batch of the engine when it has room for more. When the next
- * entry of a region has to wait, for another region of this store (a merge) or for tables that go into the engine, all later entries of it
- * wait too.
+ * Queues the committed entries of all regions and applies them in one engine batch, unless the engine is stalled. If a
+ * region's next entry must wait, for a local merge source or for SST ingestion, its later entries wait too.
  */
 import type { StorageApply } from '@tessera/raft';
 import type { Peer } from '../peer/peer.ts';
@@ -20,7 +19,7 @@ interface ApplyingStore extends IngestingStore {
 interface Queued {
   readonly peer: Peer;
   readonly apply: StorageApply;
-  /** Entries that are done. */
+  /** The number of entries applied so far. */
   done: number;
 }
 
@@ -28,9 +27,9 @@ export class ApplyQueue {
   readonly #store: ApplyingStore;
   #queued: Queued[] = [];
   readonly #held = new Map<Peer, Queued[]>();
-  /** Tables that entries bring. */
+  /** Handles IngestSST entries. */
   readonly ingestion: Ingestion;
-  /** The engine must flush before more is applied. */
+  /** Whether apply is stalled until the engine has flushed. */
   blocked = false;
 
   constructor(store: ApplyingStore, imports?: ImportedTables) {
@@ -47,14 +46,14 @@ export class ApplyQueue {
     this.#queued.push({ peer, apply, done: 0 });
   }
 
-  /** What is queued for a peer whose state is replaced or gone. */
+  /** Discards the queued entries of a peer that is destroyed or replaced by a snapshot. */
   drop(peer: Peer): void {
     this.#queued = this.#queued.filter((queued) => queued.peer !== peer);
     this.#held.delete(peer);
     this.ingestion.drop(peer);
   }
 
-  /** Applies all that is queued. */
+  /** Applies all queued entries. */
   drain(): void {
     const store = this.#store;
     if (this.blocked) return;
@@ -66,7 +65,8 @@ export class ApplyQueue {
         this.blocked = false;
         store.schedule();
       };
-      // All writers wait, but for want of room: without the limit they would only fill it faster.
+      // The flush stays rate-limited although all writers are waiting. Otherwise they would only refill the memtables
+      // faster.
       store.flushEngine(unblock, { inBackground: true });
       return;
     }
@@ -85,7 +85,7 @@ export class ApplyQueue {
     const nowMs = store.nowMs();
     for (const { peer, apply, done } of touched) {
       if (peer.destroyed) continue;
-      // Not before the write: raft may make a snapshot at once, and a read at this index must find what the entry did.
+      // This must follow the write. Raft may take a snapshot immediately, and a read at this index must see the entry.
       if (done === apply.entries.length) peer.raft.onApplied(apply);
       peer.reads.grant(peer.applied, store.lifecycle.answers);
       store.gc.onWritten(peer, sequence);
@@ -107,7 +107,7 @@ export class ApplyQueue {
     if (one.done < apply.entries.length && !peer.destroyed && peer.halted === undefined) this.#held.set(peer, [one]);
   }
 
-  /** Those that may go on come before what was queued meanwhile: it is behind them in the log. */
+  /** Requeues the entries that can proceed. They go first, because they precede the newly queued ones in the log. */
   #release(): void {
     if (this.#held.size === 0) return;
     const released: Queued[] = [];

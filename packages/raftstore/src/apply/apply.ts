@@ -1,12 +1,13 @@
 /**
- * What committed entries do to the state machine. Data, applied index and region state go into one batch of the engine;
- * memory changes with it, and nobody reads in between. Answers are given after the batch is written.
+ * Applies committed entries to the state machine. The data, the applied index and the region state go into one engine
+ * batch. The in-memory state changes with it, and no read runs in between. Responses are sent after the batch is
+ * written.
  *
- * The same entry has the same effect on every replica: what is decided here depends on the region and the entry only. The
- * exception is a new region of a split, which a store may have seen come and go already (`create` knows).
+ * An entry has the same effect on every replica, because decisions here depend only on the region and the entry. The
+ * exception is a region created by a split, whose peer a store may already have created and removed (see `onSplit`).
  *
- * Others of the region may run a later version, or TiKV. An entry that asks for something unknown here has had its effect there, so
- * it is never skipped: the peer halts before it, and its applied index stays below it.
+ * Other replicas may run a later version, or TiKV. An entry that this version does not understand has taken effect
+ * there, so it is never skipped. The peer halts before it, and its applied index stays below it.
  */
 import { assert } from '@tessera/base';
 import type { WriteBatch } from '@tessera/engine';
@@ -52,46 +53,47 @@ import { flashbackError, flashbackRegion } from './flashback.ts';
 import { type Outcome, tablesOf } from './ingestion.ts';
 import { withoutRejectedWrites } from './tikv-write-checks.ts';
 
-/** Where an applied batch ends up: the store. */
+/** Receives the effects of applied entries. The store implements it. */
 export interface ApplyTarget {
   readonly batch: WriteBatch;
   /** Called after the batch is written. */
   readonly answers: Answer[];
   onEntry(regionId: number, entry: Entry): void;
-  /** So much data of users was added to the batch. */
+  /** Reports the amount of user data that was added to the batch. */
   onData(bytes: number, keys: number): void;
   onRegion(peer: Peer, before: Region): void;
-  /** New regions of a split; `peer.region` is what is left. */
+  /** `created` holds the new regions of a split, and `peer.region` is the remainder. */
   onSplit(peer: Peer, created: readonly Region[]): void;
-  /** The data as of the entry before this one is to be hashed. */
+  /** Requests a hash of the data as of the previous entry. */
   onComputeHash(peer: Peer): void;
   onVerifyHash(peer: Peer, request: VerifyHashRequest): void;
-  /** Tables become a part of the region's data: 'wait' until the engine has them. */
+  /** Ingests SST files into the region. Returns 'wait' until the engine has them. */
   onTables(peer: Peer, index: number, metas: readonly SSTMeta[]): Outcome;
-  /** The region is to be merged into another. */
+  /** PrepareMerge was applied. */
   onPrepared(peer: Peer): void;
-  /** It is not, after all. */
+  /** RollbackMerge was applied. */
   onRolledBack(peer: Peer): void;
-  /** The source of a merge, when it has applied all that it must; undefined: `peer` waits for it. */
+  /** Returns the merge source once it has applied PrepareMerge. Undefined means that `peer` must wait. */
   sourceOf(peer: Peer, request: CommitMergeRequest): Peer | undefined;
-  /** `source` becomes a part of `peer`'s region, which will be `merged`. Adds its end to the batch. */
+  /** Merges `source` into `peer`'s region, which becomes `merged`. Adds the source's tombstone to the batch. */
   onMerge(peer: Peer, source: Peer, merged: Region): void;
-  /** The peer is no member any more. Adds its end to the batch. */
+  /** The peer was removed from the region. Adds its tombstone to the batch. */
   onRemoved(peer: Peer): void;
-  /** The peer can not go on behind what it has applied. */
+  /** The peer cannot apply its next entry. */
   onHalted(peer: Peer): void;
-  /** TiKV's leader hands over to `peer` once this entry is applied here. */
+  /** A TiKV leader transfers leadership to `peer` once this entry is applied here. */
   onTransferOrder(peer: Peer, term: number): void;
-  /** Entries up to `peer.apply.truncatedIndex` may be dropped once the engine has this batch on disk. */
+  /** Entries up to `peer.apply.truncatedIndex` can be dropped once this batch is durable. */
   onTruncated(peer: Peer): void;
 }
 
-/** The entry cannot be applied yet, or never by this version. */
+/** 'wait': the entry cannot be applied yet. 'halted': this version cannot apply it. */
 type Wait = 'wait' | 'halted';
 
 /**
- * Applies from `entries[from]` on and returns how many are done then. Ends early before an entry that has to wait or halts the peer, and
- * behind one that ends the peer. Raft is told after the batch is written.
+ * Applies entries starting at `entries[from]` and returns the total number applied. Stops before an entry that must
+ * wait or halts the peer, and after one that destroys the peer. The caller notifies raft after it has written the
+ * batch.
  */
 export function applyEntries(peer: Peer, { entries }: StorageApply, from: number, target: ApplyTarget): number {
   const truncatedBefore = peer.apply.truncatedIndex;
@@ -118,7 +120,7 @@ function applyOrHalt(peer: Peer, entry: Entry, target: ApplyTarget): RegionError
     return applyEntry(peer, entry, target);
   } catch (error) {
     if (!(error instanceof UnknownEntryError || error instanceof DecodeError)) throw error;
-    // A command may have got half into the batch. Regions and members change only after a command was understood.
+    // Part of the command may already be in the batch. Region state changes only after a command is fully decoded.
     target.batch.rollback(sizeBytes, count);
     peer.halt(entry.index, error.message);
     target.onHalted(peer);
@@ -128,7 +130,7 @@ function applyOrHalt(peer: Peer, entry: Entry, target: ApplyTarget): RegionError
 
 function applyEntry(peer: Peer, entry: Entry, target: ApplyTarget): RegionError | Wait | undefined {
   const change = decodeConfChange(entry);
-  if (change === 'malformed') throw new UnknownEntryError('it holds a change of members that can not be read');
+  if (change === 'malformed') throw new UnknownEntryError('its membership change cannot be decoded');
   if (change !== undefined) return applyConfChange(peer, change, target);
   // A new leader's first entry.
   if (entry.data.length === 0) return undefined;
@@ -156,7 +158,7 @@ function applyEntry(peer: Peer, entry: Entry, target: ApplyTarget): RegionError 
   if (adminRequest !== undefined) return applyAdmin(peer, adminRequest, sent, target);
   if (sent?.version !== version(region)) return epochNotMatch(sent, region, [region]);
   if (inFlashback !== undefined) return inFlashback;
-  if (requests.length === 0) throw new UnknownEntryError('its requests can not be read');
+  if (requests.length === 0) throw new UnknownEntryError('its requests cannot be decoded');
   return applyTables(peer, entry.index, requests, target);
 }
 
@@ -188,7 +190,7 @@ function applyAdmin(
   switch (request.cmdType) {
     case AdminCmdType.CompactLog: {
       const { compactIndex, compactTerm } = required(request.compactLog, 'compact_log');
-      // What a merge carries must stay.
+      // Keep the entries that CommitMerge must carry.
       const isKept = peer.merge !== undefined && compactIndex >= peer.merge.minIndex;
       if (
         !isKept &&
@@ -201,7 +203,7 @@ function applyAdmin(
       }
       return undefined;
     }
-    // A context names a method of TiKV's, whose hash covers what only TiKV stores. Neither changes any data.
+    // A context selects a TiKV hash method, which covers data that only TiKV stores. Neither command changes any data.
     case AdminCmdType.ComputeHash:
       if ((request.computeHash?.context.length ?? 0) === 0) target.onComputeHash(peer);
       return undefined;
@@ -217,10 +219,10 @@ function applyAdmin(
     case AdminCmdType.Split:
     case AdminCmdType.BatchSplit:
       return applySplit(peer, splitsOf(request), sent, target);
-    // No version of TiKV does anything for these.
+    // These commands have no effect in any version of TiKV.
     case AdminCmdType.InvalidAdmin:
     case AdminCmdType.UpdateGcPeer:
-      return { message: 'an admin command without effect' };
+      return { message: 'the admin command has no effect' };
     case AdminCmdType.PrepareFlashback:
     case AdminCmdType.FinishFlashback: {
       const error = orderError(peer, sent);
@@ -244,10 +246,10 @@ function required<T>(value: T | undefined, field: string): T {
 
 function unknownAdmin(cmdType: number): never {
   const name = Object.entries(AdminCmdType).find(([, value]) => value === cmdType)?.[0];
-  throw new UnknownEntryError(`it holds the admin command ${name ?? cmdType}`);
+  throw new UnknownEntryError(`it contains the unsupported admin command ${name ?? cmdType}`);
 }
 
-/** Logs of old versions of TiKV hold splits with one key. */
+/** Logs written by old TiKV versions contain single-key Split commands. */
 function splitsOf({ cmdType, split, splits }: AdminRequest): BatchSplitRequest {
   if (cmdType === AdminCmdType.BatchSplit) return required(splits, 'splits');
   const one = required(split, 'split');
@@ -268,13 +270,13 @@ function applySplit(
   const result = splitRegion(peer.region, splits);
   if (typeof result === 'string') return { message: result };
   setRegion(peer, result.derived, target);
-  // Its new regions need their members.
+  // The new regions need their members on the other stores, so let the followers apply the split promptly.
   peer.raft.announceCommit();
   target.onSplit(peer, result.created);
   return undefined;
 }
 
-/** An order that both parts of the epoch must fit, of a region that is not being merged away. */
+/** Validates an admin command that requires the exact epoch and a region that is not a merge source. */
 function orderError({ region, merge }: Peer, sent: Region['regionEpoch']): RegionError | undefined {
   if (!sameEpoch(sent, region.regionEpoch)) return epochNotMatch(sent, region, [region]);
   return merge === undefined ? undefined : proposalInMergingMode(region.id);
@@ -298,7 +300,7 @@ function applyPrepareMerge(
   merge.commit = index;
   peer.merge = merge;
   setRegion(peer, prepareMerge(peer.region), target);
-  // Whatever store leads the target must come to know.
+  // The store that leads the target must learn that the merge is prepared.
   peer.raft.announceCommit();
   target.onPrepared(peer);
   return undefined;
@@ -310,7 +312,7 @@ function applyCommitMerge(
   sent: Region['regionEpoch'],
   target: ApplyTarget,
 ): RegionError | Wait | undefined {
-  // First: a merge that does not count must not wait for its source.
+  // Check this first, because a rejected merge must not wait for its source.
   const error = orderError(peer, sent);
   if (error !== undefined) return error;
   const named = required(request.source, 'source');
@@ -319,7 +321,7 @@ function applyCommitMerge(
   }
   const source = target.sourceOf(peer, request);
   if (source === undefined) return 'wait';
-  assert(areEqual(source.region, named), 'the source of a merge differs here');
+  assert(areEqual(source.region, named), 'the local merge source differs from the one in CommitMerge');
   const merged = commitMerge(peer.region, source.region);
   target.onMerge(peer, source, merged);
   setRegion(peer, merged, target);
@@ -339,7 +341,7 @@ function applyRollbackMerge(peer: Peer, sent: Region['regionEpoch'], target: App
 function applyConfChange(peer: Peer, change: ConfChangeV2, target: ApplyTarget): RegionError | undefined {
   const { header, adminRequest } = RaftCmdRequest.decode(change.context);
   const { region } = peer;
-  // What does not fit any more is not told to raft either: its configuration stays that of the region.
+  // A stale change is not passed to raft either, so raft's configuration always matches the region's.
   if (header?.regionEpoch?.confVer !== confVer(region)) return epochNotMatch(header?.regionEpoch, region, [region]);
   const inFlashback = flashbackError(region, header, adminRequest);
   if (inFlashback !== undefined) return inFlashback;
@@ -367,9 +369,9 @@ function changesOf(
     admin?.cmdType === AdminCmdType.ChangePeer && admin.changePeer !== undefined
       ? [admin.changePeer]
       : admin?.changePeerV2?.changes;
-  if (changes === undefined) throw new UnknownEntryError('it holds a change of members without changes');
+  if (changes === undefined) throw new UnknownEntryError('its membership change has no list of changes');
   if (rulesOf(header) === 'tikv' && changes.some(({ peer }) => peer?.isWitness === true)) {
-    throw new UnknownEntryError('it holds a change of a witness');
+    throw new UnknownEntryError('it changes a witness peer, which is not supported');
   }
   return changes;
 }

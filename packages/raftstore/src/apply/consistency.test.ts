@@ -8,7 +8,7 @@ import { TestStores } from '../testing/test-stores.ts';
 const rows = (from: number, to: number): [Uint8Array, Uint8Array][] =>
   Array.from({ length: to - from }, (_, i) => [utf8(`k${from + i}`), utf8(`v${i}`)]);
 
-test('consistency: replicas that hold the same pass, however far each has applied', async () => {
+test('consistency: identical replicas pass regardless of their applied indexes', async () => {
   const stores = await TestStores.open({ count: 3, config: { consistencyCheckTicks: 5 } });
   const leader = must(stores.leader(1), 'a leader');
   for (let i = 0; i < 10; i++) {
@@ -23,7 +23,7 @@ test('consistency: replicas that hold the same pass, however far each has applie
   await stores.close();
 });
 
-test('consistency: a replica that holds something else stops, the others go on', async () => {
+test('consistency: a diverged replica stops its store and the other stores continue', async () => {
   const failed: string[] = [];
   const observer = (storeId: number) => ({ failed: (error: unknown) => void failed.push(`${storeId} ${error}`) });
   const stores = await TestStores.open({ count: 3, config: { consistencyCheckTicks: 5 }, observer });

@@ -1,10 +1,10 @@
 /**
- * Do all replicas of a region hold the same? Now and then a leader proposes ComputeHash: each replica hashes its data as of that
- * entry. Then it proposes VerifyHash with what it found; a replica that found something else stops its store, because whatever it
- * would answer from here on may be wrong.
+ * Checks that all replicas of a region hold the same data. A leader periodically proposes ComputeHash, and each replica
+ * hashes its data as of that entry. The leader then proposes VerifyHash with its own result. A replica with a different
+ * hash stops its store, because its responses can no longer be trusted.
  *
- * Raw rows are compared, so everything that changes rows outside of the log (filters that compactions run) must be off:
- * `raftstore.consistency-check-interval` is 0 by default.
+ * The check compares raw key-value pairs, so anything that changes data outside the log (compaction filters) must be
+ * disabled. `raftstore.consistency-check-interval` is therefore 0 by default.
  */
 import { crc32c, equalBytes, TesseraError, toHex } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
@@ -17,23 +17,23 @@ import { encodeAdmin } from '../propose/command.ts';
 import { DATA_FAMILIES } from '../snapshot/snapshot.ts';
 import type { StoreCore } from '../store-core.ts';
 
-/** Rows that are hashed before others run. */
+/** The number of keys to hash before yielding to the event loop. */
 const PAGE_ROWS = 2048;
-/** Hashes that wait for their check; a region that lags further is checked another time. */
+/** The maximum number of hashes awaiting verification. An evicted region is checked in a later round. */
 const REMEMBERED_MAX = 64;
 
 export class ConsistencyCheck {
   readonly #store: StoreCore;
   #ticks = 0;
-  /** Regions that are still to be checked in this round. */
+  /** The regions that remain to be checked in this round. */
   #round: number[] = [];
-  /** One at a time: it reads a whole region. */
+  /** Only one hash is computed at a time, because it reads a whole region. */
   #computing = false;
-  /** By region: the last hash found here. */
+  /** The last local hash of each region. */
   readonly #found = new Map<number, { readonly index: number; readonly hash: Uint8Array }>();
-  /** By region: what the leader found at an index that is still being hashed here. */
+  /** The leader's hash for each region whose local hash is not ready yet. */
   readonly #expected = new Map<number, { readonly index: number; readonly hash: Uint8Array }>();
-  /** Checks that were passed here. */
+  /** The number of checks that passed on this store. */
   passed = 0;
 
   constructor(store: StoreCore) {
@@ -47,7 +47,7 @@ export class ConsistencyCheck {
     while (this.#round.length > 0) {
       const peer = peers.get(this.#round.shift() ?? 0);
       if (peer?.isLeader !== true || peer.installing || peer.merging) continue;
-      // TiKV's hash covers other bytes, and a store of TiKV that finds another one ends. One may be about to become a member.
+      // TiKV hashes different bytes and exits on a mismatch. A pending membership change may add a TiKV peer.
       if (this.#store.others.has(peer.region, 'tikv') || peer.raft.confChangePending) continue;
       this.#propose(peer, { cmdType: AdminCmdType.ComputeHash, computeHash: {} });
       return;
@@ -60,7 +60,7 @@ export class ConsistencyCheck {
     this.#store.activate(peer);
   }
 
-  /** The entry at `index` asks for a hash; the engine holds exactly what was applied before it. */
+  /** Starts hashing for the entry at `index`. The engine must hold exactly the entries before it. */
   compute(peer: Peer, index: number): void {
     if (this.#computing) return;
     this.#computing = true;
@@ -109,7 +109,7 @@ export class ConsistencyCheck {
     if (peer.isLeader) this.#propose(peer, { cmdType: AdminCmdType.VerifyHash, verifyHash: { index, hash } });
   }
 
-  /** The leader's hash arrived through the log. */
+  /** Compares the local hash with the leader's, which arrived through the log. */
   verify(regionId: number, { index, hash }: VerifyHashRequest): void {
     const found = this.#found.get(regionId);
     if (found?.index === index) this.#compare(regionId, index, found.hash, hash);

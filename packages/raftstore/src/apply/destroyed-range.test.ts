@@ -1,4 +1,4 @@
-/** What UnsafeDestroyRange is based on, and what it is not: a store deletes of itself, and its replicas apply what they have not yet. */
+/** UnsafeDestroyRange deletes locally, so a lagging replica can still apply earlier writes afterwards. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must, utf8 } from '@tessera/base';
@@ -18,7 +18,7 @@ function destroyEverywhere(stores: TestStores): void {
   }
 }
 
-/** Rows of each store. */
+/** The keys on each store. */
 function left(stores: TestStores): number[] {
   return [...stores.nodes.values()].map(({ engine }) => {
     using snapshot = engine.snapshot();
@@ -26,7 +26,7 @@ function left(stores: TestStores): number[] {
   });
 }
 
-test('destroyed range: a replica that applies a write only afterwards has it again, and leads with it; destroyed once more it is gone', async () => {
+test('destroyed range: a write applied after the range was destroyed reappears on that replica until the range is destroyed again', async () => {
   const stores = await TestStores.open({ count: 3 });
   const leader = must(stores.leader(1), 'a leader');
   const [late] = [...stores.nodes].filter(([, { store }]) => store.peers.get(1) !== leader).map(([id]) => id);
@@ -48,7 +48,7 @@ test('destroyed range: a replica that applies a write only afterwards has it aga
   const order = Object.assign(new AdminRequest(), { cmdType: AdminCmdType.TransferLeader, transferLeader });
   void stores.admin(leader, order);
   await stores.until(() => stores.leader(1) === behind);
-  // So who wants a range gone waits until nobody writes there, and destroys it twice, as TiDB does.
+  // A caller must therefore wait until writes have stopped, and destroy the range twice.
   destroyEverywhere(stores);
   await stores.advance(5000);
   assert.deepEqual(left(stores), [0, 0, 0]);

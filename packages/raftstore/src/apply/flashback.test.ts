@@ -6,7 +6,7 @@ import type { RegionError } from '@tessera/storage';
 import { encodeAdmin } from '../propose/command.ts';
 import { TestStores } from '../testing/test-stores.ts';
 
-test('flashback: every replica refuses what was proposed before it and comes behind it, also over a restart', async () => {
+test('flashback: every replica rejects earlier proposals that follow it in the log, also after a restart', async () => {
   const stores = await TestStores.open({ count: 3 });
   const leader = must(stores.leader(1), 'a leader');
   const admin = (request: AdminRequestInit): Promise<RegionError | undefined> =>

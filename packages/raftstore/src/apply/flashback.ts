@@ -1,4 +1,4 @@
-/** What a flashback makes of a region, and which entries that keeps out. */
+/** The effect of flashback commands on a region, and the entries that a flashback excludes. */
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, type AdminRequest, type RaftRequestHeader } from '@tessera/proto/raft_cmdpb';
 import { flashbackInProgress, flashbackNotPrepared, type RegionError } from '@tessera/storage';
@@ -13,8 +13,8 @@ export function flashbackRegion(region: Region, { cmdType, prepareFlashback }: A
 }
 
 /**
- * What a region in flashback refuses, and any other region of a flashback. TiKV decides the same of each entry, down to those that cut the log: where
- * replicas differed in one of them, they would differ for ever.
+ * Rejects a normal entry in a region in flashback, and a flashback entry in any other region. TiKV applies this check
+ * to every entry, even CompactLog. Replicas that disagreed on one entry would diverge permanently.
  */
 export function flashbackError(
   { id, isInFlashback, flashbackStartTs }: Region,

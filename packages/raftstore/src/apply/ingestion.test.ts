@@ -12,7 +12,7 @@ import type { Peer } from '../peer/peer.ts';
 import type { ImportedTables } from '../ports.ts';
 import { TestStores, type TestStoresOptions } from '../testing/test-stores.ts';
 
-/** Tables of one store: files on its disk, by uuid. */
+/** The uploaded SST files of one store, by UUID. */
 class Tables implements ImportedTables {
   readonly files = new Map<string, ExternalTable>();
   readonly released: string[] = [];
@@ -36,7 +36,8 @@ class Cluster {
   static async open(options: TestStoresOptions = {}): Promise<Cluster> {
     const cluster = new Cluster();
     cluster.stores = await TestStores.open({
-      ...{ count: 3, disk: (id: number) => must(cluster.disks.get(id), 'a disk') },
+      count: 3,
+      disk: (id: number) => must(cluster.disks.get(id), 'a disk'),
       engine: (_, env) => openEngine(env),
       imports: (id) => cluster.tables.get(id),
       ...options,
@@ -52,7 +53,7 @@ class Cluster {
     return this.stores.nodeOf(peer).store.storeId;
   }
 
-  /** The same table on stores `on`, for region 1 as it is now. */
+  /** Uploads the same SST file to the stores `on`, for the current epoch of region 1. */
   async bring(name: string, rows: readonly (readonly [string, string])[], on = [1, 2, 3]): Promise<SSTMeta> {
     for (const id of on) {
       const path = `/${name}`;
@@ -98,7 +99,7 @@ class Cluster {
   }
 }
 
-test('ingest: tables become data on every member, newer than writes before and older than writes after', async () => {
+test('ingest: SST data is visible on every member, ordered between earlier and later writes', async () => {
   const cluster = await Cluster.open();
   const { stores } = cluster;
   await stores.put(cluster.leader, [[utf8('b'), utf8('before')]]);
@@ -116,7 +117,7 @@ test('ingest: tables become data on every member, newer than writes before and o
   for (const [key, value] of Object.entries({ a: '1', b: '2', c: 'after', d: '4' })) {
     assert.deepEqual(await cluster.everywhere(key), [value, value, value], key);
   }
-  // The files may go only when the applied index is on disk.
+  // The files are released only when the applied index is durable.
   for (const { released } of cluster.tables.values()) assert.deepEqual(released, []);
   await stores.advance(11_000);
   for (const { released } of cluster.tables.values())
@@ -127,7 +128,7 @@ test('ingest: tables become data on every member, newer than writes before and o
   await stores.close();
 });
 
-test('ingest: a follower that lacks a table stops, and takes the state of its leader', async () => {
+test('ingest: a follower that lacks an SST file halts and recovers from a snapshot', async () => {
   const cluster = await Cluster.open();
   const { stores } = cluster;
   const { leader } = cluster;
@@ -163,7 +164,7 @@ test('ingest: a region recovers when the SST file is missing on one follower and
   await stores.close();
 });
 
-test('ingest: a damaged table stops its member and nobody else, though tables of other regions go in with it', async () => {
+test('ingest: a corrupt SST file halts only its own peer, even when ingested with files of other regions', async () => {
   const cluster = await Cluster.open({ count: 1, regions: 1 });
   const { stores } = cluster;
   const meta = await cluster.bring('t', [['a', '1']]);
@@ -176,7 +177,7 @@ test('ingest: a damaged table stops its member and nobody else, though tables of
   await stores.close();
 });
 
-test('ingest: a table of another epoch, region, family or range is refused by all alike', async () => {
+test('ingest: all replicas reject an SST file with the wrong epoch, region, column family or range', async () => {
   const cluster = await Cluster.open({ regions: 2 });
   const { stores, leader } = cluster;
   const meta = await cluster.bring('t', [['000000a', '1']]);
@@ -188,7 +189,7 @@ test('ingest: a table of another epoch, region, family or range is refused by al
   assert.match((await cluster.ingest(changed({ cfName: 'lock' })))?.message ?? '', /invalid cf name lock/);
   const range = { start: utf8('000000a'), end: utf8('000005') } as SSTMeta['range'];
   assert.notEqual((await cluster.ingest(changed({ range })))?.keyNotInRegion, undefined);
-  // TiKV's leader proposes before it looks: then all find the flaw when they apply the entry, and go on.
+  // A TiKV leader proposes without validating. All replicas then reject the entry at apply time and continue.
   const { id, regionEpoch } = leader.region;
   const requests = [{ cmdType: CmdType.IngestSST, ingestSst: { sst: stale } }];
   leader.raft.propose(RaftCmdRequest.encode({ header: { regionId: id, regionEpoch }, requests }));
@@ -199,7 +200,7 @@ test('ingest: a table of another epoch, region, family or range is refused by al
   await stores.close();
 });
 
-test('ingest: after a crash between the tables and the applied index the entry is applied once more', async () => {
+test('ingest: the entry is applied again after a crash between ingestion and persisting the applied index', async () => {
   const disk = new MemoryDisk();
   const cluster = await Cluster.open({ count: 1, disk: () => disk });
   cluster.disks.set(1, disk);

@@ -1,11 +1,11 @@
 /**
- * IngestSST: tables that a client has brought to every member of a region become a part of its data.
+ * IngestSST: adds SST files that a client has uploaded to every member of a region to that region's data.
  *
- *   entry -> its region applies nothing more -> tables of all regions that wait go into the engine together -> the region goes on
+ *   entry -> the region pauses apply -> the files of all waiting regions are ingested together -> the region resumes
  *
- * The engine has the tables on disk before the applied index says so. After a crash in between the entry is applied once more, with the same
- * tables, so their files stay until the applied index is on disk as well. A member that lacks a table, or whose table is damaged, stops before
- * the entry (`Peer.halted`) and takes a snapshot from its leader.
+ * The engine persists the files before the applied index. After a crash in between, the entry is applied again with the
+ * same files, so they are kept until the applied index is durable too. A member with a missing or corrupt file halts
+ * before the entry (`Peer.halted`) and requests a snapshot from its leader.
  */
 import { assert, describeError, toHex } from '@tessera/base';
 import { DATA_PREFIX } from '@tessera/codec';
@@ -29,11 +29,11 @@ import { sameEpoch } from '../region/region.ts';
 import type { Snapshots } from '../snapshot/snapshots.ts';
 import type { WritingStore } from '../store-core.ts';
 
-/** Files whose applied index reaches the disk by no other flush wait for so many ticks. */
+/** If no other flush persists the applied index within this many ticks, flush so that the files can be released. */
 const RELEASE_TICKS = 100;
 const UUID_BYTES = 16;
 
-/** Why the region refuses the table, on every replica alike: TiKV's `check_sst_for_ingestion`. */
+/** Validates an SST file's metadata identically on every replica, like TiKV's `check_sst_for_ingestion`. */
 export function tableFlaw(meta: SSTMeta, region: Region): RegionError | undefined {
   if (meta.uuid.length !== UUID_BYTES) return { message: `invalid uuid of ${meta.uuid.length} bytes` };
   if (meta.cfName !== 'default' && meta.cfName !== 'write') return { message: `invalid cf name ${meta.cfName}` };
@@ -45,7 +45,9 @@ export function tableFlaw(meta: SSTMeta, region: Region): RegionError | undefine
   return outside === undefined ? undefined : keyNotInRegion(outside, region);
 }
 
-/** Tables of a command, and what its proposer hears. Like TiKV it takes those that stand before a bad one. */
+/**
+ * Returns a command's SST files and the proposer's error. As in TiKV, files before an invalid one are still ingested.
+ */
 export function tablesOf(
   requests: readonly Request[],
   region: Region,
@@ -53,7 +55,7 @@ export function tablesOf(
   const metas: SSTMeta[] = [];
   for (const { cmdType, ingestSst } of requests) {
     if (cmdType !== CmdType.IngestSST || ingestSst?.sst === undefined) {
-      throw new UnknownEntryError('it holds IngestSST beside other requests');
+      throw new UnknownEntryError('it combines IngestSST with other requests');
     }
     const error = tableFlaw(ingestSst.sst, region);
     if (error !== undefined) return { metas, error };
@@ -80,14 +82,14 @@ export interface IngestingStore extends WritingStore {
 export class Ingestion {
   readonly #store: IngestingStore;
   readonly #imports: ImportedTables | undefined;
-  /** One a region: it applies nothing behind it. */
+  /** At most one job per region, because apply pauses at its entry. */
   readonly #jobs = new Map<Peer, Job>();
   #running = false;
-  /** Whose tables go into the engine right now. */
+  /** The peers whose files are being ingested right now. */
   #held: ReadonlySet<Peer> = new Set();
-  /** Ingested; the applied index behind them is in the next write of the engine. */
+  /** Ingested files whose applied index is in the next engine write. */
   #taken: SSTMeta[] = [];
-  /** Behind the engine's write `sequence` nobody needs them. */
+  /** Files that can be released once the engine has persisted `sequence`. */
   #done: { readonly sequence: number; readonly metas: readonly SSTMeta[] }[] = [];
   #ticks = 0;
 
@@ -96,23 +98,26 @@ export class Ingestion {
     this.#imports = imports;
   }
 
-  /** What became of the tables of the entry at `index`; asked again after `mayGoOn`. */
+  /** Returns the ingestion outcome for the entry at `index`. Call it again after `mayGoOn` returns true. */
   take(peer: Peer, index: number, metas: readonly SSTMeta[]): Outcome {
     const job = this.#jobs.get(peer);
     if (job === undefined) {
-      // They outlive the entry, whose bytes are borrowed.
+      // Copy the metadata, because it outlives the entry's borrowed bytes.
       const own = metas.map((meta) => SSTMeta.decode(SSTMeta.encode(meta)));
       this.#jobs.set(peer, { peer, index, metas: own, outcome: 'wait' });
       return 'wait';
     }
-    assert(job.index === index, 'a region ingests the tables of one entry at a time');
+    assert(job.index === index, 'a region ingests the SST files of one entry at a time');
     if (job.outcome === 'wait') return 'wait';
     this.#jobs.delete(peer);
     if (job.outcome === 'ingested') this.#taken.push(...job.metas);
     return job.outcome;
   }
 
-  /** Until its tables are in the engine the peer neither ends nor takes a snapshot: they would come on top of what follows. */
+  /**
+   * While its files are being ingested, a peer must not be destroyed or install a snapshot. The files would overwrite
+   * the newer state.
+   */
   holds(peer: Peer): boolean {
     return this.#held.has(peer);
   }
@@ -124,16 +129,16 @@ export class Ingestion {
     return false;
   }
 
-  /** What was applied so far is the engine's write `sequence`. */
+  /** Called when the entries applied so far have been written to the engine at `sequence`. */
   onWritten(sequence: number): void {
     if (this.#taken.length > 0) this.#done.push({ sequence, metas: this.#taken });
     this.#taken = [];
     this.#begin();
   }
 
-  /** The region's state is replaced or gone. */
+  /** Discards the job of a peer that is destroyed or replaced by a snapshot. */
   drop(peer: Peer): void {
-    assert(!this.#held.has(peer), 'a region stands still while tables go into it');
+    assert(!this.#held.has(peer), 'a peer is not replaced or destroyed during SST ingestion');
     this.#jobs.delete(peer);
   }
 
@@ -151,7 +156,7 @@ export class Ingestion {
     store.snapshots.underWay.add(work);
   }
 
-  /** A region whose snapshot is about to be installed waits: that snapshot has what the tables bring. */
+  /** Skips regions that are about to install a snapshot, which already contains the files' data. */
   #due(): Job[] {
     const isDue = ({ peer, outcome }: Job): boolean =>
       outcome === 'wait' && !peer.destroyed && peer.incoming === undefined;
@@ -179,7 +184,7 @@ export class Ingestion {
     if (found.length === 0) return;
     const failure = await this.#bringIn(found.flatMap(({ tables }) => tables));
     for (const { job, tables } of found) {
-      // One bad table refuses all: each region tries its own.
+      // One bad file fails the whole ingestion, so retry each region separately.
       const own = failure === undefined || found.length === 1 ? failure : await this.#bringIn(tables);
       job.outcome = own === undefined ? 'ingested' : { failure: own };
     }
@@ -188,11 +193,11 @@ export class Ingestion {
   async #locate(region: Region, metas: readonly SSTMeta[]): Promise<ExternalTable[]> {
     const { env } = this.#store;
     const imports = this.#imports;
-    if (imports === undefined) throw new UnknownEntryError('this store takes no tables');
+    if (imports === undefined) throw new UnknownEntryError('SST ingestion is not enabled on this store');
     const tables: ExternalTable[] = [];
     for (const meta of metas) {
       const table = await imports.locate(meta);
-      // Whatever the client said of it: no table may change the data of other regions.
+      // Do not trust the client's metadata. A file must never change another region's data.
       const { smallest, largest } = await externalTableBounds(env.disk, table);
       const outside = [smallest, largest].find(
         (key) => key[0] !== DATA_PREFIX || !keyInRegion(key.subarray(1), region),
@@ -204,7 +209,7 @@ export class Ingestion {
     return tables;
   }
 
-  /** What is wrong with the tables; rejects when the engine or the disk fails. */
+  /** Returns the reason if the files are invalid or corrupt. Rejects if the engine or the disk fails. */
   async #bringIn(tables: readonly ExternalTable[]): Promise<string | undefined> {
     const store = this.#store;
     try {
@@ -236,7 +241,7 @@ export class Ingestion {
   }
 }
 
-/** For engines that have no tables: one batch, so that readers see all or nothing. */
+/** The fallback for engines without SST ingestion. It uses one batch, so that readers see all of the data or none. */
 async function writeRows(
   { env, beforeWrite }: IngestingStore,
   engine: KvEngine,

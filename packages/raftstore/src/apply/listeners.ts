@@ -1,6 +1,7 @@
 /**
  * Delivers a region's applied entries to its listeners, such as change feeds and the log backup. A region without
- * listeners pays nothing. A listener that throws is detached and aborted, and the remaining listeners are unaffected.
+ * listeners has no overhead. A listener that throws is detached and aborted, and the remaining listeners are
+ * unaffected.
  */
 import type { ChangeListener } from '../ports.ts';
 

@@ -11,7 +11,7 @@ import { TestStores } from '../testing/test-stores.ts';
 const VALUE = utf8('v'.repeat(2000));
 const keyOf = (i: number): Uint8Array => utf8(`k${String(i).padStart(5, '0')}`);
 
-/** One store with one region over an LSM engine, whose memory nothing fills. */
+/** One store with one region, on an LSM engine whose memtable never fills up. */
 async function open(config: Partial<RaftstoreConfig>): Promise<{ stores: TestStores; disk: MemoryDisk }> {
   const disk = new MemoryDisk();
   const engine = await LsmEngine.open({ directory: '/db', disk, tasks: microtasks });
@@ -35,7 +35,7 @@ async function expectRows(stores: TestStores, count: number): Promise<void> {
   }
 }
 
-test('raft log gc: never passes what the engine has on disk: a crash of the engine at any moment loses nothing', async () => {
+test('raft log gc: never passes the persisted engine state, so an engine crash loses nothing', async () => {
   const opened = await open({ logGcTicks: 1, logGcThreshold: 1 });
   const { stores } = opened;
   let { disk } = opened;
@@ -59,7 +59,7 @@ test('raft log gc: never passes what the engine has on disk: a crash of the engi
     cuts++;
     await putRows(stores, rows, rows + 20);
     rows += 20;
-    // Nothing of the engine survives but what it synced; the log has the rest.
+    // Only the engine's synced data survives. The raft log has the rest.
     disk = disk.afterCrash();
     await stores.restart(1, await LsmEngine.open({ directory: '/db', disk, tasks: microtasks }));
     await stores.until(() => stores.leader(1) !== undefined);
@@ -69,7 +69,7 @@ test('raft log gc: never passes what the engine has on disk: a crash of the engi
   await stores.close();
 });
 
-test('raftstore: the only member of a region leads it at once, also when a crash came in the middle of the split that made it', async () => {
+test('raftstore: a sole member becomes leader immediately, even after a crash during the split that created its region', async () => {
   const { stores, disk } = await open({});
   const leader = must(stores.leader(1), 'a leader');
   await stores.node(1).engine.flush();
@@ -87,7 +87,7 @@ test('raftstore: the only member of a region leads it at once, also when a crash
   await stores.close();
 });
 
-test('raft log gc: a log above its limit makes the engine flush, and becomes small again', async () => {
+test('raft log gc: a log above its size limit triggers an engine flush and shrinks', async () => {
   const limit = 3 << 20;
   const { stores } = await open({ logGcTicks: 1, logGcThreshold: 1, logBytesMax: limit });
   const { raftLog, engine } = stores.node(1);
@@ -104,7 +104,7 @@ test('raft log gc: a log above its limit makes the engine flush, and becomes sma
   await stores.close();
 });
 
-test('raft log gc: segments go when the engine has what they hold, long before the limit, and a start finds everything', async () => {
+test('raft log gc: persisted segments are purged well before the limit, and a restart recovers everything', async () => {
   const keep = 3 << 20;
   const { stores } = await open({ logGcTicks: 1, logGcThreshold: 1, logTrimBytes: keep });
   const { raftLog, engine } = stores.node(1);
@@ -121,7 +121,7 @@ test('raft log gc: segments go when the engine has what they hold, long before t
   await stores.close();
 });
 
-test('log gc: an idle region comes to rest on a disk that is slower than the interval between cuts', async () => {
+test('log gc: an idle region stops compacting on a disk that is slower than the GC interval', async () => {
   const stores = await TestStores.open({ count: 3, config: { logGcTicks: 1, logGcThreshold: 2 } });
   for (const { store } of stores.nodes.values()) {
     const { raftLog, env } = store;

@@ -1,6 +1,6 @@
 /**
- * Keeps the raft log short. The leader proposes how far (CompactLog), so that all replicas agree on where the log begins;
- * each store then drops the entries once its engine has on disk what they did.
+ * Raft log GC. The leader proposes CompactLog, so that all replicas agree on the log's first index. Each store drops
+ * the entries once its engine has persisted their effects.
  */
 import { isNoSpace } from '@tessera/env';
 import { AdminCmdType } from '@tessera/proto/raft_cmdpb';
@@ -8,9 +8,12 @@ import type { Peer } from '../peer/peer.ts';
 import { encodeAdmin } from '../propose/command.ts';
 import type { StoreCore } from '../store-core.ts';
 
-/** Of `logTrimBytes`, what may be live of a segment that goes and is written again: 4 MiB, a sixteenth of the usual segment. */
+/**
+ * The maximum live data in a segment that is rewritten and purged, as a fraction of `logTrimBytes`. By default this is
+ * 4 MiB, a sixteenth of a segment.
+ */
 const TRIM_LIVE_SHARE = 1 / 32;
-/** Entries that are cut off when the disk has little room. */
+/** The compaction threshold, in entries, when disk space is low. */
 const TIGHT_THRESHOLD = 2;
 
 interface StoreWithSpace extends StoreCore {
@@ -18,7 +21,7 @@ interface StoreWithSpace extends StoreCore {
   readonly pause: { readonly active: boolean };
 }
 
-/** Up to where a leader has applied its log and all other members have it. */
+/** Returns the highest index that the leader has applied and all other members have received. */
 function neededByNobody({ applied, region, peerId, raft }: Peer): number {
   let index = applied;
   for (const { id } of region.peers) if (id !== peerId) index = Math.min(index, raft.matchOf(id));
@@ -30,7 +33,7 @@ export class LogGc {
   #ticks = 0;
   #purging = false;
   readonly #truncated = new Set<Peer>();
-  /** Leaders whose last cut is under way. A second one would lead to a third, and so on for ever: each is itself an entry. */
+  /** Leaders with a CompactLog in flight. Each CompactLog is itself an entry, so overlapping ones would never stop. */
   readonly #cutting = new Set<Peer>();
 
   constructor(store: StoreWithSpace) {
@@ -41,7 +44,7 @@ export class LogGc {
     this.#truncated.add(peer);
   }
 
-  /** The batch with the truncation is the engine's write up to `sequence`. */
+  /** Called when the peer's batch, which may contain a truncation, has been written to the engine at `sequence`. */
   onWritten(peer: Peer, sequence: number): void {
     if (this.#truncated.delete(peer)) peer.cuts.push({ sequence, index: peer.apply.truncatedIndex });
     this.#store.raftLog.release(peer.region.id, peer.isLeader ? neededByNobody(peer) : peer.applied);
@@ -72,11 +75,11 @@ export class LogGc {
     const { config, space } = this.#store;
     let index = neededByNobody(peer);
     const { truncatedIndex, applied } = peer.apply;
-    // One that lags too far behind will take a snapshot.
+    // A member that lags too far behind will need a snapshot.
     if (applied - truncatedIndex > config.logGcCountLimit) {
       index = Math.max(index, applied - Math.floor(config.logGcCountLimit / 2));
     }
-    // Cutting the log is itself an entry.
+    // CompactLog is itself an entry, so the threshold must be above one.
     const threshold = space.isTight ? Math.min(config.logGcThreshold, TIGHT_THRESHOLD) : config.logGcThreshold;
     if (index - truncatedIndex < threshold) return;
     const compactTerm = peer.raft.termAt(index);
@@ -88,7 +91,7 @@ export class LogGc {
     this.#store.activate(peer);
   }
 
-  /** Segments whose entries were cut go at once: a start reads all that is there. */
+  /** Removes compacted segments promptly, because a restart reads all segments. */
   async #trim(trim: () => Promise<unknown>): Promise<void> {
     if (this.#purging) return;
     this.#purging = true;
@@ -101,7 +104,7 @@ export class LogGc {
     }
   }
 
-  /** Files too large: what waits for the engine need not wait longer. */
+  /** When the raft log is too large, flushes the engine so that pending compactions can proceed. */
   async #purge(): Promise<void> {
     if (this.#purging) return;
     this.#purging = true;
@@ -114,7 +117,7 @@ export class LogGc {
     }
   }
 
-  /** False: the disk has no room for it, or the store has stopped. */
+  /** Returns false if the disk is full or the store has stopped. */
   async #flush(): Promise<boolean> {
     try {
       await this.#store.engine.flush({ inBackground: true });

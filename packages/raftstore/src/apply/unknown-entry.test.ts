@@ -9,7 +9,7 @@ import type { RegionError } from '@tessera/storage';
 import type { Peer } from '../peer/peer.ts';
 import { TestStores } from '../testing/test-stores.ts';
 
-/** Proposes what no leader of ours would, as TiKV writes it. */
+/** Proposes a command in TiKV's encoding that a Tessera leader would never propose. */
 async function propose(stores: TestStores, peer: Peer, command: RaftCmdRequestInit): Promise<number> {
   const { id, regionEpoch, peers } = peer.region;
   const header = { regionId: id, regionEpoch, peer: peers[0], term: peer.term };
@@ -43,19 +43,19 @@ async function readAt(stores: TestStores, peer: Peer): Promise<RegionError | und
   return error;
 }
 
-test('apply: a peer stops before an entry that it can not carry out, tells its index, and never answers as if it had applied it', async () => {
+test('apply: a peer halts before an unsupported entry, reports its index, and never serves as if it had applied it', async () => {
   const stores = await TestStores.open({ count: 3, regions: 2 });
   const leader = must(stores.leader(1), 'a leader');
   await stores.put(leader, [[utf8('000000a'), utf8('1')]]);
   const index = await propose(stores, leader, UNKNOWN);
-  // Those that did not hear that it is committed come to know by an election.
+  // Peers that missed the commit learn of it through an election.
   await stores.until(() => members(stores, 1).every(({ halted }) => halted !== undefined));
   for (const peer of members(stores, 1)) {
     assert.deepEqual([peer.halted?.index, peer.applied, peer.isLeader], [index, index - 1, false]);
     const error = await readAt(stores, peer);
     assert.match(error?.message ?? '', new RegExp(`stopped before entry ${index}: .*Prewrite`));
   }
-  // Nobody leads it again, and nothing else of the store is touched.
+  // The region elects no new leader, and the rest of the store is unaffected.
   await stores.advance(5000);
   assert.equal(stores.leader(1), undefined);
   const other = must(stores.leader(2), 'the other region has its leader');
@@ -82,7 +82,7 @@ test('apply: a malformed admin command halts its replica, not the store', async 
   }
 });
 
-test('apply: a peer that stopped takes the state of a leader that did not, and goes on', async () => {
+test('apply: a halted peer resumes after a snapshot from its leader', async () => {
   const stores = await TestStores.open({ count: 3 });
   const leader = must(stores.leader(1), 'a leader');
   const follower = must(
@@ -91,7 +91,7 @@ test('apply: a peer that stopped takes the state of a leader that did not, and g
   );
   await stores.put(leader, [[utf8('k'), utf8('1')]]);
   await stores.advance(300);
-  // As if the next entry were known to the others only.
+  // Simulate an entry that only the other peers can apply.
   follower.halt(follower.applied + 1, 'it is of a later version');
   await stores.put(leader, [[utf8('k'), utf8('2')]]);
   assert.notEqual(follower.halted, undefined);
@@ -108,7 +108,7 @@ test('apply: a peer that stopped takes the state of a leader that did not, and g
   await stores.close();
 });
 
-test('apply: a start finds the entry again and stops before it again', async () => {
+test('apply: a restarted peer halts at the same entry again', async () => {
   const stores = await TestStores.open({ count: 1 });
   const index = await propose(stores, must(stores.leader(1), 'a leader'), UNKNOWN);
   await stores.restart(1);
@@ -117,7 +117,7 @@ test('apply: a start finds the entry again and stops before it again', async () 
   await stores.close();
 });
 
-test('apply: nothing of a command stays that could not be carried out as a whole, and writes behind it hear so', async () => {
+test('apply: a partly supported command has no effect, and later writes fail as undetermined', async () => {
   const stores = await TestStores.open({ count: 1 });
   const leader = must(stores.leader(1), 'a leader');
   const put = { cmdType: CmdType.Put, put: { cf: 'default', key: utf8('half'), value: utf8('x') } };
@@ -132,7 +132,7 @@ test('apply: nothing of a command stays that could not be carried out as a whole
   await stores.close();
 });
 
-test('apply: orders of TiKV that only a later version of ours could follow stop the peer; those without effect do not', async () => {
+test('apply: unsupported TiKV admin commands halt the peer, but commands without effect do not', async () => {
   for (const cmdType of [AdminCmdType.BatchSwitchWitness, 99]) {
     const stores = await TestStores.open({ count: 1 });
     const leader = must(stores.leader(1), 'a leader');
@@ -154,7 +154,7 @@ test('apply: orders of TiKV that only a later version of ours could follow stop 
   await stores.close();
 });
 
-test("transfer: a follower takes TiKV's offer of leadership, and answers the command that follows written locks", async () => {
+test('transfer: a follower acknowledges a TiKV transfer offer and the TransferLeader command that follows the locks', async () => {
   const sent: Message[] = [];
   const stores = await TestStores.open({ count: 3 });
   const leader = must(stores.leader(1), 'a leader');
@@ -169,7 +169,10 @@ test("transfer: a follower takes TiKV's offer of leadership, and answers the com
     else add(peer, message);
   };
   const offer = Object.assign(new Message(), {
-    ...{ msgType: MessageType.MsgTransferLeader, from: leader.peerId, to: follower.peerId, logTerm: leader.term },
+    msgType: MessageType.MsgTransferLeader,
+    from: leader.peerId,
+    to: follower.peerId,
+    logTerm: leader.term,
   });
   const { applied } = follower;
   stores.deliver(leader, follower, offer);

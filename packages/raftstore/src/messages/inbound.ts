@@ -1,9 +1,9 @@
 /**
- * What a message from another store means for the peers of this one: which peer it is for, whether sender or target is
- * out of date, whether a peer is to be made. Decides only; the store acts.
+ * Classifies a message from another store: which peer it is for, whether the sender or the receiver is stale, and
+ * whether to create a peer. This module only decides, and the store acts.
  *
- * A region's members at confVer c are fixed by its log. So a sender that is not a member at c and sends with a smaller confVer was
- * removed, and may be told so. A sender with confVer 0 knows nothing yet and is left alone.
+ * The log determines a region's members at confVer c. A sender that is not a member at c and has a lower confVer was
+ * therefore removed, and can be notified. A sender with confVer 0 is uninitialized and is never considered removed.
  */
 import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
@@ -15,17 +15,17 @@ import { confVer, isInitialized, peerById } from '../region/region.ts';
 export type Verdict =
   | { readonly kind: 'step'; readonly peer: Peer }
   | { readonly kind: 'create'; readonly peerId: number }
-  /** Our peer is out of date and ends. A member of this region at a later confVer is another peer. */
+  /** The local peer is stale and must be destroyed. A member on this store at a later confVer is a different peer. */
   | { readonly kind: 'destroy'; readonly peer: Peer; readonly confVer: number }
-  /** Tell the sender that it was removed as of `region`. */
+  /** Notify the sender that it was removed as of `region`. */
   | { readonly kind: 'sender-removed'; readonly sender: MetaPeer; readonly region: Region }
-  /** Tell the sender that its region was merged into `target`. */
+  /** Notify the sender that its region was merged into `target`. */
   | { readonly kind: 'sender-merged'; readonly sender: MetaPeer; readonly region: Region; readonly target: Region }
   | { readonly kind: 'drop' };
 
 const DROP: Verdict = { kind: 'drop' };
 
-/** `tombstone` is what is left of the region here. */
+/** `tombstone` is the region's tombstone on this store, if it has one. */
 export function judge(
   message: RaftMessage,
   storeId: number,
@@ -40,17 +40,18 @@ export function judge(
     return stale ? { kind: 'destroy', peer, confVer: sentConfVer - 1 } : DROP;
   }
   const known = peer?.region ?? tombstone?.region;
-  // A tombstone that was ordered from outside does not know the members.
+  // A tombstone that was not created by an applied entry has no member list.
   if (known !== undefined && isInitialized(known) && sentConfVer > 0 && sentConfVer < confVer(known)) {
     if (peerById(known, fromPeer.id) === undefined) return { kind: 'sender-removed', sender: fromPeer, region: known };
   }
   if (peer === undefined && tombstone?.mergedInto !== undefined) {
-    // Nothing of it will be again. Peers that do not know must not wait for ever, nor just go: their target may need them.
+    // The region no longer exists. Its remaining peers must not wait forever, but they cannot simply be destroyed
+    // either, because their local target may need them.
     return { kind: 'sender-merged', sender: fromPeer, region: tombstone.region, target: tombstone.mergedInto };
   }
   if (peer !== undefined) {
     if (toPeer.id === peer.peerId) return { kind: 'step', peer };
-    // Ids only grow: one that we do not know yet came after ours, which therefore was removed.
+    // Peer ids only increase. A higher id belongs to a successor of the local peer, which was therefore removed.
     const newer = toPeer.id > peer.peerId && sentConfVer > confVer(peer.region);
     return newer ? { kind: 'destroy', peer, confVer: sentConfVer - 1 } : DROP;
   }

@@ -1,11 +1,15 @@
 /**
- * Appends to one store that nobody waits for (`spare-replicas.ts`). They leave before any other message to that store, so the order
- * of messages stays; else when they are many, or with the next tick. Appends to one peer that follow each other become one.
+ * Deferred appends to one store that no commit depends on (`spare-replicas.ts`). They are sent before any other message
+ * to that store, which preserves message order. Otherwise they are sent when the buffer is full or on the next tick.
+ * Consecutive appends to one peer are coalesced.
  */
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
 import type { Message } from '@tessera/raft';
 
-/** A replica takes them in one turn, in which the other regions of its store wait. Twice as many would save a thirtieth more. */
+/**
+ * A replica handles the batch in one iteration, which delays its store's other regions. Doubling the limit would save
+ * only another thirtieth.
+ */
 const ENTRIES_MAX = 16;
 const BYTES_MAX = 256 * 1024;
 

@@ -8,22 +8,22 @@ import { OtherStores } from './other-stores.ts';
 
 const region = newRegion(1, utf8(''), utf8(''), newEpoch(1, 1), [newPeer(11, 1), newPeer(12, 2), newPeer(13, 3)]);
 
-/** Milliseconds for which a leader on store 1 may read alone, and its peer there waits for a leader. */
+/** The lease duration and the election timeout of a peer on store 1, in milliseconds. */
 function times(others: OtherStores): readonly number[] {
   return [others.leaseMs(region, 800), others.electionMs(region, 1000)];
 }
 
-test('other stores: beside a TiKV store a peer waits as long as its lease needs, and its own lease stays as short as it was', () => {
+test('other stores: a peer extends its election timeout for the lease of a TiKV store, but not its own lease', () => {
   const others = new OtherStores(() => {});
   assert.deepEqual(times(others), [800, 1000]);
   others.described(2, 'tikv');
   assert.deepEqual(times(others), [800, 10_000]);
-  // What a store says of itself counts more.
+  // A store's own greeting takes precedence.
   others.greeted(2, new Uint8Array(0));
   assert.deepEqual([others.kindOf(2), ...times(others)], ['release1', 800, 1000]);
 });
 
-test('other stores: nothing rests on a voter that spoke and did not say how it keeps time', () => {
+test('other stores: no lease relies on a voter that has not announced its timeouts', () => {
   const changed: number[] = [];
   const others = new OtherStores((storeId) => changed.push(storeId));
   others.heard(3);
@@ -33,7 +33,7 @@ test('other stores: nothing rests on a voter that spoke and did not say how it k
   assert.deepEqual(times(others), [800, 10_000]);
 });
 
-test('other stores: leases and elections of stores with different ticks fit one another', async () => {
+test('other stores: leases and election timeouts stay compatible between stores with different ticks', async () => {
   const greetings: RaftMessage[] = [];
   const stores = await TestStores.open({
     count: 3,
@@ -45,7 +45,7 @@ test('other stores: leases and elections of stores with different ticks fit one 
   // 5 s in ticks of 100 ms, and of its own.
   assert.deepEqual([one?.raft.electionTicks, two?.raft.electionTicks], [50, 10]);
   assert.ok(greetings.every(({ regionEpoch }) => regionEpoch !== undefined));
-  // Leads, and its voters are silent from now on: they may elect another after 5 s, but said that they wait 1 s.
+  // Partition the leader. Its voters may elect another after 5 s, but announced a timeout of 1 s.
   const leader = must(two, 'a member');
   if (!leader.isLeader) {
     must(stores.leader(1), 'a leader').raft.transferLeader(leader.peerId);

@@ -1,18 +1,23 @@
 /**
- * What this store knows of those it shares regions with: which protocol they speak, and how they keep time. Stores greet one another
- * (a message of region 0) before anything else and every few ticks. TiKV and our first release do not say all of it; PD tells of which kind they are.
+ * Tracks the protocol and the timeouts of the stores that share regions with this one. A store sends a greeting (a
+ * store-level heartbeat with region id 0) before any other message and then every few ticks. TiKV and release 0.1.0 do
+ * not announce this information, so PD reports which stores run them.
  *
- * A leader may answer reads alone only while the voters that confirmed it refuse everybody else. So, for every region:
- *   lease of a leader here     <= 0.9 x the shortest time for which any of its voters says it keeps such a promise
- *   election timeout of a peer >= the longest of all members
- * The first rule is enough among stores that both follow it. The second is for leaders that do not: TiKV's lease of 9 s rests on followers that
- * wait for 10 s. It also keeps followers with short ticks from campaigning between two heartbeats of a slower leader.
+ * A leader may serve reads locally only while the voters that confirmed it reject other candidates. So, for every
+ * region:
+ *
+ *   lease of a local leader    <= 0.9 x the shortest time for which any voter's store promises to reject candidates
+ *   election timeout of a peer >= the longest election timeout of all members
+ *
+ * The first rule suffices among stores that follow it. The second protects leaders that do not: TiKV's 9 s lease
+ * assumes that followers wait for 10 s. It also keeps followers with short ticks from campaigning between two
+ * heartbeats of a slower leader.
  */
 import type { Region } from '@tessera/proto/metapb';
 import { PeerRole } from '@tessera/proto/metapb';
 import { PATIENCE_MS_MAX } from '../lateness.ts';
 
-/** `release1`: our first release. */
+/** `release1` is Tessera 0.1.0. */
 export type StoreKind = 'current' | 'release1' | 'tikv';
 
 /** Whether a store has been able to reach PD for the last few seconds. Stores before 0.3.0 do not announce it. */
@@ -22,26 +27,28 @@ export type PdLink = 'unknown' | 'connected' | 'isolated';
 const PD_LINKS: readonly PdLink[] = ['unknown', 'connected', 'isolated'];
 
 export interface StoreTimes {
-  /** The shortest time after which a member there campaigns, and for which it keeps its promise to a leader. */
+  /** The store's minimum election timeout. Its peers reject other candidates for this long after a leader's message. */
   readonly electionMs: number;
-  /** Time is counted in these: a promise may be shorter by one. */
+  /** The store's tick interval. The election timeout is counted in ticks, so it may be one tick shorter. */
   readonly tickMs: number;
-  /** For how much longer it asks to be waited for, because it runs late (`lateness.ts`). Nothing rests on it. */
+  /**
+   * The grace period that the store requests because of event-loop lag (`lateness.ts`). Safety does not depend on it.
+   */
   readonly patienceMs?: number;
 }
 
 interface OtherStore {
   readonly kind: StoreKind;
-  /** Undefined: it has not said, and nothing may rest on it. */
+  /** Undefined if the store has not announced its timeouts. No lease may rely on it then. */
   readonly times: StoreTimes | undefined;
 }
 
-/** TiKV's defaults, and those of our first release, which did not say either. */
+/** The defaults of TiKV and of release 0.1.0, which do not announce their timeouts. */
 const TIKV: OtherStore = { kind: 'tikv', times: { electionMs: 10_000, tickMs: 1000 } };
 const RELEASE1: OtherStore = { kind: 'release1', times: { electionMs: 1000, tickMs: 100 } };
 const SILENT: OtherStore = { kind: 'current', times: undefined };
 
-/** Of a promise that a lease may take: the rest is for clocks that drift apart. */
+/** The maximum lease as a fraction of the election timeout. The remainder allows for clock drift. */
 const LEASE_SHARE_MAX = 0.9;
 const GREETING_BYTES = 9;
 const GREETING_BYTES_PATIENT = 13;
@@ -75,13 +82,13 @@ function decodeGreeting(bytes: Uint8Array): StoreTimes | undefined {
 export class OtherStores {
   readonly #known = new Map<number, OtherStore>();
   readonly #changed: (storeId: number) => void;
-  /** How late this store runs itself. */
+  /** This store's own grace period (`lateness.ts`). */
   ownPatienceMs = 0;
   /** What this store announces in its greetings. */
   ownPdLink: PdLink = 'unknown';
   readonly #pdLinks = new Map<number, PdLink>();
 
-  /** `changed`: regions with a member on that store are to be timed anew. */
+  /** `changed` is called when the regions with a member on that store must recompute their timeouts. */
   constructor(changed: (storeId: number) => void) {
     this.#changed = changed;
   }
@@ -94,19 +101,19 @@ export class OtherStores {
     return this.#pdLinks.get(storeId) ?? 'unknown';
   }
 
-  /** Certain: what only our own stores understand may be sent there. */
+  /** Whether the store is known to run Tessera, and can therefore receive Tessera-specific messages. */
   isOurs(storeId: number): boolean {
     const known = this.#known.get(storeId);
     return known !== undefined && known !== SILENT && known.kind !== 'tikv';
   }
 
   // HOT: every message passes here.
-  /** Some message came from it. */
+  /** Records that the store has sent a message. */
   heard(storeId: number): void {
     if (!this.#known.has(storeId)) this.#learn(storeId, SILENT);
   }
 
-  /** It greets. */
+  /** Records a greeting from the store. */
   greeted(storeId: number, greeting: Uint8Array): void {
     this.#pdLinks.set(storeId, PD_LINKS[greeting[GREETING_BYTES_PATIENT] ?? 0] ?? 'unknown');
     const times = decodeGreeting(greeting);
@@ -121,7 +128,7 @@ export class OtherStores {
       this.#learn(storeId, { kind: 'current', times });
   }
 
-  /** PD says of which kind the store is. What a store says itself counts more. */
+  /** Records the store's kind as PD reports it. The store's own greeting takes precedence. */
   described(storeId: number, kind: StoreKind): void {
     const known = this.#known.get(storeId);
     if (known !== undefined && known !== SILENT) return;
@@ -138,23 +145,23 @@ export class OtherStores {
     return region.peers.some(({ storeId }) => this.kindOf(storeId) === kind);
   }
 
-  /** 0 when it has not said. */
+  /** Returns 0 if the store has not announced its election timeout. */
   electionMsOf(storeId: number): number {
     return this.#known.get(storeId)?.times?.electionMs ?? 0;
   }
 
-  /** This store runs late, or does not any more: its own peers wait so much longer, and the next greeting tells the others. */
+  /** Sets this store's grace period. Local peers use it immediately, and the next greeting announces it. */
   runsLate(ownStoreId: number, patienceMs: number): void {
     this.ownPatienceMs = patienceMs;
     this.#changed(ownStoreId);
   }
 
-  /** For how much longer than `electionMsOf` its silence is to be borne: it runs late, or this store does. */
+  /** Returns the grace period to add to `electionMsOf`: the longer of that store's and this store's. */
   patienceMsOf(storeId: number): number {
     return Math.max(this.ownPatienceMs, this.#known.get(storeId)?.times?.patienceMs ?? 0);
   }
 
-  /** For a peer here: how long it waits for a leader at least, and keeps its promise to one. */
+  /** Returns a local peer's minimum election timeout, during which it also rejects other candidates. */
   electionMs(region: Region, own: number): number {
     let longest = own;
     for (const { storeId } of region.peers) {
@@ -163,12 +170,15 @@ export class OtherStores {
     return longest;
   }
 
-  /** For a peer here: for how much longer it bears the silence of the others. */
+  /** Returns a local peer's grace period: the longest among the stores of its region. */
   patienceMs(region: Region): number {
     return region.peers.reduce((most, { storeId }) => Math.max(most, this.patienceMsOf(storeId)), 0);
   }
 
-  /** For a leader here. Voters that were never heard of have confirmed nothing. */
+  /**
+   * Returns a local leader's lease duration. Voters whose stores never sent a message have confirmed nothing and are
+   * ignored.
+   */
   leaseMs(region: Region, own: number): number {
     let shortest = own;
     for (const { storeId, role } of region.peers) {

@@ -1,4 +1,6 @@
-/** Messages of a turn, collected for each store, so that one store gets one call; snapshots go their own way. */
+/**
+ * Collects the messages of one iteration, so that each store gets one transport call. Snapshots are sent separately.
+ */
 import type { DiskUsage } from '@tessera/proto/disk_usage';
 import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import { ExtraMessage, ExtraMessageType, RaftMessage, RefreshBuckets } from '@tessera/proto/raft_serverpb';
@@ -12,7 +14,7 @@ import type { Snapshots } from '../snapshot/snapshots.ts';
 import { LateAppends } from './late-appends.ts';
 import { encodeGreeting, type OtherStores } from './other-stores.ts';
 
-/** What the outbox needs of the store. */
+/** The parts of the store that the outbox uses. */
 interface Sender {
   readonly storeId: number;
   readonly config: RaftstoreConfig;
@@ -28,11 +30,11 @@ interface Sender {
 export class Outbox {
   readonly #store: Sender;
   readonly #transport: Transport;
-  /** The lists stay, empty, when their messages have left. */
+  /** A store's entry remains, with an empty list, after its messages are sent. */
   readonly #byStore = new Map<number, RaftMessage[]>();
   readonly #late = new Map<number, LateAppends>();
   #isDue = false;
-  /** Since the start. */
+  /** The stores that have been greeted since this store started. */
   readonly #greeted = new Set<number>();
 
   constructor(store: Sender, transport: Transport) {
@@ -40,7 +42,10 @@ export class Outbox {
     this.#transport = transport;
   }
 
-  /** A message of raft; lost when nobody knows where its receiver lives. `mayBeLate`: an append that nobody waits for. */
+  /**
+   * Queues a raft message, or drops it if the receiver's store is unknown. `mayBeLate` marks an append that can be
+   * deferred.
+   */
   add(peer: Peer, message: Message, mayBeLate = false): void {
     const to = peerById(peer.region, message.to) ?? peer.known.get(message.to);
     const isSnapshot = message.msgType === MessageType.MsgSnapshot;
@@ -69,7 +74,7 @@ export class Outbox {
     if (late.isFull) this.#release(storeId);
   }
 
-  /** All late appends leave now. */
+  /** Sends all deferred appends now. */
   sendLate(): void {
     for (const storeId of this.#late.keys()) this.#release(storeId);
     this.flush();
@@ -95,14 +100,14 @@ export class Outbox {
     });
   }
 
-  /** `removed` is not a member of `region` any more. */
+  /** Notifies `removed` that it is no longer a member of `region`. */
   tellRemoved(region: Region, removed: MetaPeer, fromPeerId: number): void {
     const out = this.#envelope(region, fromPeerId, removed);
     out.isTombstone = true;
     this.#push(removed.storeId, out);
   }
 
-  /** The region of `stale` was merged into `target`, as that was then. */
+  /** Notifies `stale` that its region was merged. `target` is the target as it was before the merge. */
   tellMerged(region: Region, target: Region, stale: MetaPeer, fromPeerId: number): void {
     const out = this.#envelope(region, fromPeerId, stale);
     out.mergeTarget = target;
@@ -110,8 +115,8 @@ export class Outbox {
   }
 
   /**
-   * A peer that has heard of no leader for long asks all others; those that know better answer with a tombstone. `doubt` is the index at which
-   * it was prepared for a merge of which it will not hear otherwise (`merging.ts`).
+   * Asks all other members whether the peer is stale. Those that know that it is respond with a tombstone. `doubt` is
+   * the index of a PrepareMerge whose outcome this store cannot determine by applying entries (`merging.ts`).
    */
   askMembership(peer: Peer, doubt = 0): void {
     for (const other of peer.region.peers) {
@@ -124,7 +129,7 @@ export class Outbox {
     }
   }
 
-  /** An append was not taken, for want of memory. */
+  /** Reports that an append was dropped because of memory pressure. */
   rejectAppend(peer: Peer, leader: MetaPeer): void {
     const out = this.#envelope(peer.region, peer.peerId, leader);
     out.extraMsg = new ExtraMessage();
@@ -132,7 +137,7 @@ export class Outbox {
     this.#push(leader.storeId, out);
   }
 
-  /** Whether a snapshot may come. */
+  /** Reports whether this store can receive a snapshot now. */
   answerPrecheck(peer: Peer, leader: MetaPeer, passed: boolean): void {
     const out = this.#envelope(peer.region, peer.peerId, leader);
     out.extraMsg = new ExtraMessage();
@@ -141,7 +146,7 @@ export class Outbox {
     this.#push(leader.storeId, out);
   }
 
-  /** Followers answer reads, too. */
+  /** Sends the region's buckets to the followers, which serve reads too. */
   tellBuckets(peer: Peer): void {
     const refresh = Object.assign(new RefreshBuckets(), peer.buckets);
     for (const other of peer.region.peers) {
@@ -154,7 +159,7 @@ export class Outbox {
     }
   }
 
-  /** Between peers of one region, about sleep. */
+  /** Queues an extra message, such as a hibernation request, to another peer of the region. */
   extra(peer: Peer, to: MetaPeer, type: ExtraMessageType, term: number, index: number): void {
     const out = this.#envelope(peer.region, peer.peerId, to);
     out.extraMsg = new ExtraMessage();
@@ -165,8 +170,8 @@ export class Outbox {
   }
 
   /**
-   * A message of region 0 speaks for the whole store: it lives, since when, and how it keeps time. One that answers another says so: it is
-   * not answered in turn. TiKV has no use for it.
+   * Queues a greeting: a message with region id 0 that announces the store's liveness, incarnation and timeouts. A
+   * greeting marked as a response is not responded to. TiKV stores are not greeted.
    */
   greet(storeId: number, isAnswer = false): void {
     const { others, hibernation, config } = this.#store;
@@ -177,7 +182,7 @@ export class Outbox {
     out.extraMsg = new ExtraMessage();
     out.extraMsg.type = isAnswer ? ExtraMessageType.MsgHibernateResponse : ExtraMessageType.MsgHibernateRequest;
     out.extraMsg.index = hibernation.incarnation;
-    // A store that checks messages as TiKV does drops those without, and logs an error.
+    // A store that validates messages as TiKV does would drop a message without an epoch and log an error.
     out.regionEpoch = newEpoch(0, 0);
     const times = { electionMs: electionMsOf(config), tickMs: config.tickMs, patienceMs: others.ownPatienceMs };
     out.extraCtx = encodeGreeting(times, others.ownPdLink);
@@ -197,7 +202,7 @@ export class Outbox {
   }
 
   #push(storeId: number, message: RaftMessage): void {
-    // Nothing rests on what a store says before it has said how it keeps time.
+    // The greeting goes first, because the receiver cannot base a lease on this store until it knows its timeouts.
     if (!this.#greeted.has(storeId)) {
       this.#greeted.add(storeId);
       this.greet(storeId);
@@ -214,7 +219,7 @@ export class Outbox {
     this.#isDue = false;
     for (const [storeId, messages] of this.#byStore) {
       if (messages.length === 0) continue;
-      // Not `clear`: see `TransientMap`.
+      // Replace the list instead of clearing the map. `TransientMap` explains why.
       this.#byStore.set(storeId, []);
       if (this.#store.replicating.mayTalkTo(storeId)) this.#transport.send(storeId, messages);
     }
@@ -222,8 +227,9 @@ export class Outbox {
 }
 
 /**
- * What TiKV begins a new peer with (`is_initial_msg`), where nothing on that store overlaps the range that comes with it. Without a range that
- * is the whole key space, and no store with other regions would ever take a replica.
+ * Whether TiKV creates a peer for this message (`is_initial_msg`). It does so only if no region on its store overlaps
+ * the range in the message. A missing range means the whole key space, so a store with other regions would never accept
+ * the replica.
  */
 function mayBeginPeer({ msgType, commit }: Message): boolean {
   if (msgType === MessageType.MsgHeartbeat) return commit === 0;
@@ -236,7 +242,7 @@ function encodeTerm(term: number): Uint8Array {
   return bytes;
 }
 
-/** The term an extra message speaks of; 0, which no leader has, when there is none. */
+/** Returns the term of an extra message, or 0 (which no leader has) if it carries none. */
 export function termOf({ extraCtx }: RaftMessage): number {
   return extraCtx.length === 8 ? new DataView(extraCtx.buffer, extraCtx.byteOffset, 8).getFloat64(0) : 0;
 }

@@ -1,20 +1,23 @@
 /**
- * What travels in the context of a ReadIndex round: an id of the asking peer, and for reads of transactions the question about locks that only the leader's
- * memory knows. The leader answers with the first lock that it found. The layout is TiKV's (`ReadIndexContext`):
+ * The context of a ReadIndex request. It holds a request id and, for transactional reads, a check against the leader's
+ * in-memory locks. The leader responds with the first lock that it finds. The layout is TiKV's `ReadIndexContext`:
  *
- *   +---------+--------------------------------------------------+
- *   | uuid    | any of                                           |
- *   | 16      | 'r' | varint length | raft_cmdpb.ReadIndexRequest |  to the leader; keys are memcomparable, as they are stored
+ *   +---------+---------------------------------------------------+
+ *   | uuid    | any of                                            |
+ *   | 16      | 'r' | varint length | raft_cmdpb.ReadIndexRequest |  to the leader; keys are memcomparable
  *   |         | 'l' | varint length | kvrpcpb.LockInfo            |  from the leader
- *   +---------+--------------------------------------------------+
- * The uuid is of version 4 by its marks: (incarnation of the store, peer, number) in place of chance.
+ *   +---------+---------------------------------------------------+
  *
- * Our first release has a layout of its own, of which one context holds the questions of many reads. Stores of it ask and are asked so:
- *   +---------------+--------------------------------------------------+
- *   | peer, number  | 'r' | u32 length | raft_cmdpb.ReadIndexRequest   |  keys as users write them
- *   | 2 x f64       | 'l' | u32 question | u32 length | kvrpcpb.LockInfo |
- *   +---------------+--------------------------------------------------+
- * The ninth byte tells them apart: the mark of a uuid there, or a small positive number's first.
+ * The UUID has the marker bits of version 4, but holds (store incarnation, peer id, counter) instead of random bits.
+ *
+ * Release 0.1.0 sends and expects a different layout, in which one context holds the checks of many reads:
+ *
+ *   +---------------+----------------------------------------------------+
+ *   | peer, number  | 'r' | u32 length | raft_cmdpb.ReadIndexRequest     |  user keys
+ *   | 2 x f64       | 'l' | u32 check    | u32 length | kvrpcpb.LockInfo |
+ *   +---------------+----------------------------------------------------+
+ *
+ * The ninth byte distinguishes them. It is either the UUID's variant marker or the first byte of a small positive f64.
  */
 import { concatBytes, copyBytes } from '@tessera/base';
 import { decodeBytes, encodeBytes, findEncodedEnd } from '@tessera/codec';
@@ -26,13 +29,13 @@ const ID_BYTES = 16;
 const REQUEST = 0x72;
 const LOCK = 0x6c;
 
-/** An id of the asking peer: unique among all that ever ask a leader of one region. */
+/** Identifies the requesting peer uniquely among all peers that ever send ReadIndex requests for the region. */
 export interface Asker {
   readonly peerId: number;
   readonly incarnation: number;
 }
 
-/** `check`: an encoded ReadIndexRequest. */
+/** `check` is an encoded ReadIndexRequest. */
 export function encodeContext({ peerId, incarnation }: Asker, number: number, check?: Uint8Array): Uint8Array {
   const writer = new Writer(check === undefined ? ID_BYTES : ID_BYTES + 6 + check.length);
   const id = new Uint8Array(ID_BYTES);
@@ -58,7 +61,7 @@ export function isOfRelease1(context: Uint8Array): boolean {
   return context.length >= ID_BYTES && (context[8] ?? 0) < 0x80;
 }
 
-/** The answer to a context begins as it does. */
+/** A response starts with the same id as its request. */
 export function isAnswerTo(answer: Uint8Array, context: Uint8Array): boolean {
   if (answer.length < ID_BYTES || context.length < ID_BYTES) return false;
   for (let i = 0; i < ID_BYTES; i++) if (answer[i] !== context[i]) return false;
@@ -72,8 +75,8 @@ export function hasChecks(context: Uint8Array): boolean {
 type Check = (request: ReadIndexRequest) => LockInfo | undefined;
 
 /**
- * The leader's answer to the question in `context`, which replaces it. Undefined for bytes that are no context. May throw
- * DecodeError.
+ * Runs the lock checks in `context` and returns the context for the response, or undefined if the input is malformed.
+ * May throw DecodeError.
  */
 export function answerChecks(context: Uint8Array, check: Check): Uint8Array | undefined {
   if (isOfRelease1(context)) return answerRelease1(context, check);
@@ -82,7 +85,7 @@ export function answerChecks(context: Uint8Array, check: Check): Uint8Array | un
   writer.raw(context.subarray(0, ID_BYTES));
   while (reader.position < reader.limit) {
     const flag = context[reader.position++];
-    // Later versions may add fields behind those that are known.
+    // Later versions may append unknown fields.
     if (flag !== REQUEST && flag !== LOCK) break;
     const bytes = reader.bytes();
     const lock = flag === REQUEST ? check(ReadIndexRequest.decode(copyBytes(bytes))) : undefined;
@@ -91,7 +94,9 @@ export function answerChecks(context: Uint8Array, check: Check): Uint8Array | un
   return writer.finish();
 }
 
-/** Locks by number of the question they answer. What cannot be read is left out: the reader then asks again. */
+/**
+ * Returns the locks in a response, by the number of their check. May throw DecodeError, and the read is then retried.
+ */
 export function locksIn(context: Uint8Array): Map<number, LockInfo> {
   if (isOfRelease1(context)) return locksOfRelease1(context);
   const locks = new Map<number, LockInfo>();
@@ -105,7 +110,7 @@ export function locksIn(context: Uint8Array): Map<number, LockInfo> {
   return locks;
 }
 
-// ---- our first release
+// ---- release 0.1.0
 
 export function encodeRelease1(peerId: number, number: number, checks: readonly Uint8Array[]): Uint8Array {
   const head = new Uint8Array(ID_BYTES);
@@ -136,7 +141,7 @@ function withKeys(request: ReadIndexRequest, change: (key: Uint8Array) => Uint8A
   return changed;
 }
 
-/** Bounds of our own reads are whole keys. */
+/** The bounds of Tessera's own reads are complete encoded keys. */
 function userKey(encoded: Uint8Array): Uint8Array {
   return findEncodedEnd(encoded) < 0 ? encoded : decodeBytes(encoded);
 }

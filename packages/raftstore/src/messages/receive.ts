@@ -1,4 +1,7 @@
-/** Messages and snapshots from other stores: judged (`inbound.ts`), then stepped. Whatever they hold, the store goes on. */
+/**
+ * Classifies (`inbound.ts`) and steps the messages and snapshots from other stores. Invalid input never stops the
+ * store.
+ */
 import { copyBytes } from '@tessera/base';
 import { DecodeError } from '@tessera/proto';
 import { DiskUsage } from '@tessera/proto/disk_usage';
@@ -18,19 +21,19 @@ import { judge } from './inbound.ts';
 import { termOf } from './outbox.ts';
 import { answerChecks, hasChecks } from './read-context.ts';
 
-/** Others that a peer remembers: more than a region has members. */
+/** The maximum number of non-member senders that a peer remembers. It exceeds the size of any region. */
 const KNOWN_MAX = 16;
 
-/** Its data is being replaced, or added to, beside the turns of the store. */
+/** Whether a background task is replacing or adding to the peer's data. */
 function isBusy({ applies }: RaftStore, peer: Peer): boolean {
   return peer.installing || applies.ingestion.holds(peer);
 }
 
-/** Takes messages of one call; they belong to the store from here on. */
+/** Processes a batch of messages. The store takes ownership of them. */
 export function receiveMessages(store: RaftStore, messages: readonly RaftMessage[]): void {
   store.guard(() => {
     for (const message of messages) {
-      // A snapshot without its data: it comes through `openSnapshot`.
+      // Ignore a snapshot message without its data. Snapshots arrive through `openSnapshot`.
       if (message.message?.msgType !== MessageType.MsgSnapshot) receive(store, message);
     }
     store.schedule();
@@ -77,7 +80,8 @@ function step(store: RaftStore, peer: Peer, envelope: RaftMessage): void {
   if (fromPeer === undefined) return;
   const isMember = peerById(peer.region, fromPeer.id) !== undefined;
   if (message === undefined) {
-    // From TiKV since 8.2: its leader makes no snapshot before it hears that there is room. A peer without data knows no members.
+    // Since version 8.2, a TiKV leader generates a snapshot only after this precheck. It precedes the membership check,
+    // because an uninitialized peer knows no members.
     if (extraMsg?.type === ExtraMessageType.MsgSnapGenPrecheckRequest) {
       const hasRoom = store.snapshots.receivingCount < store.config.snapshotsMax;
       store.outbox.answerPrecheck(peer, fromPeer, hasRoom);
@@ -89,11 +93,11 @@ function step(store: RaftStore, peer: Peer, envelope: RaftMessage): void {
     if (type === ExtraMessageType.MsgWantRollbackMerge) store.merging.onWantRollback(peer, index);
     else if (type === ExtraMessageType.MsgCheckStalePeer) store.merging.onDoubt(peer, fromPeer.id, index);
     else if (type === ExtraMessageType.MsgRejectRaftLogCausedByMemoryUsage) {
-      // What is under way to it is lost; one append after each heartbeat finds out when it takes them again.
+      // The appends in flight are lost. Probe with one append per heartbeat until the follower accepts them again.
       if (peer.isLeader) peer.raft.reportUnreachable(fromPeer.id);
     } else if (type === ExtraMessageType.MsgRefreshBuckets) {
       const { version = 0, keys = [] } = extraMsg.refreshBuckets ?? {};
-      // The keys are views of the message.
+      // Copy the keys, which are views into the message.
       if (!peer.isLeader) peer.buckets = { version, keys: keys.map(copyBytes) };
     } else store.hibernation.onExtra(peer, fromPeer, extraMsg, termOf(envelope));
     return;
@@ -103,7 +107,7 @@ function step(store: RaftStore, peer: Peer, envelope: RaftMessage): void {
   if (fromPeer.id !== message.from || message.to !== peer.peerId) return;
   if (store.pressure.rejectAppends && message.msgType === MessageType.MsgAppend) {
     store.pressure.appendsRejected++;
-    // TiKV's process ends at this message (`unimplemented!`). Without it the leader finds the gap with its next append.
+    // TiKV panics on the rejection message (`unimplemented!`). Its leader detects the gap with its next append instead.
     if (store.others.isOurs(fromPeer.storeId)) store.outbox.rejectAppend(peer, fromPeer);
     return;
   }
@@ -124,7 +128,7 @@ function step(store: RaftStore, peer: Peer, envelope: RaftMessage): void {
   store.markDirty(peer);
 }
 
-/** Puts the answer about locks in the place of the question. False: the message is broken. */
+/** Replaces the lock check in a ReadIndex request with its result. Returns false if the message is malformed. */
 function checkLocks(store: RaftStore, peer: Peer, message: Message): boolean {
   const [entry] = message.entries;
   if (entry === undefined || !hasChecks(entry.data) || !peer.isLeader) return true;
@@ -141,8 +145,8 @@ function checkLocks(store: RaftStore, peer: Peer, message: Message): boolean {
 }
 
 /**
- * PD says that the region, at `confVerKnown`, has no member `peerId`. False: the peer is another by now, or knows better.
- * Call it outside of events.
+ * Destroys a peer that, according to PD, is not a member at `confVerKnown`. Returns false if the local peer has been
+ * replaced, is busy, or has a configuration at least as new. Do not call it from an `Observer` event.
  */
 export function removeStalePeer(store: RaftStore, regionId: number, peerId: number, confVerKnown: number): boolean {
   const peer = store.peers.get(regionId);
@@ -152,7 +156,7 @@ export function removeStalePeer(store: RaftStore, regionId: number, peerId: numb
   return true;
 }
 
-/** A message that changes nothing: its leader was not asleep yet, or an answer came late. */
+/** Whether a message need not wake the peer: a heartbeat from a leader that is still awake, or a late response. */
 function letsSleep({ raft }: Peer, { msgType, from, term }: Message): boolean {
   if (term !== raft.term) return false;
   if (raft.isLeader) {
@@ -162,14 +166,17 @@ function letsSleep({ raft }: Peer, { msgType, from, term }: Message): boolean {
   return msgType === MessageType.MsgHeartbeat && from === raft.leader;
 }
 
-/** Remembers a sender that this peer does not know as a member yet: it must be answered, because it may be the leader. */
+/** Remembers a sender that is not a known member yet. It may be the leader, so responses must reach it. */
 function remember(peer: Peer, other: MetaPeer): void {
   const { known } = peer;
   if (known.size >= KNOWN_MAX && !known.has(other.id)) known.delete(known.keys().next().value as number);
   known.set(other.id, other);
 }
 
-/** A snapshot announces itself with `head`. Undefined: it is not wanted, or not now. */
+/**
+ * Starts to receive the snapshot that `head` announces. Returns undefined if it is not needed or cannot be accepted
+ * now.
+ */
 export function openSnapshot(store: RaftStore, head: RaftMessage): SnapshotReceiver | undefined {
   const { regionId, message } = head;
   if (store.stopped || store.ending.has(regionId) || message?.msgType !== MessageType.MsgSnapshot) return undefined;
@@ -189,8 +196,8 @@ export function openSnapshot(store: RaftStore, head: RaftMessage): SnapshotRecei
 }
 
 /**
- * All chunks were given to `receiver`: when they are checked and on disk the snapshot is raft's. False: it came too late or is in the way of
- * another region. Rejects with SnapshotError when it is broken.
+ * Call this after the last chunk. It verifies and persists the snapshot, then passes it to raft. Returns false if the
+ * snapshot is stale or overlaps another region. Rejects with SnapshotError if it is corrupt.
  */
 export async function finishSnapshot(
   store: RaftStore,
@@ -222,7 +229,7 @@ function offer(store: RaftStore, head: RaftMessage, receiver: SnapshotReceiver):
   return true;
 }
 
-/** A peer that others know and this store does not: it gets its region with a snapshot. */
+/** Creates a peer that this store knows only from a message. A snapshot later initializes its region. */
 export function createUninitialized(store: RaftStore, regionId: number, peerId: number): Peer {
   const region = newRegion(regionId, new Uint8Array(0), new Uint8Array(0), newEpoch(0, 0), []);
   return store.createPeer(peerId, region, EMPTY_APPLY_STATE);

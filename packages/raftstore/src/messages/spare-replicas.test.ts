@@ -41,7 +41,7 @@ async function busyRegion(config = {}) {
   return { stores, leader, needed, spare, peerOn, write, outcomes, lagOf, sentTo };
 }
 
-test('spare replicas: one that commits do not need gets sixteen entries in one message', async () => {
+test('spare replicas: a replica outside the commit quorum receives sixteen entries per message', async () => {
   const { stores, needed, spare, write, outcomes, lagOf, sentTo } = await busyRegion();
   for (let i = 0; i < 15; i++) await write();
   assert.deepEqual(outcomes, new Array(15).fill(undefined));
@@ -51,7 +51,7 @@ test('spare replicas: one that commits do not need gets sixteen entries in one m
   await stores.close();
 });
 
-test('spare replicas: what is left leaves with the next tick, and a large entry at once', async () => {
+test('spare replicas: remaining entries are sent on the next tick, and a large entry immediately', async () => {
   const { stores, spare, write, lagOf } = await busyRegion();
   await write();
   assert.equal(lagOf(spare), 1);
@@ -62,7 +62,7 @@ test('spare replicas: what is left leaves with the next tick, and a large entry 
   await stores.close();
 });
 
-test('spare replicas: when the needed follower falls silent, one write waits a millisecond and the next ones do not', async () => {
+test('spare replicas: when the needed follower fails, one write waits a millisecond and later writes do not', async () => {
   const { stores, needed, write, outcomes } = await busyRegion();
   await write();
   stores.cut.add(needed);
@@ -100,7 +100,7 @@ test('spare replicas: there are none with few writers, nor when switched off', a
   }
 });
 
-test('entry cache: a leader keeps large entries for a member that lacks them, and nobody keeps others', async () => {
+test('entry cache: only a leader keeps large entries, and only while a member lacks them', async () => {
   const { stores, leader, needed, spare, write } = await busyRegion();
   const cachedEntries = ({ raftLog }: ReturnType<TestStores['node']>) => Math.floor(raftLog.cache.bytes / 10_000);
   for (let i = 0; i < 5; i++) await write(10_000);

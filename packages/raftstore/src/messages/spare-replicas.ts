@@ -1,37 +1,42 @@
 /**
- * Which replicas of a busy region get its entries several at a time. An entry is committed when a quorum has it. For a replica beyond
- * the quorum, a *spare*, each entry still costs a wake-up, a sync and an answer, and many entries together cost little more than one.
+ * Chooses the replicas of a busy region that receive entries in batches. An entry commits when a quorum has it. For a
+ * replica outside that quorum, a *spare*, each entry still costs a wake-up, a sync and a response, while a batch of
+ * entries costs little more than one.
  *
  *       leader            [1] [2] [3] [4] [5]
  *       needed follower   [1] [2] [3] [4] [5]
  *       spare             ................[1 2 3 4 5]
  *
- * The spares are those that the last commit did without. When their entries leave, the newest goes to all replicas at once, so a spare
- * that is quicker than a needed follower takes its place. When a commit is overdue, the entries leave at once, and there are no spares until
- * the next commit.
+ * The spares are the replicas that the last commit did not need. When their batch is sent, its newest entry goes to all
+ * replicas at the same time, so a spare that is faster than a needed follower replaces it. When a commit is overdue,
+ * the batch is sent immediately, and there are no spares until the next commit.
  *
- * Raft knows nothing of this: to it, messages are late (`late-appends.ts`). So a wrong choice costs time, never a write.
+ * Raft sees only delayed messages (`late-appends.ts`). A wrong choice therefore adds latency but never loses a write.
  */
 import type { Clock, Timer } from '@tessera/env';
 import { type Message, MessageType } from '@tessera/raft';
 import type { Peer } from '../peer/peer.ts';
 
-/** A commit is overdue after so many times the usual time, and a millisecond, which is as fine as timers are. */
+/**
+ * A commit is overdue after this multiple of the usual commit latency, plus the timer resolution of one millisecond.
+ */
 const OVERDUE_FACTOR = 2;
 const OVERDUE_MIN_MS = 1;
-/** Where commits take longer, as between cities, few entries would travel together, and an overdue one would be noticed late. */
+/**
+ * With a higher commit latency, as between cities, batches would be small and an overdue commit would be detected late.
+ */
 const COMMIT_MS_MAX = 10;
-/** Of each commit in the mean. */
+/** The weight of each commit in the moving average. */
 const WEIGHT = 1 / 8;
 const NOBODY: readonly number[] = [];
 
-/** Of one leader. */
+/** The spares of one leader. */
 interface Spares {
-  /** Of peers. */
+  /** Their peer ids. */
   ids: readonly number[];
-  /** From proposal to commit, lately. */
+  /** The recent latency from proposal to commit. */
   commitMs: number;
-  /** Runs while an entry that the spares did not get is not committed. */
+  /** Set while an entry that was withheld from the spares is uncommitted. */
   overdue: Timer | undefined;
 }
 
@@ -45,25 +50,25 @@ interface Owner {
 // HOT
 export class SpareReplicas {
   readonly #owner: Owner;
-  /** Of leaders with many writers. */
+  /** Only leaders with many writers have an entry. */
   readonly #byLeader = new Map<Peer, Spares>();
 
   constructor(owner: Owner) {
     this.#owner = owner;
   }
 
-  /** Whether a message of the peer may leave late. If so, it is sent in time. */
+  /** Whether the peer's message may be deferred. If so, this class ensures that it is eventually sent. */
   mayBeLate(peer: Peer, { msgType, to, index, entries }: Message): boolean {
     const spares = msgType === MessageType.MsgAppend ? this.#byLeader.get(peer) : undefined;
     if (spares === undefined || !spares.ids.includes(to) || spares.commitMs > COMMIT_MS_MAX) return false;
-    // A replica that is catching up, or is being probed, gets nothing more until it has answered.
+    // A replica that is catching up or being probed receives nothing more until it responds, so do not delay it.
     const isNewest = entries.length > 0 && index + entries.length === peer.raft.lastIndex;
     if (!isNewest || peer.raft.peer(to)?.state !== 'replicate') return false;
     spares.overdue ??= this.#timerOf(spares);
     return true;
   }
 
-  /** The peer's commit index has moved, and the entries are not applied yet. */
+  /** Called when the peer's commit index has advanced, before the entries are applied. */
   committed(peer: Peer, nowMs: number): void {
     if (!this.#isBusy(peer)) {
       this.#forget(peer);
@@ -75,7 +80,7 @@ export class SpareReplicas {
       spares = { ids: NOBODY, commitMs: 0, overdue: undefined };
       this.#byLeader.set(peer, spares);
     }
-    // One stall must not be remembered for long.
+    // Cap the sample, so that one stall does not affect the average for long.
     const tookMs = Math.min(nowMs - (proposals.oldestMs ?? nowMs), 2 * COMMIT_MS_MAX);
     spares.commitMs += (tookMs - spares.commitMs) * WEIGHT;
     if (spares.overdue !== undefined) {
@@ -84,7 +89,7 @@ export class SpareReplicas {
     }
     const behind: number[] = [];
     for (const { id } of peer.region.peers) if (raft.matchOf(id) < raft.committed) behind.push(id);
-    // Where the leader's own disk is the slowest, all others are needed. Where nobody is behind, nothing is learned.
+    // If the leader's own disk is the slowest, all followers are needed. If no member lags, keep the current spares.
     if (behind.includes(peer.peerId)) spares.ids = NOBODY;
     else if (behind.length > 0) spares.ids = behind;
   }

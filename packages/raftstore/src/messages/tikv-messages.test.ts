@@ -1,4 +1,4 @@
-/** Messages and entries between our stores and those of TiKV, where its rules are others than ours. */
+/** Messages and entries between Tessera and TiKV stores, where TiKV's rules differ. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, must, utf8 } from '@tessera/base';
@@ -12,7 +12,7 @@ import { Message, MessageType } from '@tessera/raft';
 import { newPeer } from '../region/region.ts';
 import { TestStores } from '../testing/test-stores.ts';
 
-test('outbox: what may begin a peer on another store names the range of the region, and nothing else does', async () => {
+test('outbox: only messages that can create a peer include the key range', async () => {
   const sent: RaftMessage[] = [];
   const stores = await TestStores.open({ count: 2, regions: 3, onSend: (messages) => sent.push(...messages) });
   await stores.until(() => stores.leader(2) !== undefined);
@@ -37,7 +37,7 @@ test('outbox: what may begin a peer on another store names the range of the regi
   await stores.close();
 });
 
-test('entries: the deletion of a range has one of its own, as TiKV carries it out before the rest of an entry', async () => {
+test('entries: a range deletion gets its own entry, because TiKV executes it before the rest of an entry', async () => {
   const stores = await TestStores.open();
   const leader = must(stores.leader(1), 'a leader');
   const { kv } = stores.nodeOf(leader);
@@ -61,7 +61,7 @@ test('entries: the deletion of a range has one of its own, as TiKV carries it ou
   await stores.close();
 });
 
-test('merge: a region with a member on TiKV is not prepared, and no answer of ours lets a TiKV leader prepare it', async () => {
+test('merge: a region with a TiKV member is not prepared, and Tessera responses do not let a TiKV leader prepare it', async () => {
   const sent: RaftMessage[] = [];
   const stores = await TestStores.open({ count: 3, regions: 2, onSend: (messages) => sent.push(...messages) });
   await stores.until(() => stores.leader(2) !== undefined);

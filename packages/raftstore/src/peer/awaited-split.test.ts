@@ -29,7 +29,7 @@ function isKept(range: readonly [string, string], held: readonly [string, string
   return awaited.keeps(sent(MessageType.MsgAppend), holding(...held));
 }
 
-test('awaited split: entries wait where one region holds all keys of the new one', () => {
+test('awaited split: entries are held while a local region covers the new one', () => {
   assert.equal(isKept(['d', 'g'], ['a', 'm']), true);
   assert.equal(isKept(['d', 'm'], ['a', 'm']), true);
   assert.equal(isKept(['d', ''], ['a', '']), true);
@@ -37,11 +37,11 @@ test('awaited split: entries wait where one region holds all keys of the new one
   assert.equal(isKept(['d', ''], ['a', 'm']), false);
   assert.equal(isKept(['d', 'n'], ['a', 'm']), false);
   assert.equal(isKept(['m', 'n'], ['a', 'm']), false);
-  // Nobody said which keys it has.
+  // No message has specified its key range.
   assert.equal(isKept(['', ''], ['', '']), false);
 });
 
-test('awaited split: a region that stays in the way holds up its snapshot for some heartbeats only', () => {
+test('awaited split: an overlapping region delays the snapshot for only a few heartbeats', () => {
   const awaited = new AwaitedSplit();
   awaited.keeps(sent(MessageType.MsgHeartbeat, 'd', 'g'), holding('a', 'm'));
   const kept = Array.from({ length: 12 }, () => awaited.keeps(sent(MessageType.MsgAppend), holding('a', 'm')));

@@ -1,29 +1,31 @@
 /**
- * A new region of a split, on a store that has not applied that split: others elect a leader and write while the data lies here, still part
- * of the old region. This peer has no log that entries could continue, and if it said so, the leader would send all of the data once more. So
- * the entries wait for the split. Not for ever: a region that covers the new one may also be one that was merged away and only goes with a snapshot.
+ * Holds back appends for a region created by a split that this store has not applied yet. The other stores elect a
+ * leader and write while the data here still belongs to the parent region. The uninitialized peer has no log to append
+ * to, and rejecting the append would make the leader send a needless snapshot, so the entries wait for the split.
+ *
+ * The wait is limited, because the covering region may instead be a merged one that only a snapshot can replace.
  */
 import { compareBytes, copyBytes } from '@tessera/base';
 import type { Region } from '@tessera/proto/metapb';
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
 import { type Message, MessageType } from '@tessera/raft';
 
-/** A leader tries again with each heartbeat that is answered. */
+/** The leader retries after each heartbeat response. */
 const TRIES_MAX = 10;
 
 export class AwaitedSplit {
-  /** What its leader said of its range. */
+  /** The region's key range according to its leader. */
   #range: { readonly start: Uint8Array; readonly end: Uint8Array } | undefined;
   #tries = 0;
-  /** The last entries that came too early. */
+  /** The most recent append that arrived before the split. */
   append: Message | undefined;
 
-  /** True: `message` is kept for the time after the split. `regionAt` finds what lies here now. */
+  /** Returns true if `message` is held until after the split. `regionAt` finds the local region that contains a key. */
   keeps(
     { message, startKey, endKey }: RaftMessage,
     regionAt: (key: Uint8Array) => { readonly region: Region } | undefined,
   ): boolean {
-    // Both are copied: they are views of the message.
+    // Copy the keys, which are views into the message.
     if (startKey.length + endKey.length > 0) this.#range = { start: copyBytes(startKey), end: copyBytes(endKey) };
     const range = this.#range;
     if (message?.msgType !== MessageType.MsgAppend || range === undefined || this.#tries >= TRIES_MAX) return false;

@@ -33,7 +33,7 @@ function allAsleep(stores: TestStores): boolean {
 
 const row: readonly [Uint8Array, Uint8Array] = [utf8('0'), utf8('1')];
 
-test('hibernation: an idle region costs nothing but the heartbeats of stores, and wakes for a write', () =>
+test('hibernation: an idle region costs only store heartbeats, and wakes for a write', () =>
   withStores({ regions: 20 }, async (stores) => {
     await stores.until(() => allAsleep(stores));
     const before = stores.messages;
@@ -48,7 +48,7 @@ test('hibernation: an idle region costs nothing but the heartbeats of stores, an
     for (const { store } of stores.nodes.values()) assert.equal(store.peers.get(1)?.applied, leader.applied);
   }));
 
-test('hibernation: where many regions are awake, a write is followed by one heartbeat and the question, no more', () => {
+test('hibernation: with many regions awake, a write is followed by only one heartbeat and the hibernate request', () => {
   let messages = 0;
   const onSend = (sent: readonly RaftMessage[]): void => {
     messages += sent.filter(({ regionId }) => regionId !== 0).length;
@@ -61,14 +61,14 @@ test('hibernation: where many regions are awake, a write is followed by one hear
       assert.equal(await stores.put(leader, [row]), undefined);
       await stores.advance(400);
       assert.ok(allAsleep(stores));
-      // Append, heartbeat and question to two followers, and their answers.
+      // An append, a heartbeat and a hibernate request to two followers, and their responses.
       assert.equal(messages, 12);
       for (const { store } of stores.nodes.values()) assert.equal(store.peers.get(1)?.applied, leader.applied);
     }
   });
 });
 
-/** What a read at the leader comes to. */
+/** The outcome of a read at the leader. */
 async function read(stores: TestStores, leader: Peer): Promise<string> {
   const grant = stores.nodeOf(leader).kv.read(stores.contextOf(leader));
   assert.equal(grant.kind, 'wait', 'the lease is over');
@@ -78,7 +78,7 @@ async function read(stores: TestStores, leader: Peer): Promise<string> {
   return kind ?? '';
 }
 
-test('hibernation: a read of a sleeping region takes one round, and the region sleeps on', () => {
+test('hibernation: a read of a hibernated region takes one round, and the region stays hibernated', () => {
   let messages = 0;
   const onSend = (sent: readonly RaftMessage[]): void => {
     messages += sent.filter(({ regionId }) => regionId !== 0).length;
@@ -94,7 +94,7 @@ test('hibernation: a read of a sleeping region takes one round, and the region s
   });
 });
 
-test('hibernation: a follower that wakes while its leader is up for a read gets heartbeats, and does not campaign', () =>
+test('hibernation: a follower that wakes while its leader is serving a read gets heartbeats and does not campaign', () =>
   withStores({}, async (stores) => {
     await stores.until(() => allAsleep(stores));
     await stores.advance(1000);
@@ -112,7 +112,7 @@ test('hibernation: a follower that wakes while its leader is up for a read gets 
     await stores.until(() => allAsleep(stores));
   }));
 
-test('hibernation: a sleeping leader that is cut off refuses a read in the end, and steps down', () =>
+test('hibernation: a partitioned hibernated leader eventually rejects a read and steps down', () =>
   withStores({}, async (stores) => {
     await stores.until(() => allAsleep(stores));
     await stores.advance(1000);
@@ -122,7 +122,7 @@ test('hibernation: a sleeping leader that is cut off refuses a read in the end, 
     assert.ok(!leader.isLeader);
   }));
 
-test('hibernation: a region with a write now and then stays awake, and one of a sole member sleeps at once', () =>
+test('hibernation: a region with occasional writes stays awake, and a single-member region hibernates immediately', () =>
   withStores({ count: 1 }, async (stores) => {
     for (let i = 0; i < 5; i++) {
       await stores.advance(1500);
@@ -134,7 +134,7 @@ test('hibernation: a region with a write now and then stays awake, and one of a 
     assert.equal(await stores.put(leaderOf(stores), [row]), undefined);
   }));
 
-test('hibernation: sleeping regions whose leader’s store falls silent have a new one within three seconds', () =>
+test('hibernation: hibernated regions elect a new leader within three seconds of a store failure', () =>
   withStores({ regions: 30 }, async (stores) => {
     await stores.until(() => allAsleep(stores));
     const lost = stores.nodeOf(leaderOf(stores)).store.storeId;
@@ -143,13 +143,13 @@ test('hibernation: sleeping regions whose leader’s store falls silent have a n
     stores.cut.add(lost);
     await stores.advance(3000);
     for (const { region } of led) assert.notEqual(stores.leader(region.id), undefined, `region ${region.id}`);
-    // The others sleep on, and so do these after a while, without the one that is lost.
+    // The other regions stay hibernated. These hibernate again after a while, without the failed member.
     await stores.until(() => allAsleep(stores));
     for (const { region } of led) {
       const leader = leaderOf(stores, region.id);
       assert.notEqual(stores.nodeOf(leader).store.storeId, lost);
     }
-    // Cut off, it finds out by itself that it leads nothing.
+    // The partitioned store detects that it no longer leads any region.
     assert.ok(led.every(({ isLeader }) => !isLeader));
     stores.cut.clear();
     await stores.until(() => allAsleep(stores));
@@ -175,7 +175,7 @@ test('hibernation: a member that missed writes catches up when its store is back
     assert.deepEqual(takeRegionFacts(store, leader)?.downPeers, []);
   }));
 
-test('hibernation: a new member that nothing has reached yet is not slept over once its store answers', () =>
+test('hibernation: a leader does not hibernate without a new member whose store responds', () =>
   withStores({}, async (stores) => {
     const leader = leaderOf(stores);
     const away = stores.nodeOf(leader).store.storeId === 1 ? 2 : 1;
@@ -195,7 +195,7 @@ test('hibernation: a new member that nothing has reached yet is not slept over o
     await stores.until(() => allAsleep(stores));
   }));
 
-test('hibernation: members of a sleeping region are not down, those on a silent store are', () =>
+test('hibernation: members of a hibernated region are reported as down only if their store is unreachable', () =>
   withStores({ config: { maxPeerDownMs: 5000 } }, async (stores) => {
     await stores.until(() => allAsleep(stores));
     await stores.advance(10_000);
@@ -212,7 +212,7 @@ test('hibernation: members of a sleeping region are not down, those on a silent 
     assert.equal(leader.asleep, true);
   }));
 
-test('hibernation: a store that starts anew finds its place, faster than an election timeout, whoever led', () =>
+test('hibernation: a restarted store rejoins within an election timeout, whichever store was leading', () =>
   withStores({ regions: 20 }, async (stores) => {
     await stores.until(() => allAsleep(stores));
     const restarted = stores.nodeOf(leaderOf(stores)).store.storeId;
@@ -226,7 +226,7 @@ test('hibernation: a store that starts anew finds its place, faster than an elec
     await stores.until(() => allAsleep(stores));
   }));
 
-test('hibernation: after a start with many regions they wake a few at a time, those that are asked for at once', () =>
+test('hibernation: after a restart, regions wake in batches, or immediately on a request', () =>
   withStores({ regions: 400 }, async (stores) => {
     await stores.advance(3000);
     for (const id of [1, 2, 3]) await stores.restart(id);
@@ -240,7 +240,7 @@ test('hibernation: after a start with many regions they wake a few at a time, th
     await stores.until(() => allAsleep(stores));
   }));
 
-test('hibernation: stores that share no region any more do not answer one another for ever', () =>
+test('hibernation: stores that no longer share a region stop exchanging greetings', () =>
   withStores({}, async (stores) => {
     const leader = leaderOf(stores);
     const { store } = stores.nodeOf(leader);
@@ -250,23 +250,23 @@ test('hibernation: stores that share no region any more do not answer one anothe
     const bytes = AdminRequest.encode({ cmdType: AdminCmdType.ChangePeerV2, changePeerV2 });
     await stores.admin(leader, AdminRequest.decode(bytes));
     await stores.until(() => stores.node(gone).store.peers.size === 0);
-    // One that was under way when the last region went.
+    // A greeting that was in flight when the last shared region was removed.
     store.outbox.greet(gone);
     store.schedule();
     await stores.advance(100);
     const before = stores.messages;
     await stores.advance(2000);
-    // The two that are left speak five times a second each.
+    // The two remaining stores each send five greetings per second.
     assert.ok(stores.messages - before <= 60, `${stores.messages - before} messages`);
   }));
 
-test('hibernation: a member that slept while it was removed, and missed the word of it, finds out', () =>
+test('hibernation: a member that was removed while hibernated detects it despite a lost notification', () =>
   withStores({ config: { staleCheckTicks: 3 } }, async (stores) => {
     await stores.until(() => allAsleep(stores));
     const leader = leaderOf(stores);
     const { store } = stores.nodeOf(leader);
     const gone = store.storeId === 1 ? 2 : 1;
-    // For less than an election timeout: its peer sleeps on.
+    // The partition is shorter than an election timeout, so the peer stays hibernated.
     stores.cut.add(gone);
     const changePeerV2 = {
       changes: [{ changeType: ConfChangeType.RemoveNode, peer: must(peerOnStore(leader.region, gone), 'a member') }],

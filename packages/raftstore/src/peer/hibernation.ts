@@ -1,21 +1,22 @@
 /**
- * Which peers are ticked. A region where nothing happens goes to sleep: its leader asks the others, those that have all it has
- * stop ticking and agree, and then the leader stops too. No message and no tick is spent on it until somebody wants something.
+ * Decides which peers are ticked. An idle region hibernates: its leader sends a request to the followers, those that
+ * are fully caught up stop ticking and agree, and then the leader stops too. The region costs no messages or ticks
+ * until it is needed again.
  *
- *   awake --idle for hibernateTicks, all members equal and agreed (or on silent stores)--> asleep
- *   asleep --request, message of raft that is no answer or heartbeat, wake-up--> awake
- *   asleep, leader --a read needs a round--> dozing --the round is over, and nothing else has happened--> asleep
- *   asleep, leader on a store that falls silent or starts anew --> awake and overdue: it campaigns within an election timeout
+ *   awake --idle for hibernateTicks, all reachable members caught up and agreed--> hibernated
+ *   hibernated --request, wake-up, or raft message other than a heartbeat or a response--> awake
+ *   hibernated leader --a read needs a ReadIndex round--> reading --round done, nothing else happened--> hibernated
+ *   hibernated follower --the leader's store is unreachable or restarted--> awake and overdue (campaigns soon)
  *
- * Where requests are spread over thousands of regions, the heartbeats of that idle time would be most of a store's work. So while many
- * peers are awake, a leader asks after its first heartbeat.
+ * When requests are spread over thousands of regions, heartbeats during the idle period would be most of a store's
+ * work. While many peers are awake, a leader therefore starts to hibernate after its first heartbeat.
  *
- * Why leases hold: a follower's promise ends `electionTicks` after it heard its leader, counted in its own ticks. Asleep it counts
- * none, so the promise only lasts longer. It is overdue only when its leader's store was silent for that long, or is
- * another process than the one that had the lease.
+ * Leases remain safe. A follower rejects other candidates for `electionTicks` of its own ticks after the last message
+ * from its leader. A hibernated follower does not tick, so that period only gets longer. It is overdue only if the
+ * leader's store has been unreachable for that long, or is no longer the process that held the lease.
  *
- * After a start all regions with a past are asleep and are woken a few a tick, those that are asked for at once: ten thousand
- * elections and their heartbeats do not fit into a second.
+ * After a restart, existing regions start hibernated and are woken a few per tick, or immediately on a request. Ten
+ * thousand elections and their heartbeats would not fit into a second.
  */
 import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import { PeerRole } from '@tessera/proto/metapb';
@@ -25,12 +26,15 @@ import type { StoreCore } from '../store-core.ts';
 import type { Peer } from './peer.ts';
 import { StoreLiveness } from './store-liveness.ts';
 
-/** Regions woken in a tick, of those that may wait. */
+/** The maximum number of queued regions to wake per tick. */
 const WAKES_PER_TICK = 128;
-/** A sleeping follower asks so many times less often than one that is awake and hears no leader: every five minutes by default. */
+/**
+ * A hibernated follower checks its membership this many times less often than an awake follower without a leader. That
+ * is every five minutes by default.
+ */
 const SLEEPER_CHECKS = 30;
 
-/** A leader's question to the others: do you have everything up to here? */
+/** A pending hibernate request, which followers accept if their log ends at `index`. */
 interface Question {
   readonly term: number;
   readonly index: number;
@@ -44,23 +48,23 @@ interface SendingStore extends StoreCore {
 export class Hibernation {
   readonly #store: SendingStore;
   readonly #liveness: StoreLiveness;
-  /** Peers that are ticked. */
+  /** The peers that are ticked. */
   readonly awake = new Set<Peer>();
   readonly #questions = new Map<Peer, Question>();
-  /** To be woken when there is time. */
+  /** Peers to wake at a limited rate. */
   readonly #queue = new Set<Peer>();
   /**
-   * Sleeping followers that must find a new leader, a few with each tick. The value is the term whose leader is gone for good; 0 when its store is only
-   * silent, and may be heard again before it is their turn.
+   * Hibernated followers that must elect a new leader, a few per tick. The value is the term whose leader has
+   * restarted, or 0 if the leader's store is only unreachable and may return before the follower is woken.
    */
   readonly #leaderless = new Map<Peer, number>();
-  /** What this start of the store calls itself. */
+  /** A random id of this run of the store process. */
   readonly incarnation: number;
-  /** Where the round of `#askForSleepers` has got to. */
+  /** The position of the round-robin in `#askForSleepers`. */
   #sleepers: Iterator<Peer>;
   #asksDue = 0;
   #ticks = 0;
-  /** How often a peer fell asleep. */
+  /** How many times a peer has hibernated. */
   sleeps = 0;
 
   constructor(store: SendingStore) {
@@ -79,17 +83,17 @@ export class Hibernation {
     });
   }
 
-  /** Monotonic; 0 when nothing was ever heard of the store. */
+  /** The monotonic time of the last message from the store, or 0 if there was none. */
   heardMs(storeId: number): number {
     return this.#liveness.heardMs(storeId);
   }
 
-  /** Something came from the store within an election timeout, or nothing was expected. */
+  /** Whether the store sent a message within an election timeout. Also true if no message was expected. */
   isAlive(storeId: number): boolean {
     return this.#liveness.isAlive(storeId);
   }
 
-  /** A peer with a past, at the start of the store: it sleeps until its turn comes. */
+  /** At startup, hibernates a restored peer and queues it to be woken later. */
   defer(peer: Peer): void {
     if (this.#store.config.hibernateTicks === 0 || this.awake.size <= WAKES_PER_TICK) return;
     this.#sleep(peer);
@@ -103,7 +107,7 @@ export class Hibernation {
     this.#leaderless.delete(peer);
   }
 
-  // ---- time
+  // ---- ticks
 
   tick(): void {
     const { config, regions, outbox } = this.#store;
@@ -139,12 +143,14 @@ export class Hibernation {
     if (hasReady) this.#store.markDirty(peer);
     if (config.hibernateTicks === 0 || !peer.isLeader) return;
     peer.idleTicks++;
-    // The others have learned the commit index from a heartbeat in an earlier tick, and have applied it.
+    // A heartbeat in an earlier tick gave the followers the commit index, and they have applied up to it.
     const isHurried = this.awake.size > config.awakePeersMax && peer.idleTicks >= config.heartbeatTicks && !hasReady;
     if (isHurried || peer.idleTicks >= config.hibernateTicks) this.#ask(peer);
   }
 
-  /** Asleep, and who led it leads no more: its store is silent, or another process than the one that led in this term. */
+  /**
+   * Whether a hibernated follower has lost its leader: the leader's store is unreachable or has restarted in this term.
+   */
   #isOverdue(peer: Peer): boolean {
     const { leader } = peer;
     if (peer.isLeader || leader === undefined) return false;
@@ -155,7 +161,7 @@ export class Hibernation {
     let left = WAKES_PER_TICK;
     for (const peer of this.#leaderless.keys()) {
       if (left === 0) break;
-      // Its leader may have been heard since: then it sleeps on.
+      // If the leader's store has returned meanwhile, the follower stays hibernated.
       if (this.#isOverdue(peer)) {
         this.#rouse(peer, true);
         left--;
@@ -170,8 +176,8 @@ export class Hibernation {
   }
 
   /**
-   * Sleeping followers ask in turn whether they are still members. One may have slept while others led the region and removed it, and the word of that is
-   * sent once.
+   * Lets hibernated followers check, round-robin, whether they are still members. A follower may have been removed by
+   * another leader while it was hibernated, and the notification is sent only once.
    */
   #askForSleepers(): void {
     const { config, outbox, peers } = this.#store;
@@ -186,17 +192,17 @@ export class Hibernation {
     }
   }
 
-  /** The others hear at once that their leader lives. */
+  /** Sends a heartbeat immediately, so that the followers know that their leader is alive. */
   #reassure(peer: Peer): void {
     peer.raft.ping();
     this.#store.markDirty(peer);
   }
 
-  // ---- going to sleep
+  // ---- hibernating
 
   #mayLeaderSleep(peer: Peer): boolean {
     if (!peer.isLeader || !peer.settled || peer.appliedTerm !== peer.term) return false;
-    // Its members do not say up to where they agree.
+    // A TiKV peer's response does not specify the index that it agrees to.
     if (this.#store.others.has(peer.region, 'tikv')) return false;
     let voters = 0;
     let alive = 0;
@@ -211,13 +217,13 @@ export class Hibernation {
     return alive * 2 > voters;
   }
 
-  /** Others that must agree before the leader may sleep. */
+  /** The members that must agree before the leader hibernates. */
   #others(peer: Peer): MetaPeer[] {
     return peer.region.peers.filter(({ id, storeId }) => id !== peer.peerId && this.#liveness.isAlive(storeId));
   }
 
   #ask(peer: Peer): void {
-    // Whatever is in the way now: asked again when the region was idle for as long again.
+    // If the region cannot hibernate now, retry after another idle period.
     peer.idleTicks = 0;
     if (!this.#mayLeaderSleep(peer)) return;
     const { term } = peer;
@@ -251,7 +257,7 @@ export class Hibernation {
 
   // ---- waking
 
-  /** Somebody wants something of the region. `byLeader`: its leader is known to be awake. */
+  /** Wakes a region that has work to do. `byLeader` means that its leader is known to be awake. */
   wake(peer: Peer, byLeader = false): void {
     peer.dozesAt = 0;
     if (!peer.asleep) return;
@@ -263,7 +269,10 @@ export class Hibernation {
     }
   }
 
-  /** A read needs a round. Its heartbeats let the followers sleep, so a leader that slept need not ask them again. */
+  /**
+   * Wakes a peer for a ReadIndex round. The round's heartbeats do not wake followers, so a hibernated leader can
+   * hibernate again without a new request.
+   */
   wakeToRead(peer: Peer): void {
     const dozes = peer.isLeader && (peer.asleep ? !this.#queue.has(peer) : peer.dozesAt === peer.raft.lastIndex);
     if (dozes && !peer.asleep) return;
@@ -278,21 +287,22 @@ export class Hibernation {
     this.#leaderless.delete(peer);
     this.awake.add(peer);
     peer.raft.rouse(overdue);
-    // Nothing came from the others because nothing was asked of them.
+    // The members sent nothing during hibernation, so use the last message from their stores.
     for (const { id, storeId } of peer.region.peers) peer.stats.heardMs.set(id, this.#liveness.heardMs(storeId));
   }
 
-  // ---- what others say
+  // ---- incoming messages
 
-  /** Any message from a store. */
+  /** Called for every message from another store. */
   heard(storeId: number): void {
     this.#liveness.heard(storeId, this.#store.nowMs());
   }
 
   /**
-   * A store speaks for itself: it lives. One that we share no region with speaks to us because a peer of ours is to come that nothing has
-   * reached yet; it must know that we live, or its leader would sleep as if we did not.
-   * An answer is never answered: two stores that share nothing any more would go on for ever.
+   * Handles a store-level heartbeat. A store that shares no region with this one sends it when it is about to create a
+   * peer here. It needs a response, or its leader would consider this store down and hibernate.
+   * A response is never responded to. Otherwise two stores that no longer share a region would exchange messages
+   * forever.
    */
   onStoreMessage({ fromPeer, extraMsg }: RaftMessage): void {
     const storeId = fromPeer?.storeId ?? 0;
@@ -303,7 +313,7 @@ export class Hibernation {
     }
   }
 
-  /** `from` is a member of the peer's region. */
+  /** Handles a hibernation message. `from` must be a member of the peer's region. */
   onExtra(peer: Peer, from: MetaPeer, { type, index }: ExtraMessage, term: number): void {
     if (this.#store.config.hibernateTicks === 0) return;
     if (type === ExtraMessageType.MsgHibernateRequest) this.#onQuestion(peer, from, term, index);
@@ -327,7 +337,7 @@ export class Hibernation {
     this.#say(peer, from, ExtraMessageType.MsgHibernateResponse, term, index);
   }
 
-  // ---- stores that come and go
+  // ---- store failures and restarts
 
   #onSilent(storeId: number): void {
     for (const peer of this.#store.regions.peers) {
@@ -340,7 +350,7 @@ export class Hibernation {
     }
   }
 
-  /** Members there have missed something. */
+  /** Wakes the leaders whose members on the returning store have missed entries. */
   #onBack(storeId: number): void {
     for (const peer of this.#store.regions.peers) {
       if (!rests(peer) || !peer.isLeader) continue;
@@ -349,7 +359,7 @@ export class Hibernation {
     }
   }
 
-  /** Its peers know no leader any more, and lead nothing. */
+  /** The peers on a restarted store know no leader and lead no region. */
   #onRestarted(storeId: number): void {
     for (const peer of this.#store.regions.peers) {
       if (peer.asleep && !peer.isLeader && peer.leader?.storeId === storeId) this.#leaderless.set(peer, peer.term);
@@ -358,7 +368,7 @@ export class Hibernation {
   }
 }
 
-/** Asleep or dozing: it says nothing to the others unless it is woken. */
+/** Whether the peer is hibernated, or awake only for reads. It replicates nothing until it is woken. */
 export function rests(peer: Peer): boolean {
   return peer.asleep || peer.dozesAt !== 0;
 }

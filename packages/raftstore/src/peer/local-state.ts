@@ -1,11 +1,14 @@
 /**
- * What a store keeps of its regions besides their data, as raft_serverpb messages:
- *   engine, family raft   RegionLocalState, RaftApplyState: in the batch of the data they belong to
- *   raft log              RaftLocalState (hard state), beside the entries
+ * The metadata that a store keeps for its regions, as raft_serverpb messages:
  *
- * The two are durable at different times. What holds after any crash, with e the engine's and l the log's state:
- *   entries (e.applied, l.last] are in the log; the log is cut only below what the engine has on disk;
- *   an engine that is ahead of the log (crash between a snapshot's flush and the log's reset) wins: `repairHardState`.
+ *   engine, raft CF   RegionLocalState and RaftApplyState, written in the same batch as the data
+ *   raft log          RaftLocalState (the hard state), next to the entries
+ *
+ * The two become durable at different times. With e the engine's state and l the log's, after any crash:
+ *
+ * - The entries (e.applied, l.last] are in the log, which is compacted only below what the engine has persisted.
+ * - If the engine is ahead of the log (a crash between a snapshot's flush and the log reset), the engine wins. See
+ *   `repairHardState`.
  */
 import { must } from '@tessera/base';
 import { applyStateKey, RAFT_INIT_LOG_INDEX, RAFT_INIT_LOG_TERM, regionStateKey } from '@tessera/codec';
@@ -27,7 +30,7 @@ export interface ApplyState {
   readonly truncatedTerm: number;
 }
 
-/** Of a region born in bootstrap or split. */
+/** The apply state of a region created by bootstrap or by a split. */
 export const INITIAL_APPLY_STATE: ApplyState = {
   applied: RAFT_INIT_LOG_INDEX,
   truncatedIndex: RAFT_INIT_LOG_INDEX,
@@ -37,8 +40,8 @@ export const INITIAL_APPLY_STATE: ApplyState = {
 export const EMPTY_APPLY_STATE: ApplyState = { applied: 0, truncatedIndex: 0, truncatedTerm: 0 };
 
 /**
- * `logEpoch`: how the region was when the log of this peer began: what it became since, it became by entries that were applied here. Kept
- * in the place of a merged record without source, which TiKV does not read (`merging.ts` says what it is for).
+ * `logEpoch` is the region's epoch at the start of this peer's log. Every later epoch resulted from entries applied on
+ * this store (`merging.ts` relies on that). It is stored as a merged record without a source, which TiKV does not read.
  */
 export function putRegionState(
   batch: WriteBatch,
@@ -58,11 +61,11 @@ export function putApplyState(batch: WriteBatch, regionId: number, state: ApplyS
   batch.put(CF.raft, applyStateKey(regionId), bytes);
 }
 
-/** What is left of a region that was here: its epoch stays, so that old messages do not bring it back. */
+/** The record of a removed peer. It keeps the epoch, so that stale messages cannot recreate the peer. */
 export interface Tombstone {
   readonly region: Region;
   readonly logEpoch: RegionEpoch | undefined;
-  /** It was merged into this region, as that was before. */
+  /** If the region was merged: the target as it was before the merge. */
   readonly mergedInto: Region | undefined;
 }
 
@@ -84,7 +87,7 @@ function newHardState(term: number, vote: number, commit: number): HardState {
   return state;
 }
 
-/** The hard state to start with: what the log holds, raised to what the engine proves. */
+/** Returns the hard state to start with: the one in the log, advanced to match the engine's apply state. */
 export function repairHardState(bytes: Uint8Array | undefined, apply: ApplyState): HardState {
   const stored = bytes === undefined ? undefined : RaftLocalState.decode(bytes).hardState;
   const term = Math.max(stored?.term ?? 0, apply.truncatedTerm);
@@ -92,8 +95,9 @@ export function repairHardState(bytes: Uint8Array | undefined, apply: ApplyState
 }
 
 /**
- * Nothing was ever committed in this log: it belongs to a member that came after the one whose tombstone the engine has, and waits for its
- * first snapshot. It has voted, and must not forget it. A log that a tombstone left behind has commits of its own.
+ * Whether nothing was ever committed in this log. Such a log belongs to a newer peer than the one in the engine's
+ * tombstone. That peer is waiting for its first snapshot and must not forget its vote. The log of the removed peer
+ * would have a commit index.
  */
 export function isOfNewcomer(bytes: Uint8Array | undefined): boolean {
   return bytes !== undefined && RaftLocalState.decode(bytes).hardState?.commit === 0;
@@ -107,7 +111,7 @@ export interface StoredRegion {
   readonly mergeState: MergeState | undefined;
 }
 
-/** Everything the engine knows of regions, tombstones included. */
+/** Loads the state of all regions from the engine, including tombstones. */
 export async function loadRegions(engine: KvEngine): Promise<StoredRegion[]> {
   using snapshot = engine.snapshot();
   return await runRead(engine, snapshot, () => {
@@ -115,7 +119,7 @@ export async function loadRegions(engine: KvEngine): Promise<StoredRegion[]> {
     using iterator = snapshot.iterator(CF.raft, { lower: regionStateKey(0) });
     for (iterator.seekToFirst(); iterator.valid; iterator.next()) {
       const { region, state, mergedRecords, mergeState } = RegionLocalState.decode(new Uint8Array(iterator.value()));
-      const meta = must(region, 'a region state without region');
+      const meta = must(region, 'a stored region state has a region');
       const bytes = snapshot.get(CF.raft, applyStateKey(meta.id));
       const stored = bytes === undefined ? undefined : RaftApplyState.decode(bytes);
       const apply = {
@@ -123,7 +127,7 @@ export async function loadRegions(engine: KvEngine): Promise<StoredRegion[]> {
         truncatedIndex: stored?.truncatedState?.index ?? 0,
         truncatedTerm: stored?.truncatedState?.term ?? 0,
       };
-      // A store from before merges were: nothing is known of how its regions came to be.
+      // Versions without merge support wrote no such record, so assume that the log starts at the current epoch.
       const record = mergedRecords.find(({ sourceRegionId }) => sourceRegionId === 0);
       found.push({ region: meta, state, apply, logEpoch: record?.targetEpoch ?? meta.regionEpoch, mergeState });
     }

@@ -1,6 +1,6 @@
 /**
- * How peers of a store begin, change and end: what applied entries mean for them (`ApplyTarget`), splits, snapshots that are
- * installed, removal. Each step that others rely on is on the engine's disk before they may.
+ * Creates, changes and destroys the peers of a store: the side effects of applied entries (`ApplyTarget`), splits,
+ * snapshot installation and removal. Each step is durable in the engine before other peers can rely on it.
  */
 import { assert, must } from '@tessera/base';
 import { WriteBatch } from '@tessera/engine';
@@ -38,15 +38,15 @@ interface StoreOfPeers extends WritingStore {
   readonly outbox: Outbox;
   readonly snapshots: Snapshots;
   readonly space: DiskSpace;
-  /** Data of users that was applied here since the start. */
+  /** The user data applied on this store since it started. */
   readonly written: { bytes: number; keys: number };
   createPeer(peerId: number, region: Region, apply: ApplyState, restarted?: boolean): Peer;
 }
 
 export class PeerLifecycle implements ApplyTarget {
-  /** What the next write of the engine will hold. */
+  /** The contents of the next engine write. */
   readonly batch = new WriteBatch(4096);
-  /** To be called when it is written. */
+  /** Callbacks to run after the batch is written. */
   readonly answers: Answer[] = [];
   readonly #store: StoreOfPeers;
 
@@ -85,8 +85,11 @@ export class PeerLifecycle implements ApplyTarget {
 
   onHalted(peer: Peer): void {
     const { halted, peerId, region } = peer;
-    this.#store.env.log.error?.('raftstore: a peer can not apply an entry and stops before it', {
-      ...{ region: region.id, peer: peerId, index: halted?.index, reason: halted?.reason },
+    this.#store.env.log.error?.('raftstore: peer halted because it cannot apply an entry', {
+      region: region.id,
+      peer: peerId,
+      index: halted?.index,
+      reason: halted?.reason,
     });
     this.answers.push(() => peer.tellHalted());
   }
@@ -105,9 +108,13 @@ export class PeerLifecycle implements ApplyTarget {
     peer.siblings = created.map(({ id }) => id);
     const children: Peer[] = [];
     for (const region of created) {
-      const self = must(peerOnStore(region, this.#store.storeId), 'a split keeps the stores');
+      const self = must(
+        peerOnStore(region, this.#store.storeId),
+        'a region created by a split has a peer on this store',
+      );
       const early = this.#store.peers.get(region.id);
-      // It was here and was removed before we got to its split, or is expected here as a newer peer.
+      // The new region's peer was removed from this store before the split was applied here, or a newer peer is
+      // expected.
       if (
         this.#store.tombstones.has(region.id) ||
         this.#store.ending.has(region.id) ||
@@ -116,7 +123,7 @@ export class PeerLifecycle implements ApplyTarget {
         deleteData(this.batch, region);
         continue;
       }
-      assert(early?.initialized !== true, 'a new region of a split is there already');
+      assert(early?.initialized !== true, 'a region created by a split already exists');
       if (early !== undefined) {
         early.end(regionNotFound(region.id));
         this.#store.snapshots.drop(region.id);
@@ -125,32 +132,34 @@ export class PeerLifecycle implements ApplyTarget {
       putApplyState(this.batch, region.id, INITIAL_APPLY_STATE);
       const child = this.#store.createPeer(self.id, region, INITIAL_APPLY_STATE, early !== undefined);
       child.siblings = [peer.region.id];
-      // Its log must not be there after a crash that takes the split back: no peer would keep the promises in it.
+      // The child must not write to its log before the split is durable. If a crash undid the split, no peer would
+      // honor the votes and acknowledgements in that log.
       child.installing = true;
-      // What came for an older peer of the region is not for this one.
+      // Entries that were sent to an older peer of the region do not apply to this one.
       const append = early?.peerId === self.id ? early.storage.awaited.append : undefined;
       if (append !== undefined) child.raft.step(append);
       children.push(child);
     }
     this.#store.observer.split?.(peer.region, created);
     if (children.length === 0) return;
-    // Whatever becomes of the parent until then: nobody else would campaign before an election timeout, and locks came along in memory.
+    // The children campaign even if the parent loses its leadership meanwhile. No other peer would campaign before an
+    // election timeout, and the in-memory locks have moved to the children on this store.
     const leads = peer.isLeader;
     this.answers.push(() => this.#store.flushEngine(() => this.#begin(children, leads)));
   }
 
-  /** The split is on disk: its new regions may act. */
+  /** Starts the new regions once the split is durable. */
   #begin(children: readonly Peer[], leads: boolean): void {
     for (const child of children) {
       child.installing = false;
       if (child.destroyed) continue;
-      // When the split is applied again after a crash, nobody leads its region yet. The only member need not wait for that.
+      // When a split is replayed after a crash, the parent has no leader yet. A sole member can campaign regardless.
       if (leads || child.region.peers.length === 1) child.raft.campaign();
       this.#store.markDirty(child);
     }
   }
 
-  /** Writes what was applied so far: the engine then holds what the hash is of, no more and no less. */
+  /** Writes the entries applied so far, so that the engine holds exactly the data to be hashed. */
   onComputeHash(peer: Peer): void {
     putApplyState(this.batch, peer.region.id, peer.apply);
     this.#store.write();
@@ -158,7 +167,7 @@ export class PeerLifecycle implements ApplyTarget {
   }
 
   onVerifyHash(peer: Peer, request: VerifyHashRequest): void {
-    // A difference stops the store: not in the middle of a batch.
+    // A mismatch stops the store, which must not happen in the middle of a batch.
     this.answers.push(() => this.#store.consistency.verify(peer.region.id, request));
   }
 
@@ -199,17 +208,17 @@ export class PeerLifecycle implements ApplyTarget {
     const { region, logEpoch } = source;
     const error = epochNotMatch(undefined, region, [merged]);
     this.#end(source, { region, logEpoch, mergedInto: peer.region }, { keepsData: true, error });
-    // What it grew by was never looked at.
+    // The split checker has not seen the added range yet.
     peer.stats.bytesSinceCheck = Math.max(peer.stats.bytesSinceCheck, this.#store.config.splitCheckDiffBytes);
   }
 
-  /** The snapshot that is being installed holds what this region held. Adds its end to the batch. */
+  /** Adds the destruction of `source` to the batch, because the snapshot being installed contains its data. */
   replace(source: Peer): void {
     const { region, logEpoch, mergedInto } = source;
     this.#end(source, { region, logEpoch, mergedInto });
   }
 
-  /** Ends a source that was merged elsewhere and that no target here needs. */
+  /** Destroys a source that was merged on other stores and that no local target needs. */
   destroyMerged(source: Peer, mergedInto: Region): void {
     const { region, logEpoch } = source;
     this.#endNow(source, { region, logEpoch, mergedInto });
@@ -217,7 +226,10 @@ export class PeerLifecycle implements ApplyTarget {
 
   // ---- snapshots
 
-  /** Undefined: not now, raft asks again. While entries are being applied the engine is behind what the peer has applied. */
+  /**
+   * Returns undefined if no snapshot can be taken now, and raft retries later. For example, the engine lags behind the
+   * peer's applied index while entries are being applied.
+   */
   snapshot(peer: Peer, to: number): Snapshot | undefined {
     const { applies, merging, snapshots } = this.#store;
     return this.batch.count > 0 || applies.ingestion.holds(peer) || !merging.maySend(peer)
@@ -232,7 +244,7 @@ export class PeerLifecycle implements ApplyTarget {
     this.#store.snapshots.drop(peer.region.id);
   }
 
-  /** The snapshot will not come: what it was to replace lives on. */
+  /** Unfreezes the sources that a discarded snapshot would have replaced. */
   #thaw(peer: Peer): void {
     for (const source of peer.replaces) {
       source.installing = false;
@@ -241,25 +253,25 @@ export class PeerLifecycle implements ApplyTarget {
     peer.replaces = [];
   }
 
-  // ---- the end of a peer
+  // ---- destruction
 
-  /** Ends a peer that is out of date; `removedAt` is the confVer that does not know it. */
+  /** Destroys a stale peer. `removedAt` is a confVer at which it is no longer a member. */
   destroy(peer: Peer, removedAt: number): void {
     const { region } = peer;
     const epoch = newEpoch(Math.max(removedAt, confVer(region)), region.regionEpoch?.version ?? 0);
     const last = newRegion(region.id, region.startKey, region.endKey, epoch, []);
-    // Nobody applied here what led to this epoch.
+    // This store did not apply the entries that led to this epoch.
     this.#endNow(peer, { region: last, logEpoch: epoch, mergedInto: peer.mergedInto });
   }
 
   #endNow(peer: Peer, tombstone: Tombstone): void {
-    assert(this.batch.count === 0, 'peers end between turns');
+    assert(this.batch.count === 0, 'a peer is destroyed only while the apply batch is empty');
     this.#end(peer, tombstone);
     this.#store.write();
     this.#store.applies.drop(peer);
   }
 
-  /** Adds tombstone and deletion to the batch; the log goes when they are on disk. */
+  /** Adds the tombstone and the data deletion to the batch. The raft log is removed once they are durable. */
   #end(
     peer: Peer,
     tombstone: Tombstone,

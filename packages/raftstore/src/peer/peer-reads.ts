@@ -1,6 +1,6 @@
 /**
- * Reads of one peer that wait: for a ReadIndex round (shared by all that came before it began), or, under a valid lease, for
- * what is committed to be applied.
+ * The pending reads of one peer. A read waits for a ReadIndex round, which is shared by all reads that arrived before
+ * it started. Under a valid lease, a read waits only until the committed entries are applied.
  */
 import { DecodeError } from '@tessera/proto';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
@@ -15,17 +15,17 @@ import {
   locksIn,
 } from '../messages/read-context.ts';
 
-/** Called when what it stands for is in the engine; with an error when the store stopped before. */
+/** Called when the batch is in the engine, or with an error if the store stopped first. */
 export type Answer = (failure?: RegionError) => void;
 
-/** A read that needs a round. `grant` is told when it may run, or why not. */
+/** A read that needs a ReadIndex round. `grant` is called when the read may run, or with an error. */
 export interface PendingRead {
-  /** An encoded ReadIndexRequest: locks that the leader must be asked about. */
+  /** An encoded ReadIndexRequest that the leader must check against its in-memory locks. */
   readonly check: Uint8Array | undefined;
-  /** When its round began. */
+  /** The start time of its round. */
   askedMs: number;
   grant(error: RegionError | undefined): void;
-  /** The leader knows a lock on what it wants to read. */
+  /** Called if the leader has a lock in the range being read. */
   locked(lock: LockInfo): void;
 }
 
@@ -33,32 +33,32 @@ export interface PendingRead {
 interface ReadRound {
   readonly context: Uint8Array;
   readonly atMs: number;
-  /** The term we led in when it began; 0 when another did. */
+  /** The term in which this peer led when the round started, or 0 if it was not the leader. */
   readonly ledTerm: number;
   reads: readonly PendingRead[];
-  /** Those with a check, in the order of their numbers. */
+  /** The reads with a lock check, in the order of their checks in the context. */
   readonly checked: readonly PendingRead[];
   index: number | undefined;
   ticks: number;
 }
 
-/** Rounds under way; later reads wait for the next. */
+/** The maximum number of rounds in flight. Further reads wait for the next round. */
 const ROUNDS_MAX = 8;
 /** `raft-read-index-retry-interval-ticks`. */
 const READ_RETRY_TICKS = 4;
 
 export class PeerReads {
-  /** Its leader is on a store of our first release, which reads contexts of another layout. */
+  /** Whether the leader runs release 0.1.0, which uses a different context layout. */
   asksRelease1 = false;
   readonly #asker: Asker;
   readonly #raft: Raft;
   readonly #waitingMax: number;
   #waiting: PendingRead[] = [];
   #rounds: ReadRound[] = [];
-  /** Reads with a lease, by the index they wait for. */
+  /** Lease reads, grouped by the index that they wait for. */
   #behind: { readonly index: number; readonly reads: PendingRead[] }[] = [];
   #roundNumber = 0;
-  /** Answers to reads that met a lock. */
+  /** Pending responses to reads that encountered a lock. */
   readonly #locked: (() => void)[] = [];
 
   constructor(asker: Asker, raft: Raft, waitingMax: number) {
@@ -71,7 +71,7 @@ export class PeerReads {
     return this.#waiting.length === 0 && this.#rounds.length === 0 && this.#behind.length === 0;
   }
 
-  /** A read that may not use the lease. False when too many wait. */
+  /** Queues a read that cannot use the lease. Returns false if too many reads are waiting. */
   add(read: PendingRead): boolean {
     if (this.#waiting.length >= this.#waitingMax) return false;
     this.#waiting.push(read);
@@ -79,8 +79,8 @@ export class PeerReads {
   }
 
   /**
-   * A read under a valid lease that must still see what is committed and not applied here: another replica may have applied and
-   * shown it already.
+   * Queues a lease read until the committed entries are applied here. Another replica may already have applied them and
+   * returned their data.
    */
   addApplied(read: PendingRead): void {
     const index = this.#raft.committed;
@@ -90,8 +90,8 @@ export class PeerReads {
   }
 
   /**
-   * One question for all reads that wait, but for those with a lock check: TiKV's contexts have room for one. Raft confirms all that are
-   * asked in a turn by one round of heartbeats.
+   * Issues one ReadIndex request for all waiting reads, and a separate one for each read with a lock check, because
+   * TiKV's context holds only one check. Raft confirms all requests of an iteration with one round of heartbeats.
    */
   startRound(nowMs: number): void {
     if (this.#waiting.length === 0 || this.#rounds.length >= ROUNDS_MAX) return;
@@ -121,7 +121,7 @@ export class PeerReads {
     return this.#waiting.length > 0 && this.#rounds.length < ROUNDS_MAX;
   }
 
-  /** When the youngest round that this confirms and we led began; undefined when none. */
+  /** Returns the start time of the newest confirmed round that this peer led, if there is one. */
   onReadState({ index, context }: ReadState): number | undefined {
     let confirmedMs: number | undefined;
     for (const round of this.#rounds) {
@@ -133,7 +133,7 @@ export class PeerReads {
     return confirmedMs;
   }
 
-  /** False: what the leader found can not be read. It is asked again. */
+  /** Returns false if the leader's response cannot be decoded. The request is then retried. */
   #takeLocked(round: ReadRound, context: Uint8Array): boolean {
     let locks: ReadonlyMap<number, LockInfo>;
     try {
@@ -151,7 +151,7 @@ export class PeerReads {
     return true;
   }
 
-  /** Lets reads go whose index is applied. */
+  /** Releases the reads whose index has been applied. */
   grant(applied: number, answers: Answer[]): void {
     if (this.#locked.length > 0) answers.push(...this.#locked.splice(0));
     while (this.#behind[0] !== undefined && this.#behind[0].index <= applied) {
@@ -178,19 +178,19 @@ export class PeerReads {
     for (const reads of rounds) for (const read of reads) read.grant(error);
   }
 
-  /** Asks again for rounds that may be lost. True when reads have waited for longer than `patience` ticks. */
-  tick(silentTicks: number, patience: number): boolean {
+  /** Retries rounds that may have been lost. Returns true if reads have waited longer than `timeoutTicks`. */
+  tick(silentTicks: number, timeoutTicks: number): boolean {
     for (const round of [...this.#rounds]) {
       round.ticks++;
       if (round.index !== undefined || round.ticks % READ_RETRY_TICKS !== 0) continue;
       const isReadable = this.#raft.isLeader || isOfRelease1(round.context) === this.asksRelease1;
       if (isReadable || round.checked.length === 0) this.#raft.readIndex(round.context);
       else {
-        // The leader is another, or its store is of another release by now.
+        // The leader has changed, or its store now runs another release.
         this.#rounds.splice(this.#rounds.indexOf(round), 1);
         this.#waiting.unshift(...round.reads);
       }
     }
-    return (this.#rounds[0]?.ticks ?? 0) > patience || (this.#waiting.length > 0 && silentTicks > patience);
+    return (this.#rounds[0]?.ticks ?? 0) > timeoutTicks || (this.#waiting.length > 0 && silentTicks > timeoutTicks);
   }
 }

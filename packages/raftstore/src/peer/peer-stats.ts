@@ -1,10 +1,10 @@
 /**
- * What a peer counts: writes where they are applied, what reads find by `storage`, through the region's snapshot (`RegionView.flow`), requests
- * by the service.
+ * The traffic counters of a peer. Apply counts writes, `storage` counts the data read (through `RegionView.flow`), and
+ * the service counts requests.
  */
 import type { ReadFlow } from '@tessera/storage';
 
-/** Kinds of requests, as pdpb.QueryStats names them. */
+/** Request kinds, named as in pdpb.QueryStats. */
 export const QUERY_KINDS = [
   'gc',
   'get',
@@ -22,28 +22,28 @@ export type QueryKind = (typeof QUERY_KINDS)[number];
 
 const READ_KINDS = (['get', 'scan', 'coprocessor'] as const).map((kind) => QUERY_KINDS.indexOf(kind));
 
-/** Those of the requests that read. */
+/** Returns the number of read requests. */
 export function readQueriesOf({ queries }: Pick<ReadTraffic, 'queries'>): number {
   let sum = 0;
   for (const kind of READ_KINDS) sum += queries[kind] as number;
   return sum;
 }
 
-/** Reads and requests since somebody looked last. */
+/** Reads and requests since the last report. */
 export interface ReadTraffic {
   readonly bytesRead: number;
   readonly keysRead: number;
-  /** By index of `QUERY_KINDS`. */
+  /** Request counts, indexed like `QUERY_KINDS`. */
   readonly queries: readonly number[];
 }
 
-/** How far somebody has been told of counters that only grow: region and store heartbeats tell the same at different times. */
+/** The last reported values of the cumulative counters. Region and store heartbeats each have their own. */
 class TrafficMark {
   #bytesRead = 0;
   #keysRead = 0;
   #queries: readonly number[] = NO_QUERIES;
 
-  /** What came since the last call. */
+  /** Returns the traffic since the last call. */
   take({ bytesRead, keysRead, queries }: PeerStats): ReadTraffic {
     const told = this.#queries;
     const traffic = {
@@ -60,30 +60,30 @@ class TrafficMark {
 
 export const NO_QUERIES: readonly number[] = QUERY_KINDS.map(() => 0);
 
-// HOT: a few additions a request.
+// HOT: a few additions per request.
 export class PeerStats implements ReadFlow {
   bytesWritten = 0;
   keysWritten = 0;
-  /** These three since the peer began. */
+  /** The three read counters are cumulative since the peer was created. */
   bytesRead = 0;
   keysRead = 0;
   readonly queries: number[] = [...NO_QUERIES];
   readonly toldOfRegion = new TrafficMark();
   readonly toldOfStore = new TrafficMark();
-  /** Estimates; undefined when they must be made again. */
+  /** Size estimates. Undefined if they must be recomputed. */
   sizeBytes: number | undefined;
   keys: number | undefined;
-  /** Monotonic time of these estimates. */
+  /** The monotonic time of the estimates. */
   measuredMs = 0;
-  /** Since the size was last looked at. */
+  /** The bytes written since the last split check. */
   bytesSinceCheck = 0;
-  /** When the counters were last taken. */
+  /** When the write counters were last reset. */
   takenWallMs = 0;
-  /** Since when this peer leads; the silence of a member that was not heard of since then counts from there. */
+  /** When this peer became the leader. A member that has not responded since then counts as down from that time. */
   leaderSinceMs = 0;
-  /** By peer: when the leader last heard of it. */
+  /** When the leader last received a message from each member, by peer id. */
   readonly heardMs = new Map<number, number>();
-  /** Members that were pending when PD was last told. */
+  /** The members that the last heartbeat to PD reported as pending. */
   readonly pending = new Set<number>();
 
   wrote(bytes: number, keys: number): void {
@@ -92,7 +92,7 @@ export class PeerStats implements ReadFlow {
     this.bytesSinceCheck += bytes;
   }
 
-  /** A term of leadership begins: what was counted before is another leader's to tell. */
+  /** Resets the counters when this peer becomes the leader. The previous leader reports the earlier traffic. */
   lead(nowMs: number, wallMs: number): void {
     this.leaderSinceMs = nowMs;
     this.heardMs.clear();

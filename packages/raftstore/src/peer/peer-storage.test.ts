@@ -9,7 +9,7 @@ import { PeerStorage } from './peer-storage.ts';
 const FIRST = INITIAL_APPLY_STATE.truncatedIndex + 1;
 const OWNER = { fetched: () => {}, failed: assert.fail, snapshot: () => undefined };
 
-/** Of every kind, with sizes around those at which they are kept otherwise. */
+/** Entries of every kind, with sizes around the thresholds at which their representation changes. */
 function entriesOf(message: Uint8Array): Entry[] {
   const none = new Uint8Array(0);
   const entries = [0, 10, 4095, 4096, 20_000, 70_000].map((bytes, i) =>
@@ -24,7 +24,7 @@ function entriesOf(message: Uint8Array): Entry[] {
   return entries;
 }
 
-test('peer storage: entries are read as they were appended, from memory and from disk, where they are in one piece', async () => {
+test('peer storage: entries are read back unchanged from memory and from disk, where they are contiguous', async () => {
   const env = createMemoryEnv({ disk: new MemoryDisk() });
   const message = new Uint8Array(100_000).map((_, i) => i * 7);
   const entries = entriesOf(message);

@@ -1,8 +1,8 @@
 /**
- * The log of one region as raft reads it: entries in the shared raft log, behind them what was truncated.
+ * Raft's view of one region's log: the entries in the shared raft log that follow the truncation point.
  *
- * Invariant: truncatedIndex <= applied; entries [truncatedIndex + 1, lastIndex] are in the raft log. The raft log may hold older
- * ones for a while: they are dropped when the engine has on disk what they did.
+ * Invariant: truncatedIndex <= applied, and the entries [truncatedIndex + 1, lastIndex] are in the raft log. The raft
+ * log keeps older entries until the engine has persisted their effects.
  */
 import { assert, copyBytes, must } from '@tessera/base';
 import { Writer } from '@tessera/proto';
@@ -20,12 +20,12 @@ import type { LogEntry, RaftLog } from '@tessera/raft-log';
 import { AwaitedSplit } from './awaited-split.ts';
 import { type ApplyState, encodeHardState, repairHardState } from './local-state.ts';
 
-/** Entries may go away under a read a few times; more is a mistake of ours. */
+/** A read can race with compaction or truncation a few times. More failures than this indicate a bug. */
 const LOAD_RETRIES = 10;
 
-/** What a storage needs of its owner. */
+/** Callbacks from a storage to its owner. */
 export interface StorageOwner {
-  /** Entries were read from disk: raft may ask again. */
+  /** Called when entries have been read from disk and raft can request them again. */
   fetched(reader: number): void;
   failed(error: unknown): void;
   snapshot(to: number): Snapshot | undefined;
@@ -33,7 +33,7 @@ export interface StorageOwner {
 
 export class PeerStorage implements RaftStorage {
   readonly regionId: number;
-  /** Entries of a region whose log does not begin here before a split is applied. */
+  /** Appends that arrived before the split that creates this region was applied. */
   readonly awaited = new AwaitedSplit();
   readonly #log: RaftLog;
   readonly #owner: StorageOwner;
@@ -41,12 +41,12 @@ export class PeerStorage implements RaftStorage {
   #hardState: HardState;
   #truncatedIndex: number;
   #truncatedTerm: number;
-  /** Read from disk for the reader that asked. */
+  /** Entries read from disk, by reader. */
   readonly #loaded = new Map<number, readonly Entry[]>();
   readonly #loading = new Set<number>();
-  /** Readers whose entries could not be read just now. */
+  /** Readers whose last read failed and is retried on the next tick. */
   readonly #retry = new Set<number>();
-  /** Reads that failed in a row. */
+  /** The number of consecutive failed reads. */
   #failures = 0;
 
   constructor(log: RaftLog, regionId: number, apply: ApplyState, confState: ConfState, owner: StorageOwner) {
@@ -60,7 +60,7 @@ export class PeerStorage implements RaftStorage {
     this.#dropForeign(apply);
   }
 
-  /** A log that ends before, or contradicts, what the engine has comes from before a snapshot. */
+  /** Discards a log that ends before the engine's state or contradicts it. Such a log predates a snapshot. */
   #dropForeign(apply: ApplyState): void {
     const last = this.#log.lastIndex(this.regionId);
     if (last === undefined) return;
@@ -68,7 +68,7 @@ export class PeerStorage implements RaftStorage {
     const contradicts = at !== undefined && at !== apply.truncatedTerm;
     const first = must(this.#log.firstIndex(this.regionId), 'a log with a last entry has a first');
     if (last >= apply.truncatedIndex && !contradicts) {
-      assert(first <= apply.truncatedIndex + 1, 'the raft log begins behind what is applied: entries were lost');
+      assert(first <= apply.truncatedIndex + 1, 'the raft log starts after the truncated index: entries were lost');
       return;
     }
     this.#log.compact(this.regionId, last + 1);
@@ -104,7 +104,7 @@ export class PeerStorage implements RaftStorage {
     return 'fetching';
   }
 
-  /** Nothing of it was overwritten since it was read. */
+  /** Whether none of the entries has been overwritten since it was read. */
   #isCurrent(entries: readonly Entry[]): boolean {
     const last = entries.at(-1) as Entry;
     return this.term(last.index) === last.term;
@@ -122,7 +122,8 @@ export class PeerStorage implements RaftStorage {
       },
       (error) => {
         this.#loading.delete(reader);
-        // Compacted or overwritten meanwhile: asking at once could spin, the next tick asks again. Anything else is a broken disk.
+        // The entries were compacted or overwritten meanwhile. An immediate retry could spin, so wait for the next
+        // tick. Any other error is a disk failure.
         const gone = (error as { code?: string }).code === 'KV:RaftLog:Invalid';
         if (gone && ++this.#failures <= LOAD_RETRIES) this.#retry.add(reader);
         else this.#owner.failed(error);
@@ -145,7 +146,7 @@ export class PeerStorage implements RaftStorage {
     return this.#hardState;
   }
 
-  /** Takes what raft wants written into the raft log's next batch. True when anything was. */
+  /** Adds raft's entries and hard state to the raft log's next batch. Returns true if anything was added. */
   append({ entries, hardState }: StorageAppend): boolean {
     if (entries.length > 0) this.#log.append(this.regionId, entries.map(encodeEntry));
     if (hardState !== undefined) {
@@ -155,18 +156,18 @@ export class PeerStorage implements RaftStorage {
     return entries.length > 0 || hardState !== undefined;
   }
 
-  /** Entries up to `index` are not read any more; `dropCompacted` frees them. */
+  /** Marks the entries up to `index` as compacted. `dropCompacted` frees them. */
   truncate(index: number, term: number): void {
     this.#truncatedIndex = index;
     this.#truncatedTerm = term;
   }
 
-  /** Call only when the engine has everything up to `index` on disk. */
+  /** Call this only when the engine has persisted everything up to `index`. */
   dropCompacted(index: number): void {
     this.#log.compact(this.regionId, index + 1);
   }
 
-  /** The log starts behind a snapshot that the engine has on disk. */
+  /** Restarts the log after a snapshot that the engine has persisted. */
   reset(index: number, term: number): void {
     const last = this.#log.lastIndex(this.regionId);
     if (last !== undefined) this.#log.compact(this.regionId, last + 1);
@@ -175,13 +176,13 @@ export class PeerStorage implements RaftStorage {
   }
 }
 
-/** Shorter entries are encoded whole: into memory that they share, where a large one has its own. */
+/** Smaller entries are encoded into shared memory. A larger entry keeps its own buffer. */
 const WHOLE_BYTES = 4096;
 /** The tag of Entry.data. */
 const DATA_TAG = 34;
 const headWriter = new Writer(64);
 
-// HOT: an entry's data is copied into the log's batch and nowhere else.
+// HOT: an entry's data is copied only into the log's batch.
 function encodeEntry(entry: Entry): LogEntry {
   const { index, term, data } = entry;
   const isPlain = entry.entryType === EntryType.EntryNormal && entry.context.length === 0 && !entry.syncLog;
@@ -190,7 +191,7 @@ function encodeEntry(entry: Entry): LogEntry {
   Entry.write({ term, index }, headWriter);
   headWriter.tag(DATA_TAG);
   headWriter.unsigned(data.length);
-  // A view of a message with many entries must not keep all of it in memory.
+  // A view into a message with many entries would keep the whole message in memory.
   const owned = data.length * 2 < data.buffer.byteLength ? copyBytes(data) : data;
   return { index, term, head: headWriter.finish(), data: owned };
 }

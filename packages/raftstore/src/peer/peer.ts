@@ -1,12 +1,14 @@
 /**
- * One replica of a region on this store: its raft node, what waits for it, and its lease. The store (`raftstore.ts`) decides
- * when it runs and does the disk, the engine and the network for it.
+ * One replica of a region on this store: its raft node, its pending requests and its lease. The store (`raftstore.ts`)
+ * decides when the peer runs, and performs its disk, engine and network I/O.
  *
- * Lease: a leader answers reads alone until `leaseMs` after a moment at which it asked something that a quorum then
- * answered (a proposal that committed, a ReadIndex round), because those voters refuse others for an election timeout.
- *   leaseValid => isLeader, every entry of earlier terms is applied, no transfer ordered, now < leaseUntilMs
- *   it is not renewed from the proposal of a split until its end: the new regions may elect leaders elsewhere before the
- *   split is applied here, but not before an election timeout is over.
+ * Lease: a leader serves reads locally for `leaseMs` after it sent a request that a quorum acknowledged (a proposal
+ * that committed, or a ReadIndex round), because those voters reject other candidates for an election timeout.
+ *
+ *   leaseValid => isLeader, all entries of earlier terms are applied, no transfer has started, now < leaseUntilMs
+ *
+ * The lease is not renewed while a split is in flight. The new regions may elect leaders on other stores before the
+ * split is applied here, but not before an election timeout has passed.
  */
 import { assert } from '@tessera/base';
 import { RAFT_INIT_LOG_INDEX } from '@tessera/codec';
@@ -44,76 +46,80 @@ export class Peer implements PeerState {
   readonly #config: RaftstoreConfig;
   region: Region;
   apply: ApplyState;
-  /** Term of the last applied entry. */
+  /** The term of the last applied entry. */
   appliedTerm = 0;
-  /** In the store's list for this turn. */
+  /** Whether the peer is queued for the next iteration of the ready loop. */
   dirty = false;
-  /** Its collected writes wait for the end of a sync, or for more writers (`proposal-batcher.ts`). */
+  /** Whether its batched writes are waiting for a sync to finish, or for more writers (`proposal-batcher.ts`). */
   waitsForSync = false;
   waitsForWriters = false;
-  /** When the first write came that is not proposed yet. */
+  /** The arrival time of the oldest write that has not been proposed. */
   unproposedSinceMs = 0;
   readonly writers = new WriterCount();
-  /** Appends handed to the raft log and not acknowledged. */
+  /** The number of appends that the raft log has not acknowledged yet. */
   appendsUnderWay = 0;
-  /** It waits until the data that it begins with (a snapshot, its part of a split) is on the engine's disk. */
+  /** Whether the peer is waiting for its initial data (a snapshot, or its part of a split) to become durable. */
   installing = false;
   destroyed = false;
-  /** It leads, or is about to, without members that are gone for good (`recovery.ts`), and serves nobody until the others are a quorum. */
+  /**
+   * Whether unsafe recovery forces this peer to lead without its failed members (`recovery.ts`). It serves no requests
+   * until the remaining members form a quorum.
+   */
   forced = false;
   /**
-   * It can not apply the entry at `index` (`UnknownEntryError`), nor any behind it. It still votes and keeps the log for others, but
-   * never leads and answers no read. A snapshot of the region behind that entry ends it, and so does a start with a version that knows more.
+   * Set when the peer cannot apply the entry at `index` (`UnknownEntryError`), and therefore no later entry. It still
+   * votes and stores the log, but never leads or serves reads. It resumes after a snapshot that covers the entry, or
+   * after a restart with a version that can apply it.
    */
   halted: { readonly index: number; readonly reason: string } | undefined;
-  /** What its region was when the log here began. */
+  /** The region's epoch at the start of this peer's log. */
   logEpoch: RegionEpoch | undefined;
-  /** Set while its region is being merged into another (`merging.ts`): it takes no more commands. */
+  /** Set while the region is being merged into another (`merging.ts`). The peer accepts no commands meanwhile. */
   merge: MergeState | undefined;
-  /** The region that it was merged into, as that was before the merge: other stores, or the log of the target, say so. */
+  /** The merge target as it was before the merge, once another store or the target's log has confirmed the merge. */
   mergedInto: Region | undefined;
-  /** It is certain that the merge will never happen. */
+  /** Whether the prepared merge is known to have failed. */
   mergeFailed = false;
-  /** At a leader: members whose stores have not merged it, and cannot any more. */
+  /** On a leader: the members whose stores have not merged the region and never will. */
   readonly mergeDoubts = new Set<number>();
-  /** Index of the last snapshot that it sent in its present term: it may still arrive anywhere. */
+  /** The index of the last snapshot sent in the current term. That snapshot may still be in flight. */
   sentSnapshotIndex = 0;
-  /** Peers that end with the snapshot that was accepted; they stand still until then. */
+  /** The merge sources that the accepted snapshot replaces. They are frozen until it is installed. */
   replaces: readonly Peer[] = [];
-  /** Not ticked: see `hibernation.ts`. */
+  /** Whether the peer is hibernated and therefore not ticked (`hibernation.ts`). */
   asleep = false;
-  /** Ticks of a leader since the last request. */
+  /** On a leader: the number of ticks since the last request. */
   idleTicks = 0;
-  /** The last index at which this leader slept, while only reads keep it awake; else 0. */
+  /** The last index at which this leader hibernated, while only reads keep it awake. Otherwise 0. */
   dozesAt = 0;
-  /** The region of a snapshot that was accepted and is not installed yet. */
+  /** The region of a snapshot that has been accepted but not installed. */
   incoming: Region | undefined;
   leaderReported = 0;
-  /** Ticks since the last message of another; a leader's are not counted. */
+  /** The number of ticks since the last message from another peer. Always 0 on a leader. */
   silentTicks = 0;
-  /** Hears what is written to the region: see `listenTo`. */
+  /** Receives the writes applied to the region. See `listenTo`. */
   changes: ChangeListener | undefined;
-  /** Into which parts its region is divided for those who read it in pieces; undefined: into none. A follower has it from the leader. */
+  /** The region's buckets (sub-ranges for parallel reads), if any. A follower receives them from the leader. */
   buckets: BucketMetaInit | undefined;
-  /** Regions that were once part of this one: for EpochNotMatch. */
+  /** The ids of the regions related to this one by the last split. EpochNotMatch errors include them. */
   siblings: readonly number[] = [];
-  /** Senders that this peer does not know as members yet, because it has not applied the change that added them. By peer id. */
+  /** Senders that are not members yet because this peer has not applied the change that added them, by peer id. */
   readonly known = new Map<number, MetaPeer>();
-  /** Cuts of the log that wait until the engine has `sequence` on disk. */
+  /** Log compactions that wait until the engine has persisted `sequence`. */
   cuts: { readonly sequence: number; readonly index: number }[] = [];
   readonly #builder = new CommandBuilder();
   #building: WriteListener[] = [];
-  /** The epoch that `#builder` was begun with. */
+  /** The epoch in which the batch in `#builder` was started. */
   #buildingEpoch: RegionEpoch | undefined;
-  /** And the term. */
+  /** The term in which that batch was started. */
   #buildingTerm = 0;
   readonly proposals = new Proposals();
   #leaseUntilMs = Number.NEGATIVE_INFINITY;
-  /** `RaftstoreConfig.leaseMs`, or what the voters of the region allow. */
+  /** `RaftstoreConfig.leaseMs`, or less if the region's voters have shorter election timeouts. */
   #leaseMs: number;
-  /** Index of a split of ours, or of a merge into this region, that is not applied. */
+  /** The index of an unapplied split or CommitMerge that this peer proposed, or 0. */
   #rangeIndex = 0;
-  /** Index of a PrepareMerge of ours that is not applied. */
+  /** The index of an unapplied PrepareMerge that this peer proposed, or 0. */
   #prepareIndex = 0;
 
   constructor(
@@ -147,7 +153,8 @@ export class Peer implements PeerState {
       checkQuorum: true,
       skipBroadcastCommit: true,
       maxSizePerMsgBytes: config.messageBytesMax,
-      // `entryBytesMax` may change, and a merge that began under another one must come to its end: `flush` looks at it.
+      // `flush` enforces `entryBytesMax` instead. The limit can change, and a merge that started under another limit
+      // must still finish.
       maxEntrySizeBytes: Number.POSITIVE_INFINITY,
       maxUncommittedBytes: config.pendingBytesMax,
       maxInflightMsgs: config.inflightMax,
@@ -157,7 +164,7 @@ export class Peer implements PeerState {
     if (options.apply.applied === RAFT_INIT_LOG_INDEX) this.appliedTerm = options.apply.truncatedTerm;
   }
 
-  // ---- what checks look at
+  // ---- state for request checks
 
   get term(): number {
     return this.raft.term;
@@ -179,7 +186,7 @@ export class Peer implements PeerState {
     return this.apply.applied;
   }
 
-  /** No request, entry or snapshot of this region is under way. */
+  /** Whether the region has no request, entry or snapshot in flight. */
   get settled(): boolean {
     return (
       this.raft.settled &&
@@ -194,7 +201,9 @@ export class Peer implements PeerState {
     );
   }
 
-  /** It is being merged away, or is about to be. The target may already change its data, so it serves neither reads nor writes. */
+  /**
+   * Whether a merge of this region is proposed or prepared. The target may take over its data, so it accepts no writes.
+   */
   get merging(): boolean {
     return this.merge !== undefined || this.#prepareIndex !== 0;
   }
@@ -216,7 +225,7 @@ export class Peer implements PeerState {
     }
   }
 
-  /** Its region, its leader, or what is known of the stores of its region has changed. */
+  /** Recomputes the timeouts and the lease duration. Call it when the region, its leader or its stores change. */
   keepTime(others: OtherStores): void {
     const { ticks, min, max } = electionTicksOf(
       this.#config,
@@ -230,7 +239,7 @@ export class Peer implements PeerState {
 
   // ---- writes
 
-  /** A split, or a merge into this region, was proposed and has not come to its end. */
+  /** Whether a split, or a merge into this region, has been proposed and not yet applied. */
   get changingRange(): boolean {
     return this.#rangeIndex !== 0;
   }
@@ -239,7 +248,7 @@ export class Peer implements PeerState {
     return this.#builder.empty ? 0 : this.#builder.sizeBytes;
   }
 
-  /** Writers that have not been told yet. */
+  /** The number of writes that are waiting for a result. */
   get waitingWrites(): number {
     return this.#building.length + this.proposals.writes;
   }
@@ -248,7 +257,7 @@ export class Peer implements PeerState {
     return this.#building.length;
   }
 
-  /** Of writes that were proposed and have not taken effect. */
+  /** The size of the writes that are proposed but not applied. */
   get proposedBytes(): number {
     return this.proposals.bytes;
   }
@@ -257,7 +266,7 @@ export class Peer implements PeerState {
     return this.proposals.count > 0;
   }
 
-  /** Collects a checked write for the next entry. */
+  /** Adds a validated write to the batch for the next entry. */
   write(batch: WriteBatch, listener: WriteListener, nowMs: number): void {
     const { entryBytesMax, pendingBytesMax, pendingMax } = this.#config;
     if (this.proposals.count + this.#building.length >= pendingMax || this.proposedBytes > pendingBytesMax) {
@@ -269,9 +278,10 @@ export class Peer implements PeerState {
       return;
     }
     const hasMoved = this.#buildingEpoch !== this.region.regionEpoch || this.#buildingTerm !== this.raft.term;
-    // In an entry of its own: TiKV deletes a range at once, and writes the rest of the entry later, in whatever order it holds them.
+    // A range deletion gets its own entry. TiKV executes it immediately and writes the rest of the entry later,
+    // regardless of their order in the entry.
     const { deletesRange } = batch;
-    // An operation costs at most as much again in tags and lengths as in keys, and the entry has a header.
+    // Allow for the tags and lengths that encoding adds to each operation, and for the entry's header.
     const isFull = this.#builder.sizeBytes + batch.sizeBytes + 24 * batch.count > entryBytesMax;
     if (!this.#builder.empty && (hasMoved || isFull || deletesRange)) this.flush(nowMs);
     if (this.#builder.empty) {
@@ -285,16 +295,17 @@ export class Peer implements PeerState {
     if (deletesRange) this.flush(nowMs);
   }
 
-  /** Proposes the collected writes as one entry. */
+  /** Proposes the batched writes as one entry. */
   flush(nowMs: number): void {
     if (this.#builder.empty) return;
     const listeners = this.#building;
     this.#building = [];
     this.writers.proposed(listeners.length, this.proposals.writes);
     const data = this.#builder.take();
-    // The writes were checked in another term: since then another leader may have written, and clients may have read that.
+    // The writes were validated in an earlier term. Another leader may have written since, and clients may have read
+    // that.
     const isStale = this.#buildingTerm !== this.raft.term;
-    // Only a single write can be too large: several were collected within the limit of that time.
+    // Only a single write can be too large. A batch of several was within the limit when it was built.
     const isTooLarge = listeners.length === 1 && data.length > this.#config.entryBytesMax;
     const result = isStale ? 'not-leader' : isTooLarge ? 'entry-too-large' : this.raft.propose(data);
     this.#track(result, data.length, listeners, nowMs);
@@ -327,15 +338,15 @@ export class Peer implements PeerState {
   }
 
   /**
-   * The entry at `index` has taken effect: `error` is what its proposer hears, if that was us. Renews the lease, so call it in
-   * order.
+   * Called when the entry at `index` has been applied. `error` is the result for the proposer, if this peer proposed
+   * the entry. This renews the lease, so call it in log order.
    */
   onEntryApplied(index: number, term: number, error: RegionError | undefined, answers: Answer[]): void {
     if (index >= this.#rangeIndex) this.#rangeIndex = 0;
     if (index >= this.#prepareIndex) this.#prepareIndex = 0;
     for (let proposal = this.proposals.take(index); proposal !== undefined; proposal = this.proposals.take(index)) {
       this.writers.answered(proposal.listeners.length);
-      assert(proposal.index === index, 'an entry was applied and its proposer not told');
+      assert(proposal.index === index, 'a proposal was skipped when its entry was applied');
       const mine = proposal.term === term;
       if (mine && term === this.raft.term && this.raft.isLeader) this.#renewLease(proposal.proposedMs);
       const outcome = mine ? error : staleCommand();
@@ -345,9 +356,9 @@ export class Peer implements PeerState {
     }
   }
 
-  // ---- time and change
+  // ---- ticks and state changes
 
-  /** It applies nothing from `index` on. `tellHalted` must follow when the engine's batch is written: it answers the requests that wait. */
+  /** Stops applying at `index`. After the engine batch is written, call `tellHalted` to fail the pending requests. */
   halt(index: number, reason: string): void {
     this.halted = { index, reason };
     this.raft.retire();
@@ -369,8 +380,8 @@ export class Peer implements PeerState {
     if (this.silentTicks > 2 * this.#config.heartbeatTicks) {
       this.abandon(Number.POSITIVE_INFINITY, 'the leader stepped down and cannot reach the other peers');
     }
-    const patience = 2 * this.raft.electionTicks;
-    if (this.reads.tick(this.silentTicks, patience)) this.reads.fail(notLeader(this.region.id, this.leader));
+    const timeoutTicks = 2 * this.raft.electionTicks;
+    if (this.reads.tick(this.silentTicks, timeoutTicks)) this.reads.fail(notLeader(this.region.id, this.leader));
   }
 
   onReadState(state: ReadState): void {
@@ -378,7 +389,7 @@ export class Peer implements PeerState {
     if (confirmedMs !== undefined) this.#renewLease(confirmedMs);
   }
 
-  /** Another peer leads now, or none: reads that waited for our own leadership fail. */
+  /** Called when the leader changes or becomes unknown. Reads that relied on this peer's leadership fail. */
   onLeaderChange(): void {
     this.#leaseUntilMs = Number.NEGATIVE_INFINITY;
     this.#rangeIndex = 0;
@@ -387,17 +398,17 @@ export class Peer implements PeerState {
     if (!this.raft.isLeader) this.reads.fail(notLeader(this.region.id, this.leader));
   }
 
-  /** The state machine jumped to `index` by a snapshot, or ended. This store cannot know whether these writes took effect. */
+  /** Fails the proposals up to `index` as undetermined, because this store cannot learn whether they took effect. */
   abandon(index: number, message: string): void {
     for (let proposal = this.proposals.take(index); proposal !== undefined; proposal = this.proposals.take(index)) {
       proposal.written(undetermined(message));
     }
   }
 
-  /** Ends the peer and answers everything that waits with `error`. */
+  /** Destroys the peer and fails all pending requests with `error`. */
   end(error: RegionError): void {
     this.destroyed = true;
-    this.abandon(Number.POSITIVE_INFINITY, error.message ?? 'the peer is gone');
+    this.abandon(Number.POSITIVE_INFINITY, error.message ?? 'the peer was destroyed');
     const building = this.#building;
     this.#building = [];
     if (!this.#builder.empty) this.#builder.take();

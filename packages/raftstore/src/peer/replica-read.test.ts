@@ -60,7 +60,7 @@ test('replica read: sees what was acknowledged before it, without waiting for a 
   await stores.close();
 });
 
-test('replica read: a lock in the memory of the leader holds up those that would read it, others go on', async () => {
+test('replica read: an in-memory lock on the leader blocks only conflicting reads', async () => {
   const asked: string[] = [];
   const observer: Observer = {
     readIndex: (regionId, { startTs, keyRanges }) => {
@@ -86,7 +86,7 @@ test('replica read: a lock in the memory of the leader holds up those that would
   await stores.close();
 });
 
-/** As a TiKV follower asks, written by hand from `ReadIndexContext::fields_to_bytes`. */
+/** A TiKV follower's request, encoded manually following `ReadIndexContext::fields_to_bytes`. */
 const TIKV_UUID = [0x9a, 0x4e, 0x11, 0x02, 0x33, 0x44, 0x4b, 0x66, 0xa7, 0x88, 0x99, 0xaa, 0xbb, 0xcc, 0xdd, 0xee];
 const TIKV_QUESTION = Uint8Array.from([
   ...TIKV_UUID,
@@ -98,7 +98,7 @@ function answered(...given: Parameters<typeof answerChecks>): number[] {
   return [...must(answerChecks(...given), 'an answer')];
 }
 
-test("read context: a TiKV follower's question is understood and answered in its layout", () => {
+test('read context: a request from a TiKV follower gets a response in TiKV layout', () => {
   const lock = Object.assign(new LockInfo(), { lockVersion: 5n });
   const asked: string[] = [];
   const check = (request: ReadIndexRequest): LockInfo => {
@@ -116,11 +116,11 @@ test("read context: a TiKV follower's question is understood and answered in its
     answered(TIKV_QUESTION, () => undefined),
     TIKV_UUID,
   );
-  // Fields of later versions end it.
+  // Decoding stops at an unknown field.
   assert.deepEqual(answered(Uint8Array.from([...TIKV_UUID, 0x78, 1, 2]), check), TIKV_UUID);
 });
 
-test('read context: ours is a uuid of version 4, so TiKV reads it, and no other question is taken for it', () => {
+test('read context: the id is a version 4 UUID that TiKV accepts and that matches no other request', () => {
   const check = TIKV_QUESTION.slice(18);
   const asker = { peerId: 0x1234_5678, incarnation: 2 ** 52 - 1 };
   const context = encodeContext(asker, 9, check);
@@ -132,7 +132,7 @@ test('read context: ours is a uuid of version 4, so TiKV reads it, and no other 
   }
 });
 
-test('read context: stores of the first release are asked, and answered, in their layout', () => {
+test('read context: stores of release 0.1.0 get requests and responses in their own layout', () => {
   const check = ReadIndexRequest.encode({
     startTs: 7n,
     keyRanges: [{ startKey: encodeBytes(utf8('a')), endKey: encodeBytes(utf8('b')) }],

@@ -1,4 +1,7 @@
-/** How a region begins on an empty store, and what a store finds of its regions when it starts: peers that go on, tombstones, and snapshots whose installing broke off. */
+/**
+ * Bootstraps a region on an empty store, and restores peers, tombstones and interrupted snapshot installations at
+ * startup.
+ */
 import { must } from '@tessera/base';
 import { WriteBatch } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
@@ -16,13 +19,15 @@ interface StartingStore extends InstallingStore {
   createPeer(peerId: number, region: Region, apply: ApplyState): Peer;
 }
 
-/** Rejects when something is not there that must be. */
+/** Restores the store's regions. Rejects if required state is missing. */
 export async function restart(store: StartingStore): Promise<void> {
   const stored = await loadRegions(store.engine);
   const broken = stored.filter(({ state }) => state === PeerState.Applying);
   const found = await store.snapshots.recover(
     broken.map(({ region, apply }) => ({
-      ...{ regionId: region.id, term: apply.truncatedTerm, index: apply.truncatedIndex },
+      regionId: region.id,
+      term: apply.truncatedTerm,
+      index: apply.truncatedIndex,
     })),
   );
   for (const { region, state, apply, logEpoch, mergeState } of stored) {
@@ -36,12 +41,12 @@ export async function restart(store: StartingStore): Promise<void> {
     peer.logEpoch = logEpoch;
     store.hibernation.defer(peer);
     if (state === PeerState.Merging) {
-      peer.merge = must(mergeState, 'a region that is being merged says into which');
+      peer.merge = must(mergeState, 'a merging region has a merge state');
       store.merging.prepared(peer);
     }
     if (state === PeerState.Applying) {
       peer.installing = true;
-      resumeInstall(store, peer, must(found.get(region.id), 'an install that broke off has its snapshot'));
+      resumeInstall(store, peer, must(found.get(region.id), 'an interrupted installation has its snapshot files'));
     } else campaignAlone(peer);
   }
 }
@@ -56,7 +61,7 @@ export async function bootstrapRegion(store: StartingStore, region: Region): Pro
   campaignAlone(store.createPeer(self.id, region, INITIAL_APPLY_STATE));
 }
 
-/** The only member of a region need not wait for an election timeout: it cannot disturb another leader. */
+/** A region's only member need not wait for an election timeout, because it cannot disrupt another leader. */
 function campaignAlone(peer: Peer): void {
   if (peer.region.peers.length === 1 && peer.initialized) peer.raft.campaign();
 }

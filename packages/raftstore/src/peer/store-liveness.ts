@@ -1,25 +1,26 @@
 /**
- * Which other stores live: each store says so every few ticks, whatever its regions do. With it, idle regions need no heartbeats
- * of their own.
+ * Tracks which other stores are alive. Each store sends a store-level heartbeat every few ticks, so idle regions need
+ * no heartbeats of their own.
  *
- * A store is silent when nothing came from it for an election timeout, counted in ticks of this store: one that was paused
- * must not find all others dead. Any message counts, so a store that is silent has not renewed any leadership meanwhile.
+ * A store is unreachable (`silent`) when it has sent nothing for an election timeout. The timeout is counted in local
+ * ticks, so that a store that was paused does not consider all other stores down. Any message resets it, so an
+ * unreachable store cannot have renewed a lease through this store.
  */
 export interface LivenessEvents {
-  /** Nothing came for an election timeout. */
+  /** Called when the store has sent nothing for an election timeout. */
   silent(storeId: number): void;
-  /** It was silent, and is not any more. */
+  /** Called when an unreachable store sends a message again. */
   back(storeId: number): void;
-  /** It started anew: what its peers were, and had promised to whom, is gone. */
+  /** Called when the store has restarted. Its peers have lost their roles and leases. */
   restarted(storeId: number): void;
 }
 
 interface Known {
   silentTicks: number;
-  /** So long that it was said. */
+  /** Whether the store has been reported as unreachable. */
   silent: boolean;
   heardMs: number;
-  /** What it named itself by at its start; 0 until it does. */
+  /** The id of the store's current run, or 0 if it is not known yet. */
   incarnation: number;
 }
 
@@ -28,7 +29,7 @@ export class StoreLiveness {
   readonly #silentAfterTicks: (storeId: number) => number;
   readonly #events: LivenessEvents;
 
-  /** `silentAfterTicks`: an election timeout of that store, or of this one if that is longer. */
+  /** `silentAfterTicks` returns the longer of that store's and this store's election timeouts. */
   constructor(silentAfterTicks: (storeId: number) => number, events: LivenessEvents) {
     this.#silentAfterTicks = silentAfterTicks;
     this.#events = events;
@@ -38,7 +39,7 @@ export class StoreLiveness {
     return this.#known.get(storeId)?.silent !== true;
   }
 
-  /** Monotonic; 0 when it was never heard. */
+  /** The monotonic time of the last message from the store, or 0 if there was none. */
   heardMs(storeId: number): number {
     return this.#known.get(storeId)?.heardMs ?? 0;
   }
@@ -54,7 +55,7 @@ export class StoreLiveness {
     this.#events.back(storeId);
   }
 
-  /** It says that it lives, and since when. */
+  /** Records the incarnation from a store-level heartbeat, and reports a restart if it has changed. */
   named(storeId: number, incarnation: number): void {
     const known = this.#of(storeId);
     const before = known.incarnation;
@@ -62,11 +63,11 @@ export class StoreLiveness {
     if (before !== 0 && before !== incarnation) this.#events.restarted(storeId);
   }
 
-  /** A tick passed; `stores` are those that share regions with this one. */
+  /** Counts one tick for `stores`, the stores that share regions with this one. */
   tick(stores: Iterable<number>): void {
     for (const storeId of stores) {
       const known = this.#of(storeId);
-      // How long that takes may have changed meanwhile.
+      // The timeout may have changed since the last tick.
       if (++known.silentTicks < this.#silentAfterTicks(storeId) || known.silent) continue;
       known.silent = true;
       this.#events.silent(storeId);

@@ -1,4 +1,4 @@
-/** A read that waits for its ReadIndex round, or until what was committed before it is applied. */
+/** A read that waits for its ReadIndex round, or for previously committed entries to be applied. */
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import type { ReadWait, RegionError, RegionRefusal, RegionSnapshot } from '@tessera/storage';
 import { raftstoreIsBusy } from '../errors.ts';
@@ -24,7 +24,7 @@ export class WaitingRead implements ReadWait, PendingRead {
 
   grant(error: RegionError | undefined): void {
     const callback = this.#callback;
-    // A grant can only come before `onReady` when the peer has ended.
+    // A grant can precede `onReady` only if the peer was destroyed.
     if (callback === undefined) this.#early = error ?? raftstoreIsBusy();
     else callback(error === undefined ? this.#again() : { kind: 'refused', error });
   }
@@ -35,5 +35,5 @@ export class WaitingRead implements ReadWait, PendingRead {
 }
 
 export function refusedByLock(locked: LockInfo): RegionRefusal {
-  return { kind: 'refused', error: { message: 'key is locked in the memory of the leader' }, locked };
+  return { kind: 'refused', error: { message: 'key is locked by an in-memory lock on the leader' }, locked };
 }

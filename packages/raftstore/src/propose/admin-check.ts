@@ -1,4 +1,4 @@
-/** Why a transfer of leadership or a change of members is refused by the leader, beyond what regions say. */
+/** The leader's preconditions for leader transfers and membership changes, beyond the checks in `region.ts`. */
 
 import { DiskUsage } from '@tessera/proto/disk_usage';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
@@ -11,40 +11,43 @@ import { changeMembers, type MemberRules, peerById, toConfChange } from '../regi
 import { silentMs } from '../region/region-stats.ts';
 import { encodeAdmin } from './command.ts';
 
-/** Writes wait for the end of a transfer, which one to a dead member finds only by time: PD may order it again and again. */
+/**
+ * Returns the reason to reject a leader transfer, if any. Writes block during a transfer. A transfer to a failed member
+ * ends only by timeout, and PD may request it repeatedly.
+ */
 export function transferFlaw(store: RaftStore, peer: Peer, to: MetaPeer | undefined): string | undefined {
   const target = to === undefined ? undefined : peerById(peer.region, to.id);
-  if (target === undefined) return 'the target of the transfer is no member';
-  if (peer.raft.peer(target.id)?.isLearner === true) return 'a learner can not lead';
-  // It would refuse every write. Among full disks any is as good.
+  if (target === undefined) return 'the transfer target is not a member of the region';
+  if (peer.raft.peer(target.id)?.isLearner === true) return 'a learner cannot become the leader';
+  // The target would reject every write. If this disk is full too, the target is no worse.
   if (store.space.usage === DiskUsage.Normal && store.space.usageOf(target.storeId) !== DiskUsage.Normal) {
     return `the disk of store ${target.storeId} is full`;
   }
   if (store.others.ownPdLink === 'connected' && store.others.pdLinkOf(target.storeId) === 'isolated') {
     return `store ${target.storeId} cannot reach PD`;
   }
-  // It may be the end of a joint state that demotes the target, which would give up what it has just got.
-  if (peer.raft.confChangePending) return 'a change of members is under way';
-  // Locks of the leader's memory would come behind it in the log, and be refused for their epoch.
-  if (peer.changingRange) return 'a split is under way';
+  // The change may leave a joint state and demote the target, which would then lose its new leadership.
+  if (peer.raft.confChangePending) return 'a membership change is in progress';
+  // The leader's in-memory locks would follow the split in the log and be rejected for their stale epoch.
+  if (peer.changingRange) return 'a split or merge is in progress';
   const { tickMs, transferLagMax } = store.config;
-  // A leader that has just begun does not know it of anybody.
+  // A new leader does not know any member's match index yet.
   const match = peer.raft.matchOf(target.id);
   const lag = peer.raft.lastIndex - match;
   if (match > 0 && lag > transferLagMax) {
-    return `the target of the transfer, peer ${target.id}, lags behind by ${lag} entries`;
+    return `the transfer target, peer ${target.id}, lags behind by ${lag} entries`;
   }
-  // A region that sleeps hears of nobody; the order wakes it.
+  // A hibernated region receives no messages. The transfer wakes it.
   const isSilent = !peer.asleep && silentMs(store, peer, target) >= peer.raft.electionTicks * tickMs;
-  return isSilent ? `the target of the transfer, peer ${target.id}, does not answer` : undefined;
+  return isSilent ? `the transfer target, peer ${target.id}, is not responding` : undefined;
 }
 
-/** What all members of the region can carry out alike. */
+/** Returns the rules that all members of the region implement. */
 export function memberRules(store: RaftStore, peer: Peer): MemberRules {
   return store.others.has(peer.region, 'release1') ? 'release1' : 'tikv';
 }
 
-/** A change of members as an entry. TiKV removes a member only when all that was said of it is right: the region knows. */
+/** Encodes a membership change. TiKV removes a peer only if all its fields match, so they are taken from the region. */
 export function encodeChange({ region, peerId }: Peer, request: AdminRequest, rules: MemberRules): ConfChangeV2 {
   const changes = (request.changePeerV2?.changes ?? []).map((change) => {
     if (change.changeType !== ConfChangeType.RemoveNode) return change;
@@ -59,20 +62,22 @@ export function encodeChange({ region, peerId }: Peer, request: AdminRequest, ru
 
 export function changeFlaw(peer: Peer, request: AdminRequest): string | undefined {
   const changes = request.changePeerV2?.changes;
-  if (changes === undefined) return 'a change of members without changes';
+  if (changes === undefined) return 'invalid ChangePeerV2 request: the change_peer_v2 field is missing';
   for (const { changeType, peer: changed } of changes) {
     if (changed?.id !== peer.peerId) continue;
-    if (changeType === ConfChangeType.RemoveNode) return 'the leader can not remove itself';
-    // In a joint state it still leads, and hands over before the end of that: so PD moves a leader.
-    if (changeType === ConfChangeType.AddLearnerNode && changes.length === 1) return 'the leader can not demote itself';
+    if (changeType === ConfChangeType.RemoveNode) return 'the leader cannot remove itself; transfer leadership first';
+    // In a joint state the leader keeps leading and transfers leadership before it leaves that state. PD moves leaders
+    // this way.
+    if (changeType === ConfChangeType.AddLearnerNode && changes.length === 1)
+      return 'the leader cannot demote itself; transfer leadership first';
   }
   const isLeave = changes.length === 0;
   if (isLeave && peerById(peer.region, peer.peerId)?.role === PeerRole.DemotingVoter) {
-    return 'the leader can not demote itself';
+    return 'the leader cannot demote itself; transfer leadership first';
   }
-  // A new leader does not know yet what is committed; what it would check against may be out of date.
+  // A new leader does not know the commit index yet, so its region may be stale.
   if (peer.appliedTerm !== peer.term) return 'the leader has not applied an entry of its term';
-  // The rules agree on what fits, once a member that is to be removed is named in full.
+  // Both rule sets accept the same changes once `encodeChange` has filled in the peers to be removed.
   const result = changeMembers(peer.region, changes, 'release1');
   return typeof result === 'string' ? result : undefined;
 }

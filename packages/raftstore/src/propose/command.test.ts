@@ -11,7 +11,7 @@ import { applyWrites, CommandBuilder, encodeAdmin } from './command.ts';
 const region = newRegion(7, utf8(''), utf8(''), newEpoch(3, 9), [newPeer(1, 1)]);
 const older = newRegion(7, utf8(''), utf8(''), newEpoch(3, 8), [newPeer(1, 1)]);
 
-/** One of everything, with values around the sizes at which copies change their way. */
+/** One operation of each kind, with value sizes around the thresholds at which the copy method changes. */
 function writes(): WriteBatch {
   const batch = new WriteBatch();
   for (const cf of COLUMN_FAMILIES) {
@@ -25,7 +25,7 @@ function writes(): WriteBatch {
   return batch;
 }
 
-test('command: what was collected is what is applied', () => {
+test('command: the batched writes are applied unchanged', () => {
   const builder = new CommandBuilder();
   const batch = writes();
   builder.add(region, batch);
@@ -35,14 +35,14 @@ test('command: what was collected is what is applied', () => {
   assert.equal(applied.count, batch.count);
 });
 
-test('command: an entry is the message that any reader of raft_cmdpb expects', () => {
+test('command: an entry is a standard raft_cmdpb message', () => {
   const builder = new CommandBuilder();
   builder.add(region, writes());
   const data = builder.take();
   assert.deepEqual(Buffer.from(RaftCmdRequest.encode(RaftCmdRequest.decode(data))), Buffer.from(data));
 });
 
-test('command: an entry that was taken stays as it is, whatever its size, while the next is collected', () => {
+test('command: a finished entry of any size is unaffected by building the next', () => {
   const builder = new CommandBuilder();
   const taken: { readonly data: Uint8Array; readonly wanted: WriteBatch }[] = [];
   for (const [i, size] of [10, 15_000, 17_000, 17_500, 90_000, 100, 60_000, 1].entries()) {
@@ -76,7 +76,7 @@ test('command: another version, an admin command or no writes change nothing', (
 
 const header = { regionId: 7, peer: { id: 3, storeId: 4 }, regionEpoch: newEpoch(3, 9), term: 5, uuid: utf8('u') };
 
-test('command: what TiKV writes is applied: more in the header, no name for the default family, reads, ranges that others delete', () => {
+test('command: TiKV entries with extra header fields, an unnamed default CF, reads or notify-only deletions are applied', () => {
   const known = RaftCmdRequest.encode({
     header,
     requests: [
@@ -106,7 +106,7 @@ test('command: nothing that may have had an effect elsewhere is skipped', () => 
       () => applyWrites(data, region, new WriteBatch()),
       (error) => error instanceof UnknownEntryError && why.test(error.message),
     );
-    // Of another epoch it had no effect anywhere.
+    // With a stale epoch, the command had no effect on any replica.
     assert.equal(applyWrites(data, older, new WriteBatch()), false);
   };
   refuses(encode(put, unknown), /Prewrite/);

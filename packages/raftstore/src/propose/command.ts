@@ -1,9 +1,9 @@
 /**
- * Writes as raft entries: raft_cmdpb.RaftCmdRequest, so that known tools can read the log. Keys lose their prefix 'z'
- * on the way in and get it back when they are applied.
+ * Encodes writes as raft entries in the raft_cmdpb.RaftCmdRequest format, so that existing tools can read the log. The
+ * key prefix 'z' is removed on encoding and restored on apply.
  *
- * All writes of one region in a turn are one entry. It is applied completely or, when the region's version is no longer
- * the one in the header, not at all.
+ * A region's writes in one iteration share one entry. The entry is applied completely, or not at all if the region's
+ * version no longer matches its header.
  */
 import { copyPart, EMPTY_BYTES, equalBytes, LastView, LONG_COPY_BYTES, viewOf } from '@tessera/base';
 import { DATA_END_KEY, DATA_PREFIX } from '@tessera/codec';
@@ -36,10 +36,13 @@ import { UnknownEntryError } from '../errors.ts';
 /** RaftCmdRequest.header and .requests. */
 const HEADER_TAG = 10;
 const REQUEST_TAG = 18;
-/** Shorter entries are copied out of the builder's buffer; of a longer one the buffer itself is the entry. */
+/** Smaller entries are copied out of the builder's buffer. A larger entry takes over the buffer. */
 const COPIED_BYTES = 16 * 1024;
 const FIRST_BYTES = 256;
-/** Of `RaftRequestHeader.flags`: a region in flashback takes only entries that have it, and no other region does (TiKV's `WriteBatchFlags::FLASHBACK`). */
+/**
+ * TiKV's `WriteBatchFlags::FLASHBACK` in `RaftRequestHeader.flags`. A region accepts entries with this flag only during
+ * a flashback, and no other entries then.
+ */
 const FLASHBACK_FLAG = 8;
 
 export function isFlashbackEntry(header: RaftRequestHeader | undefined): boolean {
@@ -54,26 +57,36 @@ function writeHeader(writer: Writer, region: Region): void {
   writer.end(at);
 }
 
-/** Tags of RaftRequestHeader, RegionEpoch, Request and PutRequest: puts and deletions are read and written without an object for each. */
+/**
+ * Field tags of RaftRequestHeader, RegionEpoch, Request and PutRequest, for coding puts and deletes without allocation.
+ */
 const TAG = {
-  ...{ epoch: 42, flags: 80, version: 16, cmdType: 8, put: 34, delete: 42, deleteRange: 66 },
-  ...{ cf: 10, key: 18, value: 26 },
+  epoch: 42,
+  flags: 80,
+  version: 16,
+  cmdType: 8,
+  put: 34,
+  delete: 42,
+  deleteRange: 66,
+  cf: 10,
+  key: 18,
+  value: 26,
 } as const;
 
-/** PutRequest.cf and DeleteRequest.cf, encoded. */
+/** The encoded `cf` field of PutRequest and DeleteRequest, for each column family. */
 const FAMILY_FIELDS: readonly Uint8Array[] = CF_NAMES.map((cf) => DeleteRequest.encode({ cf }));
 
-/** The only family whose name may begin with a byte. */
+/** Maps the first byte of a name to the only column family that can have that name. */
 const FAMILY_BY_INITIAL = new Uint8Array(256);
 for (const [cf, name] of CF_NAMES.entries()) FAMILY_BY_INITIAL[name.charCodeAt(0)] = cf;
 
-/** Of the buffer that an entry was last written into. */
+/** A cached view of the buffer that the last entry was written to. */
 const entryView = new LastView();
 
-/** Of a request beside its key and value: tags, lengths and the name of its family. */
+/** The maximum overhead of a request beyond its key and value: tags, lengths and the column family name. */
 const REQUEST_BYTES_MAX = 48;
 
-/** A put or a deletion, as `Request` has it: lengths are known ahead, so nothing is moved, and no object is made. */
+/** Encodes a put or a delete as a `Request`. The lengths are computed first, so nothing is moved or allocated. */
 function writeRequest(writer: Writer, { view }: WriteBatch, cursor: BatchCursor, cmdType: number, tag: number): void {
   const { keyEnd, valueStart, valueEnd } = cursor;
   const keyStart = cursor.keyStart + 1;
@@ -97,7 +110,7 @@ function writeRequest(writer: Writer, { view }: WriteBatch, cursor: BatchCursor,
   writer.position = at + valueEnd - valueStart;
 }
 
-/** A tag of one byte and a varint; returns where they end. */
+/** Writes a one-byte tag and a varint, and returns the offset after them. */
 function writeHead(buffer: Uint8Array, from: number, tag: number, value: number): number {
   let at = from;
   let rest = value;
@@ -120,11 +133,11 @@ function writeDeleteRange(writer: Writer, cursor: BatchCursor): void {
 }
 
 // HOT: every written key passes here.
-/** Gathers the writes of one region for its next entry. */
+/** Collects the writes of one region for its next entry. */
 export class CommandBuilder {
   #writer = new Writer(FIRST_BYTES);
   #requests = 0;
-  /** Of the entry before: the next one is likely to be as large, and growing to that copies it several times. */
+  /** The size of the previous entry. The next is probably similar, and preallocating avoids repeated copying. */
   #lastBytes = 0;
 
   get empty(): boolean {
@@ -135,7 +148,7 @@ export class CommandBuilder {
     return this.#writer.position;
   }
 
-  /** Adds all of `batch`, copied, for `region` as it is now. */
+  /** Copies all operations of `batch` into the entry, for the current epoch of `region`. */
   add(region: Region, batch: WriteBatch): void {
     const writer = this.#writer;
     if (this.#requests === 0) {
@@ -151,13 +164,13 @@ export class CommandBuilder {
     }
   }
 
-  /** The entry's data, owned by the caller; the builder is empty then. */
+  /** Returns the entry's data, which the caller then owns, and resets the builder. */
   take(): Uint8Array {
     const writer = this.#writer;
     const bytes = writer.position;
     const isGiven = bytes > COPIED_BYTES && bytes * 2 > writer.buffer.length;
     const data = isGiven ? writer.view() : writer.finish();
-    // Nothing large is kept for a region that may write no more.
+    // Do not keep a large buffer for a region that may become idle.
     if (isGiven || writer.buffer.length > COPIED_BYTES) this.#writer = new Writer(FIRST_BYTES);
     else writer.position = 0;
     this.#lastBytes = bytes;
@@ -166,7 +179,7 @@ export class CommandBuilder {
   }
 }
 
-/** A command that makes tables a part of the region. */
+/** Encodes an IngestSST command. */
 export function encodeTables(region: Region, metas: readonly SSTMeta[]): Uint8Array {
   return RaftCmdRequest.encode({
     header: { regionId: region.id, regionEpoch: region.regionEpoch },
@@ -174,7 +187,7 @@ export function encodeTables(region: Region, metas: readonly SSTMeta[]): Uint8Ar
   });
 }
 
-/** `proposer`: for changes of members by TiKV's rules (`MemberRules`). */
+/** Passing `proposer` selects TiKV's rules for membership changes (`MemberRules`). */
 export function encodeAdmin(region: Region, adminRequest: AdminRequestInit, proposer?: Peer): Uint8Array {
   const header = { regionId: region.id, regionEpoch: region.regionEpoch, peer: proposer };
   return RaftCmdRequest.encode({ header, adminRequest });
@@ -182,7 +195,7 @@ export function encodeAdmin(region: Region, adminRequest: AdminRequestInit, prop
 
 let scratch = new Uint8Array(1024);
 
-/** 'z' + key; borrowed until the next call. */
+/** Returns 'z' + key, valid until the next call. */
 function prefixed(key: Uint8Array): Uint8Array {
   if (scratch.length <= key.length) scratch = new Uint8Array(key.length * 2);
   scratch[0] = DATA_PREFIX;
@@ -191,27 +204,27 @@ function prefixed(key: Uint8Array): Uint8Array {
 }
 
 function family(name: string): ColumnFamily {
-  // TiKV leaves the name of the default family out.
+  // TiKV omits the name of the default column family.
   const found = name === '' ? CF.default : columnFamilyByName(name);
-  if (found === undefined) throw new UnknownEntryError(`it writes to the column family "${name}"`);
+  if (found === undefined) throw new UnknownEntryError(`it writes to the unknown column family "${name}"`);
   return found;
 }
 
 // HOT: every written key of every replica passes here.
 /**
- * Adds what the command writes to `batch`: all of it when it is a command of writes whose header fits `region`, else nothing, and
- * the answer is false, as for one that brings tables. Throws {@link UnknownEntryError} for anything in it that is no write known here; `batch` may hold a part
- * of the command then.
+ * Adds the command's writes to `batch` and returns true, if it is a write command whose header matches `region`.
+ * Otherwise, and for IngestSST, it adds nothing and returns false. Throws {@link UnknownEntryError} for an unsupported
+ * request, in which case `batch` may hold part of the command.
  */
 export function applyWrites(data: Uint8Array, region: Region, batch: WriteBatch): boolean {
   const reader = new Reader(data);
   if (reader.tag() !== HEADER_TAG || !headerFits(reader, region)) return false;
-  // One without requests has no effect in TiKV either.
+  // A command without requests has no effect in TiKV either.
   if (reader.position < reader.limit && data[reader.position] !== REQUEST_TAG) return false;
   const source = { bytes: data, view: viewOf(data) };
   while (reader.position < reader.limit) {
     const tag = reader.tag();
-    if (tag !== REQUEST_TAG) unknownField('a command of writes', tag);
+    if (tag !== REQUEST_TAG) unknownField('a write command', tag);
     if (!applyRequest(reader, source, batch)) return false;
   }
   return true;
@@ -221,7 +234,7 @@ function unknownField(what: string, tag: number): never {
   throw new UnknownEntryError(`${what} has the unknown field ${tag >>> 3}`);
 }
 
-/** RaftRequestHeader.region_epoch.version and .flags */
+/** Checks `region_epoch.version` and `flags` of a RaftRequestHeader against the region. */
 function headerFits(reader: Reader, region: Region): boolean {
   let version = 0;
   let flags = 0;
@@ -248,7 +261,7 @@ function headerFits(reader: Reader, region: Region): boolean {
   return version === (region.regionEpoch?.version ?? 0) && ((flags & FLASHBACK_FLAG) !== 0) === region.isInFlashback;
 }
 
-/** False: it brings a table. */
+/** Returns false for an IngestSST request. */
 function applyRequest(reader: Reader, source: SliceSource, batch: WriteBatch): boolean {
   const outer = reader.enter();
   let cmdType = 0;
@@ -260,22 +273,26 @@ function applyRequest(reader: Reader, source: SliceSource, batch: WriteBatch): b
     else if (tag === TAG.deleteRange && cmdType === CmdType.DeleteRange) applyDeleteRange(reader, batch);
     else if (cmdType === CmdType.Get || cmdType === CmdType.Snap) reader.skip(tag);
     else if (cmdType === CmdType.IngestSST) return false;
-    else throw new UnknownEntryError(`it holds a request of type ${CMD_NAMES.get(cmdType) ?? cmdType}`);
+    else throw new UnknownEntryError(`it contains an unsupported request of type ${CMD_NAMES.get(cmdType) ?? cmdType}`);
   }
   if (cmdType !== CmdType.Put && cmdType !== CmdType.Delete && !APPLIED_TYPES.has(cmdType)) {
-    throw new UnknownEntryError(`it holds a request of type ${CMD_NAMES.get(cmdType) ?? cmdType}`);
+    throw new UnknownEntryError(`it contains an unsupported request of type ${CMD_NAMES.get(cmdType) ?? cmdType}`);
   }
   reader.leave(outer);
   return true;
 }
 
-/** Reads are in logs of old versions of TiKV, which skips them too. */
+/** Logs of old TiKV versions contain reads, which TiKV also skips. */
 const APPLIED_TYPES: ReadonlySet<number> = new Set([
-  ...[CmdType.Put, CmdType.Delete, CmdType.DeleteRange, CmdType.Get, CmdType.Snap],
+  CmdType.Put,
+  CmdType.Delete,
+  CmdType.DeleteRange,
+  CmdType.Get,
+  CmdType.Snap,
 ]);
 const CMD_NAMES = new Map<number, string>(Object.entries(CmdType).map(([name, value]) => [value as number, name]));
 
-/** A put or a deletion, whose requests begin with the same fields. `source` has the reader's bytes. */
+/** Applies a put or a delete, whose requests start with the same fields. `source` holds the reader's bytes. */
 function applyKey(reader: Reader, source: SliceSource, batch: WriteBatch, isPut: boolean): void {
   const outer = reader.enter();
   let cf: ColumnFamily = CF.default;
@@ -300,7 +317,7 @@ function applyKey(reader: Reader, source: SliceSource, batch: WriteBatch, isPut:
   else batch.deleteSlice(cf, DATA_PREFIX, source, keyStart, keyEnd);
 }
 
-/** The field behind its tag, by its bytes: a string would cost as much as the rest of the request. */
+/** Reads the `cf` field by comparing bytes. Decoding a string would cost as much as the rest of the request. */
 function readFamily(reader: Reader): ColumnFamily {
   const { buffer, position } = reader;
   const cf = FAMILY_BY_INITIAL[buffer[position + 1] ?? 0] as ColumnFamily;
@@ -314,7 +331,7 @@ function applyDeleteRange(reader: Reader, batch: WriteBatch): void {
   const outer = reader.enter();
   const { cf, startKey, endKey, notifyOnly } = DeleteRangeRequest.merge(new DeleteRangeRequest(), reader);
   reader.leave(outer);
-  // It tells listeners that the range is being deleted by other means (UnsafeDestroyRange).
+  // The request only notifies observers of a deletion that happens outside the log (UnsafeDestroyRange).
   if (notifyOnly) return;
   const start = prefixed(startKey).slice();
   batch.deleteRange(family(cf), start, endKey.length === 0 ? DATA_END_KEY : prefixed(endKey));

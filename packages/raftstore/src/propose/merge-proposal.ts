@@ -1,10 +1,12 @@
 /**
- * May a region be prepared for a merge now? What must hold so that every store can end it, whatever happens then (TiKV's conditions):
+ * The preconditions of PrepareMerge, as in TiKV. They ensure that every store can finish the merge, whatever happens
+ * next:
  *
- *   the target is the neighbour that the wish means, on the same stores in the same roles
- *   every member of the source has the log up to minIndex - 1, on disk, so that CommitMerge can carry the rest: few entries, and small
- *   none of those changes members, cuts the log or is another order
- *   locks that only the leader's memory knows are among them
+ * - The target is the requested adjacent region, with peers on the same stores in the same roles.
+ * - Every member of the source has persisted the log up to minIndex - 1. CommitMerge carries the remaining entries, so
+ *   they must be few and small.
+ * - None of those entries is a membership change, a log compaction or another admin command that changes state.
+ * - The leader's in-memory locks are among those entries.
  */
 import { Entry, EntryType } from '@tessera/proto/eraftpb';
 import { Region } from '@tessera/proto/metapb';
@@ -15,13 +17,13 @@ import type { RaftStore } from '../raftstore.ts';
 import { areEqual, areOnSameStores, areSiblings, isJointRegion } from '../region/region.ts';
 import { encodeAdmin } from './command.ts';
 
-/** Tags and lengths around an entry, and around what is no entry: generous. */
+/** Upper bounds for the tags and lengths around each carried entry, and around the rest of the command. */
 const ENTRY_OVERHEAD_BYTES = 32;
 const COMMAND_OVERHEAD_BYTES = 256;
-/** Around a key and value of a lock. */
+/** The encoding overhead of a lock beyond its key and value. */
 const LOCK_OVERHEAD_BYTES = 24;
 
-/** Orders that may stand among the entries that are carried. */
+/** The admin commands that are allowed among the carried entries. */
 const HARMLESS: readonly number[] = [AdminCmdType.InvalidAdmin, AdminCmdType.ComputeHash, AdminCmdType.VerifyHash];
 
 interface Gap {
@@ -29,32 +31,34 @@ interface Gap {
   readonly sizeBytes: number;
 }
 
-/** Why the source that `peer` leads can not be prepared, as far as regions say. */
+/** Checks the region metadata, and returns the reason why the source that `peer` leads cannot be merged, if any. */
 export function prepareFlaw(store: RaftStore, peer: Peer, { target }: PrepareMergeRequest): string | undefined {
   const here = store.peers.get(target?.id ?? 0);
-  if (target === undefined || here === undefined || here.installing) return 'the target of the merge is not here';
-  if (here.merging || !areEqual(here.region, target)) return 'the target of the merge has changed';
-  if (!areSiblings(peer.region, here.region)) return 'regions that are merged must lie side by side';
+  if (target === undefined || here === undefined || here.installing)
+    return 'the merge target has no ready peer on this store';
+  if (here.merging || !areEqual(here.region, target)) return 'the merge target has changed';
+  if (!areSiblings(peer.region, here.region)) return 'only adjacent regions can be merged';
   if (isJointRegion(peer.region) || isJointRegion(here.region)) return 'a region is in joint state';
   if (!areOnSameStores(peer.region, here.region)) return 'regions that are merged must be on the same stores';
-  // It decides by other rules whether a merge has failed. Its leaders do not begin one either: our answers do not say what is committed here.
+  // TiKV uses different rules to decide that a merge has failed. A TiKV leader does not start a merge either, because
+  // Tessera's responses do not include the commit index.
   if (store.others.has(peer.region, 'tikv')) return 'a member of the region is on TiKV';
   if (peer.appliedTerm !== peer.term) return 'the leader has not applied an entry of its term';
-  if (peer.raft.transferee !== 0) return 'leadership is being handed over';
-  return peer.raft.confChangePending ? 'a change of members is under way' : undefined;
+  if (peer.raft.transferee !== 0) return 'a leader transfer is in progress';
+  return peer.raft.confChangePending ? 'a membership change is in progress' : undefined;
 }
 
-/** What CommitMerge would have to carry of the log as it is now. */
+/** Returns the part of the current log that CommitMerge would have to carry, or the reason why it cannot. */
 function gapOf(peer: Peer, gapMax: number): Gap | string {
   const { raft, region } = peer;
   let matched = raft.lastIndex;
   for (const { id } of region.peers) {
     const progress = raft.peer(id);
-    if (progress === undefined || progress.state === 'snapshot') return `peer ${id} takes a snapshot`;
+    if (progress === undefined || progress.state === 'snapshot') return `peer ${id} is receiving a snapshot`;
     matched = Math.min(matched, progress.match);
   }
-  // A member that came by a snapshot behind `matched` would lack entries that it may have to carry. Those of former leaders are older than the
-  // first entry of this term, those of this leader are known.
+  // A member restored from a snapshot after `matched` would lack entries that it may have to carry. Snapshots from
+  // former leaders precede the first entry of this term, and this leader tracks its own.
   const isOfTerm = raft.termAt(matched) === raft.term;
   const isCut = !isOfTerm || matched < Math.max(peer.apply.truncatedIndex, peer.sentSnapshotIndex);
   if (isCut || raft.lastIndex - matched > gapMax) {
@@ -64,23 +68,24 @@ function gapOf(peer: Peer, gapMax: number): Gap | string {
   if (typeof entries === 'string') return 'the log is not in memory';
   let sizeBytes = 0;
   for (const entry of entries) {
-    if (entry.entryType !== EntryType.EntryNormal) return 'a member lacks a change of members';
+    if (entry.entryType !== EntryType.EntryNormal) return 'a member has not replicated a membership change';
     if (entry.data.length > 0) {
       const { adminRequest } = RaftCmdRequest.decode(entry.data);
-      if (adminRequest !== undefined && !HARMLESS.includes(adminRequest.cmdType)) return 'a member lacks an order';
+      if (adminRequest !== undefined && !HARMLESS.includes(adminRequest.cmdType))
+        return 'a member has not replicated an admin command';
     }
     sizeBytes += Entry.encode(entry).length + ENTRY_OVERHEAD_BYTES;
   }
   return { minIndex: matched + 1, sizeBytes };
 }
 
-/** Proposes what memory knows, then PrepareMerge. The listener hears the end: prepared, or refused. */
+/** Proposes the in-memory locks and then PrepareMerge. The listener is called when it is applied or rejected. */
 export function proposePrepareMerge(store: RaftStore, peer: Peer, target: Region, listener: WriteListener): void {
   const nowMs = store.nowMs();
   peer.flush(nowMs);
   const gap = gapOf(peer, store.config.mergeMaxLogGap);
   if (typeof gap === 'string') {
-    listener.written({ message: `no merge: ${gap}` });
+    listener.written({ message: `cannot merge: ${gap}` });
     return;
   }
   const regionId = peer.region.id;
@@ -96,7 +101,7 @@ export function proposePrepareMerge(store: RaftStore, peer: Peer, target: Region
   const ownBytes = data.length + Region.encode(peer.region).length + COMMAND_OVERHEAD_BYTES;
   const commitBytes = gap.sizeBytes + locksBytes + ownBytes;
   if (commitBytes > store.config.entryBytesMax) {
-    over({ message: `no merge: ${commitBytes} bytes are too much for one entry` });
+    over({ message: `cannot merge: CommitMerge would need ${commitBytes} bytes, which exceeds raft-entry-max-size` });
     return;
   }
   let refused: RegionError | undefined;

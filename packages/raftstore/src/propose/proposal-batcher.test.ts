@@ -19,7 +19,11 @@ beforeEach(() => {
     markDirty: (one) => dirty.push(one),
   });
   peer = {
-    ...{ unproposedWrites: 1, unproposedBytes: 100, hasProposals: false, waitsForSync: false, waitsForWriters: false },
+    unproposedWrites: 1,
+    unproposedBytes: 100,
+    hasProposals: false,
+    waitsForSync: false,
+    waitsForWriters: false,
     unproposedSinceMs: clock.monotonicMs(),
     writers: { concurrent: 0, present: 0, appliedAtMs: clock.monotonicMs(), returnMs: 1 },
   };
@@ -27,7 +31,7 @@ beforeEach(() => {
 
 const isDue = (isSyncing = false): boolean => batcher.isDue(peer, clock.monotonicMs(), isSyncing);
 
-it('proposal batcher: writes of few writers are proposed at once, and wait for one sync at most', () => {
+it('proposal batcher: with few writers, writes are proposed immediately or after at most one sync', () => {
   assert.equal(isDue(), true);
   assert.equal(isDue(true), false);
   batcher.synced();
@@ -37,7 +41,7 @@ it('proposal batcher: writes of few writers are proposed at once, and wait for o
   assert.equal(isDue(), false, 'nothing to propose');
 });
 
-it('proposal batcher: many writers wait until nearly all of them are here, and nobody is woken after that', () => {
+it('proposal batcher: with many writers, writes wait until nearly all have arrived, and the timer is then cancelled', () => {
   peer.writers.concurrent = 64;
   peer.unproposedWrites = 55;
   assert.equal(isDue(), false);
@@ -48,7 +52,7 @@ it('proposal batcher: many writers wait until nearly all of them are here, and n
   assert.deepEqual(dirty, []);
 });
 
-it('proposal batcher: writers that do not come are waited for a millisecond after the last answers', () => {
+it('proposal batcher: missing writers are awaited for a millisecond after the last responses', () => {
   peer.writers.concurrent = 64;
   clock.advance(3);
   peer.writers.appliedAtMs = clock.monotonicMs();
@@ -61,7 +65,7 @@ it('proposal batcher: writers that do not come are waited for a millisecond afte
   assert.equal(isDue(), true);
 });
 
-it('proposal batcher: writers that are known to come back later are waited for as long, from the answers on', () => {
+it('proposal batcher: slower writers are awaited for their measured return time', () => {
   peer.writers.concurrent = 64;
   peer.writers.returnMs = 3;
   clock.advance(2);
@@ -83,7 +87,7 @@ it('proposal batcher: writers that missed the last entry count too', () => {
   assert.equal(isDue(), true);
 });
 
-it('proposal batcher: while an entry is on its way writes wait longer, but not for ever', () => {
+it('proposal batcher: writes wait longer, up to a limit, while an entry is in flight', () => {
   peer.writers.concurrent = 64;
   peer.hasProposals = true;
   assert.equal(isDue(), false);
@@ -94,13 +98,13 @@ it('proposal batcher: while an entry is on its way writes wait longer, but not f
   assert.equal(isDue(), true);
 });
 
-it('proposal batcher: many bytes are proposed at once', () => {
+it('proposal batcher: a large batch is proposed immediately', () => {
   peer.writers.concurrent = 64;
   peer.unproposedBytes = 1 << 20;
   assert.equal(isDue(true), true);
 });
 
-it('proposal batcher: a store that ends wakes no peer', () => {
+it('proposal batcher: a closed store wakes no peer', () => {
   peer.writers.concurrent = 64;
   assert.equal(isDue(), false);
   batcher.close();

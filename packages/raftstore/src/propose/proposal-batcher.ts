@@ -1,35 +1,39 @@
 /**
- * Decides when the writes that a region has collected become a raft entry. An entry costs much the same whatever it holds: its
- * messages, two syncs and two wake-ups at every replica. So concurrent writers share entries.
+ * Decides when a region's batched writes are proposed. An entry costs about the same regardless of its size: its
+ * messages, two syncs and two wake-ups on every replica. Concurrent writers therefore share entries.
  *
- * - Few writers: the leader proposes at once. Only writes that come while a sync of this store is under way wait for its end, once.
- * - Many writers (`batchWritersMin` or more at the same time lately): the leader waits until most of them have sent their next
- *   write. A client sends its next write right after an answer. If the leader proposed at once, that client would miss the entry,
- *   and the writers would split into two groups that alternate, each with entries of its own:
+ * With few writers, the leader proposes immediately. Only writes that arrive during a sync on this store wait, for that
+ * one sync.
  *
- *       proposed at once     [ A ] [ B ] [ A ] [ B ]     twice as many entries, each half full
- *       after a moment       [ A B ]     [ A B ]
+ * With many writers (recently `batchWritersMin` or more), the leader waits until most of them have sent their next
+ * write. A client sends its next write right after a response. If the leader proposed immediately, that client would
+ * miss the entry, and the writers would form two alternating groups with separate entries:
  *
- *   `return-time.ts` learns how long that moment is. The leader never waits for longer than that after the last entry was applied,
- *   nor for longer than {@link WAIT_MAX_MS} in all.
+ *       proposed immediately   [ A ] [ B ] [ A ] [ B ]     twice as many entries, each half full
+ *       after a short delay    [ A B ]     [ A B ]
+ *
+ * `return-time.ts` estimates the delay. The leader waits at most that long after the last entry was applied, and at
+ * most {@link WAIT_MAX_MS} in total.
  */
 import type { Clock, Timer } from '@tessera/env';
 import { RETURN_MIN_MS } from './return-time.ts';
 import type { WriterCount } from './writer-count.ts';
 
-/** More writes in a larger entry would save nothing. */
+/** A larger entry would save nothing more. */
 const BATCH_BYTES_MAX = 256 * 1024;
-/** A round with a fast disk and little CPU. Where rounds are slower, as between cities, entries overlap. */
+/**
+ * One replication round with a fast disk and little CPU. With slower rounds, as between cities, entries are pipelined.
+ */
 const WAIT_MAX_MS = 8;
 
-/** What the batcher needs to know of a peer. */
+/** The parts of a peer that the batcher uses. */
 export interface BatchingPeer {
-  /** Writes that are collected and not proposed yet, their size, and when the first of them came. */
+  /** The number and size of the writes that are not proposed yet, and the arrival time of the first. */
   readonly unproposedWrites: number;
   readonly unproposedBytes: number;
   readonly unproposedSinceMs: number;
   readonly writers: Pick<WriterCount, 'concurrent' | 'present' | 'appliedAtMs' | 'returnMs'>;
-  /** Entries of its own are on their way. */
+  /** Whether the peer has proposals in flight. */
   readonly hasProposals: boolean;
   waitsForSync: boolean;
   waitsForWriters: boolean;
@@ -44,7 +48,7 @@ interface Owner<P> {
 export class ProposalBatcher<P extends BatchingPeer> {
   readonly #owner: Owner<P>;
   #waitForSync: P[] = [];
-  /** The timer wakes all of them at {@link #timerMs}, when the first of them is due. */
+  /** The timer wakes all of these peers at {@link #timerMs}, when the first is due. */
   #waitForWriters: P[] = [];
   #timer: Timer | undefined;
   #timerMs = 0;
@@ -62,7 +66,7 @@ export class ProposalBatcher<P extends BatchingPeer> {
     this.#owner = owner;
   }
 
-  /** Whether the peer is to propose its collected writes now. If not, the batcher marks it dirty in time. */
+  /** Whether the peer should propose its batched writes now. If not, the batcher marks it dirty when they are due. */
   isDue(peer: P, nowMs: number, isSyncing: boolean): boolean {
     if (peer.unproposedWrites === 0) return false;
     const hasFewWriters = peer.writers.concurrent < this.#owner.config.batchWritersMin;
@@ -84,12 +88,12 @@ export class ProposalBatcher<P extends BatchingPeer> {
   }
 
   #isHeldForWriters(peer: P, nowMs: number): boolean {
-    // Writers that missed the last entry count too: without them the number would seem to shrink with every entry.
+    // Include the writers that missed the last entry, or their number would appear to shrink with every entry.
     const { concurrent, present, appliedAtMs, returnMs } = peer.writers;
     if (peer.unproposedWrites * 8 >= Math.max(concurrent, present) * 7) return false;
     const lastMs = peer.unproposedSinceMs + WAIT_MAX_MS;
     const returnedMs = Math.max(peer.unproposedSinceMs + RETURN_MIN_MS, appliedAtMs + returnMs);
-    // An entry that is on its way makes the peer dirty again when it is applied.
+    // An entry in flight marks the peer dirty again when it is applied.
     const untilMs = peer.hasProposals ? lastMs : Math.min(lastMs, returnedMs);
     if (nowMs >= untilMs) return false;
     if (!peer.waitsForWriters) {
@@ -113,7 +117,7 @@ export class ProposalBatcher<P extends BatchingPeer> {
     if (this.#waitForWriters.length === 0) this.close();
   }
 
-  /** A sync has ended. */
+  /** Called when a sync has finished. */
   synced(): void {
     const waiting = this.#waitForSync;
     if (waiting.length === 0) return;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Proposal, Proposals } from './proposals.ts';
 
-test('proposals: each entry knows when this store had it on disk, and only the first time counts', () => {
+test('proposals: each entry records when it first became durable on this store', () => {
   const proposals = new Proposals();
   const [first, second, third] = [5, 6, 7].map((index) => new Proposal(index, 1, index, 10, []));
   assert.ok(first && second && third);

@@ -1,7 +1,7 @@
-/** Entries of one peer that it proposed and whose end it does not know yet. */
+/** The proposals of one peer whose outcome is not known yet. */
 import type { RegionError, WriteListener, WriteStages } from '@tessera/storage';
 
-/** Tells its writes how long each part of their way took. */
+/** A proposed entry. It also records when its writes reached each stage. */
 export class Proposal implements WriteStages {
   readonly index: number;
   readonly term: number;
@@ -20,34 +20,36 @@ export class Proposal implements WriteStages {
     this.listeners = listeners;
   }
 
-  /** Its end, for all its writes. */
+  /** Reports the outcome to all of its writes. */
   written(error: RegionError | undefined): void {
     for (const listener of this.listeners) listener.written(error, this);
   }
 }
 
 export class Proposals {
-  /** By index. */
+  /** Sorted by index. */
   #all: Proposal[] = [];
-  /** Of their data. */
+  /** The total size of the proposals' data. */
   bytes = 0;
-  /** Writes that wait for them. */
+  /** The number of writes in the proposals. */
   writes = 0;
-  /** When committed entries were last handed out to be applied. */
+  /** When committed entries were last queued for apply. */
   committedMs = 0;
-  /** Their effect is in the batch that is written next. */
+  /** The proposals whose effects are in the next engine batch. */
   #ending: Proposal[] = [];
 
   get count(): number {
     return this.#all.length;
   }
 
-  /** When the one was proposed that has waited longest. */
+  /** The proposal time of the oldest proposal. */
   get oldestMs(): number | undefined {
     return this.#all[0]?.proposedMs;
   }
 
-  /** A leader whose log was cut meanwhile proposes again where older proposals still wait for their end. */
+  /**
+   * Inserts in index order. After its log was truncated, a leader may reuse indexes that older proposals still wait on.
+   */
   add(proposal: Proposal): void {
     let at = this.#all.length;
     while (at > 0 && (this.#all[at - 1] as Proposal).index > proposal.index) at--;
@@ -56,7 +58,7 @@ export class Proposals {
     this.writes += proposal.listeners.length;
   }
 
-  /** The log of this store is on disk up to `index`. */
+  /** Records that the local log is durable up to `index`. */
   persisted(index: number, nowMs: number): void {
     for (let at = this.#all.length - 1; at >= 0; at--) {
       const proposal = this.#all[at] as Proposal;
@@ -65,7 +67,7 @@ export class Proposals {
     }
   }
 
-  /** Those whose effect is in the engine now. */
+  /** Returns the proposals whose effects have just been written to the engine. */
   applied(nowMs: number): readonly Proposal[] {
     const ended = this.#ending;
     if (ended.length > 0) this.#ending = [];
@@ -73,7 +75,7 @@ export class Proposals {
     return ended;
   }
 
-  /** Removes the first, if it is at `index` or before. */
+  /** Removes and returns the first proposal if its index is at most `index`. */
   take(index: number): Proposal | undefined {
     const [first] = this.#all;
     if (first === undefined || first.index > index) return undefined;

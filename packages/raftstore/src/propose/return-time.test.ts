@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ReturnTime } from './return-time.ts';
 
-/** `writers` are answered every `roundMs`, and come back one after the other, the last of them after `returnMs`. */
+/** `writers` get responses every `roundMs` and return one by one, the last after `returnMs`. */
 function rounds(returnTime: ReturnTime, count: number, writers: number, returnMs: number, roundMs = 10): void {
   for (let round = 0; round < count; round++) {
     const nowMs = 1000 + round * roundMs;
@@ -11,7 +11,7 @@ function rounds(returnTime: ReturnTime, count: number, writers: number, returnMs
   }
 }
 
-it('return time: short for clients that only write, for transactions as long as what they do in between', () => {
+it('return time: is short for write-only clients and includes the intermediate steps of transactions', () => {
   const returnTime = new ReturnTime();
   assert.equal(returnTime.waitMs, 1);
   rounds(returnTime, 50, 64, 0.3);
@@ -22,13 +22,13 @@ it('return time: short for clients that only write, for transactions as long as 
   assert.equal(returnTime.waitMs, 1);
 });
 
-it('return time: clients that take long are not waited for', () => {
+it('return time: slow clients are not awaited', () => {
   const returnTime = new ReturnTime();
   rounds(returnTime, 50, 64, 9);
   assert.equal(returnTime.waitMs, 1);
 });
 
-it('return time: one that is longer than a round is known to be longer, and learned when a round is long enough', () => {
+it('return time: a time longer than a round is a lower bound until a round is long enough to measure it', () => {
   const returnTime = new ReturnTime();
   for (let round = 0; round < 50; round++) returnTime.answered(64, round * 4);
   assert.ok(returnTime.waitMs > 4 && returnTime.waitMs <= 5, `${returnTime.waitMs}`);

@@ -1,33 +1,36 @@
 /**
- * How long clients take from the answer to a write until they send the next one: measured from the answers until nearly as many
- * writes have arrived. A client that only writes is back within a millisecond; a transaction asks for a timestamp or a lock in between.
+ * Estimates the time between a response and the client's next write. It measures from a batch of responses until nearly
+ * as many new writes have arrived. A client that only writes returns within a millisecond. A transaction first requests
+ * a timestamp or a lock.
  */
 
-/** Shorter times between busy machines of one network are not told apart. */
+/** Shorter times cannot be distinguished between busy machines on one network. */
 export const RETURN_MIN_MS = 1;
-/** Clients that take longer come at any time: waiting for them would collect no more than waiting at any other moment. */
+/** Slower clients arrive at arbitrary times, so waiting for them does not improve batching. */
 const RETURN_MAX_MS = 6;
-/** The last clients come later than most of them. */
+/** The slowest clients return later than the majority. */
 const SLACK = 1.25;
-/** Of each new measurement in the mean: some ten rounds of all clients change it, one slow round does not. */
+/**
+ * The weight of each sample in the moving average. About ten rounds change the estimate, but one slow round does not.
+ */
 const WEIGHT = 1 / 4;
 
 // HOT
 export class ReturnTime {
-  /** Writers that were answered and have not all come back; 0: nothing to measure. */
+  /** The number of writers in the current measurement, or 0 if there is none. */
   #answered = 0;
   #answeredAtMs = 0;
   #arrived = 0;
   #meanMs = 0;
 
-  /** For how long after answers it is worth waiting. */
+  /** How long to wait for more writes after sending responses. */
   get waitMs(): number {
     if (this.#meanMs > RETURN_MAX_MS) return RETURN_MIN_MS;
     return Math.max(RETURN_MIN_MS, this.#meanMs * SLACK);
   }
 
   answered(writers: number, nowMs: number): void {
-    // Those answered before have not all come back: they take at least this long.
+    // The writers of the previous round have not all returned, so they take at least this long.
     if (this.#answered > 0) this.#learn(Math.max(this.#meanMs, nowMs - this.#answeredAtMs));
     this.#answered = writers;
     this.#answeredAtMs = nowMs;
@@ -43,7 +46,7 @@ export class ReturnTime {
   }
 
   #learn(returnMs: number): void {
-    // After a pause of all clients the time is long and says nothing: it must not be remembered for longer than a slow round.
+    // Cap the sample. A pause of all clients must not affect the estimate for longer than a slow round does.
     this.#meanMs += (Math.min(returnMs, 2 * RETURN_MAX_MS) - this.#meanMs) * WEIGHT;
   }
 }

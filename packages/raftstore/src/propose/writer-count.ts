@@ -1,11 +1,11 @@
-/** How many clients write to a region at the same time, and how soon they write again: `proposal-batcher.ts` decides by it. */
+/** Tracks a region's concurrent writers and how soon they write again, for `proposal-batcher.ts`. */
 import { ReturnTime } from './return-time.ts';
 
 // HOT
 export class WriterCount {
-  /** Writers that waited for entries at the same time lately. It shrinks by an eighth with each smaller entry. */
+  /** The recent number of concurrent writers. It decays by an eighth with each smaller entry. */
   concurrent = 0;
-  /** Writers when entries were last applied: those that were answered then, and those that still waited. */
+  /** The number of writers at the last apply, both acknowledged and still waiting. */
   present = 0;
   /** When entries were last applied. */
   appliedAtMs = 0;
@@ -13,7 +13,7 @@ export class WriterCount {
   /** Writers whose entries were applied since `applied` was last called. */
   #answered = 0;
 
-  /** For how long after answers it is worth waiting for the next writes. */
+  /** How long to wait for more writes after sending responses. */
   get returnMs(): number {
     return this.#returnTime.waitMs;
   }
@@ -22,7 +22,7 @@ export class WriterCount {
     this.#returnTime.arrived(nowMs);
   }
 
-  /** An entry of so many writers is proposed while so many others are under way. */
+  /** Records a proposal with `writers` writes while `underWay` other writes are in flight. */
   proposed(writers: number, underWay: number): void {
     this.concurrent = Math.max(writers + underWay, this.concurrent - (this.concurrent >> 3));
   }
@@ -31,7 +31,7 @@ export class WriterCount {
     this.#answered += writers;
   }
 
-  /** The engine has what was applied; `waiting` writers have no answer yet. */
+  /** Called after the engine write. `waiting` is the number of writes that are still pending. */
   applied(nowMs: number, waiting: number): void {
     this.appliedAtMs = nowMs;
     const writers = this.#answered;

@@ -16,7 +16,7 @@ function plan(step: number, init: pdpb.RecoveryPlanInit): pdpb.RecoveryPlan {
   return pdpb.RecoveryPlan.decode(pdpb.RecoveryPlan.encode({ step, ...init }));
 }
 
-/** What PD orders of the store that is left, until no region lacks its quorum any more. */
+/** Runs PD's plans on the surviving store until every region has a quorum. */
 async function recover(stores: TestStores, left: number, lost: readonly number[]): Promise<void> {
   const { store } = stores.node(left);
   const recovery = new Recovery(store);
@@ -55,7 +55,7 @@ for (const left of [1, 2, 3]) {
     await stores.until(() => store.peers.get(1)?.merge !== undefined);
     const lost = [1, 2, 3].filter((id) => id !== left);
     for (const id of lost) stores.cut.add(id);
-    // If it leads the target, it proposes the merge now, and nobody hears of that.
+    // If it leads the target, it now proposes CommitMerge, which no other store receives.
     for (const merging of held) Reflect.deleteProperty(merging, 'check');
     await stores.advance(3000);
 
@@ -76,7 +76,7 @@ for (const left of [1, 2, 3]) {
   });
 }
 
-test('recovery: a store that only has learners goes on as the voter of their regions', async () => {
+test('recovery: a store with only learners becomes the voter of their regions', async () => {
   const stores = await TestStores.open({ count: 3 });
   const leader = must(stores.leader(1), 'a leader');
   const left = leader === stores.node(3).store.peers.get(1) ? 2 : 3;

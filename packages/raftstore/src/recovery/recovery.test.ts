@@ -21,7 +21,7 @@ async function obey(recovery: Recovery, stores: TestStores, wanted: pdpb.Recover
   return must(report, 'a report');
 }
 
-test('recovery: the store that is left of three takes writes again, with all that was acknowledged', async () => {
+test('recovery: the only surviving store of three accepts writes again and keeps all acknowledged data', async () => {
   const stores = await TestStores.open({ count: 3 });
   const leader = must(stores.leader(1), 'a leader');
   const left = leader === stores.node(1).store.peers.get(1) ? 2 : 1;

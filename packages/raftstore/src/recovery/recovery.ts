@@ -1,14 +1,14 @@
 /**
- * Regions whose quorum is gone for good come back as PD plans it (TiKV's "online unsafe recovery"). PD first wants to know what each store has, then
- * sends one plan after the other, each answered by such a report:
+ * Online unsafe recovery, as in TiKV: restores regions that have permanently lost their quorum. PD first collects a
+ * report from each store, then sends a series of plans. The store responds to each plan with a new report.
  *
- *   plan        force leaders -> a member with the longest log leads with the votes of the members that are left
- *               demote        -> such a leader makes the lost voters learners, so that the others are a quorum
- *               tombstones, creates -> members of ranges that newer regions have; regions where nobody has anything
- *   then        all that is committed is applied; without force leaders in the plan, those there are lead as usual again
- *   report      term, log and region of each peer here
+ *   plan     force leaders        The member with the longest log leads with the votes of the surviving members.
+ *            demote               That leader demotes the failed voters to learners, so the survivors form a quorum.
+ *            tombstones, creates  Remove peers whose range newer regions cover. Create empty regions for lost ranges.
+ *   then     Apply all committed entries. If the plan has no force leaders, existing ones return to normal.
+ *   report   The term, log and region of each local peer.
  *
- * A plan is carried out in steps, one with each tick. Until its report is taken, PD sends it again and again.
+ * A plan advances by one step per tick. PD resends it until it has received the report.
  */
 import type { Logger } from '@tessera/base';
 import type { Timer } from '@tessera/env';
@@ -22,12 +22,12 @@ import { encodeChange, memberRules } from '../propose/admin-check.ts';
 import type { RaftStore } from '../raftstore.ts';
 import { confVer, isJointRegion } from '../region/region.ts';
 
-/** Afterwards PD sends the plan again. */
-const PLAN_PATIENCE_MS = 60_000;
-/** PD has given up, or is gone: regions that cannot do without their lost members say so again. */
-const FORCE_PATIENCE_MS = 600_000;
+/** A plan is abandoned after this time, and PD sends it again. */
+const PLAN_TIMEOUT_MS = 60_000;
+/** After this time without a plan, assume that PD has given up or failed, and release the force leaders. */
+const FORCE_TIMEOUT_MS = 600_000;
 
-/** True: nothing is left to do. */
+/** Returns true when the job is done. */
 type Job = () => boolean;
 
 interface Work {
@@ -35,7 +35,7 @@ interface Work {
   readonly startedMs: number;
   readonly keepsForce: boolean;
   jobs: readonly Job[];
-  /** Up to where each region must be applied before it is reported. */
+  /** The index that each region must apply before it is reported. */
   targets: Map<number, number> | undefined;
   readonly done: (report: pdpb.StoreReportInit) => void;
 }
@@ -44,12 +44,12 @@ export class Recovery {
   readonly #store: RaftStore;
   readonly #log: Logger;
   #work: Work | undefined;
-  /** Peers that lead, or want to, without members that are lost. */
+  /** The force leaders and the peers that are campaigning to become one. */
   readonly #forced = new Set<Peer>();
   #plannedMs = 0;
-  /** A region is being written. */
+  /** Whether a region is being created. */
   #creating = false;
-  /** Runs while there is something to do. */
+  /** Set while there is work to do. */
   #timer: Timer | undefined;
 
   constructor(store: RaftStore) {
@@ -57,7 +57,7 @@ export class Recovery {
     this.#log = store.env.log;
   }
 
-  /** Carries out a plan of PD. `done` hears of the last one only. */
+  /** Executes a plan from PD. A newer plan replaces it, and `done` is then not called. */
   start(plan: pdpb.RecoveryPlan, done: (report: pdpb.StoreReportInit) => void): void {
     if (this.#work?.step === plan.step) return;
     const { forceLeader } = plan;
@@ -72,7 +72,7 @@ export class Recovery {
           ]
         : forceLeader.enterForceLeaders.map((id) => this.#force(id, forceLeader.failedStores));
     const keepsForce = forceLeader !== undefined;
-    this.#log.warn?.('recovery: a plan of PD', { step: plan.step, jobs: jobs.length, keepsForce });
+    this.#log.warn?.('recovery: received a plan from PD', { step: plan.step, jobs: jobs.length, keepsForce });
     this.#work = { step: plan.step, startedMs: nowMs, keepsForce, jobs, targets: undefined, done };
     this.#arm();
   }
@@ -88,11 +88,11 @@ export class Recovery {
 
   #run(): void {
     const nowMs = this.#store.nowMs();
-    if (this.#forced.size > 0 && nowMs - this.#plannedMs > FORCE_PATIENCE_MS) this.#release();
+    if (this.#forced.size > 0 && nowMs - this.#plannedMs > FORCE_TIMEOUT_MS) this.#release();
     const work = this.#work;
     if (work === undefined) return;
-    if (nowMs - work.startedMs > PLAN_PATIENCE_MS) {
-      this.#log.warn?.('recovery: the plan takes too long and is given up', { step: work.step });
+    if (nowMs - work.startedMs > PLAN_TIMEOUT_MS) {
+      this.#log.warn?.('recovery: plan timed out', { step: work.step });
       this.#work = undefined;
       return;
     }
@@ -113,7 +113,7 @@ export class Recovery {
     });
   }
 
-  /** The peer ends its special rule: from now on only a quorum of all members makes it lead. */
+  /** Releases the force leaders. They need a quorum of all members again. */
   #release(): void {
     for (const peer of this.#forced) {
       peer.forced = false;
@@ -133,11 +133,13 @@ export class Recovery {
       if (this.#forced.has(peer)) return peer.isLeader && peer.appliedTerm === peer.term;
       const lost = peer.region.peers.filter(({ storeId }) => lostStores.includes(storeId));
       if (hasQuorumWithout(peer.region.peers, (member) => lost.includes(member))) {
-        this.#log.warn?.('recovery: the region has a quorum, no leader is forced', { region: regionId });
+        this.#log.warn?.('recovery: not forcing a leader because the region has a quorum', { region: regionId });
         return true;
       }
-      this.#log.warn?.('recovery: a peer is to lead without lost members', {
-        ...{ region: regionId, peer: peer.peerId, lost: lost.map(({ id }) => id) },
+      this.#log.warn?.('recovery: forcing a peer to lead without its failed members', {
+        region: regionId,
+        peer: peer.peerId,
+        lost: lost.map(({ id }) => id),
       });
       peer.forced = true;
       this.#forced.add(peer);
@@ -147,7 +149,7 @@ export class Recovery {
     };
   }
 
-  /** Step by step: out of a joint state that the loss left, into the change, and out of its joint state. */
+  /** Leaves any joint state that the failure left behind, proposes the demotion, and leaves its joint state. */
   #demote(regionId: number, failed: readonly MetaPeer[]): Job {
     let isWaiting = false;
     return () => {
@@ -162,7 +164,10 @@ export class Recovery {
       const written = (error: { readonly message?: string } | undefined): void => {
         isWaiting = false;
         if (error !== undefined)
-          this.#log.warn?.('recovery: no demotion yet', { region: regionId, error: error.message });
+          this.#log.warn?.('recovery: failed to demote the failed voters, retrying', {
+            region: regionId,
+            error: error.message,
+          });
       };
       peer.proposeConfChange(
         encodeChange(peer, request, memberRules(this.#store, peer)),
@@ -179,7 +184,10 @@ export class Recovery {
       const peer = this.#store.peers.get(regionId);
       if (peer === undefined) return true;
       if (peer.installing || this.#store.applies.ingestion.holds(peer)) return false;
-      this.#log.warn?.('recovery: a peer ends, newer regions have its range', { region: regionId, peer: peer.peerId });
+      this.#log.warn?.('recovery: destroying a peer whose range is covered by newer regions', {
+        region: regionId,
+        peer: peer.peerId,
+      });
       this.#store.lifecycle.destroy(peer, confVer(peer.region));
       return true;
     };
@@ -191,12 +199,16 @@ export class Recovery {
       if (state !== 'new' || this.#creating) return state === 'there';
       if (this.#store.peers.has(region.id)) return true;
       if (this.#store.regions.obstacles(region).length > 0) {
-        this.#log.error?.('recovery: no empty region where another is', { region: region.id });
+        this.#log.error?.('recovery: cannot create an empty region because it overlaps an existing one', {
+          region: region.id,
+        });
         return true;
       }
       state = 'writing';
       this.#creating = true;
-      this.#log.warn?.('recovery: an empty region where nothing is left', { region: region.id });
+      this.#log.warn?.('recovery: creating an empty region for a range with no surviving replica', {
+        region: region.id,
+      });
       this.#store.bootstrap(region).then(
         () => {
           state = 'there';
@@ -210,7 +222,7 @@ export class Recovery {
 
   // ---- the report
 
-  /** Of a leader without its quorum everything will be committed that it has. */
+  /** A force leader will commit its whole log. */
   #targets(): Map<number, number> {
     const targets = new Map<number, number>();
     for (const [id, peer] of this.#store.peers) {
@@ -224,7 +236,7 @@ export class Recovery {
     return peer !== undefined && this.#forced.has(peer);
   }
 
-  /** Undefined: entries are still read from the disk. */
+  /** Returns undefined while entries are being read from disk. */
   #reports(): pdpb.PeerReportInit[] | undefined {
     const reports: pdpb.PeerReportInit[] = [];
     for (const { raft, region, applied } of this.#store.peers.values()) {
@@ -235,7 +247,8 @@ export class Recovery {
       reports.push({
         raftState: { hardState: { term, commit }, lastIndex },
         regionState: { region },
-        ...{ appliedIndex: applied, hasCommitMerge },
+        appliedIndex: applied,
+        hasCommitMerge,
       });
     }
     return reports;
@@ -247,12 +260,12 @@ function isCommitMerge(data: Uint8Array): boolean {
   try {
     return RaftCmdRequest.decode(data).adminRequest?.cmdType === AdminCmdType.CommitMerge;
   } catch {
-    // Nobody can apply it, whatever it is.
+    // No replica can apply an entry that cannot be decoded.
     return false;
   }
 }
 
-/** Lost voters become learners, and this peer a voter if it is none. */
+/** Demotes the failed voters to learners, and promotes this peer if it is a learner. */
 function demotions(peer: Peer, failed: readonly MetaPeer[]) {
   const { region, peerId } = peer;
   const changes = region.peers

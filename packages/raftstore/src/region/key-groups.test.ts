@@ -7,11 +7,16 @@ import { newEpoch, newRegion } from './region.ts';
 
 const regionOf = (start: Uint8Array) => newRegion(1, start, new Uint8Array(0), newEpoch(1, 1), []);
 
-test('key groups: a cut goes in front of the group, or behind it where the region begins with it', () => {
+test('key groups: a split key moves to the start of its group, or to the end if the region starts with the group', () => {
   const cuts = (start: string, ...keys: string[]) =>
     withoutParting(regionOf(utf8(start)), keys.map(utf8)).map(fromUtf8);
   assert.deepEqual(cuts('', '{a}/1', '{a}', 'b/{a}/1', '{}x', '{a', '{"json": 1}'), [
-    ...['{a}', '{a}', 'b/{a}/1', '{}x', '{a', '{"json": 1}'],
+    '{a}',
+    '{a}',
+    'b/{a}/1',
+    '{}x',
+    '{a',
+    '{"json": 1}',
   ]);
   assert.deepEqual(cuts('{a}', '{a}/7'), ['{a~']);
   assert.deepEqual(cuts('{a}/3', '{a}/7'), ['{a~'], 'a border from before');
@@ -19,7 +24,7 @@ test('key groups: a cut goes in front of the group, or behind it where the regio
   assert.deepEqual(cuts('', long), [long]);
 });
 
-test('key groups: keys of API V2 and of transactions are encoded in borders', () => {
+test('key groups: boundaries of API V2 and transactional keys are encoded', () => {
   const raw = (key: string) => encodeBytes(concatBytes(keyspacePrefix('raw', 5), utf8(key)));
   const inner = [
     raw('{customer-000042}/order/1'),

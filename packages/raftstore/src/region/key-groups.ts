@@ -1,11 +1,11 @@
 /**
- * Keys that stay in one region: those that begin with the same word in braces, as in Redis Cluster.
+ * Key groups: keys that start with the same tag in braces stay in one region, like hash tags in Redis Cluster.
  *
- *   {order-17}/head  {order-17}/line/1  {order-17}/line/2     never parted
- *   order/17/head                                             no group
+ *   {order-17}/head  {order-17}/line/1  {order-17}/line/2     never split
+ *   order/17/head                                             not in a group
  *
- * Whoever wants a region to be cut inside a group gets the cut in front of it, or behind it where the region begins with the group. All splits
- * pass here: those of the size and load checks, of PD and of clients. Merging parts nothing.
+ * A split key inside a group is moved to the start of the group, or to its end if the region starts with the group.
+ * This applies to all splits: by size, by load, from PD and from clients. A merge cannot separate keys.
  */
 import { compareBytes, prefixEnd } from '@tessera/base';
 import { decodeBytes, encodeBytes, findEncodedEnd, keyModeOf } from '@tessera/codec';
@@ -13,12 +13,12 @@ import type { Region } from '@tessera/proto/metapb';
 
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
-/** Mode and keyspace in front of a raw key of API V2. */
+/** The mode and keyspace prefix of an API V2 raw key. */
 const KEYSPACE_PREFIX_BYTES = 4;
-/** A longer word names no group: values that happen to begin with a brace, such as JSON, would be looked through. */
+/** The maximum tag length. It bounds the scan of keys that merely start with a brace, such as JSON. */
 const WORD_BYTES_MAX = 256;
 
-/** The keys, each moved out of the group that it would part; some may be equal, or outside of the region, afterwards. */
+/** Moves each split key out of the group that it would split. The results may repeat or fall outside the region. */
 export function withoutParting(region: Region, keys: readonly Uint8Array[]): Uint8Array[] {
   return keys.map((key) => {
     const group = groupOf(key);
@@ -27,7 +27,7 @@ export function withoutParting(region: Region, keys: readonly Uint8Array[]): Uin
   });
 }
 
-/** Of a region's border, which is encoded unless it is of raw pairs in API V1. */
+/** Returns the group that contains a region boundary. Boundaries are encoded, except for RawKV in API V1. */
 function groupOf(border: Uint8Array): { readonly start: Uint8Array; readonly end: Uint8Array } | undefined {
   const isEncoded = isEncodedKey(border);
   const key = isEncoded ? decodeBytes(border) : border;

@@ -24,7 +24,9 @@ const CUT_SOON = { logGcTicks: 2, logGcThreshold: 1, logGcCountLimit: 4 };
 
 function open(config: Partial<RaftstoreConfig> = {}, regions = 2, observer?: (id: number) => Observer) {
   return TestStores.open({
-    ...{ count: 3, regions, config: { mergeCheckTicks: 2, staleCheckTicks: 10, ...config } },
+    count: 3,
+    regions,
+    config: { mergeCheckTicks: 2, staleCheckTicks: 10, ...config },
     ...(observer && { observer }),
   });
 }
@@ -43,7 +45,7 @@ function prepare(target: Peer): AdminRequest {
 }
 
 function merge(stores: TestStores, source: Peer): Promise<RegionError | undefined> {
-  // A leader's own copy of the target is what it is told about.
+  // The request must name the target as the source leader's store knows it.
   const target = must(stores.nodeOf(source).store.peers.get(2), 'a target');
   return stores.admin(source, prepare(target));
 }
@@ -52,7 +54,7 @@ function epochOf({ region }: Peer): string {
   return `${region.regionEpoch?.confVer}.${region.regionEpoch?.version}`;
 }
 
-/** Nobody goes on with merges until the returned function is called. */
+/** Pauses merges on all stores until the returned function is called. */
 function hold(stores: TestStores): () => void {
   const held = [...stores.nodes.values()].map(({ store }) => store.merging);
   for (const merging of held) merging.check = () => {};
@@ -108,7 +110,7 @@ function everywhere(stores: TestStores, done: (peers: ReadonlyMap<number, Peer>)
   return [...stores.nodes.values()].every(({ store }) => done(store.peers));
 }
 
-test('merge: two regions become one on all stores, which holds what both held', async () => {
+test('merge: two regions become one with the data of both, on all stores', async () => {
   const stores = await open();
   const { source, target } = await leaders(stores);
   await stores.put(source, [[utf8('000000'), utf8('left')]]);
@@ -127,7 +129,7 @@ test('merge: two regions become one on all stores, which holds what both held', 
   await stores.close();
 });
 
-test('merge: a region that is prepared takes nothing, stays awake, and is still prepared after a restart', async () => {
+test('merge: a prepared region rejects requests, stays awake, and is still prepared after a restart', async () => {
   const stores = await open();
   const { source } = await leaders(stores);
   const before = epochOf(source);
@@ -151,13 +153,13 @@ test('merge: a region that is prepared takes nothing, stays awake, and is still 
   await stores.close();
 });
 
-test('merge: what is proposed while a merge is, is refused; so are wishes that do not fit', async () => {
+test('merge: proposals during a merge and invalid merge requests are rejected', async () => {
   const stores = await open({}, 4);
   const { source, target } = await leaders(stores);
   hold(stores);
   await stores.until(() => stores.leader(4) !== undefined);
   const far = must(stores.leader(4), 'a region that is no neighbour');
-  assert.match((await stores.admin(source, prepare(far)))?.message ?? '', /side by side/);
+  assert.match((await stores.admin(source, prepare(far)))?.message ?? '', /only adjacent regions/);
   const stale = prepare(target);
   await stores.until(() => stores.leader(2) !== undefined);
   assert.equal(await stores.admin(target, split('0000015', 9, false)), undefined);
@@ -165,9 +167,9 @@ test('merge: what is proposed while a merge is, is refused; so are wishes that d
   assert.match((await stores.admin(source, stale))?.message ?? '', /has changed/);
   const unknown = prepare(far);
   must(unknown.prepareMerge?.target, 'a target').id = 77;
-  assert.match((await stores.admin(source, unknown))?.message ?? '', /not here/);
+  assert.match((await stores.admin(source, unknown))?.message ?? '', /has no ready peer on this store/);
   assert.equal(source.merging, false);
-  // From the moment of the proposal on.
+  // This applies as soon as the merge is proposed.
   const { kv } = stores.nodeOf(source);
   let prepared: RegionError | undefined | 'open' = 'open';
   const here = must(stores.nodeOf(source).store.peers.get(2), 'the target');
@@ -179,7 +181,7 @@ test('merge: what is proposed while a merge is, is refused; so are wishes that d
   await stores.close();
 });
 
-test('merge: a member that lags too far, or needs a snapshot, is waited for', async () => {
+test('merge: is rejected while a member lags too far or needs a snapshot', async () => {
   const stores = await open({ mergeMaxLogGap: 3 });
   const { source } = await leaders(stores);
   stores.cut.add(stores.nodeOf(source).store.storeId === 3 ? 2 : 3);
@@ -192,7 +194,7 @@ test('merge: a member that lags too far, or needs a snapshot, is waited for', as
   await stores.close();
 });
 
-test('merge: a snapshot on its way to a member could leave it without entries that it must carry', async () => {
+test('merge: is rejected while a snapshot in flight could leave a member without the entries to carry', async () => {
   const stores = await open();
   const { source } = await leaders(stores);
   const lone = [1, 2, 3].find((id) => id !== stores.nodeOf(source).store.storeId) ?? 0;
@@ -208,7 +210,7 @@ test('merge: a snapshot on its way to a member could leave it without entries th
   await stores.close();
 });
 
-test('merge: is taken back when the target has changed, and the region takes writes again', async () => {
+test('merge: is rolled back if the target has changed, and the source accepts writes again', async () => {
   const stores = await open();
   const { source, target } = await leaders(stores);
   const goOn = hold(stores);
@@ -222,14 +224,14 @@ test('merge: is taken back when the target has changed, and the region takes wri
   assert.equal(await stores.put(back, [[utf8('000000'), utf8('x')]]), undefined);
   assert.equal(await read(stores, back), undefined);
   for (const { store } of stores.nodes.values()) assert.equal(store.merging.applied.rollback, 1);
-  // And may be merged again.
+  // It can be merged again.
   await stores.advance(200);
   assert.equal(await merge(stores, back), undefined);
   await stores.until(() => isMerged(stores));
   await stores.close();
 });
 
-test('merge: a store that missed it catches up by what the merge carries, though nobody leads the source any more', async () => {
+test('merge: a store that missed it catches up from the carried entries, although the source has no leader', async () => {
   const stores = await open();
   const { source } = await leaders(stores);
   await stores.put(source, [[utf8('0000000'), utf8('seen')]]);
@@ -249,7 +251,7 @@ test('merge: a store that missed it catches up by what the merge carries, though
   await stores.close();
 });
 
-/** Merged while store `lone` is cut off, with so many writes since then that it needs a snapshot. */
+/** Merges while store `lone` is partitioned, then writes enough that it needs a snapshot. */
 async function missed(stores: TestStores): Promise<{ lone: number; merged: Peer }> {
   const { source } = await leaders(stores);
   const lone = [1, 2, 3].find((id) => id !== stores.nodeOf(source).store.storeId) ?? 0;
@@ -268,7 +270,7 @@ async function outgrow(stores: TestStores, peer: Peer, key: string): Promise<voi
   await stores.until(() => peer.apply.truncatedIndex > truncatedIndex + 10);
 }
 
-test('merge: a store that missed it and its log gets a snapshot in the place of both regions', async () => {
+test('merge: a store that missed it and its log replaces both regions with a snapshot', async () => {
   const stores = await open(CUT_SOON);
   const { lone, merged } = await missed(stores);
   await outgrow(stores, merged, '0000005');
@@ -283,7 +285,7 @@ test('merge: a store that missed it and its log gets a snapshot in the place of 
   await stores.close();
 });
 
-test('merge: a source that was missed ends also when its range belongs to a third region by now', async () => {
+test('merge: a leftover source is destroyed even if its range now belongs to a third region', async () => {
   const stores = await open(CUT_SOON);
   const { lone, merged } = await missed(stores);
   assert.equal(await stores.admin(merged, split('000001', 9, true)), undefined);
@@ -298,7 +300,7 @@ test('merge: a source that was missed ends also when its range belongs to a thir
   await stores.close();
 });
 
-test('merge: what only the memory of the leader knows comes along; a refusal gives it back', async () => {
+test('merge: in-memory locks are carried over, and restored if the merge is rejected', async () => {
   const over: number[] = [];
   const stores: TestStores = await open({}, 2, () => ({
     beforeMerge: () => {
@@ -316,7 +318,7 @@ test('merge: what only the memory of the leader knows comes along; a refusal giv
   await stores.close();
 });
 
-/** Store `id` misses what is done to the target, and the log that tells of it: its target comes past that by a snapshot. */
+/** Store `id` misses a change to the target and its log entries, so its target catches up by snapshot. */
 async function passBySnapshot(stores: TestStores, id: number, change: () => Promise<void>): Promise<void> {
   const behind = stores.node(id).store.peers.get(2)?.applied ?? 0;
   stores.cut.add(id);
@@ -331,7 +333,7 @@ async function passBySnapshot(stores: TestStores, id: number, change: () => Prom
   });
 }
 
-test('merge: is taken back when all members only know their targets past it by snapshots', async () => {
+test('merge: is rolled back if all targets passed the epoch by snapshot', async () => {
   const stores = await open(CUT_SOON);
   const { source, target } = await leaders(stores);
   const goOn = hold(stores);
@@ -345,7 +347,7 @@ test('merge: is taken back when all members only know their targets past it by s
   });
   await passBySnapshot(stores, second, async () => {});
   await passBySnapshot(stores, leads, async () => {});
-  // What they had seen was in memory only.
+  // The proof of failure was only in memory.
   for (const { store } of stores.nodes.values()) must(store.peers.get(1), 'a source').mergeFailed = false;
   goOn();
   await stores.until(() => everywhere(stores, (peers) => peers.get(1)?.merge === undefined));
@@ -354,7 +356,7 @@ test('merge: is taken back when all members only know their targets past it by s
   await stores.close();
 });
 
-test('merge: a target sends no snapshot before the end of its source is on disk', async () => {
+test('merge: a target sends no snapshot until the tombstone of its source is durable', async () => {
   const stores = await open(CUT_SOON);
   const { lone, merged } = await missed(stores);
   await outgrow(stores, merged, '0000005');

@@ -1,20 +1,23 @@
 /**
- * Merging a region (the source) into its neighbour (the target), on all stores that have members of both. No data moves.
+ * Merges a region (the source) into an adjacent one (the target). Both have peers on the same stores, so no data moves.
  *
- *   source  PrepareMerge    takes nothing more; the entries from minIndex up to this one (commit) are kept
- *   target  CommitMerge     proposed by whatever store leads the target and has the source prepared; carries those entries. Each store applies
- *                           it when its own source has got so far; then, in one write: the target's range grows, the source is a tombstone
- *   source  RollbackMerge   instead, when the target cannot take it any more
+ *   source  PrepareMerge    The source accepts no more commands and keeps its entries from minIndex to this one.
+ *   target  CommitMerge     Proposed by the store that leads the target, once its source is prepared. It carries
+ *                           those entries. Each store applies it when its own source has applied PrepareMerge. One
+ *                           write extends the target's range and makes the source a tombstone.
+ *   source  RollbackMerge   Replaces CommitMerge if the target can no longer accept it.
  *
- * CommitMerge counts only at the epoch that PrepareMerge saw. So whether a merge happens is decided by the log of the target: by the first entry
- * that changes this epoch. Two things may be known of it here, and never both:
- *   failed   a target here went past the epoch entry by entry (`logEpoch` is not newer) and the source is still there
- *   merged   a target here is about to apply the CommitMerge, or another store has the tombstone (`mergedInto`)
- * A target that a snapshot carried past the epoch knows neither: the source asks the other stores, and one that has merged it, or knows that the merge failed, answers.
- * If none of all its members was merged, nobody was (`onDoubt`).
+ * CommitMerge is valid only at the target epoch recorded in PrepareMerge. The target's log therefore decides the
+ * outcome, with the first entry that changes this epoch. A store can know one of two outcomes, never both:
  *
- * A source that was merged elsewhere ends here with its target: by the entry, or by the snapshot that is put in its place, in one write; on its own
- * only when no target here can need it any more. DESIGN.md has the reasons.
+ *   failed   The local target passed the epoch by applying entries (`logEpoch` is not newer), and the source remains.
+ *   merged   The local target is about to apply CommitMerge, or another store has the tombstone (`mergedInto`).
+ *
+ * If a snapshot took the target past the epoch, the store knows neither. The source then queries the other stores, and
+ * one that knows the outcome responds. If no member was merged, the merge has failed (`onDoubt`).
+ *
+ * A source that was merged on other stores is destroyed in the same write in which its target applies CommitMerge or
+ * installs a snapshot. It is destroyed alone only if no local target can need it. DESIGN.md has the safety argument.
  */
 import { assert, must } from '@tessera/base';
 import type { Region } from '@tessera/proto/metapb';
@@ -28,7 +31,7 @@ import { encodeAdmin } from '../propose/command.ts';
 import type { StoreCore } from '../store-core.ts';
 import { areEqual, confVer, isNewerEpoch, peerOnStore, version } from './region.ts';
 
-/** Merges of targets of merges that are followed: more than a store can have missed. */
+/** The maximum length of a chain of merges to follow. It exceeds what a store can have missed. */
 const CHAIN_MAX = 64;
 
 const NOBODY = { written: (): void => {} };
@@ -41,13 +44,13 @@ interface MergingStore extends StoreCore {
 export class Merging {
   readonly #store: MergingStore;
   #ticks = 0;
-  /** Peers that are prepared, or that are known to be merged. */
+  /** Peers that are prepared or known to be merged. */
   readonly #sources = new Set<Peer>();
-  /** Targets that stand before a CommitMerge. */
+  /** Targets that are waiting for their source before they apply CommitMerge. */
   readonly #waiting = new Map<Peer, CommitMergeRequest>();
-  /** By source: where its CommitMerge was proposed last. */
+  /** The last CommitMerge proposal for each source. */
   readonly #proposed = new Map<Peer, { readonly target: Peer; readonly term: number; readonly index: number }>();
-  /** Admin commands by kind, for metrics. */
+  /** The number of applied merge commands, for metrics. */
   readonly applied = { prepare: 0, commit: 0, rollback: 0 };
 
   constructor(store: MergingStore) {
@@ -59,9 +62,9 @@ export class Merging {
     for (const source of [...this.#sources]) this.check(source);
   }
 
-  // ---- what becomes of a source
+  // ---- the source
 
-  /** PrepareMerge took effect. */
+  /** Called when PrepareMerge has been applied. */
   prepared(source: Peer): void {
     this.#sources.add(source);
     this.#learn(source);
@@ -81,7 +84,10 @@ export class Merging {
     this.moved(peer.region.id);
   }
 
-  /** The target of merges has another epoch, or is gone: what its log says of them must not be lost. */
+  /**
+   * Called when a region's epoch changes or its peer is destroyed. If it is a merge target, record any proof of failure
+   * now, before a snapshot can erase it.
+   */
   moved(regionId: number): void {
     for (const source of this.#sources) {
       if (source.merge?.target?.id !== regionId || !this.#learn(source)) continue;
@@ -89,7 +95,7 @@ export class Merging {
     }
   }
 
-  /** True when it is known now that the merge has failed. */
+  /** Returns true if the merge is known to have failed. */
   #learn(source: Peer): boolean {
     if (!source.mergeFailed && this.#fate(source) === 'failed') source.mergeFailed = true;
     return source.mergeFailed;
@@ -107,7 +113,7 @@ export class Merging {
     return fate;
   }
 
-  /** Goes on with it, as far as this store can. Call it between writes. */
+  /** Advances the merge as far as this store can. Call it only between engine writes. */
   check(source: Peer): void {
     if (source.destroyed || source.installing || this.#store.stopped) return;
     if (source.mergedInto !== undefined) this.#settle(source, source.mergedInto);
@@ -123,7 +129,7 @@ export class Merging {
   }
 
   #doubt(source: Peer, commit: number): void {
-    // What a crash takes back says nothing.
+    // State that a crash could undo proves nothing.
     const targetId = source.merge?.target?.id ?? 0;
     const isCertain = this.#store.peers.get(targetId)?.installing !== true && !this.#store.ending.has(targetId);
     this.#ask(source, isCertain ? commit : 0);
@@ -131,8 +137,9 @@ export class Merging {
   }
 
   /**
-   * A member is prepared at `commit`, not merged, and the target on its store is past that for good: it will never be merged there. Whoever was
-   * the first to apply a CommitMerge is a member, and can never say this.
+   * Records that a member is prepared at `commit` and not merged, while the target on its store is durably past the
+   * epoch. That member will never be merged. The first store to apply a CommitMerge has a member, and that member can
+   * never report this.
    */
   onDoubt(source: Peer, peerId: number, commit: number): void {
     const { merge, region, mergeDoubts } = source;
@@ -145,8 +152,9 @@ export class Merging {
   }
 
   /**
-   * May `peer` send a snapshot? One that is being merged away need not: all its members have the log. One whose source is not on disk as merged
-   * must not: after a crash nobody here would know of it, and others would.
+   * Whether `peer` may send a snapshot. A merge source need not, because all its members have the log. A target must
+   * not until its source's tombstone is durable. Otherwise, after a crash, other stores would know of a merge that this
+   * store has forgotten.
    */
   maySend(peer: Peer): boolean {
     const { ending, tombstones } = this.#store;
@@ -164,7 +172,7 @@ export class Merging {
     this.#store.activate(source);
   }
 
-  /** Another store knows that the merge prepared at `commit` has failed. */
+  /** Called when another store has proof that the merge prepared at `commit` failed. */
   onWantRollback(source: Peer, commit: number): void {
     if (source.merge?.commit !== commit) return;
     source.mergeFailed = true;
@@ -177,10 +185,10 @@ export class Merging {
     if (target?.isLeader !== true || target.installing || target.merging || target.region.isInFlashback) return;
     if (!areEqual(target.region, merge.target as Region) || this.#isUnderWay(source, target)) return;
     const entries = source.raft.entries(merge.minIndex, merge.commit + 1);
-    // Read from disk meanwhile.
+    // The entries are being read from disk. The next check retries.
     if (entries === 'fetching') return;
-    assert(entries !== 'compacted', 'entries that a merge must carry were cut');
-    assert(entries.at(-1)?.index === merge.commit, 'a merge would carry too little');
+    assert(entries !== 'compacted', 'entries that CommitMerge must carry were compacted');
+    assert(entries.at(-1)?.index === merge.commit, 'CommitMerge must carry all entries up to PrepareMerge');
     const commitMerge = { source: source.region, commit: merge.commit, entries };
     const request = { cmdType: AdminCmdType.CommitMerge, commitMerge };
     target.proposeAdmin(encodeAdmin(target.region, request), true, NOBODY, this.#store.nowMs());
@@ -193,9 +201,9 @@ export class Merging {
     return last?.target === target && last.term === target.term && target.applied < last.index;
   }
 
-  // ---- the target applies
+  // ---- the target
 
-  /** The source of a CommitMerge that `target` is to apply next; undefined until it has got so far. */
+  /** Returns the source of the CommitMerge that `target` applies next, or undefined until the source is prepared. */
   sourceOf(target: Peer, request: CommitMergeRequest): Peer | undefined {
     const source = this.#store.peers.get(request.source?.id ?? 0);
     if (source?.initialized !== true) {
@@ -212,7 +220,7 @@ export class Merging {
     return undefined;
   }
 
-  /** A target that waits may go on. What its source lacks, the source gets. */
+  /** Whether a waiting target can continue. If not, passes the missing entries to its source. */
   mayGoOn(target: Peer): boolean {
     const request = this.#waiting.get(target);
     const source = this.#store.peers.get(request?.source?.id ?? 0);
@@ -226,9 +234,9 @@ export class Merging {
     if (source.raft.takeCommitted(entries)) this.#store.activate(source);
   }
 
-  // ---- merged elsewhere
+  // ---- sources that were merged on other stores
 
-  /** A store that has merged the region says so. */
+  /** Handles the notification that another store has merged the region. */
   onMerged({ regionId, toPeer, mergeTarget }: RaftMessage): void {
     const source = this.#store.peers.get(regionId);
     if (source === undefined || source.peerId !== toPeer?.id || (mergeTarget?.id ?? 0) === 0) return;
@@ -241,7 +249,7 @@ export class Merging {
     if (this.#isPast(target)) this.#store.lifecycle.destroyMerged(source, target);
   }
 
-  /** No peer of the target here can come to apply what made it of `expected`. */
+  /** Whether no local peer of the target can still apply the CommitMerge at the epoch of `expected`. */
   #isPast(expected: Region): boolean {
     const { peers, tombstones, storeId } = this.#store;
     const peerId = peerOnStore(expected, storeId)?.id ?? 0;
@@ -255,8 +263,9 @@ export class Merging {
   }
 
   /**
-   * The sources that end when a snapshot makes `region` of `target`: it holds what they held, wherever that is by now. Undefined while it must
-   * not be taken: something else lies there, or one of them is not at rest. A peer that is in the way is told to ask what became of it.
+   * Returns the sources to destroy when `target` installs a snapshot of `region`. The snapshot supersedes their data,
+   * wherever those ranges belong by now. Returns undefined if the snapshot must be rejected, because another region
+   * overlaps it or a source is not idle. An older overlapping peer is made to check whether it is stale.
    */
   replacedBy(target: Peer, region: Region): readonly Peer[] | undefined {
     const ends = [...this.#sources].filter((source) => source !== target && this.#endsWith(source, target, region, 0));
@@ -277,7 +286,7 @@ export class Merging {
     if (mergedInto === undefined || depth === CHAIN_MAX) return false;
     const peerId = peerOnStore(mergedInto, this.#store.storeId)?.id;
     if (mergedInto.id === target.region.id) return target.peerId === peerId && version(region) > version(mergedInto);
-    // Its target was merged in turn, and ends with it.
+    // Its target may itself have been merged, and be destroyed by the same snapshot.
     const next = this.#store.peers.get(mergedInto.id);
     return next?.peerId === peerId && next !== undefined && this.#endsWith(next, target, region, depth + 1);
   }

@@ -1,9 +1,9 @@
 /**
- * Which peer of this store holds a key: initialised peers by their start keys, and the ranges that snapshots on their way will
- * bring.
+ * Maps keys to the peers of this store. It holds the initialized peers by start key, and the ranges of accepted
+ * snapshots.
  *
- * Invariant: ranges of peers in the index are disjoint, so the one with the greatest start at or before a key is the only
- * one that can hold it.
+ * Invariant: the ranges of the peers are disjoint. Only the peer with the greatest start key at or before a key can
+ * contain that key.
  */
 import { assert, compareBytes } from '@tessera/base';
 import type { Region } from '@tessera/proto/metapb';
@@ -12,20 +12,20 @@ import type { Peer } from '../peer/peer.ts';
 import { overlaps } from './region.ts';
 
 export class RegionIndex {
-  /** By start key. */
+  /** Both arrays are sorted by start key. */
   readonly #starts: Uint8Array[] = [];
   readonly #peers: Peer[] = [];
-  /** Stores of other members, with how many regions they share with this one. */
+  /** The number of regions that each other store shares with this one. */
   readonly stores = new Map<number, number>();
-  /** By region: what an accepted snapshot will bring. */
+  /** The regions of accepted snapshots, by region id. */
   readonly #expected = new Map<number, Region>();
 
-  /** Peers in the order of their keys. */
+  /** The peers in key order. */
   get peers(): readonly Peer[] {
     return this.#peers;
   }
 
-  /** The peer whose region holds `key` (without prefix). */
+  /** Returns the peer whose region contains `key`, which has no data prefix. */
   find(key: Uint8Array): Peer | undefined {
     const peer = this.#peers[this.#after(key) - 1];
     return peer !== undefined && keyInRegion(key, peer.region) ? peer : undefined;
@@ -42,7 +42,7 @@ export class RegionIndex {
     this.#count(peer, peer.region, 1);
   }
 
-  /** `region` is what it was when it was added. */
+  /** `region` must be the peer's region at the time that it was added. */
   remove(peer: Peer, region: Region): void {
     const at = this.#after(region.startKey) - 1;
     assert(this.#peers[at] === peer, 'the index lost a region');
@@ -68,7 +68,7 @@ export class RegionIndex {
     this.#expected.delete(regionId);
   }
 
-  /** What keeps `region` from being installed here: other regions, and those that are about to come. */
+  /** Returns the other regions and accepted snapshots that overlap `region`. */
   obstacles(region: Region): Region[] {
     const found: Region[] = [];
     for (let at = Math.max(0, this.#after(region.startKey) - 1); at < this.#peers.length; at++) {
@@ -82,7 +82,7 @@ export class RegionIndex {
     return found;
   }
 
-  /** How many start at or before `key`. */
+  /** Returns the number of regions that start at or before `key`. */
   #after(key: Uint8Array): number {
     let low = 0;
     let high = this.#starts.length;

@@ -1,26 +1,27 @@
 /**
- * While the volumes of all stores are snapshotted, regions must stay as they are, or the snapshots do not fit together: no splits, merges, members or
- * leaders that change, no tables that are loaded, and no log that is cut, which a replica might miss after the restore. Merges that have begun go on to
- * their end (`snapshot_backup.rs` of TiKV's raftstore). A lease ends the pause by itself when nobody renews it.
+ * Freezes regions while the volumes of all stores are snapshotted, so that the snapshots are mutually consistent
+ * (`snapshot_backup.rs` in TiKV's raftstore). It blocks splits, merges, membership changes, leader transfers and SST
+ * ingestion. It also blocks log compaction, because a replica may need the entries after the restore. Merges that have
+ * started run to completion. The pause expires unless its lease is renewed.
  */
 import { AdminCmdType } from '@tessera/proto/raft_cmdpb';
 import type { RegionError } from '@tessera/storage';
 
 type Command = AdminCmdType | 'tables';
 
-/** With TiKV's names for them in metrics. */
+/** The blocked commands, with TiKV's metric labels. */
 const COMMANDS = new Map<Command, { readonly words: string; readonly label: string }>([
   [AdminCmdType.BatchSplit, { words: 'splits', label: 'BatchSplit' }],
   [AdminCmdType.PrepareMerge, { words: 'merges', label: 'PrepareMerge' }],
-  [AdminCmdType.ChangePeerV2, { words: 'changes of members', label: 'ChangePeerV2' }],
-  [AdminCmdType.TransferLeader, { words: 'transfers of leadership', label: 'TransferLeader' }],
-  ['tables', { words: 'tables', label: 'Ingest' }],
+  [AdminCmdType.ChangePeerV2, { words: 'membership changes', label: 'ChangePeerV2' }],
+  [AdminCmdType.TransferLeader, { words: 'leader transfers', label: 'TransferLeader' }],
+  ['tables', { words: 'SST ingestions', label: 'Ingest' }],
 ]);
 
 export class RegionPause {
   readonly #nowMs: () => number;
   #untilMs = 0;
-  /** How often, by TiKV's name of the command. */
+  /** The number of rejected commands, by metric label. */
   readonly refused = new Map<string, number>();
 
   constructor(nowMs: () => number) {
@@ -35,7 +36,7 @@ export class RegionPause {
     return this.#untilMs !== 0 && this.remainingMs > 0;
   }
 
-  /** Never shortens it. Returns whether it was active already. */
+  /** Extends the pause, but never shortens it. Returns whether it was already active. */
   extend(leaseMs: number): boolean {
     const was = this.active;
     this.#untilMs = Math.max(this.#untilMs, this.#nowMs() + leaseMs);
@@ -49,12 +50,12 @@ export class RegionPause {
     return was;
   }
 
-  /** Why the command may not run now; undefined when it may. */
+  /** Returns the error for a blocked command, or undefined if the command may run. */
   refusal(command: Command): RegionError | undefined {
     const known = this.active ? COMMANDS.get(command) : undefined;
     if (known === undefined) return undefined;
     this.refused.set(known.label, (this.refused.get(known.label) ?? 0) + 1);
     const seconds = Math.ceil(this.remainingMs / 1000);
-    return { message: `volumes are being snapshotted: no ${known.words} now, retry after ${seconds} seconds` };
+    return { message: `volumes are being snapshotted: ${known.words} are paused, retry after ${seconds} seconds` };
   }
 }

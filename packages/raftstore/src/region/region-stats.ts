@@ -1,6 +1,6 @@
 /**
- * What PD hears of a region: traffic since the last time it was told, size, members that lag or are silent. Writes are counted
- * where they are applied; what reads find by `storage`, through the region's snapshot (`RegionView.flow`); requests by the service.
+ * The statistics that a region reports to PD: traffic since the last heartbeat, size, and pending or down members.
+ * `peer-stats.ts` has the counters.
  */
 import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
 import type { RegionReplicationStatusInit } from '@tessera/proto/replication_modepb';
@@ -9,13 +9,13 @@ import { NO_QUERIES, type ReadTraffic } from '../peer/peer-stats.ts';
 import type { RaftStore } from '../raftstore.ts';
 import { isInitialized, peerById } from './region.ts';
 
-/** Of a store, all peers together; those that left lately may be missing. */
+/** The read traffic of all peers of a store. Recently removed peers may be missing. */
 export interface StoreReads extends ReadTraffic {
-  /** Of the peers that were read at all, leaders or not. */
+  /** The traffic of each peer that served reads, whether leader or follower. */
   readonly peers: readonly (ReadTraffic & { readonly regionId: number })[];
 }
 
-/** Rows that were deleted leave with a compaction, of which no peer hears. */
+/** Sizes are refreshed periodically, because compactions remove deleted data without notifying the peer. */
 const MEASURE_MS = 300_000;
 
 export interface DownPeer {
@@ -23,27 +23,27 @@ export interface DownPeer {
   readonly downSeconds: number;
 }
 
-/** One region heartbeat, named as in pdpb.RegionHeartbeatRequest. */
+/** The contents of one region heartbeat, named as in pdpb.RegionHeartbeatRequest. */
 export interface RegionFacts {
   readonly region: Region;
   readonly leader: MetaPeer;
   readonly term: number;
-  /** Not heard of for `max-peer-down-duration`. */
+  /** Members that have not responded for `max-peer-down-duration`. */
   readonly downPeers: readonly DownPeer[];
-  /** Their logs end before the leader's begins: they need a snapshot, or have not answered yet. */
+  /** Members whose log ends before the leader's starts. They need a snapshot or have not responded yet. */
   readonly pendingPeers: readonly MetaPeer[];
   readonly bytesWritten: number;
   readonly keysWritten: number;
   readonly reads: ReadTraffic;
   readonly approximateSizeBytes: number;
   readonly approximateKeys: number;
-  /** Where a majority is not all that counts. */
+  /** Set only in DR auto-sync mode. */
   readonly replicationStatus: RegionReplicationStatusInit | undefined;
-  /** Unix seconds that the traffic belongs to. */
+  /** The period that the traffic covers, in Unix seconds. */
   readonly interval: { readonly startTimestamp: number; readonly endTimestamp: number };
 }
 
-/** Takes the counters: the next call tells what happened since. Undefined unless the peer leads. */
+/** Returns a region heartbeat and resets its counters. Returns undefined if the peer is not the leader. */
 export function takeRegionFacts(store: RaftStore, peer: Peer): RegionFacts | undefined {
   const { region, stats } = peer;
   const leader = peerById(region, peer.peerId);
@@ -53,7 +53,11 @@ export function takeRegionFacts(store: RaftStore, peer: Peer): RegionFacts | und
   const wallMs = store.env.clock.wallMs();
   const { bytesWritten, keysWritten } = stats;
   const facts: RegionFacts = {
-    ...{ region, leader, term: peer.term, bytesWritten, keysWritten },
+    region,
+    leader,
+    term: peer.term,
+    bytesWritten,
+    keysWritten,
     reads: stats.toldOfRegion.take(stats),
     downPeers: downPeers(store, peer),
     pendingPeers: pendingPeers(peer),
@@ -66,7 +70,7 @@ export function takeRegionFacts(store: RaftStore, peer: Peer): RegionFacts | und
   return facts;
 }
 
-/** Takes the counters of reads for the store as a whole: the next call tells what happened since. */
+/** Returns the store's read traffic since the last call. */
 export function takeStoreReads(store: RaftStore): StoreReads {
   const peers: (ReadTraffic & { readonly regionId: number })[] = [];
   let bytesRead = 0;
@@ -85,7 +89,7 @@ export function takeStoreReads(store: RaftStore): StoreReads {
 }
 
 // HOT: every request.
-/** A request of this kind (an index of `QUERY_KINDS`) for `count` keys came for the region; it may be refused yet. */
+/** Counts a request for `count` keys, even if it is rejected later. `kind` is an index into `QUERY_KINDS`. */
 export function countQuery(store: RaftStore, regionId: number, kind: number, count: number): void {
   const peer = store.peers.get(regionId);
   if (peer !== undefined) peer.stats.queries[kind] = (peer.stats.queries[kind] as number) + count;
@@ -100,10 +104,10 @@ function downPeers(store: RaftStore, leader: Peer): DownPeer[] {
   return found;
 }
 
-/** How long a leader has not heard of this member. */
+/** Returns the time since the leader last received a message from this member. */
 export function silentMs(store: RaftStore, { peerId, stats, asleep }: Peer, { id, storeId }: MetaPeer): number {
   if (id === peerId) return 0;
-  // Of members of a sleeping region nothing comes; their stores speak for them.
+  // The members of a hibernated region send nothing, so use their stores' heartbeats.
   const storeMs = asleep ? store.hibernation.heardMs(storeId) : 0;
   return store.nowMs() - Math.max(stats.heardMs.get(id) ?? 0, stats.leaderSinceMs, storeMs);
 }
@@ -116,7 +120,7 @@ function pendingPeers({ region, peerId, raft, apply, stats }: Peer): MetaPeer[] 
 }
 
 // HOT: every message to a leader passes here.
-/** The leader heard of member `from`. True when PD believes that it lags and it does not any more. */
+/** Records a message from member `from`. Returns true if it was reported to PD as pending and has now caught up. */
 export function heard({ stats, raft, apply }: Peer, from: number, nowMs: number): boolean {
   stats.heardMs.set(from, nowMs);
   if (stats.pending.size === 0 || !stats.pending.has(from) || raft.matchOf(from) < apply.truncatedIndex) return false;

@@ -72,7 +72,7 @@ test('members: a joint swap goes through incoming and demoting voters and back, 
   assert.equal(text(changeMembers(joint, [change(RemoveNode, 11, 1)], 'release1')), 'the region is in joint state');
 });
 
-test("members: by TiKV's rules a member keeps its place, on which the ids of a split depend", () => {
+test('members: under TiKV rules a member keeps its position, which determines the peer ids of a split', () => {
   const four = region('', '', [PeerRole.Voter, PeerRole.Voter, PeerRole.Voter, PeerRole.Learner]);
   const joint = changeMembers(four, [change(AddNode, 14, 4), change(AddLearnerNode, 12, 2)], 'tikv');
   assert.equal(text(joint), '7.7 11:0 12:3 13:0 14:2');
@@ -80,18 +80,18 @@ test("members: by TiKV's rules a member keeps its place, on which the ids of a s
   const left = changeMembers(joint, [], 'tikv');
   assert.ok(typeof left !== 'string');
   assert.equal(text(left), '9.7 11:0 12:1 13:0 14:0');
-  // TiKV compares the whole member: one that was named as a voter is not the learner that is there.
-  assert.match(text(changeMembers(left, [change(RemoveNode, 12, 2)], 'tikv')), /another role/);
+  // TiKV compares all fields, so a removal that names a voter does not match a learner.
+  assert.match(text(changeMembers(left, [change(RemoveNode, 12, 2)], 'tikv')), /different role/);
   const learner = Object.assign(change(RemoveNode, 12, 2), { peer: newPeer(12, 2, PeerRole.Learner) });
   assert.equal(text(changeMembers(left, [learner], 'tikv')), '10.7 11:0 13:0 14:0');
 });
 
-test('members: what does not fit is refused with its reason', () => {
+test('members: an invalid change is rejected with its reason', () => {
   const refused = (...changes: ChangePeerRequest[]): string => text(changeMembers(region(), changes, 'release1'));
   assert.equal(refused(), 'the region is not in joint state');
-  assert.equal(refused(change(AddNode, 11, 1)), 'the peer is a voter already');
+  assert.equal(refused(change(AddNode, 11, 1)), 'the peer is already a voter');
   assert.equal(refused(change(AddNode, 99, 1)), 'store 1 has peer 11');
-  assert.equal(refused(change(RemoveNode, 99, 9)), 'the peer is not there');
+  assert.equal(refused(change(RemoveNode, 99, 9)), 'the peer is not a member of the region');
   assert.equal(refused(change(RemoveNode, 11, 1), change(AddNode, 99, 9)), 'can not remove voter directly');
   assert.equal(refused(change(AddNode, 98, 8), change(RemoveNode, 98, 8)), 'peer 98 is changed twice');
   assert.equal(refused(change(77, 98, 8)), 'unknown change type');
@@ -101,7 +101,7 @@ test('members: what does not fit is refused with its reason', () => {
   );
 });
 
-test('split: the derived region keeps its id on the side that was asked for; versions rise by the new regions', () => {
+test('split: the derived region keeps its id on the requested side, and the version increases by the number of new regions', () => {
   for (const rightDerive of [true, false]) {
     const result = splitRegion(region('b', 'y'), split(['f', 'm'], rightDerive));
     assert.ok(typeof result !== 'string');
@@ -121,7 +121,7 @@ test('split: the derived region keeps its id on the side that was asked for; ver
   }
 });
 
-test('split: keys that do not cut the region are refused', () => {
+test('split: keys that do not split the region are rejected', () => {
   for (const keys of [[], ['b'], ['a'], ['y'], ['f', 'f'], ['m', 'f'], ['']]) {
     assert.equal(typeof splitRegion(region('b', 'y'), split(keys, true)), 'string', keys.join());
   }
@@ -134,7 +134,7 @@ test('overlap: ranges are half open, an empty end is the end of the space', () =
   assert.equal(overlaps(region('x', ''), region('a', 'x')), false);
 });
 
-test('region: a merge joins neighbours on the same stores and lies above both', () => {
+test('region: a merge joins adjacent regions on the same stores, with a version above both', () => {
   const target = region('m', 'z');
   const source = region('c', 'm');
   assert.deepEqual(

@@ -1,9 +1,10 @@
 /**
- * Regions as values: what a change of members, a split or a merge makes of one. The functions are pure and never change a region
- * in place, so code that holds an older region may compare it with the present one.
+ * Pure functions that compute a region after a membership change, a split or a merge. Regions are never modified in
+ * place, so callers can compare an older region with the current one.
  *
- * Epoch, as in TiKV: membership raises confVer by the number of changes, a split into n + 1 regions raises version by n; preparing a merge
- * raises both by one, taking it back version by one, and what was merged has a version above both.
+ * Epochs change as in TiKV. A membership change increases confVer by the number of changes. A split into n + 1 regions
+ * increases version by n. PrepareMerge increments both, RollbackMerge increments version, and a merged region's version
+ * exceeds those of both inputs.
  */
 import { assert, compareBytes, copyBytes, equalBytes, must } from '@tessera/base';
 import { Peer, PeerRole, Region, RegionEpoch } from '@tessera/proto/metapb';
@@ -49,7 +50,9 @@ export function version(region: Region): number {
   return region.regionEpoch?.version ?? 0;
 }
 
-/** A peer that was made by a message and knows neither range nor members yet has a region without peers. */
+/**
+ * A peer created by a message is uninitialized. It knows neither its range nor its members, so its region has no peers.
+ */
 export function isInitialized(region: Region): boolean {
   return region.peers.length > 0;
 }
@@ -66,7 +69,7 @@ export function sameEpoch(a: RegionEpoch | undefined, b: RegionEpoch | undefined
   return (a?.version ?? 0) === (b?.version ?? 0) && (a?.confVer ?? 0) === (b?.confVer ?? 0);
 }
 
-/** `a` came after `b`: of one region both parts only grow. */
+/** Whether `a` is newer than `b`. Both parts of a region's epoch only increase. */
 export function isNewerEpoch(a: RegionEpoch | undefined, b: RegionEpoch | undefined): boolean {
   return (a?.version ?? 0) > (b?.version ?? 0) || (a?.confVer ?? 0) > (b?.confVer ?? 0);
 }
@@ -75,7 +78,7 @@ export function isJointRegion(region: Region): boolean {
   return region.peers.some(({ role }) => role === PeerRole.IncomingVoter || role === PeerRole.DemotingVoter);
 }
 
-/** Both hold some key: ends are exclusive, an empty end is the end of the space. */
+/** Whether the regions have a key in common. End keys are exclusive, and an empty end key is unbounded. */
 export function overlaps(a: Region, b: Region): boolean {
   return (
     (a.endKey.length === 0 || compareBytes(b.startKey, a.endKey) < 0) &&
@@ -83,7 +86,7 @@ export function overlaps(a: Region, b: Region): boolean {
   );
 }
 
-/** One begins where the other ends. */
+/** Whether the regions are adjacent. */
 export function areSiblings(a: Region, b: Region): boolean {
   return endsAt(a, b) || endsAt(b, a);
 }
@@ -92,14 +95,14 @@ function endsAt(left: Region, right: Region): boolean {
   return left.endKey.length > 0 && equalBytes(left.endKey, right.startKey);
 }
 
-/** Each store that has a member of one has a member of the other, of the same role. */
+/** Whether both regions have members on the same stores, in the same roles. */
 export function areOnSameStores(a: Region, b: Region): boolean {
   return (
     a.peers.length === b.peers.length && a.peers.every(({ storeId, role }) => peerOnStore(b, storeId)?.role === role)
   );
 }
 
-/** The same region at the same moment: what an epoch does not say is said by the range. */
+/** Whether both have the same id, epoch and key range. */
 export function areEqual(a: Region, b: Region): boolean {
   return (
     a.id === b.id &&
@@ -109,7 +112,7 @@ export function areEqual(a: Region, b: Region): boolean {
   );
 }
 
-/** The configuration that raft runs with. */
+/** Returns the region's raft configuration. */
 export function confStateOf(region: Region): ConfState {
   const state = new ConfState();
   const ids = (...roles: PeerRole[]): number[] =>
@@ -126,7 +129,9 @@ export function confStateOf(region: Region): ConfState {
   return state;
 }
 
-/** What raft is told of `changes`: none leaves a joint configuration, one is simple, more enter a joint one. */
+/**
+ * Converts `changes` for raft. No changes leave a joint configuration, one is a simple change, and several enter one.
+ */
 export function toConfChange(changes: readonly ChangePeerRequest[], context: Uint8Array): ConfChangeV2 {
   const change = new ConfChangeV2();
   change.context = context;
@@ -141,19 +146,20 @@ export function toConfChange(changes: readonly ChangePeerRequest[], context: Uin
 }
 
 /**
- * How a change of members is carried out. All replicas must do it alike: the ids that a split gives to the members of its new
- * regions are in the order of `Region.peers`.
- *   tikv      a member keeps its place when its role changes, and only the very member that was named is removed
- *   release1  a member whose role changes goes to the end: what stores of our first release do
+ * The rules for applying a membership change. All replicas must use the same rules, because a split assigns the new
+ * peer ids in the order of `Region.peers`.
+ *
+ *   tikv      A peer keeps its position when its role changes. A removal must match the peer exactly.
+ *   release1  A peer whose role changes moves to the end, as in release 0.1.0.
  */
 export type MemberRules = 'tikv' | 'release1';
 
-/** TiKV names the proposing peer in the header of admin commands; our first release did not. */
+/** TiKV includes the proposing peer in the header of admin commands. Release 0.1.0 did not. */
 export function rulesOf(header: RaftRequestHeader | undefined): MemberRules {
   return header?.peer === undefined ? 'release1' : 'tikv';
 }
 
-/** The region after the changes, or why they do not fit it (TiKV's `exec_change_peer_v2`). */
+/** Returns the region after the changes, or the reason why they are invalid (TiKV's `exec_change_peer_v2`). */
 export function changeMembers(
   region: Region,
   changes: readonly ChangePeerRequest[],
@@ -182,7 +188,8 @@ function changeRoles(region: Region, changes: readonly ChangePeerRequest[], rule
   let peers = region.peers;
   const seen = new Set<number>();
   for (const { changeType, peer } of changes) {
-    if (peer === undefined || peer.id === 0 || peer.storeId === 0) return 'a change without peer';
+    if (peer === undefined || peer.id === 0 || peer.storeId === 0)
+      return 'a change must specify a peer id and a store id';
     if (seen.has(peer.id)) return `peer ${peer.id} is changed twice`;
     seen.add(peer.id);
     const present = peers.find(({ storeId }) => storeId === peer.storeId);
@@ -190,7 +197,7 @@ function changeRoles(region: Region, changes: readonly ChangePeerRequest[], rule
     const role = roleAfter(changeType, present?.role, joint);
     if (typeof role === 'string') return role;
     if (rules === 'tikv' && role === undefined && present?.role !== peer.role) {
-      return `peer ${peer.id} has another role than the one to be removed`;
+      return `peer ${peer.id} has a different role than the removal request specifies`;
     }
     const at = peers.findIndex(({ id }) => id === peer.id);
     const next = role === undefined ? [] : [newPeer(peer.id, peer.storeId, role)];
@@ -200,17 +207,17 @@ function changeRoles(region: Region, changes: readonly ChangePeerRequest[], rule
   return withPeers(region, peers, changes.length);
 }
 
-/** The role a change gives; undefined removes the peer; a text refuses. */
+/** Returns the peer's new role, undefined if the peer is removed, or an error message. */
 function roleAfter(changeType: number, role: PeerRole | undefined, joint: boolean): PeerRole | undefined | string {
   switch (changeType) {
     case ConfChangeType.AddNode:
-      if (role === PeerRole.Voter) return 'the peer is a voter already';
+      if (role === PeerRole.Voter) return 'the peer is already a voter';
       return joint ? PeerRole.IncomingVoter : PeerRole.Voter;
     case ConfChangeType.AddLearnerNode:
-      if (role === PeerRole.Learner) return 'the peer is a learner already';
+      if (role === PeerRole.Learner) return 'the peer is already a learner';
       return joint && role === PeerRole.Voter ? PeerRole.DemotingVoter : PeerRole.Learner;
     case ConfChangeType.RemoveNode:
-      if (role === undefined) return 'the peer is not there';
+      if (role === undefined) return 'the peer is not a member of the region';
       if (joint && role === PeerRole.Voter) return 'can not remove voter directly';
       return undefined;
     default:
@@ -228,7 +235,7 @@ function withPeers(region: Region, peers: readonly Peer[], changes: number): Reg
   );
 }
 
-/** The region once it is about to be merged away. Its epoch is newer, so commands that were proposed before are refused. */
+/** Returns the source after PrepareMerge. Its epoch is newer, so commands proposed at the old epoch are rejected. */
 export function prepareMerge(region: Region): Region {
   const epoch = newEpoch(confVer(region) + 1, version(region) + 1);
   return newRegion(region.id, region.startKey, region.endKey, epoch, region.peers);
@@ -239,15 +246,18 @@ export function rollbackMerge(region: Region): Region {
   return newRegion(region.id, region.startKey, region.endKey, epoch, region.peers);
 }
 
-/** `target` with the range of `source`, its sibling. */
+/** Returns `target` extended by the range of the adjacent `source`. */
 export function commitMerge(target: Region, source: Region): Region {
-  assert(areSiblings(target, source), 'regions that are merged lie side by side');
+  assert(areSiblings(target, source), 'merged regions are adjacent');
   const epoch = newEpoch(confVer(target), Math.max(version(target), version(source)) + 1);
   const [left, right] = endsAt(target, source) ? [target, source] : [source, target];
   return newRegion(target.id, left.startKey, right.endKey, epoch, target.peers);
 }
 
-/** The region as it goes into a flashback, or with 0n leaves it. The epoch stays, as in TiKV; it is a new object, so writes of before and after are told apart. */
+/**
+ * Returns the region with a flashback started, or finished if `startTs` is undefined. The epoch keeps its value, as in
+ * TiKV, but is a new object, so that writes from before and after are not batched together.
+ */
 export function withFlashback(
   { id, startKey, endKey, regionEpoch, peers }: Region,
   startTs: bigint | undefined,
@@ -264,11 +274,11 @@ export function withFlashback(
 export interface SplitResult {
   /** The region that keeps its id. */
   readonly derived: Region;
-  /** New ones, left to right. */
+  /** The new regions, in key order. */
   readonly created: readonly Region[];
 }
 
-/** What a split makes of `region`, or why it cannot be. The checks are those of `validate_split_region` in TiKV's raftstore. */
+/** Returns the result of a split, or the reason why it is invalid. The checks follow TiKV's `validate_split_region`. */
 export function splitRegion(region: Region, split: BatchSplitRequest): SplitResult | string {
   const { requests } = split;
   if (requests.length === 0) return 'no split keys';
@@ -276,8 +286,10 @@ export function splitRegion(region: Region, split: BatchSplitRequest): SplitResu
   for (const { splitKey, newPeerIds, newRegionId } of requests) {
     if (splitKey.length === 0 || compareBytes(splitKey, previous) <= 0)
       return 'split keys must increase within the region';
-    if (region.endKey.length > 0 && compareBytes(splitKey, region.endKey) >= 0) return 'split key beyond the region';
-    if (newPeerIds.length !== region.peers.length || newRegionId === 0) return 'ids do not fit the peers of the region';
+    if (region.endKey.length > 0 && compareBytes(splitKey, region.endKey) >= 0)
+      return 'split key is outside the region';
+    if (newPeerIds.length !== region.peers.length || newRegionId === 0)
+      return 'a split needs a new region id and one new peer id for each peer';
     previous = splitKey;
   }
   const epoch = newEpoch(confVer(region), version(region) + requests.length);

@@ -49,11 +49,11 @@ test('split check: a region below its limits is left alone, one above gets keys 
     await stores.advance(3000);
     const keys = must(wanted[0], 'keys');
     assert.equal(keys.length, 3);
-    // 400 rows in four pieces: each cut within a few rows of a quarter.
+    // 400 keys in four parts: each split key is within a few keys of a quarter.
     for (const [i, key] of keys.entries()) assert.ok(Math.abs(Number(key.slice(1)) - (i + 1) * 100) < 10, key);
   }));
 
-test('split check: many small commits are too many by their number, raw pairs are not', () =>
+test('split check: the key limit counts commit records but not raw keys', () =>
   withStores({ ...SMALL, regionMaxKeys: 100, regionSplitKeys: 50 }, async (stores, wanted) => {
     const leader = must(stores.leader(1), 'a leader');
     await stores.put(leader, rows(0, 120, 10));
@@ -64,7 +64,7 @@ test('split check: many small commits are too many by their number, raw pairs ar
     assert.equal(wanted[0]?.length, 1);
   }));
 
-test('split check: asks again while nobody splits, and no more after the split', () =>
+test('split check: repeats its request until the region is split', () =>
   withStores(SMALL, async (stores, wanted) => {
     const leader = must(stores.leader(1), 'a leader');
     await stores.put(leader, rows(0, 300, 100));
@@ -87,7 +87,7 @@ test('split check: asks again while nobody splits, and no more after the split',
     assert.equal(regions.find(utf8('k0399'))?.region.id, 1);
   }));
 
-test('split check: the middle of a region of any size; none of one row', () =>
+test('split check: finds the middle of a region of any size, except with a single key', () =>
   withStores({}, async (stores) => {
     const leader = must(stores.leader(1), 'a leader');
     await stores.put(leader, rows(0, 1, 10));
@@ -98,7 +98,7 @@ test('split check: the middle of a region of any size; none of one row', () =>
     assert.ok(['k0004', 'k0005'].includes(middle), middle);
   }));
 
-test('split keys: versions are cut off, what is outside or twice is dropped', () => {
+test('split keys: timestamps are stripped, and duplicate or out-of-range keys are dropped', () => {
   const region = newRegion(1, utf8('b'), utf8('y'), newEpoch(1, 1), []);
   const row = encodeBytes(utf8('kk'));
   const version = new Uint8Array(row.length + 8);
@@ -142,7 +142,7 @@ test('region facts: traffic since they were last taken, size, and only from a le
     3,
   ));
 
-test('region facts: a silent member is down after a while, a member that needs a snapshot is pending', () =>
+test('region facts: an unresponsive member is eventually down, and a member that needs a snapshot is pending', () =>
   withStores(
     { maxPeerDownMs: 5000, logGcTicks: 2, logGcThreshold: 1, logGcCountLimit: 4 },
     async (stores) => {

@@ -1,9 +1,10 @@
 /**
- * Finds regions that have become too large, and where to cut them. A leader that has taken `splitCheckDiffBytes` since it was
- * last looked at is measured; one above its limits gets keys spread over it, which the observer takes to PD for ids.
+ * Finds oversized regions and their split keys. A leader is measured after `splitCheckDiffBytes` have been written
+ * since its last check. If it exceeds the limits, evenly spaced split keys are passed to the observer, which gets ids
+ * from PD.
  *
- * Keys come from what tables say of themselves. Where tables say too little (most of the region is in memory yet) the rows
- * are walked, a page at a time between which others run.
+ * Split keys come from SST metadata. If that yields none, because most of the region is still in memtables, the region
+ * is scanned in pages that yield to the event loop.
  */
 import { compareBytes, copyBytes } from '@tessera/base';
 import { DATA_PREFIX, dataEndKey, dataKey, findEncodedEnd, TIMESTAMP_BYTES } from '@tessera/codec';
@@ -15,16 +16,16 @@ import type { Peer } from '../peer/peer.ts';
 import { DATA_FAMILIES } from '../snapshot/snapshot.ts';
 import type { StoreCore } from '../store-core.ts';
 
-/** The keys of a region, or of a part of one. */
+/** The key range of a region, or of part of one. */
 export type KeySpan = Pick<Region, 'startKey' | 'endKey'>;
 
-/** Rows that are walked before others run: about a millisecond. */
+/** The number of keys to scan before yielding. This takes about a millisecond. */
 const PAGE_ROWS = 4096;
 
 export class SplitCheck {
   readonly #store: StoreCore;
   #ticks = 0;
-  /** Regions to look at. */
+  /** The regions to check. */
   readonly #queue = new Set<number>();
   #running = false;
 
@@ -41,7 +42,7 @@ export class SplitCheck {
     this.#run();
   }
 
-  /** Estimates the peer's size anew. */
+  /** Refreshes the peer's size estimate. */
   measure(peer: Peer): void {
     const { stats } = peer;
     stats.sizeBytes = 0;
@@ -50,12 +51,12 @@ export class SplitCheck {
     for (const cf of DATA_FAMILIES) {
       const part = this.#statsOf(peer.region, cf);
       stats.sizeBytes += part.sizeBytes;
-      // As TiKV, which counts commits: raw pairs are many and small where somebody wants them so, and are cut by size alone.
+      // Like TiKV, count only commit records. RawKV data may consist of many small keys and is split by size alone.
       if (cf === CF.write) stats.keys = part.keys;
     }
   }
 
-  /** Where to cut the region into `pieces` of about one size, at most: undefined ends do not count. */
+  /** Returns keys that split the region into at most `pieces` parts of similar size. */
   async keys(peer: Peer, pieces: number): Promise<Uint8Array[]> {
     const { region } = peer;
     const [cf, sizeBytes] = this.#largestFamily(region);
@@ -66,12 +67,15 @@ export class SplitCheck {
     return keys.length > 0 ? keys : await this.#walk(region, cf, pieces);
   }
 
-  /** The middle of a region, whatever its size; undefined when it has no two rows. */
+  /** Returns the middle key of a region of any size, or undefined if it has fewer than two keys. */
   async halve(peer: Peer): Promise<Uint8Array | undefined> {
     return (await this.keys(peer, 2))[0];
   }
 
-  /** How large a part of a region is, and where it can be cut into pieces of so much, as tables tell: what is in memory yet is not cut. */
+  /**
+   * Returns the size of a key range and keys that divide it into parts of `pieceBytes`. The keys come from SST
+   * metadata, so data in memtables is not divided.
+   */
   partOf(part: KeySpan, pieceBytes: number): { readonly sizeBytes: number; readonly keys: readonly Uint8Array[] } {
     const [cf] = this.#largestFamily(part);
     const sizeBytes = DATA_FAMILIES.reduce<number>((sum, one) => sum + this.#statsOf(part, one).sizeBytes, 0);
@@ -104,7 +108,7 @@ export class SplitCheck {
     });
   }
 
-  /** Whether it is to be split. */
+  /** Returns whether the region should be split. */
   async #check(regionId: number): Promise<boolean> {
     const { config, observer } = this.#store;
     const peer = this.#store.peers.get(regionId);
@@ -117,7 +121,7 @@ export class SplitCheck {
     const { region } = peer;
     const keys = await this.keys(peer, Math.min(Math.max(2, pieces), config.batchSplitMax + 1));
     if (peer.region !== region || !peer.isLeader || this.#store.stopped) return false;
-    // It stays too large until it is split: look again with the next round.
+    // The region stays oversized until the split succeeds, so check it again in the next round.
     peer.stats.bytesSinceCheck = config.splitCheckDiffBytes;
     if (keys.length > 0) observer.splitWanted?.(region, keys);
     return keys.length > 0;
@@ -136,7 +140,7 @@ export class SplitCheck {
     return found;
   }
 
-  /** Exactly, by reading every row: first for the size, then for the keys. */
+  /** Computes exact split keys with two scans: one for the total size and one for the keys. */
   async #walk(region: Region, cf: ColumnFamily, pieces: number): Promise<Uint8Array[]> {
     using snapshot = this.#store.engine.snapshot();
     const total = new Walk(region, Number.POSITIVE_INFINITY);
@@ -157,7 +161,7 @@ export class SplitCheck {
   }
 }
 
-/** Adds up the rows of a region and marks where a piece is full. */
+/** Sums the sizes of a region's entries and records a split key whenever a part is full. */
 class Walk {
   readonly region: Region;
   readonly #pieceBytes: number;
@@ -170,7 +174,10 @@ class Walk {
     this.#pieceBytes = pieceBytes;
   }
 
-  /** Where the next page begins. Repeatable: changes nothing before all of the page was read. */
+  /**
+   * Scans one page and returns the start of the next. It is safe to retry, because state changes only after the whole
+   * page is read.
+   */
   page(snapshot: EngineSnapshot, cf: ColumnFamily, lower: Uint8Array): Uint8Array | undefined {
     using iterator = snapshot.iterator(cf, { lower, upper: dataEndKey(this.region.endKey) });
     const keys: Uint8Array[] = [];
@@ -200,19 +207,22 @@ class Walk {
   }
 }
 
-/** The row that a key of the engine belongs to: without prefix, and without the version of a transactional row. */
+/** Strips the data prefix and any MVCC timestamp from an engine key. */
 function rowOf(key: Uint8Array): Uint8Array {
   const row = key[0] === DATA_PREFIX ? key.subarray(1) : key;
   return copyBytes(withoutVersion(row));
 }
 
-/** All versions of a row must stay together. A raw key that looks like one with a version loses its end: a good place to cut as well. */
+/**
+ * All versions of a key must stay in one region. A raw key that looks versioned is shortened, which is still a valid
+ * split key.
+ */
 function withoutVersion(key: Uint8Array): Uint8Array {
   const end = findEncodedEnd(key);
   return end >= 0 && key.length === end + TIMESTAMP_BYTES ? key.subarray(0, end) : key;
 }
 
-/** Those of `keys` at which the region can be cut, without versions, ascending. */
+/** Returns the valid split keys among `keys`, without timestamps and in ascending order. */
 export function fittingSplitKeys(region: KeySpan, keys: readonly Uint8Array[]): Uint8Array[] {
   const rows = keys.map(withoutVersion).filter((key) => key.length > 0 && keyInRegion(key, region));
   rows.sort(compareBytes);
@@ -229,7 +239,7 @@ export interface SplitIds {
   readonly newPeerIds: readonly number[];
 }
 
-/** The command that cuts a region at `keys`, which ascend, with ids from PD: one for each. */
+/** Builds the command that splits a region at the ascending `keys`. `ids` has one allocation from PD for each key. */
 export function batchSplit(keys: readonly Uint8Array[], ids: readonly SplitIds[], rightDerive: boolean): AdminRequest {
   const splits = new BatchSplitRequest();
   splits.rightDerive = rightDerive;

@@ -1,4 +1,4 @@
-/** Work on the disk that goes on by itself; only the end of the store waits for it. */
+/** Tracks background disk operations, so that shutdown can wait for them. */
 export class BackgroundWork {
   readonly #works = new Set<Promise<unknown>>();
 
@@ -8,7 +8,7 @@ export class BackgroundWork {
     work.then(over, over);
   }
 
-  /** Resolves when all of it is over, one way or the other, and what it began too. */
+  /** Resolves when all operations have settled, including any that they started. */
   async over(): Promise<void> {
     while (this.#works.size > 0) await Promise.allSettled(this.#works);
   }

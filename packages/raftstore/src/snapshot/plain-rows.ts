@@ -1,7 +1,8 @@
 /**
- * Rows of the lock family in a snapshot, as TiKV lays them out (`build_plain_cf_file`): a plain list in place of a table.
+ * The lock column family of a snapshot in TiKV's format (`build_plain_cf_file`), which is a plain list, not an SST
+ * file.
  *
- *   file = (key value)* 0      each: length (zig-zag varint, so twice the length), bytes; the 0 is an empty key
+ *   file = (key value)* 0      each field: length (zig-zag varint), then bytes; the final 0 is an empty key
  */
 
 import { compareBytes, crc32 } from '@tessera/base';
@@ -11,17 +12,17 @@ import { Writer } from '@tessera/proto';
 
 const ROWS_A_WRITE = 512;
 const READ_BYTES = 256 * 1024;
-/** Eight bytes hold every length that a file can have. */
+/** Eight varint bytes are enough for any length in a file. */
 const LENGTH_BYTES_MAX = 8;
 
-/** Has the face of {@link ExternalTableWriter}. */
+/** Has the same interface as {@link ExternalTableWriter}. */
 export class PlainRowsWriter {
   readonly path: string;
   readonly #file: DiskFile;
   readonly #pending = new Writer();
   #closed = false;
   sizeBytes = 0;
-  /** crc32 of what is in the file. */
+  /** The CRC32 of the bytes written so far. */
   checksum = 0;
 
   private constructor(file: DiskFile) {
@@ -63,13 +64,13 @@ export class PlainRowsWriter {
   }
 }
 
-/** Reads such a file a piece at a time. */
+/** Reads a plain file in chunks. */
 class PlainRows {
   readonly #file: DiskFile;
   readonly #size: number;
   #bytes: Uint8Array = new Uint8Array(0);
   #at = 0;
-  /** Of the file. */
+  /** The read offset in the file. */
   #position = 0;
 
   constructor(file: DiskFile, size: number) {
@@ -98,7 +99,7 @@ class PlainRows {
     this.#at = 0;
   }
 
-  /** A view that the next call makes void. */
+  /** Returns the next field as a view that is valid until the next call. */
   async next(): Promise<Uint8Array> {
     await this.#need(LENGTH_BYTES_MAX);
     let length = 0;
@@ -108,7 +109,7 @@ class PlainRows {
       length += (byte & 0x7f) * factor;
       if (byte < 0x80) break;
     }
-    // Odd numbers are negative lengths. What is longer than the file must not become memory.
+    // Odd values are negative lengths. Never allocate for a length that exceeds the file size.
     if (length % 2 !== 0 || length / 2 > this.#size) throw this.broken();
     await this.#need(length / 2);
     const end = this.#at + length / 2;
@@ -119,13 +120,13 @@ class PlainRows {
   }
 
   broken(): EngineError {
-    return new EngineError('KV:Engine:Corruption', `${this.#file.path} is no list of rows`);
+    return new EngineError('KV:Engine:Corruption', `${this.#file.path} is not a valid plain key-value file`);
   }
 }
 
 /**
- * Puts a table with the same rows, synced, in the place of the file; its size. Rejects with EngineError for anything that is no such list, and for
- * one without rows, which TiKV does not make.
+ * Replaces a plain file with a synced SST file of the same contents, and returns its size. Rejects with EngineError if
+ * the file is malformed or empty. TiKV never writes an empty one.
  */
 export async function plainRowsToTable(disk: Disk, path: string, sizeBytes: number, cf: ColumnFamily): Promise<number> {
   const table = `${path}.tmp`;

@@ -1,8 +1,8 @@
 /**
- * How much of a table lies before some of its keys. TiKV sums this over the tables of a region to know when to split it, and gives up on the region
- * where one table lacks it.
+ * An SST property with the cumulative size at sampled keys. TiKV sums it over a region's SST files to decide when to
+ * split, and cannot estimate the region's size if one file lacks it.
  *
- *   tikv.range_index = (length of key u64, key, bytes up to it u64, rows up to it u64)*      big-endian
+ *   tikv.range_index = (key length u64, key, cumulative bytes u64, cumulative keys u64)*      big-endian
  */
 import { concatBytes } from '@tessera/base';
 import type { TableCollector } from '@tessera/engine';
@@ -18,7 +18,7 @@ export class RangeIndex implements TableCollector {
   #lastLength = 0;
   #sizeBytes = 0;
   #rows = 0;
-  /** Both at the last point. */
+  /** The cumulative bytes and keys at the last sample. */
   #pointBytes = 0;
   #pointRows = 0;
 

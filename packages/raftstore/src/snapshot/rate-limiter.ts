@@ -1,15 +1,15 @@
-/** A rate limit that several users share: when it is used up, the next one waits. */
+/** A shared rate limiter. Callers wait when the budget is used up. */
 import type { Clock } from '@tessera/env';
 
-/** Of idle time that may be made up for: small amounts go at once. */
+/** The maximum idle time that is credited as a burst, so that small requests pass immediately. */
 const BURST_MS = 100;
 
 export class RateLimiter {
   readonly #clock: Clock;
   readonly #bytesPerSecond: number;
-  /** The rate is used up until then. */
+  /** The budget is used up until this time. */
   #freeAtMs = Number.NEGATIVE_INFINITY;
-  /** Wakes each user that waits. */
+  /** The wake-up callbacks of the waiting callers. */
   readonly #wakes = new Set<() => void>();
   #closed = false;
 
@@ -18,7 +18,7 @@ export class RateLimiter {
     this.#bytesPerSecond = bytesPerSecond;
   }
 
-  /** Resolves when the limit allows these bytes, after all that were asked for before. */
+  /** Resolves when the limit allows these bytes, in FIFO order. */
   async take(bytes: number): Promise<void> {
     if (this.#closed) return;
     const nowMs = this.#clock.monotonicMs();
@@ -38,7 +38,7 @@ export class RateLimiter {
     });
   }
 
-  /** Lets all that wait go on at once. */
+  /** Releases all waiting callers immediately. */
   close(): void {
     this.#closed = true;
     for (const wake of this.#wakes) wake();

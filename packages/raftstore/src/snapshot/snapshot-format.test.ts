@@ -25,8 +25,14 @@ async function generate(env: MemoryEnv, rows: readonly Row[], format: SnapshotFo
   engine.write(batch);
   using snapshot = engine.snapshot();
   const context = {
-    ...{ engine, disk: env.disk, tasks: env.tasks, directory: '/snap', format, tableBytes: 1 << 20 },
-    ...{ stopped: () => false, throttle: async () => {} },
+    engine,
+    disk: env.disk,
+    tasks: env.tasks,
+    directory: '/snap',
+    format,
+    tableBytes: 1 << 20,
+    stopped: () => false,
+    throttle: async () => {},
   };
   return must(await generateSnapshot(context, snapshot, REGION, `gen_1_6_9_${format}`), 'files');
 }
@@ -39,9 +45,17 @@ async function receive(
   ingestBytesMin = 1 << 20,
 ): Promise<SnapshotReceiver> {
   const receiver = new SnapshotReceiver({
-    ...{ disk: env.disk, directory: '/snap', name: 'rev_1_6_9_1', region: REGION, key: KEY, ingestBytesMin, format },
+    disk: env.disk,
+    directory: '/snap',
+    name: 'rev_1_6_9_1',
+    region: REGION,
+    key: KEY,
+    ingestBytesMin,
+    format,
     files: snapshotFiles(RaftSnapshotData.decode(data), KEY, '/snap', 'rev_1_6_9_1'),
-    ...{ stopped: () => false, ended: () => {}, underWay: () => {} },
+    stopped: () => false,
+    ended: () => {},
+    underWay: () => {},
   });
   for (const chunk of chunks) await receiver.chunk(chunk);
   await receiver.finish();
@@ -71,7 +85,7 @@ const ROWS: readonly Row[] = [
   [CF.write, 'b', 'record'],
 ];
 
-test('snapshot format: what TiKV gets has its sums, its list of locks and the marks that RocksDB wants', async () => {
+test('snapshot format: a snapshot for TiKV has its checksums, its plain lock file and the properties that RocksDB requires', async () => {
   const env = await newEnv();
   const files = await generate(env, ROWS, 'tikv');
   assert.deepEqual(
@@ -101,7 +115,7 @@ test('snapshot format: what TiKV gets has its sums, its list of locks and the ma
   assert.ok(table.includes(Buffer.concat([Buffer.from('tikv.range_index'), index])));
 });
 
-test('snapshot format: families without rows are named to TiKV, which counts them, and not to the first release', async () => {
+test('snapshot format: empty column families are listed for TiKV but not for release 0.1.0', async () => {
   const env = await newEnv();
   const described = async (format: SnapshotFormat): Promise<unknown> => {
     const files = await generate(env, ROWS.slice(0, 1), format);
@@ -150,7 +164,7 @@ const TABLE_OF_ROCKSDB = [
   '2gPr2JnlD+9zjgf6/ff+NG8s6b/wDcfkspsgQAAA==',
 ].join('');
 
-test('snapshot format: files as TiKV writes them are taken', async () => {
+test('snapshot format: files in TiKV layout are accepted', async () => {
   const table = gunzipSync(Buffer.from(TABLE_OF_ROCKSDB, 'base64'));
   const locks = Uint8Array.of(4, 0x7a, 0x63, 2, 0x76, 0);
   const data = RaftSnapshotData.encode({
@@ -170,7 +184,7 @@ test('snapshot format: files as TiKV writes them are taken', async () => {
   assert.deepEqual(rowsOf(receiver), [[CF.lock, 'c', 'v'], ...written]);
 });
 
-test('snapshot format: a broken list of locks is refused, whatever its sum says', async () => {
+test('snapshot format: a malformed lock file is rejected even with a valid checksum', async () => {
   const good = Uint8Array.of(4, 0x7a, 0x63, 2, 0x76, 0);
   const broken = [
     good.subarray(0, 5),
@@ -186,10 +200,10 @@ test('snapshot format: a broken list of locks is refused, whatever its sum says'
     return receive(await newEnv(), encodeSnapshotData(REGION, files, 'tikv'), [bytes.slice()], 'tikv');
   };
   assert.deepEqual(rowsOf(await take(good)), [[CF.lock, 'c', 'v']]);
-  for (const bytes of broken) await assert.rejects(take(bytes), /no list of rows/);
+  for (const bytes of broken) await assert.rejects(take(bytes), /not a valid plain key-value file/);
 });
 
-test('snapshot precheck: a TiKV leader hears that there is room, also from a peer that knows no members', async () => {
+test('snapshot precheck: a TiKV leader gets a positive response, even from an uninitialized peer', async () => {
   const sent: RaftMessage[] = [];
   const stores = await TestStores.open({ onSend: (messages) => sent.push(...messages) });
   const { store } = stores.node(1);

@@ -1,6 +1,6 @@
 /**
- * Writes a region, as a snapshot of the engine shows it, into tables: page after page, with other work of the loop in between and
- * never faster than `throttle` allows. Then reads them for the stream.
+ * Writes a region from an engine snapshot to SST files, and reads the files back for sending. It works in pages, yields
+ * to the event loop between them, and is rate-limited by `throttle`.
  */
 import { dataEndKey, dataKey } from '@tessera/codec';
 import {
@@ -19,10 +19,10 @@ import { PlainRowsWriter } from './plain-rows.ts';
 import { RangeIndex } from './range-index.ts';
 import { DATA_FAMILIES, removeFiles, type SnapshotFile, type SnapshotFormat, tableName } from './snapshot.ts';
 
-/** Rows read before others run: below a millisecond. */
+/** The number of keys to read before yielding. This takes less than a millisecond. */
 const PAGE_ROWS = 512;
 const PAGE_BYTES = 128 * 1024;
-/** One write to the disk. */
+/** The size of one disk write. */
 const WRITE_BYTES = 512 * 1024;
 
 export interface GeneratorContext {
@@ -31,22 +31,22 @@ export interface GeneratorContext {
   readonly tasks: Tasks;
   readonly directory: string;
   readonly format: SnapshotFormat;
-  /** A table that has grown to this is closed and another begun. */
+  /** The size at which a new SST file is started. */
   readonly tableBytes: number;
   readonly stopped: () => boolean;
-  /** Waits until so many bytes more may be written. */
+  /** Waits until this many more bytes may be written. */
   readonly throttle: (bytes: number) => Promise<void>;
-  /** Hears how many keys more are in the files. */
+  /** Called with the number of keys added to the files. */
   readonly added?: (keys: number) => void;
 }
 
 interface Page {
   readonly batch: WriteBatch;
-  /** Where the next one begins; undefined at the end. */
+  /** The start key of the next page, or undefined after the last page. */
   readonly next: Uint8Array | undefined;
 }
 
-/** Resolves with nothing when it was stopped. What it has written when it rejects is removed. */
+/** Resolves to undefined if the store stops. On failure, removes the files that it has written. */
 export async function generateSnapshot(
   context: GeneratorContext,
   snapshot: EngineSnapshot,
@@ -80,7 +80,7 @@ class Generation {
     this.#name = name;
   }
 
-  /** False: stopped. */
+  /** Writes one column family. Returns false if the store has stopped. */
   async family(cf: ColumnFamily, snapshot: EngineSnapshot, region: Region): Promise<boolean> {
     const { engine, tasks, stopped, tableBytes } = this.#context;
     const upper = dataEndKey(region.endKey);
@@ -106,7 +106,7 @@ class Generation {
     return true;
   }
 
-  /** TiKV looks at one file of locks only. */
+  /** TiKV reads only one file for the lock column family. */
   get #isPlain(): boolean {
     return this.#context.format === 'tikv' && this.#cf === CF.lock;
   }
@@ -149,7 +149,7 @@ class Generation {
     const writer = this.#writer;
     this.#writer = undefined;
     await writer?.close().catch(() => {});
-    // A stopped store's directory may be another's by now.
+    // After the store has stopped, another store may be using the directory.
     const paths = this.files.map(({ path }) => path);
     if (!stopped()) await removeFiles(disk, writer === undefined ? paths : [...paths, writer.path]);
   }
@@ -167,7 +167,7 @@ function readPage(snapshot: EngineSnapshot, cf: ColumnFamily, lower: Uint8Array,
   return { batch, next: undefined };
 }
 
-/** The bytes of all files in order; each chunk is the taker's. */
+/** Yields the contents of all files in order. The caller owns each chunk. */
 export async function* readChunks(
   disk: Disk,
   files: readonly SnapshotFile[],

@@ -1,15 +1,17 @@
 /**
- * Puts a received snapshot in the place of what a peer was.
+ * Replaces a peer's state with a received snapshot.
  *
- *   small   one batch: old data away, new data, region state. A crash leaves the old state or the new one.
- *   large   batch 1: old data away, region state Applying (the new region)       on disk before anything else happens
- *           tables of the range away, the range deleted once more (a table that went may have held that deletion), tables ingested,
- *           or written row by row where the engine takes none
- *           batch 2: region state Normal                                          on disk before the files go
- *           A crash in between: the region is found Applying at the next start, and all of it but batch 1 is done again.
+ *   small   One batch deletes the old data and writes the new data and the region state. It is atomic.
+ *   large   1. A batch deletes the old data and sets the new region to Applying. It is flushed first.
+ *           2. The SST files in the range are dropped, and the range is deleted again, because a dropped file may
+ *              have held the first deletion.
+ *           3. The snapshot's files are ingested, or written in batches if the engine cannot ingest.
+ *           4. A batch sets the region to Normal. It is flushed before the snapshot's files are removed.
+ *           After a crash in between, startup finds the region in the Applying state and repeats steps 2 to 4.
  *
- * Regions that were merged into this one elsewhere, and whose peers here missed it, end with the first batch (`merging.ts`).
- * Nobody reads or writes the region meanwhile (`peer.installing`). Acknowledged when it is on disk and the log begins behind it.
+ * Local merge sources that missed their merge into this region are destroyed in the first batch (`merging.ts`). The
+ * region serves no reads or writes during installation (`peer.installing`). The snapshot is acknowledged once it is
+ * durable and the log has been reset to follow it.
  */
 import { assert, must } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
@@ -26,7 +28,7 @@ import type { WritingStore } from '../store-core.ts';
 import { DATA_FAMILIES, removeFiles, type SnapshotFile } from './snapshot.ts';
 import type { FoundSnapshot, Snapshots } from './snapshots.ts';
 
-/** Of rows written together where tables cannot be ingested. */
+/** The batch size for engines that cannot ingest SST files. */
 const BATCH_BYTES = 256 * 1024;
 
 export interface InstallingStore extends WritingStore {
@@ -35,7 +37,7 @@ export interface InstallingStore extends WritingStore {
   readonly snapshots: Snapshots;
   readonly space: DiskSpace;
   readonly lifecycle: {
-    /** What the next write of the engine will hold. */
+    /** The contents of the next engine write. */
     readonly batch: WriteBatch;
     onRegion(peer: Peer, before: Region): void;
     replace(source: Peer): void;
@@ -51,7 +53,7 @@ export function deleteData(batch: WriteBatch, region: Region): void {
   for (const cf of DATA_FAMILIES) batch.deleteRange(cf, start, end);
 }
 
-/** Replaces data, region and log of the peer. Call it in a turn, with nothing else in the batch. */
+/** Replaces the peer's data, region and log. Call it from the ready loop, while the batch is empty. */
 export function installSnapshot(store: InstallingStore, peer: Peer, append: StorageAppend): void {
   const snapshot = must(append.snapshot, 'a snapshot to install');
   const receiver = must(store.snapshots.take(peer.region.id, snapshot), 'raft takes snapshots that were received');
@@ -61,7 +63,7 @@ export function installSnapshot(store: InstallingStore, peer: Peer, append: Stor
   peer.installing = true;
   store.applies.drop(peer);
   assert(batch.count === 0, 'nothing else is being applied');
-  // In this one write: a crash leaves them to the snapshot that comes then, or to the entry that merges them.
+  // Destroy the sources in this write. If a crash loses it, they remain for the next snapshot or for CommitMerge.
   for (const source of peer.replaces) store.lifecycle.replace(source);
   peer.replaces = [];
   assert(store.regions.obstacles(region).length === 0, 'a snapshot overlaps another region');
@@ -79,7 +81,7 @@ export function installSnapshot(store: InstallingStore, peer: Peer, append: Stor
     peer.halted = undefined;
     peer.raft.resume();
   }
-  // A merge that was prepared was taken back meanwhile.
+  // The snapshot shows that the prepared merge was rolled back.
   if (peer.merge !== undefined) {
     peer.merge = undefined;
     store.merging.rolledBack(peer);
@@ -98,7 +100,7 @@ export function installSnapshot(store: InstallingStore, peer: Peer, append: Stor
   store.flushEngine(() => run(store, peer, { files: receiver.files, paths: [receiver.metaPath, ...paths] }, done));
 }
 
-/** At a start: the region was being installed. `peer.installing` is set. */
+/** Resumes an interrupted installation at startup. The peer must be in the installing state. */
 export function resumeInstall(store: InstallingStore, peer: Peer, found: FoundSnapshot): void {
   run(store, peer, found, () => {
     peer.installing = false;
@@ -122,7 +124,7 @@ function run(store: InstallingStore, peer: Peer, found: FoundSnapshot, done: () 
   store.snapshots.underWay.add(work);
 }
 
-/** Resolves when the region is Normal and on disk, or when the store has stopped. */
+/** Resolves when the region is durable in the Normal state, or when the store has stopped. */
 async function bringIn(store: InstallingStore, peer: Peer, files: readonly SnapshotFile[]): Promise<void> {
   const { engine } = store;
   const { region } = peer;
@@ -154,7 +156,7 @@ async function bringIn(store: InstallingStore, peer: Peer, files: readonly Snaps
   if (!store.stopped) await engine.flush();
 }
 
-/** Like apply, it waits where the engine is behind with its flushes. */
+/** Like apply, waits while the engine has too many immutable memtables. */
 async function writeSoon(store: InstallingStore, batch: WriteBatch): Promise<void> {
   const { engine, config } = store;
   while (!store.stopped && engine.signals().immutableMemtables >= config.memtablesMax) await engine.flush();
@@ -163,7 +165,7 @@ async function writeSoon(store: InstallingStore, batch: WriteBatch): Promise<voi
   engine.write(batch);
 }
 
-/** The engine has it on disk: the log begins behind it, then it is acknowledged. */
+/** Once the snapshot is durable, resets the log to follow it and then acknowledges it. */
 function beginLog(store: InstallingStore, peer: Peer, append: StorageAppend): void {
   if (peer.destroyed) return;
   const { truncatedIndex, truncatedTerm } = peer.apply;

@@ -1,6 +1,6 @@
 /**
- * Takes the stream of one snapshot into files, checking sizes and sums. A snapshot is worth nothing until `finish` has resolved; before
- * that everything may fail, and the sender makes another.
+ * Writes an incoming snapshot stream to files, and verifies their sizes and checksums. The snapshot is usable only
+ * after `finish` resolves. After any earlier failure, the sender generates a new one.
  */
 import { assert, compareBytes, crc32, crc32c } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
@@ -22,19 +22,19 @@ import {
 export interface ReceiverOptions {
   readonly disk: Disk;
   readonly directory: string;
-  /** Of its files. */
+  /** The common prefix of the file names. */
   readonly name: string;
   readonly region: Region;
   readonly key: SnapshotKey;
   readonly files: readonly SnapshotFile[];
   readonly format: SnapshotFormat;
-  /** What is smaller is taken into memory, to be written in one batch. */
+  /** A smaller snapshot is loaded into memory and written in one batch. */
   readonly ingestBytesMin: number;
-  /** The store has stopped: its directory may be another's by now. */
+  /** Whether the store has stopped. Another store may then be using the directory. */
   readonly stopped: () => boolean;
-  /** It is over, one way or the other. */
+  /** Called when the snapshot is complete or aborted. */
   readonly ended: (receiver: SnapshotReceiver) => void;
-  /** Told of all that it does on the disk. */
+  /** Called with every disk operation, so that shutdown can wait for it. */
   readonly underWay: (work: Promise<unknown>) => void;
 }
 
@@ -45,14 +45,14 @@ export class SnapshotReceiver {
   readonly index: number;
   readonly term: number;
   files: readonly SnapshotFile[];
-  /** Ticks without a chunk. */
+  /** The number of ticks since the last chunk. */
   idleTicks = 0;
   readonly #options: ReceiverOptions;
   readonly #sizeBytes: number;
   #state: State = 'receiving';
-  /** One write after the other, in the order of the stream. */
+  /** Serializes the writes in stream order. */
   #tail: Promise<void>;
-  /** The file being written. */
+  /** The index of the file being written. */
   #at = 0;
   #file: DiskFile | undefined;
   #position = 0;
@@ -75,18 +75,18 @@ export class SnapshotReceiver {
     return this.#state === 'complete';
   }
 
-  /** All of it, when it is small; else undefined, and the files are on disk. */
+  /** The contents of a small snapshot. Undefined for a large one, whose files are on disk. */
   get data(): WriteBatch | undefined {
     assert(this.complete, 'a snapshot is used when it is complete');
     return this.#data;
   }
 
-  /** `bytes` are the receiver's from here on. Rejects with {@link SnapshotError} for anything that is not what a sender sends. */
+  /** Takes ownership of `bytes`. Rejects with {@link SnapshotError} if the stream is invalid. */
   chunk(bytes: Uint8Array): Promise<void> {
     return this.#next(() => this.#take(bytes));
   }
 
-  /** Resolves when all is there, whole, of this region and (but for small ones) safe on disk. */
+  /** Resolves when the snapshot is complete, intact, within the region's range and, unless it is small, durable. */
   finish(): Promise<void> {
     return this.#next(() => this.#finish());
   }
@@ -103,9 +103,9 @@ export class SnapshotReceiver {
     return next;
   }
 
-  /** It may be given up while the disk is busy: no file is opened after that, and it does not become complete. */
+  /** The snapshot may be aborted during a disk operation. It must not open another file or complete after that. */
   #mustReceive(): void {
-    if (this.#state !== 'receiving') throw this.#error('it was given up');
+    if (this.#state !== 'receiving') throw this.#error('the transfer was aborted');
   }
 
   async #needRoom(): Promise<void> {
@@ -117,7 +117,7 @@ export class SnapshotReceiver {
   async #take(bytes: Uint8Array): Promise<void> {
     for (let taken = 0; taken < bytes.length; ) {
       const expected = this.files[this.#at];
-      if (expected === undefined) throw this.#error('more bytes than it should have');
+      if (expected === undefined) throw this.#error('received more bytes than the header specifies');
       this.#mustReceive();
       this.#file ??= await this.#options.disk.open(expected.path, 'create');
       const part = bytes.subarray(taken, taken + expected.sizeBytes - this.#position);
@@ -132,7 +132,7 @@ export class SnapshotReceiver {
 
   async #endFile(file: DiskFile, expected: SnapshotFile): Promise<void> {
     if (this.#checksum !== expected.checksum) throw this.#error(`checksum mismatch in ${expected.path}`);
-    // A failed sync leaves nothing in doubt here: nobody has been told that the file is there, and it goes.
+    // A failed sync is harmless here. The file has not been acknowledged and is removed.
     if (!this.#isSmall) await file.sync();
     this.#file = undefined;
     await file.close();
@@ -153,17 +153,18 @@ export class SnapshotReceiver {
     const upper = dataEndKey(this.region.endKey);
     for (const file of this.files) {
       const { smallest, largest } = await externalTableBounds(disk, file);
-      if (compareBytes(smallest, lower) < 0 || compareBytes(largest, upper) >= 0) throw this.#error('foreign data');
+      if (compareBytes(smallest, lower) < 0 || compareBytes(largest, upper) >= 0)
+        throw this.#error('a file contains keys outside the region');
     }
     if (this.#isSmall) await this.#load();
     else await this.#keep();
-    // It was given up meanwhile: the caller of that waits for us and then removes the files.
+    // If the snapshot was aborted meanwhile, `abandon` waits for this operation and then removes the files.
     this.#mustReceive();
     this.#state = 'complete';
     this.#options.ended(this);
   }
 
-  /** From here on all files are tables, which the engine ingests. */
+  /** Converts the plain lock file, so that all files are SST files that the engine can ingest. */
   async #convertLocks(): Promise<void> {
     const { disk } = this.#options;
     const files: SnapshotFile[] = [];
@@ -200,7 +201,7 @@ export class SnapshotReceiver {
     return `${this.#options.directory}/${metaName(this.#options.name)}`;
   }
 
-  /** Gives it up: closes what is open and removes what was written. */
+  /** Aborts the snapshot: closes the open file and removes all files. */
   abandon(): Promise<void> {
     const work = this.#abandon();
     this.#options.underWay(work);
@@ -212,7 +213,7 @@ export class SnapshotReceiver {
     const wasReceiving = this.#state === 'receiving';
     this.#state = 'abandoned';
     if (wasReceiving) this.#options.ended(this);
-    // A write may be under way; its file is closed after it.
+    // Wait for any write in flight before closing its file.
     await this.#tail.catch(() => {});
     await this.#clean();
   }
@@ -224,13 +225,13 @@ export class SnapshotReceiver {
     await this.remove();
   }
 
-  /** The files are not needed any more: it is installed. */
+  /** Removes the snapshot's files. */
   async remove(): Promise<void> {
     if (this.#options.stopped()) return;
     await removeFiles(this.#options.disk, [this.metaPath, ...this.files.map(({ path }) => path)]);
   }
 
-  /** While it is the turn of the work that failed: nothing else is under way. */
+  /** Called from within the failed operation, so no other operation is in flight. */
   async #failed(error: unknown): Promise<never> {
     if (this.#state === 'receiving') {
       this.#state = 'abandoned';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SnapshotTurns } from './snapshot-turns.ts';
 
-test('snapshots take turns: who was refused gets the next free place, however often others ask', () => {
+test('snapshot slots: a denied peer gets the next free slot, however often other peers retry', () => {
   const turns = new SnapshotTurns(10);
   assert.ok(turns.take(1, 1));
   assert.equal(turns.take(2, 0), false);
@@ -14,7 +14,7 @@ test('snapshots take turns: who was refused gets the next free place, however of
   assert.ok(turns.take(1, 1));
 });
 
-test('snapshots take turns: who does not ask any more holds up nobody', () => {
+test('snapshot slots: a peer that stops retrying blocks no other peer', () => {
   const turns = new SnapshotTurns(3);
   turns.take(2, 0);
   turns.take(3, 0);

@@ -1,20 +1,20 @@
 /**
- * Who may have the next free place among the snapshots that a store sends: whoever was refused one first.
+ * Allocates a store's slots for outgoing snapshots in FIFO order.
  *
- * A replica may refuse its snapshot until another region of its store has caught up, by a snapshot too. If the first could ask again
- * and again in front of the second, neither would ever get there.
+ * A replica may reject its snapshot until another region on its store has caught up, also by snapshot. If the first
+ * could repeatedly retry ahead of the second, neither would make progress.
  */
 export class SnapshotTurns {
-  /** By receiving peer, in the order of their first refusal: ticks since it asked last. */
+  /** The ticks since each receiving peer's last request, in the order of first denial. */
   readonly #waiting = new Map<number, number>();
-  readonly #patienceTicks: number;
+  readonly #timeoutTicks: number;
 
-  /** Who has not asked for `patienceTicks` needs none any more. */
-  constructor(patienceTicks: number) {
-    this.#patienceTicks = patienceTicks;
+  /** A peer leaves the queue if it makes no request for `timeoutTicks`. */
+  constructor(timeoutTicks: number) {
+    this.#timeoutTicks = timeoutTicks;
   }
 
-  /** May `peerId` have one of the `free` places? Else it waits. */
+  /** Returns true if `peerId` gets one of the `free` slots. Otherwise it is queued. */
   take(peerId: number, free: number): boolean {
     let before = 0;
     for (const other of this.#waiting.keys()) {
@@ -31,7 +31,7 @@ export class SnapshotTurns {
 
   tick(): void {
     for (const [peerId, ticks] of this.#waiting) {
-      if (ticks >= this.#patienceTicks) this.#waiting.delete(peerId);
+      if (ticks >= this.#timeoutTicks) this.#waiting.delete(peerId);
       else this.#waiting.set(peerId, ticks + 1);
     }
   }

@@ -73,7 +73,13 @@ function receiver({ env, files, format }: Made, ingestBytesMin = 0, region = REG
   const data = RaftSnapshotData.decode(encodeSnapshotData(region, files, format));
   const name = `rev_1_6_9_${n++}`;
   return new SnapshotReceiver({
-    ...{ disk: env.disk, directory: '/snap', name, region, key: KEY, ingestBytesMin, format },
+    disk: env.disk,
+    directory: '/snap',
+    name,
+    region,
+    key: KEY,
+    ingestBytesMin,
+    format,
     files: snapshotFiles(data, KEY, '/snap', name),
     stopped: () => false,
     ended: () => {},
@@ -101,7 +107,7 @@ async function rows({ env }: Made, { files }: SnapshotReceiver): Promise<string[
   return found;
 }
 
-test('snapshot: what the region holds arrives, whatever the size of chunks and tables; neighbours stay out', async () => {
+test('snapshot: transfers exactly the data of the region, for any chunk and file size', async () => {
   const keys = ['a', 'b', 'c', 'lzz', 'm', 'z'];
   for (const chunkBytes of [1, 40, 100_000]) {
     const made = await make(keys, 1 << 20, chunkBytes);
@@ -128,7 +134,7 @@ test('snapshot: a small one is in memory when it is complete, and no file stays'
   assert.deepEqual(left, []);
 });
 
-test('snapshot: damage is seen and leaves no file: flipped bits, lost, repeated and late chunks, foreign keys', async () => {
+test('snapshot: flipped bits, lost, repeated or late chunks and foreign keys are detected and leave no file', async () => {
   const made = await make(['b', 'c', 'd'], 1 << 20, 200);
   const { chunks } = made;
   assert.ok(chunks.length > 4);
@@ -150,7 +156,7 @@ test('snapshot: damage is seen and leaves no file: flipped bits, lost, repeated 
   );
 });
 
-test('snapshot: one that is given up in the middle leaves no file and takes no more', async () => {
+test('snapshot: an aborted snapshot leaves no file and accepts no more chunks', async () => {
   const made = await make(['b', 'c', 'd'], 1 << 20, 200);
   const taker = receiver(made);
   await taker.chunk((made.chunks[0] as Uint8Array).slice());
@@ -162,7 +168,7 @@ test('snapshot: one that is given up in the middle leaves no file and takes no m
   );
 });
 
-test('snapshot: one that is given up at any moment of its last checks is not complete without its files', async () => {
+test('snapshot: a snapshot aborted during its final checks is never complete without its files', async () => {
   const made = await make(['b', 'c', 'd'], 1 << 20, 200);
   let givenUp = 0;
   for (let turns = 0; turns < 200; turns++) {
@@ -246,12 +252,12 @@ function headOf(): RaftMessage {
   return head;
 }
 
-/** Enough turns for everything that does not wait for a gate. */
+/** Runs all pending work that is not blocked by a gate. */
 async function settle(): Promise<void> {
   for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-test('snapshot: the end of a store waits for a chunk that a slow disk holds, closes its file and opens no other', async () => {
+test('snapshot: shutdown waits for a chunk on a slow disk, closes its file and opens no other', async () => {
   for (const at of ['open', 'write'] as const) {
     const made = await make(['b', 'c', 'd'], 1 << 20, 1 << 20);
     const disk = new GatedDisk(made.env.disk, at);
@@ -260,7 +266,7 @@ test('snapshot: the end of a store waits for a chunk that a slow disk holds, clo
     const taker = snapshots.receiver(headOf(), REGION, data);
     await settle();
     disk.hold();
-    // Both files of it, and more behind it.
+    // The chunk holds both files and extra bytes.
     const chunk = taker.chunk(concatBytes(...made.chunks));
     const late = taker.chunk(utf8('more'));
     for (const promise of [chunk, late]) promise.catch(() => {});
@@ -277,12 +283,12 @@ test('snapshot: the end of a store waits for a chunk that a slow disk holds, clo
     assert.equal(disk.opened.length, 1);
     await assert.rejects(chunk, SnapshotError);
     await assert.rejects(late, SnapshotError);
-    // For the next start to remove: the directory may be another's by now.
+    // The next startup removes the file, because another store may be using the directory by now.
     assert.equal((await made.env.disk.list('/snap')).filter((name) => name.startsWith('rev')).length, 1);
   }
 });
 
-test('snapshot: a rate limiter that is closed lets all that wait go on, and leaves no timer', async () => {
+test('snapshot: closing a rate limiter releases all waiters and leaves no timer', async () => {
   const { clock } = createMemoryEnv({ seed: 1 });
   const limiter = new RateLimiter(clock, 1);
   const waiting = limiter.take(1000);
@@ -292,7 +298,7 @@ test('snapshot: a rate limiter that is closed lets all that wait go on, and leav
   assert.equal(clock.advanceToNextTimer(), false);
 });
 
-test('snapshot: a head that no sender writes is refused', async () => {
+test('snapshot: an invalid header is rejected', async () => {
   const { files } = await make(['b']);
   const parse = (change: (data: RaftSnapshotData) => void): unknown => {
     const data = RaftSnapshotData.decode(encodeSnapshotData(REGION, files, 'tikv'));
@@ -307,7 +313,7 @@ test('snapshot: a head that no sender writes is refused', async () => {
   assert.throws(() => parse((data) => void ((data.meta?.cfFiles[0] ?? assert.fail()).size = 0)), SnapshotError);
 });
 
-test('snapshot: hostile descriptions behind a right checksum are refused by name, or are of files in the directory', async () => {
+test('snapshot: malicious metadata with a valid checksum is rejected or refers only to files in the directory', async () => {
   const { env, files } = await make(['b', 'c']);
   const good = encodeSnapshotData(REGION, files, 'tikv');
   const random = new Prng(1);
@@ -334,7 +340,7 @@ test('snapshot: hostile descriptions behind a right checksum are refused by name
   assert.ok(refused > 500, `${refused} refused`);
 });
 
-test('snapshot: names of files say what they are of', () => {
+test('snapshot: file names identify their snapshot', () => {
   const parsed = parseSnapshotName('rev_12_7_99_3_default_0.sst');
   assert.deepEqual(parsed, { key: { regionId: 12, term: 7, index: 99 }, n: 3, name: 'rev_12_7_99_3', isMeta: false });
   assert.equal(parseSnapshotName('rev_12_7_99_3.meta')?.isMeta, true);

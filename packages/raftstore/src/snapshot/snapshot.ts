@@ -1,15 +1,18 @@
 /**
- * A region's data on its way to another store: files of one family each (docs/internals/formats/snapshots.md).
+ * The format of a region snapshot, in which each file holds one column family (docs/internals/formats/snapshots.md).
  *
- *   RaftMessage, its raft message's snapshot holding RaftSnapshotData: region, sum of sizes, and of each file, in order, family, size
- *   and checksum (`SnapshotMeta.cf_files`)
- *   then the bytes of all files, one after the other, in chunks of any size
+ * The stream starts with a RaftMessage whose snapshot holds RaftSnapshotData: the region, the total size, and each
+ * file's column family, size and checksum (`SnapshotMeta.cf_files`). The contents of all files follow in order, in
+ * chunks of any size.
  *
- * In the store's directory `snap`:
- *   gen_{region}_{term}_{index}_{n}_{family}_{i}.sst     being sent; gone when the sending ends, however it ends
- *   rev_{region}_{term}_{index}_{n}_{family}_{i}.sst     received
- *   rev_{region}_{term}_{index}_{n}.meta                 written last: crc32c (u32 little-endian) and RaftSnapshotData. Where it is, all tables are on disk
- * `n` tells two snapshots of the same state apart. What no region that is being installed needs is removed at the next start.
+ * The store's `snap` directory contains:
+ *
+ *   gen_{region}_{term}_{index}_{n}_{cf}_{i}.sst   outgoing; removed when sending succeeds or fails
+ *   rev_{region}_{term}_{index}_{n}_{cf}_{i}.sst   received
+ *   rev_{region}_{term}_{index}_{n}.meta           CRC32C (u32 little-endian) and RaftSnapshotData
+ *
+ * The `.meta` file is written last, so its presence means that all SST files are durable. `n` distinguishes snapshots
+ * of the same state. At startup, all files are removed except those of interrupted installations.
  */
 import { concatBytes, crc32c, TesseraError } from '@tessera/base';
 import { CF, CF_NAMES, type ColumnFamily } from '@tessera/engine';
@@ -17,17 +20,17 @@ import type { Disk } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { RaftSnapshotData } from '@tessera/proto/raft_serverpb';
 
-/** Families with data of users. */
+/** The column families that hold user data. */
 export const DATA_FAMILIES: readonly ColumnFamily[] = [CF.default, CF.lock, CF.write];
 
-/** TiKV's number for snapshots made of files. */
+/** TiKV's version number for file-based snapshots. */
 const SNAPSHOT_VERSION = 2;
-/** More than any region has: each holds `max-snapshot-file-raw-size`. */
+/** More files than any region needs, since each holds `max-snapshot-file-raw-size` bytes. */
 const FILES_MAX = 4096;
 
 /**
- * `tikv`: sums are crc32, locks are a plain list (`plain-rows.ts`), and families without rows are named with a size of 0.
- * `release1`: what our first release sends and takes: sums are crc32c, locks are a table, families without rows are left out.
+ * `tikv`: checksums are CRC32, locks are a plain list (`plain-rows.ts`), and empty column families have size 0.
+ * `release1` (release 0.1.0): checksums are CRC32C, locks are an SST file, and empty column families are omitted.
  */
 export type SnapshotFormat = 'tikv' | 'release1';
 
@@ -43,18 +46,18 @@ export interface SnapshotFile {
   readonly cf: ColumnFamily;
   readonly path: string;
   readonly sizeBytes: number;
-  /** crc32c of the whole file. */
+  /** The checksum of the whole file. `SnapshotFormat` determines the algorithm. */
   readonly checksum: number;
 }
 
-/** Which state of which region. */
+/** Identifies a region's state at one log position. */
 export interface SnapshotKey {
   readonly regionId: number;
   readonly term: number;
   readonly index: number;
 }
 
-/** Of all files of a snapshot, without what tells them apart. */
+/** Returns the common prefix of a snapshot's file names. */
 export function snapshotName(kind: 'gen' | 'rev', { regionId, term, index }: SnapshotKey, n: number): string {
   return `${kind}_${regionId}_${term}_${index}_${n}`;
 }
@@ -67,7 +70,7 @@ export function metaName(name: string): string {
   return `${name}.meta`;
 }
 
-/** What a file name in the directory says; undefined for other names. */
+/** Parses the name of a snapshot file. Returns undefined for any other name. */
 export function parseSnapshotName(
   file: string,
 ): { readonly key: SnapshotKey; readonly n: number; readonly name: string; readonly isMeta: boolean } | undefined {
@@ -102,8 +105,8 @@ export function encodeSnapshotData(
 }
 
 /**
- * The tables that a snapshot says it has, under the names they have in `directory`. Throws {@link SnapshotError} for what no sender of ours
- * writes, DecodeError for bytes that are no message.
+ * Returns the files that a snapshot's metadata lists, with their paths in `directory`. Throws {@link SnapshotError} if
+ * the metadata is invalid.
  */
 export function snapshotFiles(
   data: RaftSnapshotData,
@@ -113,24 +116,26 @@ export function snapshotFiles(
 ): SnapshotFile[] {
   const described = (data.meta?.cfFiles ?? []).filter(({ size, checksum }) => size > 0 || checksum !== 0);
   if (data.version !== SNAPSHOT_VERSION || data.meta === undefined) {
-    throw snapshotError(regionId, index, `version ${data.version} is not known here`);
+    throw snapshotError(regionId, index, `unsupported format version ${data.version}`);
   }
-  if (described.length > FILES_MAX) throw snapshotError(regionId, index, `${described.length} files are too many`);
+  if (described.length > FILES_MAX)
+    throw snapshotError(regionId, index, `too many files: ${described.length}, the maximum is ${FILES_MAX}`);
   return described.map(({ cf: family, size, checksum }, i) => {
     const cf = CF_NAMES.indexOf(family as (typeof CF_NAMES)[number]) as ColumnFamily;
-    if (!DATA_FAMILIES.includes(cf) || size === 0) throw snapshotError(regionId, index, 'a file of no data');
+    if (!DATA_FAMILIES.includes(cf) || size === 0)
+      throw snapshotError(regionId, index, 'a file is empty or not in a data column family');
     return { cf, path: `${directory}/${tableName(name, cf, i)}`, sizeBytes: size, checksum };
   });
 }
 
-/** The content of a `.meta` file. */
+/** Returns the contents of a `.meta` file. */
 export function sealSnapshotData(data: Uint8Array): Uint8Array {
   const head = new Uint8Array(4);
   new DataView(head.buffer).setUint32(0, crc32c(data), true);
   return concatBytes(head, data);
 }
 
-/** Undefined where the file was not finished. Throws {@link SnapshotError} for what no store of ours has written. */
+/** Returns undefined if the file is incomplete. Throws {@link SnapshotError} if it is intact but cannot be decoded. */
 export async function readSnapshotMeta(disk: Disk, path: string): Promise<RaftSnapshotData | undefined> {
   const bytes = await disk.readFile(path);
   if (bytes.length < 4) return undefined;
@@ -140,11 +145,11 @@ export async function readSnapshotMeta(disk: Disk, path: string): Promise<RaftSn
   try {
     return RaftSnapshotData.decode(data);
   } catch (cause) {
-    throw new SnapshotError('KV:Raftstore:Snapshot', `${path} is not the description of a snapshot`, { cause });
+    throw new SnapshotError('KV:Raftstore:Snapshot', `${path} is not a valid snapshot metadata file`, { cause });
   }
 }
 
-/** Removes files; those that are not there, or cannot go now, wait for the next start. */
+/** Removes files and ignores errors. The next startup removes any that remain. */
 export async function removeFiles(disk: Disk, paths: readonly string[]): Promise<void> {
   for (const path of paths) await disk.remove(path).catch(() => {});
 }

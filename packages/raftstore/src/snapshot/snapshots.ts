@@ -1,8 +1,10 @@
 /**
- * Snapshots of a store on their way: those it sends (a snapshot of the engine is taken when raft asks, written into files when it is to go, and
- * streamed from there) and those it receives (files until complete, then offered to raft).
+ * Manages a store's snapshots in transit. For an outgoing snapshot, it takes an engine snapshot when raft requests one,
+ * writes it to files when the message is sent, and streams the files. An incoming snapshot is written to files and
+ * offered to raft when it is complete.
  *
- * The directory is this store's alone. What is in it at the start and belongs to no region that is being installed is removed.
+ * The directory is exclusive to this store. At startup, all snapshot files are removed except those of interrupted
+ * installations.
  */
 import { describeError, must, TesseraError } from '@tessera/base';
 import type { EngineSnapshot, KvEngine } from '@tessera/engine';
@@ -36,21 +38,21 @@ interface Outgoing {
   readonly region: Region;
   readonly key: SnapshotKey;
   sending: boolean;
-  /** What the transport reads from. */
+  /** The stream that the transport reads. */
   chunks: AsyncGenerator<Uint8Array> | undefined;
-  /** Not sent when a tick passed. */
+  /** Whether a tick has passed since the snapshot was taken. */
   old: boolean;
-  /** In its files, so far. */
+  /** The number of keys written to its files so far. */
   keys: number;
 }
 
-/** Tables of a snapshot that was being installed when the store ended. */
+/** The files of a snapshot whose installation was interrupted. */
 export interface FoundSnapshot {
   readonly files: readonly SnapshotFile[];
   readonly paths: readonly string[];
 }
 
-/** One that another store has taken. */
+/** Statistics of a snapshot that another store has accepted. */
 export interface SentSnapshot {
   readonly regionId: number;
   readonly generateMs: number;
@@ -59,7 +61,7 @@ export interface SentSnapshot {
   readonly keys: number;
 }
 
-/** Sent ones that are remembered until PD is told. */
+/** The maximum number of sent snapshots to remember for the next report to PD. */
 const SENT_MAX = 1024;
 
 export interface SnapshotsOptions {
@@ -68,7 +70,7 @@ export interface SnapshotsOptions {
   readonly config: RaftstoreConfig;
   readonly transport: Transport;
   readonly directory: string;
-  /** What the store sends and takes. */
+  /** Returns the format that the given store sends and accepts. */
   readonly formatOf: (storeId: number) => SnapshotFormat;
 }
 
@@ -76,19 +78,19 @@ export class Snapshots {
   readonly #options: SnapshotsOptions;
   readonly #writeLimiter: RateLimiter;
   readonly #sendLimiter: RateLimiter;
-  /** By receiving peer: ids are unique in a cluster. */
+  /** Keyed by the receiver's peer id, which is unique in the cluster. */
   readonly #outgoing = new Map<number, Outgoing>();
   readonly #turns: SnapshotTurns;
   readonly #receivers = new Set<SnapshotReceiver>();
-  /** Complete ones that raft was told of, by region. */
+  /** Complete snapshots that were offered to raft, by region id. */
   readonly #offered = new Map<number, SnapshotReceiver>();
   #sent: SentSnapshot[] = [];
-  /** In file names, so that no two are the same. */
+  /** A counter that makes file names unique. */
   #names = 0;
   #closed = false;
-  /** What the end of the store waits for. */
+  /** The disk operations that shutdown waits for. */
   readonly underWay = new BackgroundWork();
-  /** Being installed. */
+  /** The number of snapshots being installed. */
   applyingCount = 0;
 
   constructor(options: SnapshotsOptions) {
@@ -103,7 +105,7 @@ export class Snapshots {
     return this.#outgoing.size;
   }
 
-  /** What was sent since the last call. */
+  /** Returns the snapshots sent since the last call. */
   takeSent(): readonly SentSnapshot[] {
     const sent = this.#sent;
     this.#sent = [];
@@ -114,9 +116,11 @@ export class Snapshots {
     return this.#receivers.size;
   }
 
-  // ---- the start
+  // ---- startup
 
-  /** Finds what the named regions were being installed from and removes all else. Rejects when one of them cannot be found. */
+  /**
+   * Finds the files of the interrupted installations and removes all other snapshot files. Rejects if any are missing.
+   */
   async recover(applying: readonly SnapshotKey[]): Promise<ReadonlyMap<number, FoundSnapshot>> {
     const { env, directory } = this.#options;
     const { disk } = env;
@@ -138,7 +142,7 @@ export class Snapshots {
     const needed = new Set([...found.values()].flatMap(({ paths }) => paths));
     for (const { regionId, index } of applying) {
       if (found.has(regionId)) continue;
-      const text = `region ${regionId} was being installed from a snapshot at ${index}, which is not in ${directory} any more`;
+      const text = `region ${regionId} was being installed from a snapshot at ${index}, but its files are missing from ${directory}`;
       throw new TesseraError('KV:Raftstore:SnapshotLost', text);
     }
     const paths = names.filter((file) => parseSnapshotName(file) !== undefined).map((file) => `${directory}/${file}`);
@@ -159,7 +163,7 @@ export class Snapshots {
 
   // ---- sending
 
-  /** The state machine of `peer` as it is now, for peer `to`; undefined when too many are under way. */
+  /** Takes a snapshot of `peer`'s current state for peer `to`. Returns undefined if too many are in flight. */
   make(peer: Peer, to: number): Snapshot | undefined {
     const old = this.#outgoing.get(to);
     if (old?.sending === true) return undefined;
@@ -185,7 +189,7 @@ export class Snapshots {
     return snapshot;
   }
 
-  /** Sends what `make` prepared; `done` exactly once, in a later turn. */
+  /** Sends the snapshot that `make` prepared. Calls `done` exactly once. */
   send(storeId: number, head: RaftMessage, done: (delivered: boolean) => void): void {
     const to = head.toPeer?.id ?? 0;
     const outgoing = this.#outgoing.get(to);
@@ -230,13 +234,13 @@ export class Snapshots {
       },
       (error) => {
         const why = { region: outgoing.region.id, error: describeError(error) };
-        env.log.warn?.('a snapshot could not be made', why);
+        env.log.warn?.('failed to generate a snapshot', why);
         tell(false);
       },
     );
   }
 
-  /** The engine's snapshot holds back space: it goes as soon as the files are there. */
+  /** The engine snapshot pins disk space, so it is released as soon as the files are written. */
   async #generate(outgoing: Outgoing, name: string, format: SnapshotFormat): Promise<SnapshotFile[] | undefined> {
     const { data, region } = outgoing;
     const { env, engine, config, directory } = this.#options;
@@ -245,7 +249,12 @@ export class Snapshots {
       added: (keys: number): void => {
         outgoing.keys += keys;
       },
-      ...{ engine, disk, tasks, directory, format, tableBytes: config.snapshotTableBytes },
+      engine,
+      disk,
+      tasks,
+      directory,
+      format,
+      tableBytes: config.snapshotTableBytes,
       stopped: () => this.#closed,
       throttle: (bytes: number) => this.#writeLimiter.take(bytes),
     };
@@ -256,10 +265,12 @@ export class Snapshots {
     }
   }
 
-  /** All that are under way share the rate: a new replica must not take the disk and the network from requests. */
+  /**
+   * All outgoing snapshots share one rate limit, so that a new replica does not starve requests of disk and network.
+   */
   async *#chunks(files: readonly SnapshotFile[]): AsyncGenerator<Uint8Array> {
     const { env, config } = this.#options;
-    // At most a second's worth: a receiver that waits for the next chunk must not take the sender for dead.
+    // A chunk holds at most one second of data, so that the receiver does not time out between chunks.
     const chunkBytes = Math.max(1, Math.min(config.snapshotChunkBytes, Math.floor(config.snapshotBytesPerSecond)));
     for await (const chunk of readChunks(env.disk, files, chunkBytes)) {
       await this.#sendLimiter.take(chunk.length);
@@ -270,14 +281,18 @@ export class Snapshots {
 
   // ---- receiving
 
-  /** Throws SnapshotError, or DecodeError, for a head that no sender of ours writes. */
+  /** Creates the receiver for a snapshot. Throws SnapshotError or DecodeError if the header is invalid. */
   receiver(head: RaftMessage, region: Region, data: RaftSnapshotData): SnapshotReceiver {
     const { env, directory, config } = this.#options;
     const { index, term } = head.message?.snapshot?.metadata ?? { index: 0, term: 0 };
     const key = { regionId: region.id, term, index };
     const name = snapshotName('rev', key, this.#names++);
     const receiver = new SnapshotReceiver({
-      ...{ disk: env.disk, directory, name, region, key },
+      disk: env.disk,
+      directory,
+      name,
+      region,
+      key,
       files: snapshotFiles(data, key, directory, name),
       format: this.#options.formatOf(head.fromPeer?.storeId ?? 0),
       ingestBytesMin: config.snapshotIngestBytesMin,
@@ -293,7 +308,7 @@ export class Snapshots {
     this.#offered.set(receiver.region.id, receiver);
   }
 
-  /** What raft decided to install; undefined when it is not here. */
+  /** Removes and returns the offered snapshot that raft decided to install, or undefined if there is no match. */
   take(regionId: number, snapshot: Snapshot): SnapshotReceiver | undefined {
     const receiver = this.#offered.get(regionId);
     this.#offered.delete(regionId);
@@ -308,11 +323,11 @@ export class Snapshots {
     this.#offered.delete(regionId);
   }
 
-  // ---- time and end
+  // ---- ticks and shutdown
 
   tick(): void {
     this.#turns.tick();
-    // What raft asked for and then did not send (it lost its leadership meanwhile) must not take the place of others.
+    // Free the slots of snapshots that raft requested but never sent, for example because it lost leadership.
     for (const [to, outgoing] of this.#outgoing) {
       if (outgoing.old && !outgoing.sending) {
         outgoing.data[Symbol.dispose]();
@@ -325,14 +340,14 @@ export class Snapshots {
     }
   }
 
-  /** Lets go of what was made and never sent, and breaks off what is under way. Files stay for the next start to remove. */
+  /** Releases unsent snapshots and aborts transfers in flight. The next startup removes their files. */
   close(): void {
     this.#closed = true;
     this.#writeLimiter.close();
     this.#sendLimiter.close();
     for (const { data, sending, chunks } of this.#outgoing.values()) {
       if (!sending) data[Symbol.dispose]();
-      // The transport may not ask for another chunk: the file behind them is closed all the same.
+      // Close the stream's file even if the transport never requests another chunk.
       if (chunks !== undefined) this.underWay.add(chunks.return(undefined));
     }
     this.#outgoing.clear();
@@ -341,7 +356,7 @@ export class Snapshots {
     this.#offered.clear();
   }
 
-  /** After `close`: resolves when nothing is done on the disk any more and no file is open. */
+  /** After `close`, resolves when all disk I/O has finished and all files are closed. */
   finished(): Promise<void> {
     return this.underWay.over();
   }

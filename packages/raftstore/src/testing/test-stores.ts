@@ -1,6 +1,6 @@
 /**
- * Whole stores of a few regions in one process for tests: a clock that tests advance, disks in memory, and a transport that
- * hands messages over directly. Faults belong to the simulator (`sim/`), not here.
+ * Runs complete stores with a few regions in one process for tests. It uses a manual clock, in-memory disks and a
+ * transport that delivers messages directly. Fault injection belongs to the simulator (`sim/`).
  */
 import { must, utf8 } from '@tessera/base';
 import { dataKey } from '@tessera/codec';
@@ -24,10 +24,10 @@ import { RegionKv } from '../region-kv.ts';
 
 export interface TestStoresOptions {
   readonly count?: number;
-  /** That share the space, each on all stores; their ids count from 1. */
+  /** The number of regions. They cover the key space, have peers on all stores, and are numbered from 1. */
   readonly regions?: number;
   readonly config?: Partial<RaftstoreConfig>;
-  /** What one store has otherwise. */
+  /** Per-store overrides of `config`. */
   readonly configOf?: (storeId: number) => Partial<RaftstoreConfig>;
   readonly onSend?: (messages: readonly RaftMessage[]) => void;
   readonly observer?: (storeId: number) => Observer;
@@ -44,7 +44,7 @@ interface Node {
   readonly raftLog: RaftLog;
 }
 
-/** Region `id` of `regions` that share the space: from key (id - 1) to key id, as six digits. */
+/** Region `id` of `regions` covers the keys from (id - 1) to id, written as six digits. */
 function firstRegion(id: number, regions: number, stores: number): Region {
   const bound = (at: number): Uint8Array =>
     at === 0 || at === regions ? new Uint8Array(0) : utf8(String(at).padStart(6, '0'));
@@ -58,13 +58,13 @@ export class TestStores {
   readonly #options: TestStoresOptions;
   readonly clock = new ManualClock();
   readonly nodes = new Map<number, Node>();
-  /** Stores that hear and say nothing. */
+  /** Stores that are partitioned from all other stores. */
   readonly cut = new Set<number>();
-  /** Regions of which one store hears nothing: `REGION/STORE`. */
+  /** Peers that receive no messages, as `REGION/STORE`. */
   readonly deaf = new Set<string>();
-  /** Messages handed over. */
+  /** The number of messages sent. */
   messages = 0;
-  /** Snapshots that were begun. */
+  /** The number of snapshots started. */
   snapshots = 0;
 
   private constructor(options: TestStoresOptions) {
@@ -109,7 +109,7 @@ export class TestStores {
     this.nodes.set(id, { env, store, kv: new RegionKv(store), engine, raftLog });
   }
 
-  /** Ends a store and starts it anew on the same disk and engine, or on what a crash left of it. */
+  /** Restarts a store on the same disk, with the same engine or with the engine state `crashed`. */
   async restart(id: number, crashed?: KvEngine): Promise<void> {
     const { env, store, engine, raftLog } = this.node(id);
     store.close();
@@ -118,7 +118,7 @@ export class TestStores {
     await this.#start(id, env, crashed ?? engine);
   }
 
-  /** Ends a store without a word and starts what is left of it on `disk`. */
+  /** Stops a store without a clean shutdown and restarts it from `disk`. */
   async crash(id: number, disk: Disk, open: (env: Env) => Promise<KvEngine>): Promise<void> {
     const { env, store } = this.node(id);
     store.close();
@@ -153,7 +153,7 @@ export class TestStores {
     };
   }
 
-  /** A message of raft as the store of `from` would send it. */
+  /** Delivers a raft message as the store of `from` would send it. */
   deliver(from: Peer, to: Peer, message: Message): void {
     const envelope = new RaftMessage();
     envelope.regionId = from.region.id;
@@ -176,12 +176,12 @@ export class TestStores {
     return undefined;
   }
 
-  /** Work of the loop that needs no time. */
+  /** Runs pending microtasks without advancing the clock. */
   async settle(): Promise<void> {
     for (let i = 0; i < 500; i++) await undefined;
   }
 
-  /** `stepMs`: what happens within one is not told apart; longer ones for long waits. */
+  /** Advances the clock in steps of `stepMs`. Use larger steps for long waits. */
   async advance(ms: number, stepMs = 10): Promise<void> {
     for (let passed = 0; passed < ms; passed += stepMs) {
       this.clock.advance(stepMs);
@@ -189,7 +189,7 @@ export class TestStores {
     }
   }
 
-  /** Time passes until `done`; fails after a virtual minute. */
+  /** Advances the clock until `done` returns true. Fails after one virtual minute. */
   async until(done: () => boolean): Promise<void> {
     for (let passed = 0; !done(); passed += 10) {
       if (passed > 60_000) throw new Error('waited for a minute');

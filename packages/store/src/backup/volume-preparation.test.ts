@@ -67,9 +67,9 @@ test('volumes: regions stay as they are while a lease holds, and no longer', asy
     const changed = await first.ask({ ty: WaitApply, regions: [{ id: region.id, regionEpoch: { version: 99 } }] });
     assert.match(changed.error?.message ?? '', /epoch not match/);
 
-    assert.match(await split(bulk, 'm'), /volumes are being snapshotted: no splits now/);
+    assert.match(await split(bulk, 'm'), /volumes are being snapshotted: splits are paused/);
     const tables = await bulk.write(10n, [{ key: utf8('a'), value: utf8('1') }]);
-    assert.match((await bulk.ingest(tables))?.message ?? '', /no tables now/);
+    assert.match((await bulk.ingest(tables))?.message ?? '', /SST ingestions are paused/);
 
     const second = new Preparation(bulk);
     assert.equal((await second.ask(lease)).lastLeaseIsValid, true);
