@@ -1,4 +1,4 @@
-/** A cluster of the first release becomes one of this release, a member at a time, under clients that must not notice. */
+/** Upgrades a cluster of each earlier release one server at a time, while a client runs transactions. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { type Client, connect } from '@tessera/client';
 import { Cluster, type Member, pause } from '../support/cluster.ts';
-import { hasRelease, RELEASE_1, unpackRelease } from '../support/release.ts';
+import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
 import { killAll } from './program.ts';
 
 after(killAll);
@@ -50,14 +50,16 @@ class Load {
   }
 }
 
-const skip = hasRelease(RELEASE_1) ? false : `commit ${RELEASE_1} is not in this checkout: its history is shallow`;
+for (const [version, commit] of Object.entries(RELEASES)) {
+  const skip = hasRelease(commit) ? false : `commit ${commit} is not in this checkout: its history is shallow`;
+  const title = `rolling upgrade from ${version}: stores of both releases share regions, snapshots and reads under load`;
+  test(title, { skip }, () => upgradeFrom(commit));
+}
 
-test('rolling upgrade: stores of both releases share regions, snapshots and reads, and nobody waits for long', {
-  skip,
-}, async () => {
+async function upgradeFrom(commit: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-upgrade-'));
   try {
-    const old = unpackRelease(RELEASE_1, join(directory, 'release'));
+    const old = unpackRelease(commit, join(directory, 'release'));
     // The third is new from the start: its replicas come as snapshots of an old leader.
     const mainOf = (name: string): string | undefined => (name === 'store3' ? undefined : old);
     const cluster = await Cluster.start({ directory, stores: 3, mainOf });
@@ -105,4 +107,4 @@ test('rolling upgrade: stores of both releases share regions, snapshots and read
     killAll();
     rmSync(directory, { recursive: true, force: true });
   }
-});
+}

@@ -4,8 +4,8 @@ import { cpSync, existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs
 import { join } from 'node:path';
 import { ROOT } from '../../tools/house.ts';
 
-/** The first release. */
-export const RELEASE_1 = 'f64bf0c';
+/** The commit of each release. */
+export const RELEASES = { '0.1.0': 'f64bf0c', '0.2.0': 'ed09906' } as const;
 
 /** False in a checkout without history, such as a shallow clone or an archive. */
 export function hasRelease(commit: string): boolean {
