@@ -38,7 +38,7 @@ export function missingScripts(path: string, text: string): string[] {
   return text
     .split('\n')
     .flatMap((line, i) =>
-      [...line.matchAll(/\bnpm run (?:-s )?([\w:]+)/g)]
+      [...line.matchAll(/\bnpm run (?:-s )?([\w:-]+)/g)]
         .filter(([, name = '']) => !Object.hasOwn(scripts, name))
         .map(([command]) => `${path}:${i + 1}: ${command}: no such script`),
     );
