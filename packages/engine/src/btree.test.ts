@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { fromLatin1, latin1, Prng } from '@tessera/base';
 import { BTree, BTreeCursor, type BTreeNode, getFrom, rangeStats } from './btree.ts';
 
-/** Depths equal, keys sorted and inside their separators, byte counts right, no empty node below the root. */
+/** Checks equal leaf depths, key order, separators, byte counts, and that only the root is empty. */
 function checkNode(node: BTreeNode, low: string, high: string | undefined, isRoot: boolean): number {
   assert.ok(isRoot || node.keys.length > 0, 'no empty node');
   assert.ok(node.keys.length <= 64);
@@ -32,14 +32,14 @@ function contents(root: BTreeNode): Map<string, string> {
   return map;
 }
 
-it('BTree: thousands of keys with splits, merges and cut ranges equal a map, snapshots stay as they were', () => {
+it('BTree: matches a map through splits, merges and range deletions, and snapshots do not change', () => {
   const random = new Prng(7);
   const tree = new BTree();
   const model = new Map<string, string>();
   const live: { root: BTreeNode; epoch: number; model: Map<string, string> }[] = [];
   const key = (): string => String(random.int(0, 20_000)).padStart(5, '0');
   for (let step = 0; step < 60_000; step++) {
-    // Phases of growth and of shrinking, so that depth goes both ways.
+    // Alternate between growing and shrinking, so that the depth changes in both directions.
     const growing = Math.floor(step / 10_000) % 2 === 0;
     const name = key();
     if (random.chance(growing ? 0.8 : 0.2)) {

@@ -1,29 +1,31 @@
 /**
- * A B+tree from latin1 strings to bytes whose snapshots cost nothing: a snapshot keeps the root, and a writer copies a node
- * before changing it only when a live snapshot can see it.
+ * A copy-on-write B+ tree that maps latin1 strings to bytes. A snapshot only keeps the root, and a writer copies a node
+ * only if a live snapshot can see it.
  *
- * Every node carries the epoch in which it was made; taking a snapshot ends an epoch. A node is visible to a
- * snapshot only if it was made in that snapshot's epoch or before, hence: a node whose epoch is above that of the newest live
- * snapshot may be changed in place. Leaves are all at the same depth; nodes may be underfull after range deletions, never empty
- * (except a lone root).
+ * Every node records the epoch in which it was created, and taking a snapshot ends the epoch. A snapshot sees only
+ * nodes from its own epoch or earlier, so a node that is newer than the newest live snapshot can be modified in place.
+ * All leaves have the same depth. Range deletions can leave nodes underfull, but only a lone root can be empty.
  */
 import { assert, lowerBound } from '@tessera/base';
 
-/** Keys per node. 64 keeps an insert's array shift under 100 ns and a million keys at four levels. */
+/** Maximum keys per node. At 64, an insert shifts the array in under 100 ns and a million keys need four levels. */
 const NODE_KEYS_MAX = 64;
-/** Neighbours merge when one is below a quarter and both fit in three quarters: far enough from a split to not flap. */
+/**
+ * Siblings merge when one is less than a quarter full and the result is at most three quarters full. The margin
+ * prevents alternating splits and merges.
+ */
 const MERGE_BELOW = NODE_KEYS_MAX / 4;
 const MERGED_MAX = (NODE_KEYS_MAX * 3) / 4;
 
 export class BTreeNode {
   readonly epoch: number;
-  /** Leaf: the keys. Inner: `keys[i]` is a lower bound of `children[i]`; the first is never looked at. */
+  /** In an inner node, `keys[i]` is a lower bound of `children[i]`, and `keys[0]` is never read. */
   keys: string[];
   /** Leaf only. */
   values: Uint8Array[];
   /** Undefined in a leaf. */
   children: BTreeNode[] | undefined;
-  /** Leaf only: key and value bytes. */
+  /** Total size of the keys and values. Leaf only. */
   bytes = 0;
 
   constructor(epoch: number, keys: string[], values: Uint8Array[], children: BTreeNode[] | undefined) {
@@ -55,18 +57,18 @@ function sumBytes(keys: readonly string[], values: readonly Uint8Array[]): numbe
 // HOT
 export class BTree {
   root: BTreeNode = new BTreeNode(0, [], [], undefined);
-  /** Nodes are made in this epoch. */
+  /** The epoch of newly created nodes. */
   #epoch = 0;
-  /** Nodes above this epoch are ours alone. */
+  /** No snapshot can see a node whose epoch is greater than this. */
   #sharedEpoch = -1;
 
-  /** A snapshot of the current root was taken; returns the epoch to give back to {@link release}. */
+  /** Marks the current root as shared with a snapshot. Returns the snapshot's epoch; see {@link release}. */
   share(): number {
     this.#sharedEpoch = this.#epoch;
     return this.#epoch++;
   }
 
-  /** The newest live snapshot is now of `newestEpoch`, -1 when there is none. */
+  /** Records the epoch of the newest snapshot that is still live, or -1 if there is none. */
   release(newestEpoch: number): void {
     this.#sharedEpoch = newestEpoch;
   }
@@ -75,7 +77,7 @@ export class BTree {
     return getFrom(this.root, key);
   }
 
-  /** Keeps `value`. */
+  /** Stores `value` without copying it. */
   put(key: string, value: Uint8Array): void {
     this.root = this.#own(this.root);
     const right = this.#insert(this.root, key, value);
@@ -91,7 +93,7 @@ export class BTree {
     this.#trimRoot();
   }
 
-  /** Deletes `[start, end)`; whole subtrees go at once. */
+  /** Deletes `[start, end)`. Subtrees inside the range are dropped without being visited. */
   deleteRange(start: string, end: string): void {
     if (start >= end) return;
     this.root = this.#own(this.root);
@@ -132,12 +134,13 @@ export class BTree {
     if (right === undefined) return undefined;
     keys.splice(at + 1, 0, right.keys[0] as string);
     children.splice(at + 1, 0, right);
-    // An inner child's first key is no bound of its own; its parent's separator is. Kept right by #splitInner.
+    // The lower bound of an inner child is the separator in its parent, not its own first key. `#splitInner` maintains
+    // this.
     return keys.length > NODE_KEYS_MAX ? this.#splitInner(node, at + 1) : undefined;
   }
 
   #splitLeaf(node: BTreeNode, insertedAt: number): BTreeNode {
-    // Ascending inserts leave full leaves behind instead of half-empty ones.
+    // Splitting at the end lets ascending inserts produce full leaves instead of half-empty ones.
     const at = insertedAt === node.keys.length - 1 ? insertedAt : node.keys.length >>> 1;
     const keys = node.keys.splice(at);
     const values = node.values.splice(at);
@@ -153,7 +156,7 @@ export class BTree {
     return new BTreeNode(this.#epoch, node.keys.splice(at), [], node.children.splice(at));
   }
 
-  /** `key` is there. */
+  /** Removes `key`, which must exist. */
   #remove(node: BTreeNode, key: string): void {
     const { keys, values, children } = node;
     if (children === undefined) {
@@ -174,7 +177,7 @@ export class BTree {
     }
   }
 
-  /** Joins the child at `at` with a neighbour when both fit into one node with room to spare. */
+  /** Merges the child at `at` with a sibling if the result is at most `MERGED_MAX` keys. */
   #mergeAround(node: BTreeNode, at: number): void {
     const children = node.children as BTreeNode[];
     const leftIndex = at + 1 < children.length ? at : at - 1;
@@ -229,7 +232,7 @@ export function getFrom(root: BTreeNode, key: string): Uint8Array | undefined {
   return at < node.keys.length && node.keys[at] === key ? node.values[at] : undefined;
 }
 
-/** Adds up the leaves between the bounds: exact, one step a leaf. */
+/** Returns the exact size and key count of a range, visiting each leaf once. */
 export function rangeStats(
   node: BTreeNode,
   start: string,
@@ -253,10 +256,10 @@ export function rangeStats(
   return total;
 }
 
-/** A position in one root's tree, valid as long as that root is not changed in place: a snapshot's root, or no writes. */
+/** A position in a tree. It is valid until the tree is modified in place, which never happens to a snapshot's root. */
 export class BTreeCursor {
   readonly #root: BTreeNode;
-  /** The path from the root; the last is the leaf. */
+  /** The inner nodes on the path from the root to the current leaf. */
   readonly #nodes: BTreeNode[] = [];
   readonly #indexes: number[] = [];
   #leaf: BTreeNode;
@@ -280,14 +283,14 @@ export class BTreeCursor {
     return this.#leaf.values[this.#at] as Uint8Array;
   }
 
-  /** First key >= `key`. */
+  /** Moves to the first key >= `key`. */
   seek(key: string): void {
     this.#descend(key);
     this.#at = lowerBound(this.#leaf.keys, key);
     if (this.#at >= this.#leaf.keys.length) this.#climbForward();
   }
 
-  /** Last key < `key`; with `undefined` the last of all. */
+  /** Moves to the last key < `key`, or to the last key of the tree if `key` is undefined. */
   seekBefore(key: string | undefined): void {
     if (key === undefined) this.#descendToLast();
     else this.#descend(key);

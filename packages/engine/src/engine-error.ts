@@ -1,10 +1,10 @@
-/** What an engine throws. */
+/** The error type of the storage engines. */
 import { TesseraError } from '@tessera/base';
 
 /**
- * A fault of an engine: closed, corrupt or failing storage, input it refuses. `code` is `KV:Engine:<Name>`:
- * Closed, Corruption (details name file and offset), Io, SyncFailed, Busy, Invalid. After SyncFailed, and after Corruption of a file
- * of its own, the engine has stopped.
+ * A storage engine failure. `code` is `KV:Engine:<Name>`, where the name is Closed, Corruption, Io, SyncFailed, Busy or
+ * Invalid. The details of a Corruption error contain the file and offset. The engine stops after SyncFailed, and after
+ * Corruption in one of its own files.
  */
 export class EngineError extends TesseraError {
   override name = 'EngineError';

@@ -1,6 +1,6 @@
 /**
- * Reading the engine's files from outside, for `tessera ctl`: everything in them, checked on the way. The engine need not run, and nothing is
- * changed. Damage is an {@link EngineError} that names file and offset.
+ * Reads and verifies the engine's files for `tessera ctl`. The engine does not have to be running, and no file is
+ * modified. Corruption is reported as an {@link EngineError} with the file and offset.
  */
 import { latin1 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
@@ -25,9 +25,9 @@ export interface InspectedEntry {
   readonly key: Uint8Array;
   readonly sequence: number;
   readonly kind: 'put' | 'delete' | 'blob';
-  /** Where the value is, for `blob`. */
+  /** The location of the value if `kind` is `blob`. */
   readonly blob: { readonly number: number; readonly offset: number; readonly size: number } | undefined;
-  /** Empty but for `put`. */
+  /** Empty unless `kind` is `put`. */
   readonly value: Uint8Array;
 }
 
@@ -38,7 +38,7 @@ export interface InspectedTable {
   readonly properties: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Reads the whole table: every checksum, the order of entries. `visit` gets views that it must not keep. */
+/** Reads a whole SST file and verifies its checksums and key order. `visit` must not retain the views it receives. */
 export async function inspectTable(
   disk: Disk,
   path: string,
@@ -87,7 +87,7 @@ export interface InspectedBlob {
   readonly value: Uint8Array;
 }
 
-/** Reads the whole blob file: header, every record's checksum, footer and its sums. */
+/** Reads a whole blob file and verifies its header, its record checksums and the totals in its footer. */
 export async function inspectBlobs(
   disk: Disk,
   path: string,
@@ -95,7 +95,7 @@ export async function inspectBlobs(
 ): Promise<{ readonly entries: number; readonly sizeBytes: number; readonly valueBytes: number }> {
   const found = numberOfName(path.slice(path.lastIndexOf('/') + 1));
   if (found?.kind !== 'blob')
-    throw new EngineError('KV:Engine:Invalid', `${path}: the name of a blob file is NNNNNN.blob`);
+    throw new EngineError('KV:Engine:Invalid', `${path}: not a blob file name; expected NNNNNN.blob`);
   const bytes = await disk.readFile(path);
   const totals = checkBlobFile(bytes, path, found.number);
   const end = BLOB_HEADER_BYTES + totals.recordBytes;
@@ -104,14 +104,18 @@ export async function inspectBlobs(
   let valueBytes = 0;
   for (let at = BLOB_HEADER_BYTES; at < end; entries++) {
     const size = blobRecordSize(records, at);
-    if (size === undefined) throw corruption(path, at, 'blob record is cut off');
+    if (size === undefined) throw corruption(path, at, 'truncated blob record');
     const record = readBlobRecord(records, at, size, path, at);
     valueBytes += record.value.length;
     visit({ offset: at, ...record });
     at += size;
   }
   if (entries !== totals.entries || valueBytes !== totals.valueBytes) {
-    throw corruption(path, end, `footer counts ${totals.entries} records, ${entries} are there`);
+    throw corruption(
+      path,
+      end,
+      `footer totals do not match the records (footer: ${totals.entries} records, file: ${entries})`,
+    );
   }
   return { entries, sizeBytes: bytes.length, valueBytes };
 }
@@ -138,12 +142,12 @@ export interface InspectedManifest {
 }
 
 /**
- * What CURRENT's manifest says of an engine's directory. With `verify`, every file it names is there in full, is read, and holds what the manifest
- * says of it.
+ * Returns the contents of the manifest that CURRENT points to. With `verify`, it also reads every listed file and
+ * checks it against the manifest.
  */
 export async function inspectManifest(disk: Disk, directory: string, verify: boolean): Promise<InspectedManifest> {
   if ((await disk.stat(`${directory}/CURRENT`)) === undefined) {
-    throw new EngineError('KV:Engine:Invalid', `${directory} holds no engine: there is no CURRENT`);
+    throw new EngineError('KV:Engine:Invalid', `${directory} holds no engine data: the CURRENT file is missing`);
   }
   const versions = await VersionSet.open(disk, directory, () => {});
   const { current: version, lastSequence, flushedSequence } = versions;
@@ -176,7 +180,10 @@ export async function inspectManifest(disk: Disk, directory: string, verify: boo
   return { lastSequence, flushedSequence, tables, blobs };
 }
 
-/** Readers ask a table only for keys within its bounds, and a blob file lives as long as tables are known to use it. */
+/**
+ * Checks an SST file against its manifest entry. Reads rely on the recorded key bounds, and blob garbage collection
+ * relies on the recorded blob references.
+ */
 async function verifyTable(disk: Disk, file: TableFile): Promise<void> {
   const { path } = file.table;
   let first: Uint8Array | undefined;
@@ -194,11 +201,11 @@ async function verifyTable(disk: Disk, file: TableFile): Promise<void> {
     (isInside(latin1(first), latin1(last)) && !endsBefore(file, latin1(last)));
   const differs =
     entries !== file.entries
-      ? `${entries} entries where the manifest says ${file.entries}`
+      ? `SST file has ${entries} entries, but the manifest lists ${file.entries}`
       : !keysInside || !rangeDeletions.every(({ start, end }) => isInside(start, end))
-        ? 'holds keys outside of the bounds in the manifest'
+        ? 'SST file has keys outside the bounds in the manifest'
         : file.blobs.length !== uses.size || file.blobs.some(({ number, bytes }) => uses.get(number) !== bytes)
-          ? 'refers to other blobs than the manifest says'
+          ? 'blob references do not match the manifest'
           : undefined;
   if (differs !== undefined) throw corruption(path, 0, differs);
 }

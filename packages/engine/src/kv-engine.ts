@@ -1,12 +1,12 @@
 /**
- * The storage engine as everything above sees it: ordered bytes in a few column families, atomic batches,
- * snapshots as values. `MemoryEngine` and `LsmEngine` implement it; `tests/contract/kv-engine.ts` is its contract.
+ * The storage engine interface: ordered keys in a few column families, atomic write batches, and snapshots.
+ * `MemoryEngine`, `LsmEngine` and `LmdbEngine` implement it, and `tests/contract/kv-engine.ts` tests the contract.
  *
- * Reads are plain synchronous calls. Data that is not in memory is a *miss*: the read throws one {@link BlockMiss},
- * the driver awaits `engine.load(miss)` and runs the same operation again on the same snapshot ({@link runRead}).
- * Code between a driver and the engine must therefore be repeatable: read first, act when all reads have succeeded.
+ * Reads are synchronous. A read that needs data from disk throws a {@link BlockMiss}. The caller awaits
+ * `engine.load(miss)` and retries the operation on the same snapshot (see {@link runRead}). Read operations must
+ * therefore be safe to retry: read first, and cause side effects only after all reads have succeeded.
  *
- * Keys order as unsigned bytes, shorter first on a tie. Ranges are half open.
+ * Keys are compared as unsigned bytes, and a prefix sorts before any longer key. Ranges are half-open.
  */
 import { assert } from '@tessera/base';
 import type { Job } from '@tessera/env';
@@ -19,25 +19,25 @@ export * from './column-family.ts';
 export * from './engine-error.ts';
 
 /**
- * Thrown by a read whose data is not in memory. Not an Error: it carries no stack and is not a failure. The blocks
- * it names stay pinned in its snapshot once loaded, until `unpin()`, so that running the operation again makes progress
- * whatever the cache's size.
+ * Thrown by a read whose data is not in memory. It is not an Error, because it is not a failure and needs no stack
+ * trace. Once loaded, the missing blocks stay pinned by the snapshot until `unpin()`, so a retry makes progress
+ * regardless of the cache size.
  */
 export class BlockMiss {
   readonly snapshot: EngineSnapshot;
-  /** What is missing; the engine's own business. Never empty. */
+  /** Engine-specific descriptions of the missing blocks. Never empty. */
   readonly blocks: readonly unknown[];
-  /** What was read from the disk for it, once it is loaded. */
+  /** Disk read statistics, filled in by the load. */
   readonly loaded: BlockLoads = { blockReads: 0, blockReadBytes: 0 };
 
   constructor(snapshot: EngineSnapshot, blocks: readonly unknown[]) {
-    assert(blocks.length > 0, 'a miss names blocks');
+    assert(blocks.length > 0, 'a miss lists at least one block');
     this.snapshot = snapshot;
     this.blocks = blocks;
   }
 }
 
-/** Blocks that were read from the disk, and their size in memory. */
+/** The number of blocks read from disk, and their size in memory. */
 export interface BlockLoads {
   blockReads: number;
   blockReadBytes: number;
@@ -48,16 +48,16 @@ export function addLoads(to: BlockLoads, { blockReads, blockReadBytes }: BlockLo
   to.blockReadBytes += blockReadBytes;
 }
 
-/** Half-open bounds; absent means unbounded. The engine copies what it keeps. */
+/** Half-open iterator bounds. An absent bound is unbounded. The engine copies the bounds. */
 export interface IteratorOptions {
   readonly lower?: Uint8Array | undefined;
   readonly upper?: Uint8Array | undefined;
 }
 
 /**
- * Rows that lie ready, as places in two buffers: the key of row `i` is `keyBytes[places[4 * i], places[4 * i + 1])`, its value
- * `valueBytes[places[4 * i + 2], places[4 * i + 3])`, for `i` from `begin` up to `end`. Read only. Values stay until the snapshot is disposed, as
- * those of `value()` do.
+ * A read-only batch of decoded rows, stored as offsets into two buffers. For `i` in `[begin, end)`, the key of row `i`
+ * is `keyBytes[places[4 * i], places[4 * i + 1])` and its value is `valueBytes[places[4 * i + 2], places[4 * i + 3])`.
+ * Values are valid until the snapshot is disposed, like those of `value()`.
  */
 export interface RowBatch {
   readonly keyBytes: Uint8Array;
@@ -68,80 +68,101 @@ export interface RowBatch {
 }
 
 /**
- * A cursor over one family of a snapshot. It starts invalid; a seek positions it. Moving past either bound makes it
- * invalid; only a seek makes it valid again. After a move that threw {@link BlockMiss}, load the miss and repeat the same
- * call, or seek anew; its place is undefined until then. Disposing the snapshot ends it. Writes never disturb it.
+ * An iterator over one column family of a snapshot. It is invalid until the first seek, and again after it moves past
+ * either bound. If a move throws {@link BlockMiss}, the position is undefined until the caller loads the miss and
+ * either repeats the call or seeks again. Writes do not affect the iterator. It must not be used after its snapshot is
+ * disposed.
  */
 export interface EngineIterator extends Disposable {
-  /** First key of the range. */
+  /** Moves to the first key within the bounds. */
   seekToFirst(): void;
-  /** Last key of the range. */
+  /** Moves to the last key within the bounds. */
   seekToLast(): void;
-  /** First key >= `key` (borrowed for the call) within the bounds. */
+  /** Moves to the first key >= `key` within the bounds. `key` is borrowed for the call. */
   seek(key: Uint8Array): void;
-  /** Last key <= `key` within the bounds. */
+  /** Moves to the last key <= `key` within the bounds. */
   seekForPrev(key: Uint8Array): void;
   /**
-   * From now on, and in the walk that begins next, moves need look no further than this key of the range, where they end as at its bound: so a walk
-   * does not pay for what lies behind many deleted keys before it gets there. A walk that ended there goes on when it may look further;
-   * undefined: to the bound. The key is kept, not copied. An engine that finds the next key at once may look further than asked. May throw {@link BlockMiss}. Turning forgets it.
+   * Sets a temporary bound for the current iteration and the next seek, so that the iterator does not skip over many
+   * tombstones in a range that the caller may never need. An iterator that stopped at the horizon resumes when the
+   * horizon is extended. `undefined` or a change of direction removes the horizon.
+   *
+   * The key is retained, not copied. An engine that finds the next key cheaply may ignore the horizon. May throw
+   * {@link BlockMiss}.
    */
   lookTo(horizon: Uint8Array | undefined): void;
-  /** Needs `valid`. */
+  /** Requires `valid`. */
   next(): void;
-  /** Needs `valid`. */
+  /** Requires `valid`. */
   prev(): void;
   readonly valid: boolean;
-  /** Borrowed until the iterator moves; read only. Needs `valid`. */
+  /** Returns the current key, which is read-only and borrowed until the iterator moves. Requires `valid`. */
   key(): Uint8Array;
-  /** Borrowed until the snapshot is disposed; read only. Needs `valid`. May throw {@link BlockMiss}. */
+  /**
+   * Returns the current value, which is read-only and borrowed until the snapshot is disposed. Requires `valid`. May
+   * throw {@link BlockMiss}.
+   */
   value(): Uint8Array;
   /**
-   * The current row and rows that follow it in the order of the walk, for readers of many: no view, no call a row. At least one; more where they
-   * cost no more than decoding, about `wanted` at most. Borrowed until the iterator moves, which it does from the first of them on, as if
-   * they had not been asked for. With `keysOnly` places of values mean nothing, and none is read for them. Needs `valid`. May throw {@link BlockMiss}.
+   * Returns the current row and the rows that follow it in iteration order, without a view or a call per row. The batch
+   * has at least one row, and up to about `wanted` if they only need decoding. It is borrowed until the iterator moves,
+   * and the iterator stays on its first row.
+   *
+   * With `keysOnly`, no values are read and the value offsets are meaningless. Requires `valid`. May throw
+   * {@link BlockMiss}.
    */
   rows(wanted?: number, keysOnly?: boolean): RowBatch;
-  /** Moves past all rows of the last `rows()`, in the order of the walk: onwards after a move forward, back after one back. */
+  /** Moves past all rows of the last `rows()` call, in the current direction. */
   nextRows(): void;
   /**
-   * Reads of versioned keys may tell that the rows in `[first, end)` show nothing to whoever reads at `at` or later. Absent where it would spare nothing.
+   * Reports that no row in `[first, end)` is visible to an MVCC read at timestamp `at` or later. Absent in engines that
+   * would not benefit.
    */
   tellGap?(first: Uint8Array, end: Uint8Array, at: bigint): void;
   /**
-   * Where the current row is in a range that was told so ({@link tellGap}), goes on behind it, or at a row in it that was written since. For a reader at
-   * `at`, before it asks for rows. Needs `valid`. May throw {@link BlockMiss}.
+   * If the current row is in a range reported by {@link tellGap}, skips to the end of the range or to a row that was
+   * written there since. `at` is the read timestamp. Call it before `rows()`. Requires `valid`. May throw
+   * {@link BlockMiss}.
    */
   passGap?(at: bigint): void;
 }
 
-/** A row that was looked up alone. */
+/** The result of {@link EngineSnapshot.nearest}. */
 export interface NearRow {
-  /** Borrowed until the next look. */
+  /** Borrowed until the next lookup. */
   key(): Uint8Array;
-  /** Borrowed until the snapshot is disposed; read only. */
+  /** Read-only, and borrowed until the snapshot is disposed. */
   value(): Uint8Array;
 }
 
-/** The engine's state at one sequence number: taking and holding it copies nothing. Dispose of it soon: it holds back space. */
+/**
+ * The engine's state at one sequence number. Taking a snapshot copies nothing. Dispose of it promptly, because it
+ * prevents space from being reclaimed.
+ */
 export interface EngineSnapshot extends Disposable {
-  /** The last write it sees. */
+  /** The sequence number of the last visible write. */
   readonly sequence: number;
-  /** The value, borrowed until the snapshot is disposed and read only, or undefined. `key` is borrowed for the call. */
+  /**
+   * Returns the value, which is read-only and borrowed until the snapshot is disposed. `key` is borrowed for the call.
+   */
   get(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined;
-  /** As `get` for each key, in their order; a miss names the blocks of all of them. */
+  /** Returns the result of `get` for each key, in order. One miss lists the missing blocks of all keys. */
   multiGet(cf: ColumnFamily, keys: readonly Uint8Array[]): (Uint8Array | undefined)[];
   /**
-   * The first row at or after `key`, when it begins with the same `prefixLength` bytes: what an iterator's seek finds, for one look. Borrowed until
-   * the next look of any snapshot. Absent where an iterator costs no more. A row from `end` on may be left out: then tables with
-   * older versions only are not read.
+   * Returns the first row at or after `key` if it shares the first `prefixLength` bytes with `key`. This is a seek
+   * without an iterator. The result is borrowed until the next lookup on any snapshot. Rows at or after `end` may be
+   * omitted, which lets the engine skip SST files that hold only older versions. Absent in engines whose iterators are
+   * equally cheap.
    */
   nearest?(cf: ColumnFamily, key: Uint8Array, prefixLength: number, end?: Uint8Array): NearRow | undefined;
-  /** Never misses; the first seek may. */
+  /** Creates an iterator. This never throws a miss, but the first seek may. */
   iterator(cf: ColumnFamily, options?: IteratorOptions): EngineIterator;
-  /** Throws a {@link BlockMiss} that ends with the turn of others: for reads that pass very much without a result. Absent where reads never miss. */
+  /**
+   * Throws a {@link BlockMiss} whose load only yields to the event loop. Use it in a read that skips many entries
+   * without finding a result. Absent in engines whose reads never miss.
+   */
   pause?(): never;
-  /** Lets go of blocks loaded for misses: the end of an operation, or of a page of a long scan. */
+  /** Unpins the blocks that were loaded for misses. Call it after an operation, or after each page of a long scan. */
   unpin(): void;
 }
 
@@ -150,60 +171,70 @@ export interface RangeStats {
   readonly keys: number;
 }
 
-/** What flow control watches; zeros where an engine never falls behind. Per-family items are indexed by id. */
+/**
+ * The inputs of flow control. They are zero in an engine without background work. Arrays are indexed by column family
+ * ID.
+ */
 export interface EngineSignals {
-  /** Full memtables that wait for their flush. */
+  /** The number of full memtables that are waiting to be flushed. */
   readonly immutableMemtables: number;
   readonly memtableBytes: number;
   readonly level0Files: readonly number[];
   readonly pendingCompactionBytes: readonly number[];
 }
 
-/** Half open, of one family. */
+/** A half-open key range in one column family. */
 export interface FamilyRange {
   readonly cf: ColumnFamily;
   readonly lower: Uint8Array;
   readonly upper: Uint8Array;
 }
 
-/** What a job that reads beside the loop is given. */
+/** The input of a background read job. */
 export interface SnapshotInput<I> {
-  /** The engine's own business: `openSnapshot` opens it there. */
+  /** An opaque description of the snapshot. The job passes it to `openSnapshot`. */
   readonly snapshot: unknown;
   readonly input: I;
 }
 
-/** A file in the format of the engine's tables, made elsewhere. */
+/** An SST file that was created outside the engine. */
 export interface ExternalTable {
   readonly cf: ColumnFamily;
   readonly path: string;
-  /** What it holds, from whoever wrote it in this process or looked through it (`checkTable`): it is not read once more. */
+  /**
+   * The file's summary, if this process wrote the file or verified it with `checkTable`. The engine then does not read
+   * the file again.
+   */
   readonly checked?: TableSummary | undefined;
 }
 
 export interface FlushOptions {
-  /** No request waits for it: it keeps to the limit of background writes. */
+  /** No request is waiting for the flush, so it is subject to the background write rate limit. */
   readonly inBackground?: boolean;
 }
 
 export interface KvEngine {
-  /** The last write's sequence number, 0 when there was none. */
+  /** The sequence number of the last write, or 0 if there has been none. */
   readonly sequence: number;
   /**
-   * Writes up to this one survive a crash. Stays 0 in an engine that keeps nothing on disk. Writes become durable by
-   * `flush`, by background flushes in order, and with a log by `syncLog` of the implementation.
+   * Writes up to this sequence number survive a crash. It stays 0 in an in-memory engine. Writes become durable in
+   * order, through `flush`, background flushes, or `syncLog` in an engine with a write-ahead log.
    */
   readonly persistedSequence: number;
   /**
-   * Applies the batch atomically, in the order of its operations, and returns its sequence number. Later snapshots see all of
-   * it, earlier ones nothing. The batch is borrowed for the call and may be cleared and used again. An empty one changes nothing.
-   * Throws KV:Engine:Busy, with nothing written, when memory for unflushed writes is exhausted: flow control (`signals`) must act before.
+   * Applies the operations of a batch atomically and in order, and returns the batch's sequence number. Later snapshots
+   * see the whole batch, and earlier snapshots see none of it. The batch is borrowed for the call and can be reused
+   * afterwards. An empty batch has no effect.
+   *
+   * Throws KV:Engine:Busy, without writing anything, if the memory for unflushed writes is exhausted. Flow control (see
+   * `signals`) must throttle writes before that happens.
    */
   write(batch: WriteBatch): number;
   snapshot(): EngineSnapshot;
   /**
-   * Runs a job that reads ranges of a snapshot, one a family, from front to back and would hold up the loop: in a helper thread where there are any. The snapshot
-   * is the caller's, and stays until the job has ended. Rejects with what the job throws. Absent where an engine is read on the loop only.
+   * Runs a job that scans a snapshot and would block the event loop, in a helper thread if one is available. `ranges`
+   * has at most one range per column family. The caller must keep the snapshot until the job has finished. Rejects with
+   * the job's error. Absent in engines that can only be read on the event loop.
    */
   readBeside?<I, O>(
     job: Job<SnapshotInput<I>, O>,
@@ -211,35 +242,41 @@ export interface KvEngine {
     ranges: readonly FamilyRange[],
     input: I,
   ): Promise<O>;
-  /** Brings in what `miss` names. Rejects with {@link EngineError} when that fails; the operation must then fail too. */
+  /** Loads the blocks listed in `miss`. If it rejects with an {@link EngineError}, the read must fail too. */
   load(miss: BlockMiss): Promise<void>;
   /**
-   * Estimate for `[start, end)`: live and dead versions alike, but for what newer range deletions cover; absent bounds are open. Cheap: no data
-   * block is read.
+   * Estimates the size of `[start, end)` without reading any data block. The estimate includes obsolete versions,
+   * except those covered by a newer range deletion. An absent bound is unbounded.
    */
   approximateStats(cf: ColumnFamily, start?: Uint8Array, end?: Uint8Array): RangeStats;
   /**
-   * Keys that cut `[start, end)` into pieces of about `pieceBytes`, from what tables say of themselves: writes that are only in
-   * memory are not asked, so there may be none.
+   * Returns keys that split `[start, end)` into parts of about `pieceBytes`. It uses only SST file metadata and ignores
+   * unflushed writes, so the result may be empty.
    */
   approximateSplitKeys(cf: ColumnFamily, pieceBytes: number, start?: Uint8Array, end?: Uint8Array): Uint8Array[];
   signals(): EngineSignals;
-  /** Takes over tables, all or none; newer than every write before the call. On disk when it resolves. Absent where an engine has no tables. */
+  /**
+   * Ingests SST files atomically. Their keys are newer than every write before the call, and are durable when the
+   * promise resolves. Absent in engines without SST files.
+   */
   ingest?(tables: readonly ExternalTable[]): Promise<void>;
-  /** Frees what lies wholly in `[start, end)`; older versions may show instead. Only for ranges that nobody reads or writes; absent likewise. */
+  /**
+   * Deletes the SST files that are entirely within `[start, end)`. Older versions may reappear, so use it only on
+   * ranges that are no longer read or written. Absent in engines without SST files.
+   */
   deleteFilesInRange?(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>;
   /** Resolves when every write made before the call is in files (see `persistedSequence`). */
   flush(options?: FlushOptions): Promise<void>;
-  /** Ends background work and releases files; does not flush. Reads and writes throw afterwards. */
+  /** Stops background work and closes files, without flushing. Reads and writes throw afterwards. */
   close(): Promise<void>;
 }
 
-/** No operation is run again more often: each run must have loaded blocks the one before lacked. */
+/** Maximum number of retries of one read. Each retry must follow a load of blocks that were missing before. */
 const RERUN_LIMIT = 100_000;
 
 /**
- * Runs a repeatable read operation: at once and without a promise when its data is in memory, else as often as
- * blocks are missing. Unpins the snapshot at its end; the snapshot stays the caller's. `loads` counts what came from the disk.
+ * Runs a read operation and retries it after each miss. If all data is in memory, the result is returned without a
+ * promise. After retries, the snapshot is unpinned but not disposed. Disk reads are added to `loads`.
  */
 export function runRead<T>(
   engine: Pick<KvEngine, 'load'>,
@@ -274,7 +311,10 @@ async function rerun<T>(
         miss = thrown;
       }
     }
-    throw new EngineError('KV:Engine:Invalid', `a read missed ${RERUN_LIMIT} times: split it into pages`);
+    throw new EngineError(
+      'KV:Engine:Invalid',
+      `a read was retried ${RERUN_LIMIT} times after cache misses; read the range in smaller pages`,
+    );
   } finally {
     snapshot.unpin();
   }

@@ -1,8 +1,8 @@
 /**
- * The engine that keeps everything in memory: one copy-on-write B+tree a family. For tests, for the embedded mode without a
- * directory, and the model the LSM engine is compared with. Nothing survives the process.
+ * An in-memory engine with one copy-on-write B+ tree per column family. It is used in tests, in embedded mode without a
+ * directory, and as the reference model for the LSM engine. Nothing is persisted.
  *
- * Values are copied into small chunks, since a typed array of its own costs 1 us and 200 bytes.
+ * Values are copied into shared chunks, because a separate typed array costs 1 us and 200 bytes.
  */
 import { assert, fromLatin1, latin1 } from '@tessera/base';
 import { BTree, BTreeCursor, type BTreeNode, getFrom, rangeStats } from './btree.ts';
@@ -22,7 +22,10 @@ import {
 import { SingleRow } from './single-row.ts';
 import { BATCH_DELETE, BATCH_PUT, BatchCursor, type WriteBatch } from './write-batch.ts';
 
-/** A chunk lives as long as one value in it: twice as large would double that waste, half would not save an allocation a value. */
+/**
+ * A chunk stays allocated while any of its values is live. Larger chunks waste more memory, and smaller chunks save
+ * fewer allocations.
+ */
 const CHUNK_BYTES = 16 * 1024;
 /** Larger values get their own array. */
 const CHUNK_VALUE_BYTES_MAX = CHUNK_BYTES / 4;
@@ -40,7 +43,7 @@ export class MemoryEngine implements KvEngine {
   #chunk = new Uint8Array(0);
   #chunkUsed = 0;
   #closed = false;
-  /** The newest live snapshot; the others hang on its `older`. */
+  /** The newest live snapshot. The rest are linked through `older`. */
   #newest: MemorySnapshot | undefined;
 
   get sequence(): number {
@@ -80,7 +83,7 @@ export class MemoryEngine implements KvEngine {
     return snapshot;
   }
 
-  /** @internal Called by a snapshot that ends. */
+  /** @internal Called when a snapshot is disposed. */
   released(snapshot: MemorySnapshot): void {
     if (snapshot.older !== undefined) snapshot.older.newer = snapshot.newer;
     if (snapshot.newer !== undefined) {
@@ -102,7 +105,7 @@ export class MemoryEngine implements KvEngine {
     return rangeStats((this.#trees[cf] as BTree).root, from, end === undefined ? undefined : latin1(end));
   }
 
-  /** It has no tables. */
+  /** Returns no keys, because there are no SST files to sample. */
   approximateSplitKeys(): Uint8Array[] {
     return [];
   }
@@ -193,7 +196,7 @@ class MemoryIterator implements EngineIterator {
   readonly #lower: string;
   readonly #upper: string | undefined;
   readonly #row = new SingleRow();
-  /** The last move was one back. */
+  /** Whether the last move was backward. */
   #backward = false;
   #valid = false;
 

@@ -1,14 +1,14 @@
 /**
- * What reads of tables have cost in this thread since its start. A read is one synchronous step, so the difference before and after it is its own
- * cost, and counting is an addition to a number.
+ * Cumulative read statistics for this thread. A read is one synchronous step, so its cost is the difference between the
+ * counters before and after it.
  */
 export interface ReadCounts {
-  /** Blocks of tables that were looked into. */
+  /** Data blocks accessed. */
   blocksUsed: number;
-  /** Of them those that were read for it on the spot, and their size in memory. */
+  /** The subset of those blocks that was read synchronously from disk, and their size in memory. */
   blockReads: number;
   blockReadBytes: number;
-  /** Entries passed over: older versions of the same row of the engine, and those that delete. */
+  /** Skipped entries: other versions of an engine key, and tombstones. */
   keysSkipped: number;
   deletesSkipped: number;
 }

@@ -1,4 +1,4 @@
-/** `EngineIterator.rows` of engines whose rows lie nowhere together. */
+/** A one-row batch, for engines that cannot decode rows in bulk. */
 import type { RowBatch } from './kv-engine.ts';
 
 export class SingleRow implements RowBatch {

@@ -1,12 +1,12 @@
 /**
- * A list of writes that apply together, encoded flat into one growing buffer, so that building and applying it costs no
- * object per key. The same bytes are the payload of a record of the write-ahead log.
+ * A list of writes that are applied atomically. They are encoded into one growing buffer, so building and applying a
+ * batch allocates no object per key. The same bytes are the payload of a write-ahead log record.
  *
- * One operation:
- *   +----------------------+---------------+------------------+-----+------------------+
- *   | kind << 4 | family   | key length    | value length     | key | value / end key  |
- *   | 1 byte               | varint        | varint, no delete|     | absent in delete |
- *   +----------------------+---------------+------------------+-----+------------------+
+ * Each operation is encoded as follows. A delete has neither a value length nor a value.
+ *    +----------------+------------+--------------+-----+-----------------+
+ *    | kind << 4 | CF | key length | value length | key | value / end key |
+ *    | 1 byte         | varint     | varint       |     |                 |
+ *    +----------------+------------+--------------+-----+-----------------+
  */
 import { assert, copyPart, LONG_COPY_BYTES, viewOf } from '@tessera/base';
 import type { ColumnFamily } from './column-family.ts';
@@ -15,19 +15,19 @@ import { copyRange } from './lsm/table/coding.ts';
 
 export const BATCH_PUT = 0;
 export const BATCH_DELETE = 1;
-/** Key is the start, value the exclusive end. */
+/** The key is the start of the range, and the value is its exclusive end. */
 export const BATCH_DELETE_RANGE = 2;
 
 /** Half of what a typed array's 32-bit offsets can address, and more than any command may carry. */
 const MAX_BATCH_BYTES = 2 ** 30;
 
-/** The same memory twice: short parts are copied from the view, long ones from the array. */
+/** Two views of the same memory. Short slices are copied from `view`, and long slices from `bytes`. */
 export interface SliceSource {
   readonly bytes: Uint8Array;
   readonly view: DataView;
 }
 
-// HOT: every written key passes here.
+// HOT: called for every written key.
 export class WriteBatch {
   #bytes: Uint8Array;
   #view: DataView | undefined;
@@ -39,7 +39,7 @@ export class WriteBatch {
     this.#bytes = new Uint8Array(capacityBytes);
   }
 
-  /** The batch whose {@link encoded} this is, which it takes over. Throws {@link EngineError} on bytes that are no batch. */
+  /** Wraps an {@link encoded} batch and takes ownership of it. Throws {@link EngineError} if it is malformed. */
   static from(encoded: Uint8Array): WriteBatch {
     const batch = new WriteBatch(0);
     const cursor = new BatchCursor(encoded);
@@ -52,22 +52,22 @@ export class WriteBatch {
     return batch;
   }
 
-  /** Operations in it. */
+  /** The number of operations. */
   get count(): number {
     return this.#count;
   }
 
-  /** Whether it begins with the deletion of a range: those of storage hold nothing else then. */
+  /** Whether the first operation is a range deletion. The storage layer puts nothing else in such a batch. */
   get deletesRange(): boolean {
     return this.#count > 0 && (this.#bytes[0] as number) >>> 4 === BATCH_DELETE_RANGE;
   }
 
-  /** Whether there may be range deletions in it. */
+  /** Whether the batch may contain range deletions. */
   get hasRangeDeletions(): boolean {
     return this.#hasRangeDeletions;
   }
 
-  /** Encoded size: keys, values and a few bytes each. */
+  /** The encoded size, which includes a few bytes of overhead per operation. */
   get sizeBytes(): number {
     return this.#length;
   }
@@ -77,12 +77,14 @@ export class WriteBatch {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  /** Walks its operations; good until the batch changes. */
+  /** Returns a cursor over the operations, which is valid until the batch changes. */
   cursor(): BatchCursor {
     return new BatchCursor(this.#bytes, this.#length);
   }
 
-  /** Of the bytes that a {@link cursor}'s offsets count into: who copies short parts does that in words. Borrowed until the batch changes. */
+  /**
+   * A view of the buffer that {@link cursor} offsets refer to, for word-wise copies. Borrowed until the batch changes.
+   */
   get view(): DataView {
     this.#view ??= viewOf(this.#bytes);
     return this.#view;
@@ -99,7 +101,10 @@ export class WriteBatch {
     this.#count++;
   }
 
-  /** As `put`, of parts of `source`, the key with `prefix` before it: for decoders, which then need no views. */
+  /**
+   * Like `put`, but copies slices of `source` and prepends the byte `prefix` to the key. Decoders use it to avoid
+   * creating views.
+   */
   putSlices(
     cf: ColumnFamily,
     prefix: number,
@@ -119,7 +124,7 @@ export class WriteBatch {
     this.#count++;
   }
 
-  /** As `delete`, of a part of `source` with `prefix` before it. */
+  /** Like `delete`, but copies a slice of `source` and prepends the byte `prefix`. */
   deleteSlice(cf: ColumnFamily, prefix: number, source: SliceSource, keyStart: number, keyEnd: number): void {
     this.#reserve(keyEnd - keyStart + 7);
     this.#bytes[this.#length++] = (BATCH_DELETE << 4) | cf;
@@ -137,7 +142,9 @@ export class WriteBatch {
     this.#count++;
   }
 
-  /** Deletes what is in `[start, end)` when the batch applies, earlier operations of this batch included. Empty range: nothing. */
+  /**
+   * Deletes all keys in `[start, end)`, including those written earlier in this batch. An empty range has no effect.
+   */
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): void {
     this.#reserve(start.length + end.length + 11);
     this.#bytes[this.#length++] = (BATCH_DELETE_RANGE << 4) | cf;
@@ -149,7 +156,7 @@ export class WriteBatch {
     this.#hasRangeDeletions = true;
   }
 
-  /** Adds all operations of `other` after ours. */
+  /** Appends all operations of `other`. */
   append(other: WriteBatch): void {
     assert(other !== this, 'a batch is not appended to itself');
     this.#reserve(other.#length);
@@ -161,12 +168,12 @@ export class WriteBatch {
 
   /** Drops everything that was added since the batch had `sizeBytes` and `count`. */
   rollback(sizeBytes: number, count: number): void {
-    assert(sizeBytes <= this.#length && count <= this.#count, 'a batch is only ever cut');
+    assert(sizeBytes <= this.#length && count <= this.#count, 'a rollback only shortens a batch');
     this.#length = sizeBytes;
     this.#count = count;
   }
 
-  /** Empties it; the buffer is kept for the next use. */
+  /** Empties the batch and keeps its buffer for reuse. */
   clear(): void {
     this.#length = 0;
     this.#count = 0;
@@ -208,8 +215,8 @@ export class WriteBatch {
 }
 
 /**
- * Walks an encoded batch without an object per operation: `next()` fills the fields, offsets count into `bytes`.
- * Throws {@link EngineError} on bytes that are no batch.
+ * Iterates over an encoded batch without allocating. `next()` sets the fields, whose offsets refer to `bytes`. Throws
+ * {@link EngineError} if the batch is malformed.
  */
 export class BatchCursor {
   readonly bytes: Uint8Array;
@@ -251,7 +258,7 @@ export class BatchCursor {
     let value = 0;
     for (let shift = 0; shift <= 28; shift += 7) {
       const byte = bytes[this.#position++];
-      // No batch is as long as 2^31 bytes.
+      // A length of 2^31 bytes or more cannot be valid.
       if (byte === undefined || (shift === 28 && byte > 7)) this.#corrupt();
       value |= (byte & 0x7f) << shift;
       if (byte < 0x80) return value;

@@ -150,7 +150,7 @@ test('ctl: a table that is whole but not the one the manifest means is found', a
   const [first = '', second = ''] = (await readdir(db)).filter((name) => name.endsWith('.sst')).sort();
   await writeFile(join(db, first), await readFile(join(db, second)));
   assert.equal(await runCli(['ctl', 'manifest', 'verify', db]), 1);
-  assert.match(err, new RegExp(`${first}: holds keys outside of the bounds in the manifest`));
+  assert.match(err, new RegExp(`${first}: SST file has keys outside the bounds in the manifest`));
 });
 
 test('ctl: a reader that has had enough ends a listing without a word', async () => {

@@ -1,10 +1,12 @@
 /**
- * `KvEngine` over LMDB, a native B+ tree in a memory map (package `lmdb`, an optional dependency): a second opinion for differential tests,
- * and an engine for those who trust a well-known library more. One database; a key is the family's id and the key.
+ * A `KvEngine` backed by LMDB, a native memory-mapped B+ tree (the optional dependency `lmdb`). It is a reference for
+ * differential tests, and an alternative for users who prefer an established library. All column families share one
+ * database, and each key has a one-byte column family prefix.
  *
- * Every write is a transaction of its own; LMDB syncs it in the background, in order, so a crash leaves a prefix of the writes.
- * Reads never miss: what is not in memory is a page fault, which blocks. Keys are limited to {@link LMDB_KEY_BYTES_MAX}. Files are LMDB's:
- * neither the disk port nor encryption at rest is between.
+ * Every write is a separate transaction. LMDB syncs transactions in order in the background, so a crash leaves a prefix
+ * of the writes. Reads never throw a miss; data that is not in memory causes a blocking page fault. Keys are limited to
+ * {@link LMDB_KEY_BYTES_MAX} bytes. LMDB accesses its files directly, which bypasses the disk port and encryption at
+ * rest.
  */
 import { assert, compareBytes, copyBytes, EMPTY_BYTES, equalBytes } from '@tessera/base';
 import type { Database, RootDatabase, Transaction } from 'lmdb';
@@ -27,7 +29,7 @@ import { BATCH_DELETE, BATCH_PUT, BatchCursor, type WriteBatch } from '../write-
 type Store = Database<Uint8Array, Uint8Array>;
 type Root = RootDatabase<Uint8Array, Uint8Array>;
 
-/** LMDB's limit at pages of 4 KiB, less the byte of the family. */
+/** LMDB's key size limit with 4 KiB pages, minus the column family prefix. */
 const LMDB_KEY_BYTES_MAX = 1977;
 const META_FAMILY = 255;
 const SEQUENCE_KEY = Uint8Array.of(META_FAMILY, 0x73);
@@ -46,8 +48,8 @@ export class LmdbEngine implements KvEngine {
   }
 
   /**
-   * Opens or creates the database in `directory`. Rejects when the optional package `lmdb` is not installed. `noSync` is for tests: a power cut may
-   * then destroy it.
+   * Opens or creates the database in `directory`. Rejects if the optional package `lmdb` is not installed. `noSync` is
+   * for tests only, because a power loss can then destroy the database.
    */
   static async open(options: { readonly directory: string; readonly noSync?: boolean }): Promise<LmdbEngine> {
     let lmdb: typeof import('lmdb');
@@ -125,7 +127,7 @@ export class LmdbEngine implements KvEngine {
 
   snapshot(): EngineSnapshot {
     this.#check();
-    // A transaction that others share may be older than the last write.
+    // LMDB's shared read transaction may predate the last write.
     this.#db.resetReadTxn();
     const snapshot = new LmdbSnapshot(this.#db, this.#db.useReadTransaction(), this.#sequence, this.#snapshots);
     this.#snapshots.add(snapshot);
@@ -133,10 +135,10 @@ export class LmdbEngine implements KvEngine {
   }
 
   load(_miss: BlockMiss): Promise<void> {
-    throw new EngineError('KV:Engine:Invalid', 'reads of this engine never miss');
+    throw new EngineError('KV:Engine:Invalid', 'the LMDB engine has no block misses to load');
   }
 
-  /** Counts, where LMDB can only walk: exact and not cheap for a large range. */
+  /** LMDB has no estimates, so this scans the range. The result is exact, but expensive for a large range. */
   approximateStats(cf: ColumnFamily, start?: Uint8Array, end?: Uint8Array): RangeStats {
     this.#check();
     let sizeBytes = 0;
@@ -181,18 +183,24 @@ export class LmdbEngine implements KvEngine {
   }
 }
 
-/** Before the transaction: a batch applies whole or not at all. */
+/** Validates key sizes before the transaction starts, so that a batch is never applied partially. */
 function checkKeys(encoded: Uint8Array): void {
   const cursor = new BatchCursor(encoded);
   while (cursor.next()) {
     const length = cursor.keyEnd - cursor.keyStart;
     if (length > LMDB_KEY_BYTES_MAX) {
-      throw new EngineError('KV:Engine:Invalid', `a key of ${length} bytes: LMDB takes ${LMDB_KEY_BYTES_MAX}`);
+      throw new EngineError(
+        'KV:Engine:Invalid',
+        `key of ${length} bytes exceeds LMDB's limit of ${LMDB_KEY_BYTES_MAX} bytes`,
+      );
     }
   }
 }
 
-/** The byte of a family. Not zero: LMDB's package takes the key `00` for the end of a walk back. */
+/**
+ * Returns the key prefix of a column family. It is never zero, because the `lmdb` package treats the key `00` as the
+ * end of a reverse scan.
+ */
 function prefixOf(cf: ColumnFamily): number {
   return cf + 1;
 }
@@ -335,7 +343,7 @@ class LmdbIterator implements EngineIterator {
     this.#end();
   }
 
-  /** Begins a walk at `from`, with it or without; LMDB's own bounds are not relied on. */
+  /** Starts iterating at `from`. The iterator checks its own bounds instead of relying on LMDB's. */
   #from(from: Uint8Array, reverse: boolean, inclusive: boolean): void {
     assert(!this.#snapshot.disposed, 'iterator used after its snapshot');
     this.#end();

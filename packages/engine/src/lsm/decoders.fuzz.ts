@@ -1,7 +1,9 @@
 /**
- * Hostile bytes for every decoder of the engine's files. Files of ours are made, some of their bytes changed, and the checksums over them made right
- * again, so that what is behind a checksum meets the change. Each decoder ends in an EngineError or in something harmless; none
- * crashes, hangs or takes memory that its input does not have. `node packages/engine/src/lsm/decoders.fuzz.ts SEED ROUNDS` runs more.
+ * Fuzzes every decoder of the engine's files. It creates valid files, mutates some bytes, and recomputes the checksums
+ * so that the mutation reaches the decoder. A decoder must either throw an EngineError or return normally. It must not
+ * crash, hang, or allocate memory out of proportion to its input.
+ *
+ * For a longer run, use `node packages/engine/src/lsm/decoders.fuzz.ts SEED ROUNDS`.
  */
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
@@ -31,7 +33,7 @@ import { Version } from './version/version.ts';
 import { readLog } from './write/record-log.ts';
 
 interface Samples {
-  /** A table with every kind of block, and where they are. */
+  /** An SST file with every kind of block. `blocks` has their locations. */
   readonly table: Uint8Array;
   readonly blocks: readonly BlockHandle[];
   readonly filter: Uint8Array;
@@ -83,7 +85,7 @@ async function recordsOf(disk: MemoryDisk): Promise<Uint8Array[]> {
   return readLog(await disk.readFile(`/db/${current}`), current, number).records.map((record) => record.slice());
 }
 
-/** All blocks of a table that is whole. */
+/** Lists all blocks of a valid SST file. */
 function blocksOf(table: Uint8Array): { blocks: BlockHandle[]; filter: Uint8Array } {
   const footerAt = table.length - FOOTER_BYTES;
   const footer = readFooter(table.subarray(footerAt), 'table', footerAt);
@@ -107,7 +109,7 @@ function blocksOf(table: Uint8Array): { blocks: BlockHandle[]; filter: Uint8Arra
   return { blocks, filter };
 }
 
-/** Some bytes of `[start, end)` become others, often small ones: lengths and counts that nearly fit. */
+/** Mutates some bytes of `[start, end)`. Small values are favored because they make plausible lengths and counts. */
 function spoil(bytes: Uint8Array, start: number, end: number, random: Prng): void {
   for (let changes = random.int(1, 5); changes > 0 && end > start; changes--) {
     const at = random.int(start, end);
@@ -133,7 +135,7 @@ function expectOurs(error: unknown): void {
   assert.ok(error instanceof EngineError, `not an EngineError: ${error instanceof Error ? error.stack : error}`);
 }
 
-/** One block, or the footer, is spoiled and sealed again; the table is read as tools and as readers do. */
+/** Mutates the footer or one block, repairs the block's checksum, and reads the file with the tools and the engine. */
 async function fuzzTable({ table, blocks }: Samples, random: Prng): Promise<void> {
   const bytes = table.slice();
   if (random.chance(0.1)) spoil(bytes, bytes.length - FOOTER_BYTES, bytes.length, random);
@@ -146,7 +148,7 @@ async function fuzzTable({ table, blocks }: Samples, random: Prng): Promise<void
   let entries = 0;
   await inspectTable(disk, '/t.sst', () => entries++).catch(expectOurs);
   assert.ok(entries <= bytes.length);
-  // As tables of a snapshot are read by engines that have no tables.
+  // This is how an engine without SST files reads a region snapshot.
   const external = { cf: CF.default, path: '/t.sst' };
   await externalTableBounds(disk, external).catch(expectOurs);
   await readExternalTable(disk, external, 4096, async (batch) => assert.ok(batch.count <= bytes.length)).catch(
@@ -187,7 +189,7 @@ async function readEverything(engine: LsmEngine, random: Prng): Promise<void> {
 function fuzzBlob({ blob, blobNumber }: Samples, random: Prng): void {
   const bytes = spoiled(blob, random);
   harmless(() => checkBlobFile(bytes, 'blob', blobNumber));
-  // Record by record, the checksum made right again.
+  // Mutate each record and recompute its checksum.
   for (let at = BLOB_HEADER_BYTES, left = 50; left > 0; left--) {
     const size = blobRecordSize(bytes, at);
     if (size === undefined) break;
@@ -201,7 +203,7 @@ function fuzzBlob({ blob, blobNumber }: Samples, random: Prng): void {
   harmless(() => decodeBlobIndex(index, 0, index.length, 'index'));
 }
 
-/** References that no writer made: to places where no record is, or beyond the file. */
+/** Loads invalid blob references, which point between records or past the end of the file. */
 async function fuzzReferences({ blob }: Samples, random: Prng): Promise<void> {
   const disk = await diskWith(blob, '/b');
   const totals = { entries: 1, recordBytes: blob.length - 64, valueBytes: 1 };

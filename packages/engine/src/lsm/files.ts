@@ -1,4 +1,4 @@
-/** Names of the engine's files, and the two ways every writer of them syncs. */
+/** The engine's file names, and helpers that sync files and directories. */
 import type { Disk, DiskFile } from '@tessera/env';
 import { EngineError } from '../kv-engine.ts';
 
@@ -18,7 +18,7 @@ export function manifestName(number: number): string {
   return `MANIFEST-${String(number).padStart(6, '0')}`;
 }
 
-/** What a file name of ours says, undefined for other names. */
+/** Parses the name of an engine file. Returns undefined for any other name. */
 export function numberOfName(
   name: string,
 ): { kind: 'table' | 'blob' | 'log' | 'manifest'; number: number } | undefined {
@@ -29,7 +29,7 @@ export function numberOfName(
   return { kind: kind === 'sst' ? 'table' : kind, number: Number(match[1]) };
 }
 
-/** A failed sync is final: nobody knows what reached the disk, so the engine stops. */
+/** Syncs a file. A failure stops the engine, because it is unknown which data reached the disk. */
 export async function syncFile(file: DiskFile): Promise<void> {
   try {
     await file.sync();
@@ -38,7 +38,7 @@ export async function syncFile(file: DiskFile): Promise<void> {
   }
 }
 
-/** Makes the directory's entries durable, under the same rule. */
+/** Makes the directory's entries durable. A failure stops the engine. */
 export async function syncDirectory(disk: Disk, directory: string): Promise<void> {
   try {
     await disk.syncDirectory(directory);

@@ -1,6 +1,6 @@
 import { it } from 'node:test';
 import { fuzz } from './decoders.fuzz.ts';
 
-it('fuzz: hostile tables, blob files, manifests and logs, the same ones in each run', async () => {
+it('fuzz: malformed SST files, blob files, manifests and logs, with fixed seeds', async () => {
   await fuzz(1, 300);
 });

@@ -1,13 +1,13 @@
 /**
- * Whether the engine may go on: it may not after its close, after a failed sync, nor after a file of its own turned out damaged.
- * Then it stops for good and tells its owner, whether a reader, a flush or a compaction met the fault.
+ * Tracks whether the engine is usable. A failed sync or corruption in one of its files stops the engine permanently and
+ * notifies the owner, whether a read, a flush or a compaction encountered the error.
  */
 import { describeError, type Logger, silentLogger } from '@tessera/base';
 import { EngineError } from '../kv-engine.ts';
 
 export class Health {
   closed = false;
-  /** Why it stopped: nothing is trusted any more. */
+  /** The error that stopped the engine. */
   #failure: EngineError | undefined;
   readonly #log: Logger;
   readonly #stopped: ((error: EngineError) => void) | undefined;
@@ -20,23 +20,23 @@ export class Health {
   check(): void {
     const failure = this.#failure;
     if (failure !== undefined) {
-      const damaged = failure.code === 'KV:Engine:Corruption';
+      const isCorrupt = failure.code === 'KV:Engine:Corruption';
       throw new EngineError(
-        damaged ? failure.code : 'KV:Engine:Io',
-        damaged ? failure.message : 'the engine stopped after a failed sync',
+        isCorrupt ? failure.code : 'KV:Engine:Io',
+        isCorrupt ? failure.message : 'the engine stopped after a failed sync',
         { cause: failure, details: failure.details },
       );
     }
     if (this.closed) throw new EngineError('KV:Engine:Closed', 'the engine is closed');
   }
 
-  /** Passes `error` on; it stops the engine when it is a failed sync or damage. */
+  /** Rethrows `error`, and stops the engine if it is a failed sync or corruption. */
   rethrow(error: unknown): never {
     if (error instanceof EngineError && isFatal(error)) this.#stop(error);
     throw error;
   }
 
-  /** Work that nobody waits for failed; a later trigger tries it again, unless that stopped the engine. */
+  /** Logs the failure of background work. The next trigger retries the work unless the engine has stopped. */
   backgroundFailed(what: string, error: unknown): void {
     if (error instanceof EngineError && error.code === 'KV:Engine:Closed') return;
     this.#log.error?.(`${what} failed`, { error: describeError(error) });
@@ -45,9 +45,9 @@ export class Health {
   #stop(error: EngineError): void {
     if (this.#failure !== undefined) return;
     this.#failure = error;
-    const what = error.code === 'KV:Engine:Corruption' ? 'damaged file' : 'failed sync';
-    this.#log.error?.(`${what}: the engine stops`, { error: describeError(error), ...error.details });
-    // Nobody waits for an engine that is closed.
+    const what = error.code === 'KV:Engine:Corruption' ? 'corrupt file' : 'failed sync';
+    this.#log.error?.(`the storage engine stopped after a ${what}`, { error: describeError(error), ...error.details });
+    // The owner of a closed engine no longer needs the notification.
     if (!this.closed) this.#stopped?.(error);
   }
 }

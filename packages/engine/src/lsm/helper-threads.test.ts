@@ -1,4 +1,4 @@
-/** The engine with real threads on a real disk: what its in-process twin, which all other suites run, cannot show. */
+/** Tests the engine with real threads and a real disk. All other suites use inline helpers. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -47,7 +47,7 @@ async function all(engine: LsmEngine): Promise<Map<string, string>> {
   });
 }
 
-/** Writes until `operations` are done, waiting where the engine is full. */
+/** Performs `operations` writes, waiting whenever the memtables are full. */
 async function churn(engine: LsmEngine, random: Prng, model: Map<string, string>, operations: number): Promise<void> {
   const batch = new WriteBatch();
   for (let i = 0; i < operations; i++) {
@@ -75,7 +75,7 @@ async function churn(engine: LsmEngine, random: Prng, model: Map<string, string>
   }
 }
 
-it('helper threads: flushes and compactions of two engines share the pool; what is read is what was written', async () => {
+it('helper threads: two engines share the pool for flushes and compactions, and lose no data', async () => {
   using directory = root();
   const engines = await Promise.all([0, 1].map((i) => openIn(join(directory.path, String(i)))));
   const models = [new Map<string, string>(), new Map<string, string>()];
@@ -92,7 +92,7 @@ it('helper threads: flushes and compactions of two engines share the pool; what 
   }
 });
 
-it('helper threads: a policy runs in them: properties, removals, deletions in another family', async () => {
+it('helper threads: a policy collects properties, removes entries and deletes in another CF', async () => {
   using directory = root();
   const engine = await openIn(directory.path, { policy: { module: policy, settings: () => ({}) } });
   const batch = new WriteBatch();
@@ -114,7 +114,7 @@ it('helper threads: a policy runs in them: properties, removals, deletions in an
   await engine.close();
 });
 
-it('helper threads: a failing disk and a dying thread leave the data in memory, and the next flush succeeds', async () => {
+it('helper threads: after a disk failure or thread crash, data stays in memory and a flush succeeds', async () => {
   using directory = root();
   let dies = 0;
   const helpers: Helpers = {
@@ -134,7 +134,7 @@ it('helper threads: a failing disk and a dying thread leave the data in memory, 
   await engine.close();
 });
 
-it('helper threads: a close in the middle of work ends it and leaves nothing that the next start trips over', async () => {
+it('helper threads: close cancels running jobs, and the engine reopens cleanly', async () => {
   using directory = root();
   for (let round = 0; round < 5; round++) {
     const engine = await openIn(directory.path);
@@ -150,7 +150,7 @@ it('helper threads: a close in the middle of work ends it and leaves nothing tha
   await engine.close();
 });
 
-it('threads: read a range of a snapshot while the engine goes on', async () => {
+it('helper threads: read a range of a snapshot while the engine keeps working', async () => {
   using place = root();
   const engine = await openIn(place.path);
   const random = new Prng(7);

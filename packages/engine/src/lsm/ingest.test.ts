@@ -11,7 +11,7 @@ import { ExternalTableWriter } from './table/external-table.ts';
 const ROWS = 20_000;
 const keyOf = (i: number): Uint8Array => utf8(`k${String(i).padStart(6, '0')}`);
 
-/** Remembers which files were opened to be read. */
+/** Records which files were opened for reading. */
 class WatchedDisk extends MemoryDisk {
   readonly read: string[] = [];
 
@@ -30,7 +30,7 @@ async function writeTable(disk: MemoryDisk): Promise<Uint8Array> {
   return bytes;
 }
 
-test('ingest: a table that was looked through in memory is not read again', async () => {
+test('ingest: an SST file that was verified in memory is not read again', async () => {
   const disk = new WatchedDisk();
   const checked = await checkTable(await writeTable(disk), '/t', microtasks);
   assert.deepEqual([checked.entries, checked.deletions], [ROWS, 0]);
@@ -43,14 +43,14 @@ test('ingest: a table that was looked through in memory is not read again', asyn
     const value = await runRead(engine, snapshot, () => snapshot.get(CF.default, keyOf(7777)));
     assert.equal(fromUtf8(must(value, 'a value')), 'value of 7777');
   }
-  // What is said of another file does not count.
+  // The summary of a different file is ignored.
   const path = '/t';
   await engine.ingest([{ cf: CF.default, path, checked: { ...checked, sizeBytes: checked.sizeBytes - 1 } }]);
   assert.ok(disk.read.includes(path));
   await engine.close();
 });
 
-test('ingest: damage anywhere in a table shows while it is looked through in memory', async () => {
+test('ingest: in-memory verification detects corruption anywhere in an SST file', async () => {
   const bytes = await writeTable(new MemoryDisk());
   for (const at of [100, bytes.length >> 1, bytes.length - 1000]) {
     const damaged = bytes.slice();

@@ -1,7 +1,8 @@
 /**
- * Takes over tables made elsewhere. Each is looked through completely first: checksums, strictly ascending keys, no damage; so what a manifest
- * names later is known to be whole. Whoever has a table in memory does that there (`checkTable`), and the file is not read again.
- * Their entries carry no sequence of ours: the manifest gives every table one.
+ * Ingests external SST files. Each file is first verified completely (checksums, structure and strictly ascending
+ * keys), so the manifest never lists a corrupt file. A caller that has the file in memory can verify it with
+ * `checkTable`, and the file is then not read again. The manifest assigns one global sequence number to all entries of
+ * an ingested file.
  */
 import { assert } from '@tessera/base';
 import type { Disk, Tasks } from '@tessera/env';
@@ -19,11 +20,11 @@ export type { ExternalTable };
 export interface IngestionContext {
   readonly options: ResolvedOptions;
   newFileNumber(): number;
-  /** Asked between slices: a job of an engine that is closing gives up. */
+  /** Checked between chunks, so that verification is aborted when the engine closes. */
   readonly health: Health;
 }
 
-/** Read and looked through before others run: a fraction of a millisecond. */
+/** Bytes verified before yielding to the event loop, which takes a fraction of a millisecond. */
 const READ_CHUNK_BYTES = 256 * 1024;
 const BLOCKS_PER_READ = 64;
 const COPY_CHUNK_BYTES = 1024 * 1024;
@@ -45,7 +46,7 @@ export class Ingestion {
     this.#tables = tables;
   }
 
-  /** Checks the tables and brings them into the directory under new numbers. */
+  /** Verifies the files and links or copies them into the engine's directory under new file numbers. */
   async prepare(): Promise<void> {
     const { options } = this.#context;
     try {
@@ -62,7 +63,7 @@ export class Ingestion {
     }
   }
 
-  /** The edit that adds all tables, table `i` with sequence `firstSequence + i`: later ones win where they overlap. */
+  /** Returns the edit that adds all files. File `i` gets sequence number `firstSequence + i`, so later files win. */
   edit(current: Version, firstSequence: number): VersionEdit {
     const { options } = this.#context;
     const added: { level: number; file: TableFile }[] = [];
@@ -80,11 +81,11 @@ export class Ingestion {
       };
       added.push({ level: deepestFree(current, file, added), file });
     });
-    // Everything before was flushed: the caller saw to that.
+    // The caller has flushed all earlier writes.
     return { added, removed: [], flushedSequence: firstSequence + added.length - 1 };
   }
 
-  /** Removes what was brought in and passes the error on. */
+  /** Removes the prepared files and rethrows the error. */
   async abandon(error: unknown): Promise<never> {
     for (const { path } of this.#prepared) await this.#context.options.disk.remove(path).catch(() => {});
     throw error;
@@ -93,7 +94,8 @@ export class Ingestion {
   async #examine(path: string, checked: TableSummary | undefined): Promise<TableSummary> {
     const { options } = this.#context;
     const stat = await options.disk.stat(path);
-    if (stat === undefined) throw new EngineError('KV:Engine:Invalid', `${path}: no such table to ingest`);
+    if (stat === undefined)
+      throw new EngineError('KV:Engine:Invalid', `${path}: the SST file to ingest does not exist`);
     if (checked?.sizeBytes === stat.sizeBytes) return checked;
     return await scanFile(new Table(options.disk, path, stat.sizeBytes), async () => {
       await new Promise<void>((resolve) => options.tasks.defer(resolve));
@@ -107,13 +109,13 @@ async function scanFile(table: Table, pause: () => Promise<void>, visit?: EntryV
   try {
     const { index } = await table.loadMeta();
     const check = new TableCheck(table, index.separators, visit);
-    let room: Uint8Array = new Uint8Array(0);
+    let buffer: Uint8Array = new Uint8Array(0);
     for (let first = 0; first < index.separators.length; ) {
       const last = table.lastWithin(first, first + BLOCKS_PER_READ - 1, READ_CHUNK_BYTES);
-      const read = await table.loadRun(first, last, room);
+      const read = await table.loadRun(first, last, buffer);
       first += read.blocks.length;
       for (const block of read.blocks) check.add(block);
-      room = read.room;
+      buffer = read.buffer;
       await pause();
     }
     return summaryOf(table, check);
@@ -130,7 +132,7 @@ export async function checkTableFile(
   visit?: EntryVisitor,
 ): Promise<TableSummary> {
   const stat = await disk.stat(path);
-  if (stat === undefined) throw new EngineError('KV:Engine:Invalid', `${path}: no such table to ingest`);
+  if (stat === undefined) throw new EngineError('KV:Engine:Invalid', `${path}: the SST file to ingest does not exist`);
   const pause = (): Promise<void> => new Promise((resolve) => tasks.defer(resolve));
   return await scanFile(new Table(disk, path, stat.sizeBytes), pause, visit);
 }
@@ -176,7 +178,8 @@ function summaryOf({ path, sizeBytes, tombstones }: Table, check: TableCheck): T
     }
     rangeDeletions++;
   });
-  if (entries === 0 && rangeDeletions === 0) throw new EngineError('KV:Engine:Invalid', `${path}: the table is empty`);
+  if (entries === 0 && rangeDeletions === 0)
+    throw new EngineError('KV:Engine:Invalid', `${path}: the SST file is empty`);
   return {
     sizeBytes,
     entries,
@@ -192,7 +195,7 @@ function summaryOf({ path, sizeBytes, tombstones }: Table, check: TableCheck): T
   };
 }
 
-/** Enough of a table file to walk all of it. */
+/** Wraps an SST file in just enough metadata to iterate over all of it. */
 export function wholeTable(table: Table, cf: ColumnFamily): TableFile {
   return {
     number: 0,
@@ -214,7 +217,7 @@ export function wholeTable(table: Table, cf: ColumnFamily): TableFile {
   };
 }
 
-/** The deepest level such that neither it nor one above overlaps the file. */
+/** Returns the deepest level such that neither it nor any level above it overlaps the file, or else level 0. */
 function deepestFree(
   version: Version,
   file: TableFile,
@@ -226,11 +229,11 @@ function deepestFree(
   let level = 0;
   if (!isFree(0)) return 0;
   while (level + 1 < LEVELS && isFree(level + 1)) level++;
-  assert(level < LEVELS, 'levels end');
+  assert(level < LEVELS, 'the level exists');
   return level;
 }
 
-/** A durable file of ours with the same content: a hard link, or a copy where links do not reach. */
+/** Makes a durable hard link to the file, or a copy if linking fails. */
 async function bringIn({ disk }: ResolvedOptions, path: string, target: string): Promise<void> {
   const source = await disk.open(path, 'read-write');
   try {
@@ -239,7 +242,7 @@ async function bringIn({ disk }: ResolvedOptions, path: string, target: string):
       await disk.link(path, target);
       return;
     } catch {
-      // Another file system, or one without links.
+      // The file is on another file system, or on one without hard links.
     }
     const copy = await disk.open(target, 'create');
     try {

@@ -50,7 +50,7 @@ async function all(engine: LsmEngine, given?: EngineSnapshot): Promise<string[]>
 const levelsOf = (engine: LsmEngine): number[] =>
   (engine.version.levels[CF.default] ?? []).map((files) => files.length);
 
-it('miss: names what is not in memory, and the read succeeds after the load, then without a promise', async () => {
+it('miss: lists the missing blocks, and after the load the read succeeds synchronously', async () => {
   const engine = await openOn(new MemoryDisk());
   for (let i = 0; i < 100; i++) put(engine, `k${i}`, `v${i}`);
   await engine.flush();
@@ -62,7 +62,7 @@ it('miss: names what is not in memory, and the read succeeds after the load, the
   await engine.close();
 });
 
-it('block cache: stays within its budget but for pinned blocks', async () => {
+it('block cache: stays within its budget, except for pinned blocks', async () => {
   const engine = await openOn(new MemoryDisk(), { blockCacheBytes: 8192 });
   for (let i = 0; i < 2000; i++) put(engine, `k${i}`, `value ${i}`);
   await engine.flush();
@@ -95,7 +95,7 @@ it('compaction: drops overwritten and deleted entries, keeps what a snapshot see
   await engine.close();
 });
 
-it('compaction filter: removes entries, but not from under a snapshot unless it says so', async () => {
+it('compaction filter: removes entries that a snapshot sees only with ignoreSnapshots', async () => {
   for (const ignoreSnapshots of [false, true]) {
     const engine = await openOn(new MemoryDisk(), {
       policy: { module: policy, settings: () => ({ ignoreSnapshots }) },
@@ -113,7 +113,7 @@ it('compaction filter: removes entries, but not from under a snapshot unless it 
   }
 });
 
-it('automatic compaction: tables of keys that were written in order go down as they are, others are merged', async () => {
+it('automatic compaction: moves disjoint SST files down unchanged, and merges overlapping ones', async () => {
   const engine = await openOn(new MemoryDisk(), { automaticCompaction: true, level0CompactionTrigger: 3 });
   const expected = new Map<string, string>();
   const flushed = async (from: number, to: number, value: string): Promise<void> => {
@@ -125,11 +125,11 @@ it('automatic compaction: tables of keys that were written in order go down as t
     await engine.flush();
     await engine.settle();
   };
-  // Not in the order of their keys.
+  // The files are not written in key order.
   for (const from of [20, 0, 40]) await flushed(from, from + 20, 'first');
   assert.equal(engine.stats().compactionWrittenBytes, 0);
   assert.deepEqual(levelsOf(engine).slice(0, 2), [0, 3]);
-  // Behind those of level 1, but the last two meet at one key.
+  // These sort after the level 1 files, but the last two share one key.
   for (const from of [60, 80, 99]) await flushed(from, from + 20, 'second');
   assert.ok(engine.stats().compactionWrittenBytes > 0);
   await flushed(119, 130, 'third');
@@ -167,7 +167,7 @@ it('automatic compaction: levels come within their targets and nothing is lost',
   await engine.close();
 });
 
-it('deleteFilesInRange: drops whole tables only, and snapshots still see them', async () => {
+it('deleteFilesInRange: drops only whole SST files, and snapshots still see them', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   for (let i = 100; i < 400; i++) put(engine, `k${i}`, 'v'.repeat(50));
@@ -202,7 +202,7 @@ async function externalTable(disk: MemoryDisk, path: string, rows: Record<string
   await file.write(builder.drain(), 0);
 }
 
-it('ingest: newer than earlier writes, older than later ones, overlapping tables in their order, all or nothing', async () => {
+it('ingest: is atomic and ordered with respect to writes, and later files win', async () => {
   const disk = new MemoryDisk();
   let engine = await openOn(disk);
   put(engine, 'a', 'written before');
@@ -224,7 +224,7 @@ it('ingest: newer than earlier writes, older than later ones, overlapping tables
   await engine.close();
 });
 
-it('ingest: writes of before and after it never share a table', async () => {
+it('ingest: writes before and after an ingestion never share an SST file', async () => {
   let atPrepared: (() => void) | undefined;
   const disk = new MemoryDisk({
     before: (operation) => {
@@ -237,7 +237,7 @@ it('ingest: writes of before and after it never share a table', async () => {
   const engine = await openOn(disk, { tasks, memtableBytes: 1024 });
   await externalTable(disk, '/one', { a: 'one' });
   atPrepared = () => {
-    // A flush that is under way when the ingestion takes its place, so that the next flush finds both sides full.
+    // A flush is running when the ingestion starts, so the next flush finds immutable memtables on both sides of it.
     atPrepared = undefined;
     holding = true;
     put(engine, 'z', '');
@@ -255,13 +255,13 @@ it('ingest: writes of before and after it never share a table', async () => {
   await ingestion;
   await engine.flush();
   using snapshot = engine.snapshot();
-  // A point read trusts the order of the tables.
+  // Point reads rely on the order of the files.
   const value = await runRead(engine, snapshot, () => snapshot.get(CF.default, bytes('a')));
   assert.equal(latin1(value ?? bytes('none')), 'one');
   await engine.close();
 });
 
-it('checkpoint: an engine of its own with the state of that moment', async () => {
+it('checkpoint: opens as an independent engine with the state at that time', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   put(engine, 'a', '1');
@@ -277,7 +277,7 @@ it('checkpoint: an engine of its own with the state of that moment', async () =>
   await engine.close();
 });
 
-it('log: writes that were synced survive a crash, tables or not', async () => {
+it('log: synced writes survive a crash, whether or not they were flushed', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk, { wal: true });
   put(engine, 'a', '1');
@@ -292,7 +292,7 @@ it('log: writes that were synced survive a crash, tables or not', async () => {
   await engine.close();
 });
 
-it('log: after a full disk what is synced survives a crash, and nothing of it is lost in between', async () => {
+it('log: after a full disk, synced writes survive a crash without holes', async () => {
   for (const fails of ['write', 'open'] as const) {
     let full = false;
     const disk = new MemoryDisk({
@@ -320,7 +320,7 @@ it('log: after a full disk what is synced survives a crash, and nothing of it is
   }
 });
 
-it('failed sync: stops the engine for good', async () => {
+it('failed sync: stops the engine permanently', async () => {
   let failing = false;
   const disk = new MemoryDisk({
     before: (operation, path) => {
@@ -337,7 +337,7 @@ it('failed sync: stops the engine for good', async () => {
 });
 
 for (const finder of ['read', 'compaction'] as const) {
-  it(`damaged table: the ${finder} that meets it stops the engine for good, which tells its owner file and offset`, async () => {
+  it(`corrupt SST file: a ${finder} stops the engine, which reports file and offset to its owner`, async () => {
     const disk = new MemoryDisk();
     const stops: EngineError[] = [];
     const opened = await openOn(disk);
@@ -382,7 +382,7 @@ it('full disk: the flush fails, nothing is lost, and it succeeds when there is s
   await engine.close();
 });
 
-it('memory: writes are refused when too many memtables wait, and accepted after the flush', async () => {
+it('memory: writes are rejected when too many memtables wait, and accepted after the flush', async () => {
   const engine = await openOn(new MemoryDisk(), { memtableBytes: 512, memtablesMax: 3 });
   let written = 0;
   assert.throws(
@@ -399,7 +399,7 @@ it('memory: writes are refused when too many memtables wait, and accepted after 
   await engine.close();
 });
 
-it('memory: memtables that fill up while a flush runs are flushed after it, though nobody writes any more', async () => {
+it('memory: memtables that fill up during a flush are flushed next, without further writes', async () => {
   const inline = new InlineHelpers(microtasks);
   const first = Promise.withResolvers<void>();
   const helpers: Helpers = { run: (job, input, call) => first.promise.then(() => inline.run(job, input, call)) };
@@ -411,7 +411,7 @@ it('memory: memtables that fill up while a flush runs are flushed after it, thou
   await engine.close();
 });
 
-it('memory: arenas of flushed memtables are used again, but not while a snapshot reads them', async () => {
+it('memory: arenas of flushed memtables are reused, but not while a snapshot reads them', async () => {
   const engine = await openOn(new MemoryDisk(), { memtableBytes: 4096, blockCacheBytes: 0 });
   const rounds = async (): Promise<void> => {
     for (let i = 0; i < 20; i++) {
@@ -432,7 +432,7 @@ it('memory: arenas of flushed memtables are used again, but not while a snapshot
   await engine.close();
 });
 
-it('snapshot: what it lent is spoiled when it ends, so that whoever reads on finds out', async () => {
+it('snapshot: borrowed values are poisoned on disposal, which exposes later use', async () => {
   const engine = await openOn(new MemoryDisk());
   put(engine, 'key', 'value');
   const snapshot = engine.snapshot();
@@ -450,7 +450,7 @@ it('snapshot: what it lent is spoiled when it ends, so that whoever reads on fin
   await engine.close();
 });
 
-it('memory: memtables together stay within their limit, which flushes the newest before it is full', async () => {
+it('memory: the total memtable limit flushes the active memtable before it is full', async () => {
   const limit = 40 * 1024;
   const engine = await openOn(new MemoryDisk(), { memtableBytes: 1 << 20, memtablesBytesMax: limit });
   let most = 0;
@@ -461,13 +461,13 @@ it('memory: memtables together stay within their limit, which flushes the newest
   }
   const { flushes } = engine.stats();
   assert.ok(flushes >= 5 && flushes <= 40, `${flushes} flushes`);
-  // One that is being flushed, and a half in front of it.
+  // Allow one memtable that is being flushed and half of the active one.
   assert.ok(most < 2 * limit, `${most} bytes`);
   assert.equal((await all(engine)).length, 2000);
   await engine.close();
 });
 
-it('memory: keys that are overwritten fill no memtable, but are flushed once four times its size was written', async () => {
+it('memory: overwrites do not fill a memtable, but it is flushed after four times its size', async () => {
   const engine = await openOn(new MemoryDisk(), { memtableBytes: 1 << 16 });
   const value = 'v'.repeat(1000);
   let writes = 0;
@@ -479,7 +479,7 @@ it('memory: keys that are overwritten fill no memtable, but are flushed once fou
   await engine.close();
 });
 
-/** Whose reads take long. */
+/** A disk with slow reads. */
 class LateDisk extends MemoryDisk {
   override async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const file = await super.open(path, mode);
@@ -492,7 +492,7 @@ class LateDisk extends MemoryDisk {
   }
 }
 
-it('close: waits for who reads properties of tables, and leaves no file open behind them', async () => {
+it('close: waits for reads of SST properties, and leaves no file open', async () => {
   const disk = new LateDisk();
   const first = await openOn(disk);
   put(first, 'key', 'value');
@@ -507,7 +507,7 @@ it('close: waits for who reads properties of tables, and leaves no file open beh
   assert.equal(engine.stats().openFiles, 0);
 });
 
-it('lock: a directory has one engine', async () => {
+it('lock: only one engine can open a directory', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   await assert.rejects(openOn(disk), /held by another/);
@@ -515,7 +515,7 @@ it('lock: a directory has one engine', async () => {
   await (await openOn(disk)).close();
 });
 
-it('approximateSplitKeys: cut a range into pieces of about one size', async () => {
+it('approximateSplitKeys: splits a range into parts of similar size', async () => {
   const engine = await openOn(new MemoryDisk(), { tableBytes: 16_384 });
   for (let i = 1000; i < 3000; i++) put(engine, `k${i}`, 'v'.repeat(90));
   await engine.compactRange(CF.default);
@@ -529,7 +529,7 @@ it('approximateSplitKeys: cut a range into pieces of about one size', async () =
   await engine.close();
 });
 
-it('collectors: their properties are in every table, of the range that was asked for', async () => {
+it('collectors: every SST file in the requested range has their properties', async () => {
   const disk = new MemoryDisk();
   const more = { policy: { module: policy, settings: () => ({}) }, tableBytes: 256 };
   let engine = await openOn(disk, more);
@@ -553,7 +553,7 @@ it('collectors: their properties are in every table, of the range that was asked
   await engine.close();
 });
 
-it('stats: say what flushes and compactions did, what is refused, what is where', async () => {
+it('stats: report flushes, compactions, rejected writes and level sizes', async () => {
   const clock = new ManualClock();
   const engine = await openOn(new MemoryDisk(), {
     clock,
@@ -603,7 +603,7 @@ function openFilesOf(disk: MemoryDisk): ReadonlySet<object> {
   return open;
 }
 
-it('close: leaves no file open, also of a compaction that ends with it', async () => {
+it('close: leaves no file open when a compaction finishes at the same time', async () => {
   const disk = new MemoryDisk();
   const open = openFilesOf(disk);
   const engine = await openOn(disk, { automaticCompaction: true });
@@ -616,13 +616,13 @@ it('close: leaves no file open, also of a compaction that ends with it', async (
     engine.write(batch);
     await engine.flush();
   }
-  // The compaction that is due leaves nothing, so it is done before it could be told to give up.
+  // The due compaction has no output, so it finishes before it can be canceled.
   await engine.close();
   assert.equal(open.size, 0);
   assert.deepEqual(await disk.list('/db').then((names) => names.filter((name) => name.endsWith('.sst'))), []);
 });
 
-it('close: leaves no file open of a load that is under way, whose reads come one after the other', async () => {
+it('close: leaves no file open when a load with several reads is in progress', async () => {
   for (let turns = 0; turns < 60; turns++) {
     const disk = new MemoryDisk();
     const open = openFilesOf(disk);
@@ -641,7 +641,7 @@ it('close: leaves no file open of a load that is under way, whose reads come one
   }
 });
 
-it('close: leaves no file open that only a snapshot still has', async () => {
+it('close: leaves no file open that only a snapshot references', async () => {
   const disk = new MemoryDisk();
   const open = openFilesOf(disk);
   const engine = await openOn(disk);

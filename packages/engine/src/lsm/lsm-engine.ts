@@ -1,11 +1,14 @@
 /**
- * The LSM engine: memtables in front, tables behind, a manifest that says which tables count. DESIGN.md of this package is the guide.
+ * The LSM engine: memtables, SST files, and a manifest that lists the live files. See this package's DESIGN.md.
  *
- * Writes and hot reads are synchronous. Everything on disk happens in the background or in the async calls below:
- *   flush       memtables -> level 0, all families in one edit, so that a crash leaves a prefix of the writes
- *   compaction  level n -> n + 1, one at a time
- *   structure   manual compaction, ingestion, file deletion: one at a time, not beside a compaction; flushes go on
- * A failed sync or a damaged file stops the engine. Other failures of the disk leave everything as it was: writes stay in memory and the next trigger tries again.
+ * Writes and cached reads are synchronous. Disk work runs in the background or in asynchronous methods:
+ * - A flush moves the memtables of all column families to level 0 in one edit, so a crash leaves a prefix of the
+ *   writes.
+ * - Compactions move data from level n to level n + 1, one at a time.
+ * - Manual compaction, ingestion and file deletion exclude each other and compactions. Flushes continue meanwhile.
+ *
+ * A failed sync or a corrupt file stops the engine. After any other disk failure the state is unchanged: writes stay in
+ * memory, and the next trigger retries.
  */
 import { assert, latin1 } from '@tessera/base';
 import { makeDurableDirectory } from '@tessera/env';
@@ -41,7 +44,7 @@ import { VersionSet } from './version/version-set.ts';
 import { WriteAheadLog } from './write/write-ahead-log.ts';
 import { WritePath } from './write/write-path.ts';
 
-/** Of an edit that may show rows under sequences that reads have seen already. */
+/** Marks an edit that can make rows appear at sequence numbers that reads have already seen. */
 const REVEALING = { revealing: true };
 
 export class LsmEngine implements KvEngine {
@@ -79,9 +82,9 @@ export class LsmEngine implements KvEngine {
     this.#wal = parts.wal;
     this.health = new Health(parts.options.log, parts.options.stopped);
     this.cache = new BlockCache(parts.options.blockCacheBytes);
-    const rooms = new BlockBufferPool(this.#snapshots);
-    this.inlineReader = new InlineBlockReader(this.cache, rooms);
-    this.#loads = new Loads(this.cache, rooms, parts.options.tasks);
+    const pool = new BlockBufferPool(this.#snapshots);
+    this.inlineReader = new InlineBlockReader(this.cache, pool);
+    this.#loads = new Loads(this.cache, pool, parts.options.tasks);
     this.#view = new LiveView(parts.options, parts.versions, parts.wal, () => this.#changed());
     this.#scanner = new TombstoneScanner(this, this.#view, this.#snapshots);
     this.#transientFilters = new TransientFilters(
@@ -97,7 +100,7 @@ export class LsmEngine implements KvEngine {
       options: this.options,
       newFileNumber,
       applyFiltered: (batch) => this.#writes.applyFiltered(batch),
-      makeRoom: () => this.#flusher.upTo(this.sequence),
+      waitForFlush: () => this.#flusher.upTo(this.sequence),
     });
     this.#flusher = new Flusher({
       context: this.#context,
@@ -149,7 +152,7 @@ export class LsmEngine implements KvEngine {
       const engine = new LsmEngine({ options, lock, versions, obsolete, wal });
       await engine.#replay();
       engine.#transientFilters.renew();
-      // Levels are as the last process left them, which may never write again.
+      // Resume pending compactions now, because there may never be another write to trigger them.
       options.tasks.defer(() => engine.#compactor.schedule());
       return engine;
     } catch (error) {
@@ -167,7 +170,7 @@ export class LsmEngine implements KvEngine {
     return Math.max(this.#versions.flushedSequence, this.options.wal ? this.#wal.syncedSequence : 0);
   }
 
-  /** The current tables; for inspection and tests. */
+  /** The current set of SST files, for inspection and tests. */
   get version(): Version {
     return this.#versions.current;
   }
@@ -183,7 +186,7 @@ export class LsmEngine implements KvEngine {
     return this.options.lends ? new LentSnapshot(snapshot) : snapshot;
   }
 
-  /** @internal A snapshot ends. */
+  /** @internal Called when a snapshot is disposed. */
   released(snapshot: LsmSnapshot): void {
     this.#snapshots.remove(snapshot);
     this.#removeObsolete();
@@ -196,7 +199,7 @@ export class LsmEngine implements KvEngine {
     this.health.check();
   }
 
-  /** What it has done since it opened, and what it holds. */
+  /** Returns counters since the engine was opened, and its current resource usage. */
   stats(): EngineStats {
     const { statistics, rate } = this.#runner;
     const { arenas, disk } = this.options;
@@ -224,7 +227,7 @@ export class LsmEngine implements KvEngine {
     return splitKeysOf(this.#versions.current, cf, pieceBytes, start, end);
   }
 
-  /** Properties of every table that holds some of `[start, end)`: ours, RocksDB's and those of the owner's collectors. */
+  /** Returns the properties of every SST file that overlaps `[start, end)`, including those added by collectors. */
   async tableProperties(
     cf: ColumnFamily,
     start?: Uint8Array,
@@ -235,7 +238,7 @@ export class LsmEngine implements KvEngine {
     return await this.#loads.during(properties).catch((error) => this.health.rethrow(error));
   }
 
-  /** Changes how large values are kept, from the next flush or compaction on. */
+  /** Changes the blob settings, starting with the next flush or compaction. */
   setBlobs(changes: Partial<BlobSettings>): void {
     this.options.blobs = { ...this.options.blobs, ...changes };
     this.#compactor.schedule();
@@ -245,7 +248,7 @@ export class LsmEngine implements KvEngine {
     return signalsOf(this.#view.current, this.options);
   }
 
-  /** Limits what flushes and compactions write from now on; 0: no limit. */
+  /** Sets the write rate limit of flushes and compactions. 0 means unlimited. */
   setRateBytesPerSec(bytesPerSec: number): void {
     this.#runner.rate.set(bytesPerSec);
   }
@@ -257,20 +260,23 @@ export class LsmEngine implements KvEngine {
     this.#compactor.schedule();
   }
 
-  /** With `wal`: resolves when every write made before the call would survive a crash. */
+  /** Resolves when all earlier writes are durable in the write-ahead log. Requires the `wal` option. */
   async syncLog(): Promise<void> {
     this.health.check();
     assert(this.options.wal, 'syncLog needs a write-ahead log');
     await this.#wal.sync().catch((error) => this.health.rethrow(error));
   }
 
-  /** Moves everything in the range to the deepest level that has any of it, through the compaction filter. */
+  /** Compacts the range into the deepest level that overlaps it, applying the compaction filter. */
   async compactRange(cf: ColumnFamily, start?: Uint8Array, end?: Uint8Array): Promise<void> {
     await this.flush();
     await this.#compactor.compactRange(cf, start === undefined ? '' : latin1(start), end && latin1(end));
   }
 
-  /** Asks the policy how much garbage each table holds and begins to rewrite those that are worth it; once in a while, and when its settings have changed. */
+  /**
+   * Uses the policy to estimate the garbage in each SST file, and starts compactions where they are worthwhile. Call it
+   * periodically and whenever the policy's settings change.
+   */
   async collectGarbage(): Promise<void> {
     this.health.check();
     await this.#loads.during(this.#compactor.collectGarbage()).catch((error) => this.health.rethrow(error));
@@ -285,8 +291,9 @@ export class LsmEngine implements KvEngine {
   }
 
   /**
-   * Drops every table that lies wholly within `[start, end)`: space is freed at once, keys in other tables and memtables stay. Only for ranges
-   * that nobody reads or writes any more: where a table held a newer version, an older one may come back.
+   * Deletes every SST file that is entirely within `[start, end)`, which frees its space immediately. Keys in other
+   * files and in memtables remain. Use it only on ranges that are no longer read or written, because older versions of
+   * the deleted keys may reappear.
    */
   async deleteFilesInRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void> {
     this.health.check();
@@ -295,22 +302,23 @@ export class LsmEngine implements KvEngine {
   }
 
   /**
-   * Takes over tables made elsewhere (RocksDB's SstFileWriter, or ours), all in one edit: they are newer than every write before the
-   * call and older than those after it. Each is checked completely, here or before (`checked`), then linked (copied when on another file system). Flushes first.
+   * Ingests SST files written by Tessera or RocksDB's SstFileWriter, in one edit. Their keys are newer than every write
+   * before the call and older than every write after it. Each file is verified (unless it is `checked`) and then
+   * hard-linked, or copied if it is on another file system. Memtables are flushed first.
    */
   async ingest(tables: readonly ExternalTable[]): Promise<void> {
     this.health.check();
     const ingestion = new Ingestion(this.#context, tables);
     await ingestion.prepare();
     await this.#compactor.exclusively(async () => {
-      // Everything written so far goes to tables; what comes from here on is newer than the ingested keys.
+      // Flush everything written so far. Later writes are newer than the ingested keys.
       if (!(this.#view.memtables[0] as Memtable).empty) this.#view.rotate();
       const before = this.sequence;
       this.#writes.sequence += tables.length;
       this.#flusher.barrier = before;
       try {
         await this.#flusher.upTo(before).catch((error) => ingestion.abandon(error));
-        // From here on the tables belong to the version set, which keeps them while it is in doubt whether the edit counts.
+        // The version set now owns the files, and keeps them while it is unknown whether the edit is durable.
         await this.#commit((current) => ingestion.edit(current, before + 1), REVEALING);
       } finally {
         this.#flusher.barrier = Number.POSITIVE_INFINITY;
@@ -320,7 +328,10 @@ export class LsmEngine implements KvEngine {
     this.#compactor.schedule();
   }
 
-  /** Writes an openable copy of the engine as of now into the new directory `target`, by hard links: same file system only. */
+  /**
+   * Writes a checkpoint of the engine to the new directory `target`. It uses hard links, so `target` must be on the
+   * same file system.
+   */
   async checkpoint(target: string): Promise<void> {
     await this.flush();
     const version = this.#versions.current.retain();
@@ -334,20 +345,20 @@ export class LsmEngine implements KvEngine {
     if (this.health.closed) return;
     this.health.closed = true;
     this.#runner.cancel();
-    // A load opens its file again for each of its reads; a look for garbage may begin a compaction.
+    // Wait for loads first: a load can reopen its file, and garbage estimation can start a compaction.
     await this.#loads.ended();
     await this.#compactor.idle();
     await this.#flusher.running?.catch(() => {});
     await this.#wal.close();
-    // What a flush or compaction has replaced that ended just now; the directory is ours until the lock goes.
+    // Delete files replaced by a flush or compaction that has just finished, while the directory is still locked.
     await this.#obsolete.sweep(this.options, this.cache);
-    // A snapshot has files that no version names any more.
+    // Snapshots can hold files that the current version no longer lists.
     for (const version of [this.#versions.current, ...this.#snapshots.versions()]) await version.closeFiles();
     await this.#versions.close();
     await this.#lock.release();
   }
 
-  /** Makes an edit durable and current; `flushed` memtables go, the oldest. */
+  /** Makes an edit durable, installs it, and drops the oldest `flushed` memtables. */
   async #commit(
     makeEdit: (current: Version) => VersionEdit | undefined,
     { flushed = 0, revealing = false } = {},
@@ -368,17 +379,17 @@ export class LsmEngine implements KvEngine {
   }
 
   #removeObsolete(): void {
-    // After the close the directory may be another engine's.
+    // After `close`, another engine may own the directory.
     if (!this.health.closed) void this.#obsolete.sweep(this.options, this.cache);
   }
 
-  /** Applies what the write-ahead logs hold beyond the tables, and moves it to tables. */
+  /** Replays the unflushed writes in the write-ahead logs, and flushes them. */
   async #replay(): Promise<void> {
     const batches = await this.#wal.recover(this.#versions);
     if (!this.options.wal && !this.#wal.hasFiles) return;
     this.#writes.replay(batches);
     await this.flush();
-    // Old logs hold nothing new now; one that ends torn must not be met again behind newer ones.
+    // Remove the old logs, which are now flushed. A log with a torn tail must not be found before a newer log.
     const { logNumber } = this.#view.memtables[0] as Memtable;
     await this.#commit(() => ({ added: [], removed: [], logNumber }));
     await this.#wal.removeBelow(logNumber);

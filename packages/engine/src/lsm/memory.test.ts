@@ -1,4 +1,4 @@
-/** An engine whose process is short of memory gives some back, and reads the same as before. */
+/** Tests that the engine releases memory on request and still returns the same data. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromLatin1, latin1 } from '@tessera/base';
@@ -32,7 +32,7 @@ async function expectAll(engine: LsmEngine): Promise<void> {
   );
 }
 
-test('block cache: a smaller capacity holds at once, a larger one from the next reads on', async () => {
+test('block cache: shrinks immediately, and grows with the next reads', async () => {
   const engine = await open();
   await fill(engine);
   await expectAll(engine);
@@ -47,7 +47,7 @@ test('block cache: a smaller capacity holds at once, a larger one from the next 
   await engine.close();
 });
 
-test('memtables: arenas that wait for the next ones can go', async () => {
+test('memtables: pooled arenas can be dropped', async () => {
   const engine = await open();
   await fill(engine);
   assert.ok(engine.stats().memtableFreeBytes > 0);

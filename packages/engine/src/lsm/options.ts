@@ -1,4 +1,4 @@
-/** What the LSM engine can be told, with the reasons of the defaults. */
+/** The options of the LSM engine, and the reasons for their defaults. */
 import type { Logger } from '@tessera/base';
 import { type Clock, type Disk, type Helpers, InlineHelpers, type Tasks } from '@tessera/env';
 import type { ColumnFamily, EngineError } from '../kv-engine.ts';
@@ -12,23 +12,29 @@ import type { Compression } from './table/sealed-block.ts';
 import type { TableOptions } from './table/table-builder.ts';
 import { LEVELS } from './version/version.ts';
 
-/** normal: large values go to blob files; read-only: new ones do not; fallback: those that are there come back into tables. */
+/**
+ * In `normal` mode, large values are written to blob files. In `read-only` mode, new values are not. In `fallback`
+ * mode, compactions also move existing values back into SST files.
+ */
 export type BlobRunMode = 'normal' | 'read-only' | 'fallback';
 
 export interface BlobSettings {
   readonly mode: BlobRunMode;
-  /** Smaller values stay in tables. 32 KiB: below, a second read costs more than compaction does. */
+  /**
+   * Minimum size of a value in a blob file. Below the default of 32 KiB, the extra read costs more than compaction
+   * saves.
+   */
   readonly minBytes: number;
-  /** The share of garbage that makes a file a victim. */
+  /** The garbage ratio at which a blob file becomes a victim of garbage collection. */
   readonly discardableRatio: number;
   readonly compression: Compression;
-  /** A merge begins a new file when one has reached this. */
+  /** Target size of a blob file. */
   readonly fileBytes: number;
-  /** Victims are emptied by compactions that pass anyway, and not for their own sake. */
+  /** Disables dedicated blob GC. Regular compactions still move values out of victim files. */
   readonly disableGc: boolean;
 }
 
-/** Off: what is there can be read. */
+/** By default no blob files are written, but existing ones can be read. */
 const BLOB_DEFAULTS: BlobSettings = {
   mode: 'read-only',
   minBytes: 32 * 1024,
@@ -39,15 +45,15 @@ const BLOB_DEFAULTS: BlobSettings = {
 };
 
 export interface GarbageOptions {
-  /** A table with so many deletions, and so many of a hundred entries, is rewritten. */
+  /** An SST file is compacted if its tombstones reach both this count and this percentage of its entries. */
   readonly tombstonesMin: number;
   readonly tombstonesPercent: number;
-  /** The same for entries that the policy calls garbage. */
+  /** The corresponding thresholds for entries that the policy classifies as garbage. */
   readonly redundantMin: number;
   readonly redundantPercent: number;
 }
 
-/** TiKV's keys region-compact-* count by region, about ten tables; these are a tenth. */
+/** TiKV's `region-compact-*` counts apply to a region, which is about ten SST files, so these are a tenth of TiKV's. */
 const GARBAGE_DEFAULTS: GarbageOptions = {
   tombstonesMin: 1000,
   tombstonesPercent: 30,
@@ -60,46 +66,64 @@ export interface LsmOptions extends Partial<KeySchema> {
   readonly disk: Disk;
   readonly tasks: Tasks;
   readonly log?: Logger | undefined;
-  /** Called once when the engine has stopped by itself: after a failed sync, or with the damaged file and the offset. */
+  /** Called once if the engine stops because of a failed sync or corruption. */
   readonly stopped?: ((error: EngineError) => void) | undefined;
-  /** Arena of one memtable, all families together. 64 MiB: a flush of half a second, 8 tables of the usual size. */
+  /**
+   * Arena size of one memtable, shared by all column families. The default of 64 MiB flushes in half a second and
+   * equals 8 typical SST files.
+   */
   readonly memtableBytes?: number;
-  /** Writes are refused (KV:Engine:Busy) when so many memtables wait: memory is bounded. Flow control acts long before. */
+  /**
+   * Writes fail with KV:Engine:Busy when this many memtables are waiting to be flushed, which bounds memory usage. Flow
+   * control acts much earlier.
+   */
   readonly memtablesMax?: number;
-  /** All memtables together, with their indexes: above it the newest is flushed before it is full, once it holds half of this. 0: no limit. */
+  /**
+   * Memory limit for all memtables, including their indexes. Above it, the active memtable is flushed early once it
+   * uses half of the limit. 0 means unlimited.
+   */
   readonly memtablesBytesMax?: number;
   readonly blockCacheBytes?: number;
-  /** 16 KiB: half makes indexes twice as large, double makes a cold point read decode twice as much. */
+  /**
+   * Data block size, 16 KiB by default. Halving it doubles the index, and doubling it doubles the decoding work of a
+   * cold point read.
+   */
   readonly blockBytes?: number;
   readonly restartInterval?: number;
-  /** 10 bits: 1 % of absent keys cost a block; 0 writes no filters. */
+  /** The default of 10 bits gives a false positive rate of 1%. 0 disables bloom filters. */
   readonly bloomBitsPerKey?: number;
-  /** By level; the last item holds for all deeper ones. */
+  /** Compression for each level. The last item applies to all deeper levels. */
   readonly compression?: readonly Compression[];
   readonly level0CompactionTrigger?: number;
-  /** Target of level 1; each deeper level holds `levelSizeFactor` times more. */
+  /** Target size of level 1. Each deeper level is `levelSizeFactor` times larger. */
   readonly levelBaseBytes?: number;
   readonly levelSizeFactor?: number;
   readonly tableBytes?: number;
-  /** For rate limits and times in statistics; without it there are none. */
+  /** Required for rate limiting and for durations in statistics. */
   readonly clock?: Clock | undefined;
-  /** Limit of what flushes and compactions write; 0: none. Changed by `setRateBytesPerSec`. */
+  /** Write rate limit of flushes and compactions, or 0 for unlimited. `setRateBytesPerSec` changes it. */
   readonly rateBytesPerSec?: number;
-  /** Runs flushes and compactions in threads; without it they run in slices on the loop. */
+  /** Runs flushes and compactions in threads. Without it, they are time-sliced on the event loop. */
   readonly helpers?: Helpers | undefined;
-  /** What the owner adds to flush and compaction, and its settings, asked for at the start of each. */
+  /** The owner's compaction filter and property collectors. `settings` is called at the start of each job. */
   readonly policy?: { readonly module: PolicyModule; settings(): unknown } | undefined;
-  /** When tables are rewritten to get rid of what is in them. */
+  /** Thresholds for compacting an SST file to drop its garbage. */
   readonly garbage?: GarbageOptions;
-  /** False: tables are compacted only on request. */
+  /** If false, compactions run only on request. */
   readonly automaticCompaction?: boolean;
-  /** Tables and blob files kept open for reading. 40960 is TiKV's; a process with fewer descriptors is noticed and fewer are kept. */
+  /**
+   * Maximum number of SST and blob files kept open for reading. The default of 40960 is TiKV's. The engine lowers the
+   * limit if the process runs out of file descriptors.
+   */
   readonly openFilesMax?: number;
-  /** So many deleted keys in a row, a power of two, are remembered, and leapt over by later reads. */
+  /**
+   * Minimum number of consecutive deleted keys that are recorded as a gap for later reads to skip. Must be a power of
+   * two.
+   */
   readonly gapKeysMin?: number;
-  /** A write-ahead log, for use without a raft log. */
+  /** Enables the write-ahead log, for use without a Raft log. */
   readonly wal?: boolean;
-  /** Large values outside of tables; what is absent has its default. Changed later by `setBlobs`. */
+  /** Settings for storing large values in blob files. `setBlobs` changes them. */
   readonly blobs?: Partial<BlobSettings>;
 }
 
@@ -109,12 +133,15 @@ export type ResolvedOptions = Required<
   KeySchema &
   Pick<LsmOptions, 'log' | 'stopped' | 'clock' | 'policy'> & {
     blobs: BlobSettings;
-    /** Compactions that would leave less free on the disk are given up: flushes, and others, need it more. 0: nobody looks. Changes while it runs. */
+    /**
+     * A compaction is aborted if it would leave less free disk space than this, which reserves the space for flushes
+     * and other writers. 0 disables the check. It can change at run time.
+     */
     freeBytesMin: number;
     readonly disk: FileCache;
     readonly helpers: Helpers;
     readonly arenas: Arenas;
-    /** Snapshots lend copies: in tests and simulation, which have no threads. */
+    /** Whether snapshots return copies (see `LentSnapshot`). True in tests and simulation, which have no threads. */
     readonly lends: boolean;
   };
 
@@ -157,18 +184,21 @@ function compressionAt(options: ResolvedOptions, level: number): Compression {
   return options.compression[Math.min(level, options.compression.length - 1)] ?? 'none';
 }
 
-/** Bytes a level should hold; level 0 counts files instead. */
+/** Returns the target size of a level. Level 0 is limited by file count instead. */
 export function levelTargetBytes(options: ResolvedOptions, level: number): number {
-  // The deepest level has nowhere to go.
+  // The deepest level cannot be compacted any further down.
   return level >= LEVELS - 1
     ? Number.POSITIVE_INFINITY
     : options.levelBaseBytes * options.levelSizeFactor ** (level - 1);
 }
 
-/** Of zstd: a block of 16 KiB packs within three hundredths as small as by the library's own choice, for a fifth less CPU. */
+/** The zstd level. For 16 KiB blocks, level 1 is within 3% of the size of the default level and uses 20% less CPU. */
 const PACKING_LEVEL = 1;
 
-/** Samples of a table for range sizes and split keys: finer would fill the manifest, coarser would blur splits. */
+/**
+ * Size samples per SST file, used for range estimates and split keys. More samples would bloat the manifest, and fewer
+ * would make splits imprecise.
+ */
 const SAMPLES_PER_TABLE = 16;
 
 export function tableOptionsAt(

@@ -1,4 +1,4 @@
-/** What the engine looks after before it opens: files that must be there, files that must go. */
+/** File checks and cleanup that run when the engine opens. */
 import type { Disk } from '@tessera/env';
 import { EngineError } from '../kv-engine.ts';
 import { numberOfName, tableName } from './files.ts';
@@ -6,9 +6,9 @@ import type { ResolvedOptions } from './options.ts';
 import type { Version } from './version/version.ts';
 import type { VersionSet } from './version/version-set.ts';
 
-/** Every file the manifest names must be there in full: found out at the start, not by a reader at night. */
+/** Checks that every file in the manifest exists with the recorded size, so that a loss is detected at startup. */
 export async function checkFiles({ disk }: { readonly disk: Disk }, version: Version): Promise<void> {
-  for (const { table } of version.files()) await checkFile(disk, table, 'table');
+  for (const { table } of version.files()) await checkFile(disk, table, 'SST file');
   for (const { file } of version.blobs.values()) await checkFile(disk, file, 'blob file');
 }
 
@@ -17,11 +17,11 @@ async function checkFile(disk: Disk, file: { path: string; sizeBytes: number }, 
   const stat = await disk.stat(path);
   if (stat === undefined) throw new EngineError('KV:Engine:Corruption', `${path}: ${kind} is missing`);
   if (stat.sizeBytes === sizeBytes) return;
-  const what = `${path}: ${stat.sizeBytes} bytes where the manifest says ${sizeBytes}`;
+  const what = `${path}: ${kind} has ${stat.sizeBytes} bytes, but the manifest lists ${sizeBytes}`;
   throw new EngineError('KV:Engine:Corruption', what, { details: { file: path, offset: stat.sizeBytes } });
 }
 
-/** Removes what a crash left: tables and blob files no version names, old manifests. Names that are not ours stay. */
+/** Removes unreferenced SST files, blob files and manifests left by a crash. Unrecognized files are kept. */
 export async function removeStrays({ disk, directory }: ResolvedOptions, versions: VersionSet): Promise<void> {
   const live = new Set([...versions.current.files()].map((file) => tableName(file.number)));
   for (const name of await disk.list(directory)) {

@@ -1,4 +1,4 @@
-/** What the engine has done since it opened, and what it holds: plain numbers for the owner's metrics. */
+/** The engine's counters and gauges, as plain numbers for the owner's metrics. */
 import { COLUMN_FAMILIES, type ColumnFamily } from '../kv-engine.ts';
 import type { BlobFile } from './blob/blob-file.ts';
 import { LEVELS, type Version } from './version/version.ts';
@@ -8,28 +8,28 @@ export interface LevelStats {
   readonly sizeBytes: number;
 }
 
-/** Of all tables of a family. */
+/** Totals over all SST files of a column family. */
 export interface TableTotals {
   readonly entries: number;
   readonly deletions: number;
   readonly rangeDeletions: number;
 }
 
-/** Files by their share of garbage, at most so many of a hundred. */
+/** Upper bounds, in percent, of the buckets that group blob files by garbage ratio. */
 export const GARBAGE_BOUNDS = [0, 20, 50, 80, 100] as const;
 
 export interface BlobStats {
   readonly files: number;
   readonly sizeBytes: number;
   readonly liveBytes: number;
-  /** By {@link GARBAGE_BOUNDS}: files above the bound before and up to this one. */
+  /** The number of files in each bucket of {@link GARBAGE_BOUNDS}. The counts are not cumulative. */
   readonly byGarbage: readonly number[];
-  /** Replaced, but not removed yet. */
+  /** Files that have been replaced but not yet deleted. */
   readonly obsoleteFiles: number;
   readonly obsoleteBytes: number;
 }
 
-/** Why a compaction ran: a level is too large, tables or blob files are full of garbage, or somebody asked for it. */
+/** Why a compaction ran: an oversized level, garbage in SST files, garbage in blob files, or a manual request. */
 export type CompactionReason = 'size' | 'garbage' | 'blobs' | 'request';
 
 export interface EngineStats {
@@ -37,51 +37,51 @@ export interface EngineStats {
   readonly flushedBytes: number;
   readonly flushMs: number;
   readonly compactions: number;
-  /** By family: compactions that came to their end, those that only moved a table among them, by why they ran. */
+  /** Completed compactions, including trivial moves, by column family and reason. */
   readonly compactionReasons: readonly Readonly<Record<CompactionReason, number>>[];
   readonly compactionReadBytes: number;
   readonly compactionWrittenBytes: number;
   readonly compactionMs: number;
   /** Flushes and compactions that failed. */
   readonly failures: number;
-  /** Entries that compactions dropped because no reader can see them, and that the policy's filter removed. */
+  /** Entries dropped because no reader can see them, and entries removed by the compaction filter. */
   readonly entriesDropped: number;
   readonly entriesFiltered: number;
-  /** Sums of what filters counted. */
+  /** Totals of the counters reported by compaction filters. */
   readonly filterCounts: ReadonlyMap<string, number>;
-  /** Writes refused because memtables waited for their flush. */
+  /** Writes rejected because too many memtables were waiting to be flushed. */
   readonly writesRefused: number;
-  /** Pieces of background writes that waited for the rate limit. */
+  /** Background write chunks that were delayed by the rate limiter. */
   readonly rateWaits: number;
-  /** Loads of blocks and indexes that reads missed in memory. */
+  /** Loads of blocks and indexes caused by read misses. */
   readonly blockLoads: number;
   readonly cacheUsedBytes: number;
   readonly memtableBytes: number;
-  /** Arenas that the next memtables will use. */
+  /** Size of the pooled arenas that future memtables will reuse. */
   readonly memtableFreeBytes: number;
   readonly snapshots: number;
   readonly runningFlushes: number;
   readonly runningCompactions: number;
-  /** Tables and blob files that have a descriptor now, and how often one was taken. */
+  /** The number of SST and blob files that are open now, and the total number of opens. */
   readonly openFiles: number;
   readonly fileOpens: number;
   /** Values written to blob files. */
   readonly blobValues: number;
   readonly blobValueBytes: number;
-  /** Of them those that lived in another before. */
+  /** The subset of those values that came from another blob file. */
   readonly blobValuesMoved: number;
   readonly blobBytesMoved: number;
-  /** Compactions for the sake of blob files full of garbage, and those that failed. */
+  /** Blob garbage collections that succeeded, and those that failed. */
   readonly blobGcs: number;
   readonly blobGcFailures: number;
   readonly blobs: BlobStats;
-  /** `[family][level]`. */
+  /** Indexed by column family, then level. */
   readonly levels: readonly (readonly LevelStats[])[];
-  /** By family. */
+  /** Indexed by column family. */
   readonly tables: readonly TableTotals[];
 }
 
-/** Counted where it happens. */
+/** The mutable counters from which {@link EngineStats} is built. */
 export class Statistics {
   flushes = 0;
   flushedBytes = 0;
@@ -117,7 +117,7 @@ export class Statistics {
   }
 }
 
-/** What is in the files of a version, and which blob files wait for their removal. */
+/** Summarizes the files of a version and the blob files that are waiting to be deleted. */
 export function holdingsOf(
   version: Version,
   obsolete: readonly BlobFile[],

@@ -72,7 +72,7 @@ test('import: an invalid SST file is rejected when it arrives, whichever way it 
   const [key, record] = put('k');
   const overflow = Uint8Array.from([0x50, ...Array(11).fill(0xff), 1, 0x76, 0]);
   const files: readonly (readonly [Uint8Array, RegExp])[] = [
-    [utf8('not an SST file '.repeat(99)), /corrupted: .*no table footer/],
+    [utf8('not an SST file '.repeat(99)), /corrupted: .*missing SST footer/],
     [flipped, /checksum mismatch/],
     [await sstOf([[key, utf8('junk')]]), /invalid for the write CF: a write record of unknown kind/],
     [await sstOf([[key, record.subarray(0, -1)]]), /invalid for the write CF/],

@@ -1,6 +1,6 @@
 /**
- * A blob file open for reading. Values in memory are found synchronously by the offset of their record; what is not, `load` brings in,
- * the record that was missed and, for scans, those behind it. They live in the block cache like blocks of tables.
+ * A blob file opened for reading. Cached values are found synchronously by record offset. `load` reads a missing record
+ * and, for scans, the records after it. Values are cached in the block cache.
  */
 import { TransientMap } from '@tessera/base';
 import type { Disk } from '@tessera/env';
@@ -11,12 +11,12 @@ import { corruption } from '../table/coding.ts';
 import { LazyFile } from '../table/lazy-file.ts';
 import { BLOB_FOOTER_BYTES, type BlobTotals, blobRecordSize, readBlobRecord } from './blob-format.ts';
 
-/** A value that a read must bring in. */
+/** A blob value that a read is missing. */
 export interface MissingBlob {
   readonly blob: BlobFile;
   readonly offset: number;
   readonly size: number;
-  /** Read so many bytes at least, for the values behind it. */
+  /** Minimum number of bytes to read, as read-ahead for the following values. */
   readonly ahead: number;
 }
 
@@ -24,26 +24,26 @@ export class BlobValue extends CacheEntry {
   readonly file: BlobFile;
   readonly offset: number;
   readonly value: Uint8Array;
-  /** Where the value lies, if that is a room of `rooms`. It goes back there when the cache lets go of the value. */
-  readonly room: DataView | undefined;
-  rooms: BlockBufferPool | undefined;
+  /** The pooled buffer that holds the value, if any. It returns to `pool` when the value is evicted. */
+  readonly buffer: DataView | undefined;
+  pool: BlockBufferPool | undefined;
 
-  constructor(file: BlobFile, offset: number, value: Uint8Array, room?: DataView) {
+  constructor(file: BlobFile, offset: number, value: Uint8Array, buffer?: DataView) {
     super(value.length + 160);
     this.file = file;
     this.offset = offset;
     this.value = value;
-    this.room = room;
+    this.buffer = buffer;
   }
 
   drop(): void {
     if (this.file.values.get(this.offset) === this) this.file.values.delete(this.offset);
-    if (this.room !== undefined) this.rooms?.leave(this.room);
-    this.rooms = undefined;
+    if (this.buffer !== undefined) this.pool?.leave(this.buffer);
+    this.pool = undefined;
   }
 }
 
-/** What a manifest says of a blob file. */
+/** The manifest's description of a blob file. */
 export interface BlobSummary extends BlobTotals {
   readonly number: number;
   readonly cf: ColumnFamily;
@@ -58,9 +58,9 @@ export class BlobFile implements BlobSummary {
   readonly recordBytes: number;
   readonly valueBytes: number;
   readonly path: string;
-  /** Versions that name it. */
+  /** The number of versions that reference the file. */
   references = 0;
-  /** What is in memory, by offset of the record. */
+  /** Cached values by record offset. */
   readonly values = new Map<number, BlobValue>();
   readonly #file: LazyFile;
   readonly #loading = new TransientMap<string, Promise<BlobValue[]>>();
@@ -76,7 +76,10 @@ export class BlobFile implements BlobSummary {
     this.valueBytes = summary.valueBytes;
   }
 
-  /** The value of the record at `offset` and those that follow it within `ahead` bytes. Equal loads at one time are one. */
+  /**
+   * Reads the record at `offset` and the records that follow within `ahead` bytes. Concurrent identical calls share the
+   * read.
+   */
   load(offset: number, size: number, ahead: number): Promise<BlobValue[]> {
     const key = `${offset}-${ahead}`;
     let loading = this.#loading.get(key);
@@ -92,13 +95,16 @@ export class BlobFile implements BlobSummary {
     return this.#file.readsNow;
   }
 
-  /** The value, if the disk gives it at once; the record is read into `room`. A damaged one is left to `load`, whose failure stops the engine. */
-  valueNow(offset: number, size: number, room?: DataView): BlobValue | undefined {
-    const bytes = room === undefined ? new Uint8Array(size) : new Uint8Array(room.buffer, room.byteOffset, size);
+  /**
+   * Reads a value synchronously into `buffer` if the disk can return it immediately. For a corrupt record it returns
+   * undefined, so that `load` fails and stops the engine.
+   */
+  valueNow(offset: number, size: number, buffer?: DataView): BlobValue | undefined {
+    const bytes = buffer === undefined ? new Uint8Array(size) : new Uint8Array(buffer.buffer, buffer.byteOffset, size);
     if (!this.#file.readNow(bytes, offset)) return undefined;
     try {
       const { value } = readBlobRecord(bytes, 0, size, this.path, offset);
-      return new BlobValue(this, offset, value, value.buffer === room?.buffer ? room : undefined);
+      return new BlobValue(this, offset, value, value.buffer === buffer?.buffer ? buffer : undefined);
     } catch {
       return undefined;
     }
@@ -111,7 +117,7 @@ export class BlobFile implements BlobSummary {
       const length = at === 0 ? size : blobRecordSize(bytes, at);
       if (length === undefined) break;
       const { value } = readBlobRecord(bytes, at, length, this.path, offset + at);
-      // A value must not keep the whole read alive.
+      // Copy the value, so that it does not keep the whole read buffer alive.
       const owned = value.buffer === bytes.buffer && bytes.length > size ? value.slice() : value;
       found.push(new BlobValue(this, offset + at, owned));
       at += length;
@@ -119,12 +125,12 @@ export class BlobFile implements BlobSummary {
     return found;
   }
 
-  /** Bytes of records from `offset` on, fewer where they end. They lie in `room` where that is large enough. */
-  async read(offset: number, length: number, room?: ArrayBufferLike): Promise<Uint8Array> {
+  /** Reads up to `length` bytes of records starting at `offset`, into `buffer` if that is large enough. */
+  async read(offset: number, length: number, buffer?: ArrayBufferLike): Promise<Uint8Array> {
     const end = Math.min(offset + length, this.sizeBytes - BLOB_FOOTER_BYTES);
-    if (end <= offset) throw corruption(this.path, offset, 'no blob record there');
-    const fits = room !== undefined && room.byteLength >= end - offset;
-    const bytes = fits ? new Uint8Array(room, 0, end - offset) : new Uint8Array(end - offset);
+    if (end <= offset) throw corruption(this.path, offset, 'blob reference points past the last record');
+    const fits = buffer !== undefined && buffer.byteLength >= end - offset;
+    const bytes = fits ? new Uint8Array(buffer, 0, end - offset) : new Uint8Array(end - offset);
     const read = await this.#file.read(bytes, offset);
     if (read !== bytes.length) throw corruption(this.path, offset + read, 'blob file ends early');
     return bytes;

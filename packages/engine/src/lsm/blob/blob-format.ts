@@ -1,15 +1,16 @@
 /**
- * Blob files hold large values outside of the tables, so that compaction does not carry them along; tables hold an index entry
- * instead. Little endian, drawn in docs/internals/formats/engine-blobs.md too:
+ * Blob files store large values outside the SST files, so that compactions do not rewrite them. The SST file stores a
+ * blob index instead. Integers are little-endian. See also docs/internals/formats/engine-blobs.md.
  *
- *   file     = header record* footer
- *   header   = "TSRBLOB1", version (u32), family (u32), file number (u64), crc32 of these 24 bytes (u32)           28 bytes
- *   record   = crc32 of the rest (u32), key size (u32), stored size (u32), value size (u32), compression (1 byte), key, value
- *   footer   = records (u64), bytes of all records (u64), bytes of all values (u64), crc32 of these 24 bytes (u32), "TSRBLOBE"   36 bytes
+ *    file   = header record* footer
+ *    header = "TSRBLOB1", version (u32), column family (u32), file number (u64), crc32 of these 24 bytes (u32)
+ *    record = crc32 of the rest (u32), key size (u32), stored size (u32), value size (u32), compression (1 byte),
+ *             key, value
+ *    footer = record count (u64), total record bytes (u64), total value bytes (u64), crc32 of these 24 bytes (u32),
+ *             "TSRBLOBE"
+ *    index  = 1, file number, record offset, record size (varints), compression (1 byte)
  *
- *   index    = 1, file number, offset of the record, size of the record (varints), compression (1 byte)
- *
- * Records are in the order of keys. An index entry has RocksDB's form and kind (17), so that its sst_dump lists our tables.
+ * Records are in key order. A blob index uses RocksDB's encoding and entry kind (17), so that sst_dump can list it.
  */
 import { crc32 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
@@ -23,7 +24,7 @@ const BLOB_RECORD_BYTES = 17;
 const VERSION = 1;
 const MAGIC = [0x54, 0x53, 0x52, 0x42, 0x4c, 0x4f, 0x42, 0x31] as const;
 const END_MAGIC = [0x54, 0x53, 0x52, 0x42, 0x4c, 0x4f, 0x42, 0x45] as const;
-/** Worth the time only where a byte in eight goes. */
+/** Compression is kept only if it saves at least an eighth. */
 const COMPRESSED_SHARE_MAX = 0.875;
 
 const INDEX_TYPE = 1;
@@ -33,7 +34,7 @@ const COMPRESSION_ZSTD = 7;
 export interface BlobReference {
   readonly number: number;
   readonly offset: number;
-  /** Of the whole record. */
+  /** The size of the whole record. */
   readonly size: number;
 }
 
@@ -45,7 +46,7 @@ export function encodeBlobIndex(out: ByteWriter, { number, offset, size }: BlobR
   out.u8(COMPRESSION_NONE);
 }
 
-/** HOT. Of `bytes[start, end)`, without a view of them, which would cost more than the decoding. */
+/** HOT. Decodes `bytes[start, end)` in place, because creating a view would cost more than decoding. */
 export function decodeBlobIndex(bytes: Uint8Array, start: number, end: number, file: string): BlobReference {
   const reader = new ByteReader(bytes, file, -start);
   reader.position = start;
@@ -54,7 +55,7 @@ export function decodeBlobIndex(bytes: Uint8Array, start: number, end: number, f
   const offset = reader.varint();
   const size = reader.varint();
   reader.u8();
-  if (reader.position !== end) reader.fail('blob index of another size');
+  if (reader.position !== end) reader.fail('blob index size mismatch');
   return { number, offset, size };
 }
 
@@ -67,7 +68,7 @@ export function appendBlobHeader(out: ByteWriter, cf: ColumnFamily, number: numb
   out.u32(crc32(out.bytes.subarray(start, start + 24)));
 }
 
-/** The size of the record. All buffers are borrowed. */
+/** Appends a record and returns its size. All buffers are borrowed. */
 export function appendBlobRecord(
   out: ByteWriter,
   compression: Compression,
@@ -81,7 +82,7 @@ export function appendBlobRecord(
   const valueLength = valueEnd - valueStart;
   let packed: Uint8Array | undefined;
   if (compression === 'zstd') {
-    // A memtable's value is in shared memory, which zlib does not take.
+    // Copy the value, because zlib does not accept the shared memory of a memtable.
     packed = packZstd(valueBytes.slice(valueStart, valueEnd));
     if (packed.length > valueLength * COMPRESSED_SHARE_MAX) packed = undefined;
   }
@@ -101,7 +102,7 @@ export function appendBlobRecord(
   return out.length - start;
 }
 
-/** The size of the whole record at `at`, undefined when it is not all in `bytes`. Nothing is checked. */
+/** Returns the size of the record at `at` without verifying it, or undefined if it extends past `bytes`. */
 export function blobRecordSize(bytes: Uint8Array, at: number): number | undefined {
   if (at + BLOB_RECORD_BYTES > bytes.length) return undefined;
   const size = BLOB_RECORD_BYTES + readU32(bytes, at + 4) + readU32(bytes, at + 8);
@@ -113,35 +114,38 @@ export interface BlobRecord {
   readonly value: Uint8Array;
 }
 
-/** The record in `bytes[at, at + size)`, which stands at `offset` of the file. Views, where nothing is compressed. */
+/**
+ * Verifies and decodes the record in `bytes[at, at + size)`, whose file offset is `offset`. An uncompressed value is a
+ * view of `bytes`.
+ */
 export function readBlobRecord(bytes: Uint8Array, at: number, size: number, file: string, offset: number): BlobRecord {
   const end = at + size;
-  if (size < BLOB_RECORD_BYTES || end > bytes.length) throw corruption(file, offset, 'blob record is cut off');
+  if (size < BLOB_RECORD_BYTES || end > bytes.length) throw corruption(file, offset, 'truncated blob record');
   if (readU32(bytes, at) !== crc32(bytes.subarray(at + 4, end)))
     throw corruption(file, offset, 'blob checksum mismatch');
   const keyEnd = at + BLOB_RECORD_BYTES + readU32(bytes, at + 4);
-  if (keyEnd + readU32(bytes, at + 8) !== end) throw corruption(file, offset, 'blob record of another size');
+  if (keyEnd + readU32(bytes, at + 8) !== end) throw corruption(file, offset, 'blob record size mismatch');
   const stored = bytes.subarray(keyEnd, end);
   const length = readU32(bytes, at + 12);
   const kind = bytes[at + 16];
   let value = stored;
   if (kind === COMPRESSION_ZSTD) value = unpack(stored, length, file, offset);
-  else if (kind !== COMPRESSION_NONE) throw corruption(file, offset, `blob of unknown compression ${kind}`);
-  if (value.length !== length) throw corruption(file, offset, 'blob value of another size');
+  else if (kind !== COMPRESSION_NONE) throw corruption(file, offset, `unknown blob compression ${kind}`);
+  if (value.length !== length) throw corruption(file, offset, 'blob value size mismatch');
   return { key: bytes.subarray(at + BLOB_RECORD_BYTES, keyEnd), value };
 }
 
 function unpack(stored: Uint8Array, length: number, file: string, offset: number): Uint8Array {
   const value = unpackZstd(stored, length);
-  if (value === undefined) throw corruption(file, offset, 'blob does not decompress');
+  if (value === undefined) throw corruption(file, offset, 'blob decompression failed');
   return value;
 }
 
 export interface BlobTotals {
   readonly entries: number;
-  /** All records. */
+  /** The total size of all records. */
   readonly recordBytes: number;
-  /** All values, uncompressed. */
+  /** The total uncompressed size of all values. */
   readonly valueBytes: number;
 }
 
@@ -154,20 +158,21 @@ export function appendBlobFooter(out: ByteWriter, { entries, recordBytes, valueB
   out.append(Uint8Array.from(END_MAGIC));
 }
 
-/** Header and footer of a whole file. */
+/** Verifies the header and footer of a complete blob file. */
 export function checkBlobFile(bytes: Uint8Array, file: string, number: number): BlobTotals & { readonly cf: number } {
-  if (bytes.length < BLOB_HEADER_BYTES + BLOB_FOOTER_BYTES) throw corruption(file, 0, 'file is too short for blobs');
-  if (MAGIC.some((byte, i) => bytes[i] !== byte)) throw corruption(file, 0, 'no blob file of ours');
+  if (bytes.length < BLOB_HEADER_BYTES + BLOB_FOOTER_BYTES)
+    throw corruption(file, 0, 'file is too short to be a blob file');
+  if (MAGIC.some((byte, i) => bytes[i] !== byte)) throw corruption(file, 0, 'bad magic number for a blob file');
   const header = new ByteReader(bytes.subarray(8, BLOB_HEADER_BYTES), file, 8);
   const [version, cf, found, headerCrc] = [header.u32(), header.u32(), header.u64(), header.u32()];
   if (headerCrc !== crc32(bytes.subarray(0, 24))) throw corruption(file, 0, 'blob header checksum mismatch');
-  if (version !== VERSION) throw corruption(file, 8, `blob format version ${version}`);
+  if (version !== VERSION) throw corruption(file, 8, `blob format version ${version} is not supported`);
   if (found !== number) throw corruption(file, 16, `blob file is number ${found}, not ${number}`);
   const at = bytes.length - BLOB_FOOTER_BYTES;
-  if (END_MAGIC.some((byte, i) => bytes[at + 28 + i] !== byte)) throw corruption(file, at, 'no blob footer');
+  if (END_MAGIC.some((byte, i) => bytes[at + 28 + i] !== byte)) throw corruption(file, at, 'missing blob footer');
   const footer = new ByteReader(bytes.subarray(at, at + 28), file, at);
   const [entries, recordBytes, valueBytes, footerCrc] = [footer.u64(), footer.u64(), footer.u64(), footer.u32()];
   if (footerCrc !== crc32(bytes.subarray(at, at + 24))) throw corruption(file, at, 'blob footer checksum mismatch');
-  if (recordBytes !== at - BLOB_HEADER_BYTES) throw corruption(file, at, 'blob footer of another file');
+  if (recordBytes !== at - BLOB_HEADER_BYTES) throw corruption(file, at, 'blob footer does not match the file size');
   return { cf, entries, recordBytes, valueBytes };
 }

@@ -1,6 +1,7 @@
 /**
- * The blob side of a merge: decides for each value whether it stays in the table or goes to a blob file, moves what is in files that
- * are being emptied, and writes the new files. The decisions are synchronous, within a step of the job; the disk comes between steps.
+ * The blob handling of a merge. It decides whether each value stays in the SST file or goes to a blob file, moves
+ * values out of victim files, and writes the new blob files. Decisions are made synchronously within a step of the job,
+ * and I/O happens between steps.
  */
 import type { DiskFile } from '@tessera/env';
 import type { ColumnFamily } from '../../kv-engine.ts';
@@ -20,16 +21,16 @@ import {
   encodeBlobIndex,
 } from './blob-format.ts';
 
-/** What a merge does with large values; plain data. */
+/** Specifies, as plain data, what a merge does with large values. */
 export interface BlobRule {
-  /** Values from this size on go to blob files; undefined: none does. */
+  /** Values of at least this size go to blob files. If undefined, none do. */
   readonly minBytes: number | undefined;
   /** Values in these files are moved. */
   readonly relocate: readonly number[];
-  /** All values go back into tables. */
+  /** Whether all values are moved back into SST files. */
   readonly inline: boolean;
   readonly compression: Compression;
-  /** A new file is begun when one has reached this. */
+  /** Target size of a blob file. */
   readonly fileBytes: number;
   /** Every file that an input may refer to and that may have to be read. */
   readonly files: readonly (BlobSummary & { readonly path: string })[];
@@ -39,9 +40,9 @@ export interface OutputBlob extends BlobSummary {
   readonly path: string;
 }
 
-/** Where values of blob files are read from. */
+/** Supplies the values of existing blob files. */
 interface BlobSource {
-  /** Owned by the source until the next value. */
+  /** The result is borrowed until the next call. */
   blobValue(reference: BlobReference): Uint8Array;
 }
 
@@ -53,7 +54,7 @@ export class BlobOutput {
   readonly #relocate: ReadonlySet<number>;
   /** Finished files. */
   readonly files: OutputBlob[] = [];
-  /** Values that came from another blob file, and their bytes. */
+  /** The number and size of the values that came from another blob file. */
   moved = 0;
   movedBytes = 0;
   readonly #out = new ByteWriter(4096);
@@ -64,7 +65,7 @@ export class BlobOutput {
   #entries = 0;
   #valueBytes = 0;
 
-  /** What `decide` leaves: the entry to write. */
+  /** The entry to write, as set by `resolve` and `separate`. */
   kind = KIND_PUT;
   valueBytes: Uint8Array = this.#index.bytes;
   valueStart = 0;
@@ -78,12 +79,15 @@ export class BlobOutput {
     this.#relocate = new Set(rule.relocate);
   }
 
-  /** Bytes that wait for `advance`. */
+  /** Buffered bytes that `advance` has not written yet. */
   get pendingBytes(): number {
     return this.#out.length;
   }
 
-  /** HOT. Fetches the value of a blob entry that must move, else leaves things as they are. May throw a miss before it has changed anything. */
+  /**
+   * HOT. Sets the current entry, and fetches its value if it must leave its blob file. May throw a miss, and can then
+   * be retried.
+   */
   resolve(kind: number, valueBytes: Uint8Array, valueStart: number, valueEnd: number): void {
     this.kind = kind;
     this.valueBytes = valueBytes;
@@ -101,7 +105,7 @@ export class BlobOutput {
     this.valueEnd = value.length;
   }
 
-  /** HOT. A value large enough goes to the blob file; its index takes its place. */
+  /** HOT. If the value is large enough, appends it to the blob file and replaces it with a blob index. */
   separate(keyBytes: Uint8Array, keyStart: number, keyEnd: number): void {
     const { minBytes } = this.#rule;
     if (minBytes === undefined || this.kind !== KIND_PUT || this.valueEnd - this.valueStart < minBytes) return;
@@ -121,7 +125,7 @@ export class BlobOutput {
     this.valueEnd = this.#index.length;
   }
 
-  /** Between two steps: a number for the next file, chunks to the disk. */
+  /** Called between steps. Writes full chunks, and allocates the number of the next file. */
   async advance(chunkBytes: number): Promise<void> {
     if (this.#rule.minBytes === undefined) return;
     if (this.#number === 0) this.#number = await this.#writer.newFileNumber();
@@ -159,7 +163,7 @@ export class BlobOutput {
     this.#written += bytes.length;
   }
 
-  /** Removes everything it wrote. */
+  /** Removes all files that were written. */
   async abandon(): Promise<void> {
     const { disk } = this.#writer;
     if (this.#file !== undefined) {

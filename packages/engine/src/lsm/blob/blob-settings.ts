@@ -1,7 +1,8 @@
 /**
- * What goes to blob files, and which of them are emptied. Garbage in a blob file is what no table refers to any more; a file with too
- * much of it is a *victim*: compactions that pass its values move them, and when nothing else is due, tables that refer to it
- * are rewritten for that alone. When the last reference is gone the file goes.
+ * Decides which values go to blob files, and which blob files are garbage collected. A record is garbage when no SST
+ * file references it. A file with too much garbage is a *victim*. Compactions move the victim's values that they
+ * encounter, and if no other compaction is due, the SST files that reference it are rewritten just for this. The file
+ * is deleted when its last reference is gone.
  */
 import { must } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
@@ -9,24 +10,27 @@ import type { ResolvedOptions } from '../options.ts';
 import { LEVELS, type TableFile, type Version } from '../version/version.ts';
 import type { BlobRule } from './blob-output.ts';
 
-/** Live values of victims that one run of GC moves: more would hold up compactions behind it. */
+/** Maximum live bytes that one GC run moves, so that it does not delay other compactions. */
 const GC_BATCH_BYTES = 64 * 1024 * 1024;
 
-/** Values of other families are small, and the write family has its filter. */
+/**
+ * Only the default column family uses blob files. Other values are small, and the write column family has a compaction
+ * filter.
+ */
 const BLOB_FAMILY: ColumnFamily = 0;
 
 function victimsOf(version: Version, { blobs }: ResolvedOptions): Set<number> {
   const victims = new Set<number>();
   if (blobs.mode !== 'normal') return victims;
   for (const [number, { file, liveBytes }] of version.blobs) {
-    // A file without garbage would only become another one like it.
+    // Rewriting a file without garbage would only reproduce it.
     const garbage = file.recordBytes - liveBytes;
     if (garbage > 0 && garbage >= file.recordBytes * blobs.discardableRatio) victims.add(number);
   }
   return victims;
 }
 
-/** For a merge of these tables; undefined when it has nothing to do with blobs. */
+/** Returns the blob rule for a merge of `inputs`, or undefined if the merge involves no blob files. */
 export function blobRuleFor(
   version: Version | undefined,
   cf: ColumnFamily,
@@ -41,14 +45,14 @@ export function blobRuleFor(
   const victims = version === undefined ? new Set<number>() : victimsOf(version, options);
   const relocate = [...referred].filter((number) => victims.has(number));
   const files = (inline ? [...referred] : relocate).map((number) => {
-    const share = must(version?.blobs.get(number), 'a version names every blob file that its tables refer to');
+    const share = must(version?.blobs.get(number), 'a version lists every referenced blob file');
     const { path, sizeBytes, entries, recordBytes, valueBytes } = share.file;
     return { number, cf: share.file.cf, path, sizeBytes, entries, recordBytes, valueBytes };
   });
   return { minBytes: separates ? minBytes : undefined, relocate, inline, compression, fileBytes, files };
 }
 
-/** Neighbouring tables of one level that refer to victims, to be rewritten in their place. */
+/** Picks adjacent SST files of one level that reference victims, to be rewritten within that level. */
 export function pickBlobGc(
   version: Version,
   options: ResolvedOptions,
@@ -63,7 +67,7 @@ export function pickBlobGc(
     let end = first;
     for (let bytes = 0; end < files.length && bytes < GC_BATCH_BYTES; end++) {
       const live = liveIn(files[end] as TableFile, victims);
-      // Tables of level 0 overlap: each is rewritten alone.
+      // Level 0 files overlap, so each is rewritten alone.
       if (live === 0 || (level === 0 && end > first)) break;
       bytes += live;
     }

@@ -1,4 +1,4 @@
-/** What the entries of one table refer to in blob files: the manifest keeps it, and garbage is what no table uses. */
+/** Sums up the blob references of one SST file. The manifest stores the totals, from which blob garbage is computed. */
 import type { BlobUse } from '../table/table-summary.ts';
 import { decodeBlobIndex } from './blob-format.ts';
 
@@ -6,7 +6,7 @@ export class BlobUses {
   readonly #uses = new Map<number, { number: number; entries: number; bytes: number }>();
   bytes = 0;
 
-  /** HOT. A blob index. */
+  /** HOT. Records the blob index in `bytes[start, end)`. */
   add(bytes: Uint8Array, start: number, end: number): void {
     const { number, size } = decodeBlobIndex(bytes, start, end, 'a blob index');
     const use = this.#uses.get(number);

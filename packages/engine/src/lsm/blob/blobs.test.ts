@@ -74,7 +74,7 @@ async function sizes(disk: MemoryDisk): Promise<{ tables: number; blobs: number;
   return found;
 }
 
-test('blobs: values from the minimum on leave the tables and read back, hot, cold and after a restart', async () => {
+test('blobs: large values move to blob files and are read back cached, uncached and after a restart', async () => {
   for (const compression of ['none', 'zstd'] as const) {
     const disk = new MemoryDisk();
     const options = { blobs: { ...BLOBS, compression } };
@@ -100,7 +100,7 @@ test('blobs: values from the minimum on leave the tables and read back, hot, col
   }
 });
 
-test('blobs: other families are never separated', async () => {
+test('blobs: only the default column family uses blob files', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   const batch = new WriteBatch();
@@ -111,7 +111,7 @@ test('blobs: other families are never separated', async () => {
   await engine.close();
 });
 
-test('blobs: garbage is collected, while snapshots go on reading what they see', async () => {
+test('blobs: garbage is collected without affecting live snapshots', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   put(engine, 0, 1000, 0);
@@ -142,12 +142,12 @@ test('blobs: garbage is collected, while snapshots go on reading what they see',
   );
   assert.equal(stats.blobValues, 10_000 + stats.blobValuesMoved);
   assert.ok(sizeBytes < 2 * 330_000 && liveBytes > 300_000, `${sizeBytes} bytes, ${liveBytes} live`);
-  // Files go when the last reader has; nothing is left to wait for but their removal.
+  // The files are deleted asynchronously after the last snapshot is disposed.
   await engine.close();
   assert.equal((await sizes(disk)).blobs, sizeBytes);
 });
 
-test('blobs: a file with half of its values gone is emptied for that alone, and removed', async () => {
+test('blobs: a file that is half garbage is rewritten and deleted', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   put(engine, 0, 600, 1);
@@ -177,7 +177,7 @@ test('blobs: a file with half of its values gone is emptied for that alone, and 
   await engine.close();
 });
 
-test('blobs: run modes are switched online; fallback and a full compaction bring everything back', async () => {
+test('blobs: run modes change online, and a full compaction in fallback mode inlines all values', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   put(engine, 0, 300, 1);
@@ -204,7 +204,7 @@ test('blobs: run modes are switched online; fallback and a full compaction bring
   await engine.close();
 });
 
-test('blobs: dropping the tables of a range drops its blob files', async () => {
+test('blobs: deleting the SST files of a range deletes its blob files', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   put(engine, 0, 500, 1);
@@ -219,7 +219,7 @@ test('blobs: dropping the tables of a range drops its blob files', async () => {
   await engine.close();
 });
 
-test('blobs: a checkpoint has them', async () => {
+test('blobs: a checkpoint includes blob files', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   put(engine, 0, 300, 1);
@@ -233,7 +233,7 @@ test('blobs: a checkpoint has them', async () => {
   await copy.close();
 });
 
-test('blobs: a cold scan reads far ahead, a scan of keys reads none', async () => {
+test('blobs: a cold scan reads ahead, and a key-only scan reads no values', async () => {
   let reads = 0;
   const disk = new MemoryDisk({
     before: (operation, path) => {
@@ -266,7 +266,7 @@ test('blobs: a cold scan reads far ahead, a scan of keys reads none', async () =
   await engine.close();
 });
 
-test('blobs: damage is found when it is read, named by file and offset; a missing file when the engine opens', async () => {
+test('blobs: a read reports corruption with file and offset, and open reports a missing file', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   put(engine, 0, 14, 1);
@@ -292,7 +292,7 @@ test('blobs: damage is found when it is read, named by file and offset; a missin
     }
     const opened = await openOn(disk);
     using snapshot = opened.snapshot();
-    // Header and footer are for tools: the manifest says all that reads need.
+    // Only tools read the header and footer. Reads rely on the manifest.
     if (isMeta) await expectRange(opened, snapshot, 0, 14, 1);
     else {
       await assert.rejects(expectRange(opened, snapshot, 0, 14, 1), (error: Error & { code?: string }) => {

@@ -1,6 +1,7 @@
 /**
- * Leveled compaction: which tables to merge next. A level's score is how far it is over its target (level 0: how many
- * tables over the trigger); the highest above 1 goes first. Pure: a function of version and options.
+ * Chooses the next leveled compaction, as a pure function of the version and options. A level's score is its size
+ * divided by its target; for level 0 it is the file count divided by the trigger. The level with the highest score of
+ * at least 1 is compacted first.
  */
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
 import { levelTargetBytes, type ResolvedOptions } from '../options.ts';
@@ -10,9 +11,9 @@ export interface Compaction {
   readonly cf: ColumnFamily;
   readonly level: number;
   readonly outputLevel: number;
-  /** Tables of `level`. */
+  /** The input files from `level`. */
   readonly inputs: readonly TableFile[];
-  /** Tables of `outputLevel` that overlap them. */
+  /** The files of `outputLevel` that overlap the inputs. */
   readonly overlapped: readonly TableFile[];
 }
 
@@ -30,12 +31,12 @@ export function pickCompaction(version: Version, options: ResolvedOptions): Comp
   }
   if (pick === undefined) return undefined;
   const { cf, level } = pick;
-  // All of level 0, whose tables overlap; one table of a deeper level.
+  // Level 0 files overlap, so take all of them. From a deeper level, take one file.
   const inputs = level === 0 ? version.level(cf, 0) : [cheapest(version, cf, level)];
   return compactionOf(version, cf, level, level + 1, inputs);
 }
 
-/** The compaction that moves `inputs` down, with what they overlap there. */
+/** Returns the compaction of `inputs` with the files that they overlap in the output level. */
 export function compactionOf(
   version: Version,
   cf: ColumnFamily,
@@ -47,13 +48,16 @@ export function compactionOf(
   return { cf, level, outputLevel, inputs, overlapped };
 }
 
-/** Whether no two tables have a key between them: then a level takes them as they are. Keys that were written in order make such tables. */
+/**
+ * Whether no two files overlap, so that they can move down without being rewritten. Sequential writes produce such
+ * files.
+ */
 export function areDisjoint(files: readonly TableFile[]): boolean {
   const sorted = files.toSorted((a, b) => (a.smallest < b.smallest ? -1 : 1));
   return sorted.every((file, i) => i === 0 || !filesOverlap(sorted[i - 1] as TableFile, file));
 }
 
-/** Tables of a sorted level from the first to the last that the hull of `inputs` touches. */
+/** Returns the files of a sorted level that overlap the overall key range of `inputs`. */
 function overlappedBy(files: readonly TableFile[], inputs: readonly TableFile[]): TableFile[] {
   const first = inputs[0];
   if (first === undefined) return [];
@@ -74,7 +78,7 @@ function scoreOf(version: Version, options: ResolvedOptions, cf: ColumnFamily, l
   return version.bytesOf(cf, level) / levelTargetBytes(options, level);
 }
 
-/** The table whose move rewrites least below for each byte it takes away here. */
+/** Returns the file with the lowest ratio of overlapping bytes in the next level to its own size. */
 function cheapest(version: Version, cf: ColumnFamily, level: number): TableFile {
   const below = version.level(cf, level + 1);
   const files = version.level(cf, level);
@@ -105,7 +109,7 @@ export function pendingCompactionBytes(version: Version, options: ResolvedOption
     const excess = bytes - levelTargetBytes(options, level);
     arriving = 0;
     if (excess <= 0) continue;
-    // Each byte that leaves meets its share of the next level.
+    // Each byte that moves down is merged with a proportional share of the next level.
     pending += excess * (1 + version.bytesOf(cf, level + 1) / bytes);
     arriving = excess;
   }

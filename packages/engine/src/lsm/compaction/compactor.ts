@@ -1,6 +1,4 @@
-/**
- * Runs compactions one after the other, and whatever else changes the levels below 0 in between.
- */
+/** Runs compactions one at a time, and serializes them with all other changes to the levels below level 0. */
 import { assert } from '@tessera/base';
 import { isNoSpace } from '@tessera/env';
 import { CF_NAMES, type ColumnFamily } from '../../kv-engine.ts';
@@ -12,7 +10,7 @@ import type { CompactionReason } from '../statistics.ts';
 import { LEVELS, overlaps, type TableFile, type Version, type VersionEdit } from '../version/version.ts';
 import { areDisjoint, type Compaction, compactionOf, pickCompaction } from './compaction-picker.ts';
 import { coveredTables, hasRangeDeletions } from './covered-tables.ts';
-import { NoRoom } from './disk-space.ts';
+import { OutOfSpaceCompactions } from './disk-space.ts';
 import { Garbage } from './garbage.ts';
 import { compactionTask, type Merged, type MergeRunner } from './merge-runner.ts';
 
@@ -20,24 +18,24 @@ export interface CompactorOwner {
   readonly context: { readonly options: ResolvedOptions; readonly health: Health };
   readonly runner: MergeRunner;
   current(): Version;
-  /** Sequences of live snapshots, ascending. */
+  /** Returns the sequence numbers of live snapshots in ascending order. */
   snapshots(): number[];
   install(makeEdit: (current: Version) => VersionEdit | undefined): Promise<void>;
-  /** Resolves when what filters have deleted so far survives a crash. */
+  /** Resolves when the deletions issued by compaction filters so far are durable. */
   syncFiltered(): Promise<void>;
-  /** No compaction is due. */
+  /** Called when no compaction is due. */
   idle(): void;
   failed(error: unknown): void;
 }
 
 export class Compactor {
   readonly #owner: CompactorOwner;
-  /** The end of the queue of exclusive work. */
+  /** The tail of the queue of exclusive work. */
   #last: Promise<unknown> = Promise.resolve();
   #running = false;
-  /** The last version that was searched for tables that a range deletion covers, and had none. */
+  /** The last version that was found to have no file covered by a range deletion. */
   #uncovered: Version | undefined;
-  readonly #noRoom = new NoRoom();
+  readonly #outOfSpace = new OutOfSpaceCompactions();
   readonly garbage: Garbage;
 
   constructor(owner: CompactorOwner) {
@@ -56,7 +54,7 @@ export class Compactor {
     this.#running = true;
     const work = async (): Promise<boolean> => {
       if (this.#mayHaveCovered()) await this.#dropCovered();
-      if (!this.#noRoom.isEmpty) this.#noRoom.measured(await this.#freeBytes());
+      if (!this.#outOfSpace.isEmpty) this.#outOfSpace.measured(await this.#freeBytes());
       return await this.#compactOnce();
     };
     this.exclusively(work).then(
@@ -65,18 +63,18 @@ export class Compactor {
         if (goesOn) this.schedule();
       },
       (error) => {
-        // Tried again at the next flush.
+        // The next flush triggers a retry.
         this.#running = false;
         this.#owner.failed(error);
       },
     );
   }
 
-  /** Looks for garbage in the tables; compactions for its sake begin. */
+  /** Estimates the garbage in all SST files and starts any compactions that this makes due. */
   async collectGarbage(): Promise<void> {
     await this.#lookForGarbage();
-    // A filter may drop more by now.
-    this.#noRoom.clear();
+    // The filter may drop more by now, so a compaction that ran out of space may fit.
+    this.#outOfSpace.clear();
     this.schedule();
   }
 
@@ -97,7 +95,7 @@ export class Compactor {
     } while (last !== this.#last);
   }
 
-  /** Runs `work` alone among compactions and other changes of the levels. */
+  /** Runs `work` while no compaction or other change to the levels is running. */
   exclusively<T>(work: () => Promise<T>): Promise<T> {
     const { health } = this.#owner.context;
     const run = this.#last
@@ -110,7 +108,7 @@ export class Compactor {
     return run;
   }
 
-  /** Level by level, everything in `[start, end)` down to the deepest level that has some of it, which is rewritten too. */
+  /** Compacts `[start, end)` level by level down to the deepest level that overlaps it, which is also rewritten. */
   async compactRange(cf: ColumnFamily, start: string, end: string | undefined): Promise<void> {
     for (let level = 0; level < LEVELS; level++) {
       await this.exclusively(async () => {
@@ -118,7 +116,7 @@ export class Compactor {
         const inputs = inRange(version, cf, level, start, end);
         if (inputs.length === 0) return;
         const isDeepest = deepestLevel(version, cf, start, end) === level;
-        // Level 0 holds overlapping tables: it never is the place where data stays.
+        // Level 0 files overlap, so level 0 is never the final destination.
         const outputLevel = isDeepest && level > 0 ? level : level + 1;
         await this.#compact(compactionOf(version, cf, level, outputLevel, inputs), 'request');
       });
@@ -133,7 +131,7 @@ export class Compactor {
   async #dropCovered(): Promise<void> {
     const version = this.#owner.current().retain();
     const removed = await coveredTables(version).finally(() => version.release());
-    // Flushes go on meanwhile; they take no table away.
+    // Concurrent flushes only add files, so the files to remove are still present.
     if (removed.length > 0) await this.#owner.install(() => ({ added: [], removed }));
     else this.#uncovered = version;
   }
@@ -143,12 +141,12 @@ export class Compactor {
     return (await disk.space(directory)).freeBytes;
   }
 
-  /** False when compactions are due and none has room: the next flush asks again. */
+  /** Returns false if compactions are due but none has enough disk space. The next flush checks again. */
   async #compactOnce(): Promise<boolean> {
     let isDue = false;
     for (const { compaction, reason } of this.#due()) {
       isDue = true;
-      if (this.#noRoom.rulesOut(compaction)) continue;
+      if (this.#outOfSpace.rulesOut(compaction)) continue;
       await this.#compactDue(compaction, reason);
       return true;
     }
@@ -162,17 +160,20 @@ export class Compactor {
       outputs = await this.#compact(compaction, reason);
     } catch (error) {
       if (reason === 'blobs') statistics.blobGcFailures++;
-      if (isNoSpace(error)) this.#noRoom.failed(compaction, await this.#freeBytes());
+      if (isNoSpace(error)) this.#outOfSpace.failed(compaction, await this.#freeBytes());
       throw error;
     }
     if (reason === 'blobs') statistics.blobGcs++;
     if (reason !== 'garbage') return;
     this.garbage.compacted(compaction, outputs);
-    // What they hide may lie deeper still.
+    // The outputs may shadow more versions in deeper levels.
     await this.#lookForGarbage(outputs);
   }
 
-  /** Levels that are too large go first, then tables full of garbage, then blob files full of it, whose tables are rewritten in their place. */
+  /**
+   * Yields due compactions by priority: oversized levels, SST files with garbage, and then blob garbage collection,
+   * which rewrites SST files within their level.
+   */
   *#due(): Generator<{ readonly compaction: Compaction; readonly reason: CompactionReason }, void> {
     const version = this.#owner.current();
     const { options } = this.#owner.context;
@@ -226,7 +227,7 @@ export class Compactor {
     assert(merged !== undefined, 'one task has one outcome');
     try {
       await syncDirectory(options.disk, options.directory);
-      // The tables that named those keys are about to go, and nothing else does.
+      // The input files are about to be deleted, and they hold the only references to the keys that the filter deleted.
       await this.#owner.syncFiltered();
     } catch (error) {
       await this.#owner.runner.discard([merged]);
@@ -251,7 +252,7 @@ export class Compactor {
   }
 }
 
-/** Tables of a level in the range; of level 0 all, when any is, since they overlap one another. */
+/** Returns the files of a level that overlap the range. For level 0, whose files overlap, it returns all or none. */
 function inRange(
   version: Version,
   cf: ColumnFamily,

@@ -10,7 +10,7 @@ const KEYS = 400;
 const VALUE_BYTES = 4096;
 const keyOf = (i: number): Uint8Array => fromLatin1(`k${String(i).padStart(4, '0')}`);
 
-test('covered tables: a range deletion frees tables within it on a full disk, and a snapshot keeps what it sees', async () => {
+test('covered files: a range deletion frees SST files on a full disk without affecting snapshots', async () => {
   const quota = { totalBytes: 2 ** 30 };
   const engine = await LsmEngine.open({
     directory: '/db',
@@ -21,7 +21,7 @@ test('covered tables: a range deletion frees tables within it on a full disk, an
   });
   const used = async (): Promise<number> => {
     await engine.settle();
-    // Files go behind the edit that names them no more.
+    // Files are deleted asynchronously after the edit that removes them.
     for (let i = 0; i < 500; i++) await undefined;
     const { totalBytes, freeBytes } = await engine.options.disk.space('/db');
     return totalBytes - freeBytes;
@@ -32,7 +32,7 @@ test('covered tables: a range deletion frees tables within it on a full disk, an
   await engine.compactRange(CF.default);
   const full = await used();
   assert.ok(full > KEYS * VALUE_BYTES);
-  // Less than one table of the data.
+  // This is less than one SST file of the data.
   quota.totalBytes = full + 16 * 1024;
 
   const before = engine.snapshot();
@@ -59,7 +59,7 @@ test('covered tables: a range deletion frees tables within it on a full disk, an
   await engine.close();
 });
 
-test('covered tables: on a nearly full disk, a small table that is mostly deleted is rewritten, and its values go', async () => {
+test('covered files: on a nearly full disk, a small, mostly deleted SST file is rewritten', async () => {
   const disk = new MemoryDisk();
   const engine = await LsmEngine.open({
     directory: '/db',

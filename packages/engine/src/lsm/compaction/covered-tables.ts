@@ -1,9 +1,9 @@
 /**
- * Tables that hold nothing which a later range deletion leaves: they go without being read, as pebble's delete-only compactions do. That frees their
- * space at once, and on a full disk, where a compaction has no room for its outputs.
+ * Finds SST files that are completely covered by a newer range deletion. They are deleted without being read, like in
+ * pebble's delete-only compactions. This frees space immediately, even if the disk is too full for a compaction.
  *
- * Older snapshots read older versions, which keep their tables. New ones see the deletion, which stays where it is: it covers, too, what the table
- * itself had deleted below.
+ * Older snapshots read older versions, which still reference the files. New snapshots see the range deletion, which
+ * also covers any deeper keys that the dropped file's own tombstones had deleted.
  */
 import { COLUMN_FAMILIES } from '../../kv-engine.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
@@ -15,7 +15,7 @@ export function hasRangeDeletions(version: Version): boolean {
   return COLUMN_FAMILIES.some((cf) => version.filesWithTombstones(cf).length > 0);
 }
 
-/** The caller holds `version`. Reads the range deletions of tables that were not opened yet. */
+/** Loads the range deletions of files that have not been opened yet. The caller must retain `version`. */
 export async function coveredTables(version: Version): Promise<readonly Placed[]> {
   const covered: Placed[] = [];
   for (const cf of COLUMN_FAMILIES) {

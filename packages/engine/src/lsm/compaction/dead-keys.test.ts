@@ -12,7 +12,7 @@ import { PAUSE_EVERY } from './dead-keys.ts';
 const SEEDS = Number(process.env['TESSERA_SEEDS'] ?? 4);
 const keyOf = (i: number): string => `k${String(i).padStart(6, '0')}`;
 
-/** Without a cache: every block that a walk meets is missing at first. */
+/** Opens an engine without a block cache, so every block misses at first. */
 async function open(more: Partial<LsmOptions> = {}): Promise<LsmEngine> {
   return await LsmEngine.open({
     directory: '/db',
@@ -55,7 +55,7 @@ async function scan(engine: LsmEngine, backward: boolean, limit = Number.POSITIV
   });
 }
 
-test('dead keys: rows behind a deleted range cost a few blocks, both ways, in tables and in memory', async () => {
+test('dead keys: skipping a deleted range reads few blocks, in both directions, on disk and in memory', async () => {
   const engine = await open();
   fill(engine, 0, 20_000);
   await engine.compactRange(CF.default);
@@ -63,7 +63,7 @@ test('dead keys: rows behind a deleted range cost a few blocks, both ways, in ta
   const batch = new WriteBatch();
   batch.deleteRange(CF.default, fromLatin1(keyOf(5)), fromLatin1(keyOf(29_990)));
   engine.write(batch);
-  // Newer than the deletion, within it.
+  // This key is inside the deleted range, but newer than the deletion.
   fill(engine, 15_000, 15_001);
   for (const flushed of [false, true]) {
     if (flushed) await engine.flush();
@@ -72,7 +72,7 @@ test('dead keys: rows behind a deleted range cost a few blocks, both ways, in ta
     const back = [...Array.from({ length: 10 }, (_, i) => 29_999 - i), 15_000, 4].map(keyOf);
     assert.deepEqual(await scan(engine, true, 12), back);
     const loads = engine.stats().blockLoads - before;
-    // Two for each table that the deletion covers, one a level for what is there.
+    // Allow two blocks per covered file, and one per level for the live rows.
     assert.ok(loads < 200, `${loads} loads`);
     const { keys } = engine.approximateStats(CF.default);
     assert.ok(keys < 1000, `about ${keys} keys are left`);
@@ -80,7 +80,7 @@ test('dead keys: rows behind a deleted range cost a few blocks, both ways, in ta
   await engine.close();
 });
 
-test('dead keys: a walk over very many keys without a row gives way after a bounded number of them', async () => {
+test('dead keys: a scan yields after a bounded number of dead keys', async () => {
   const engine = await open({ memtableBytes: 64 << 20 });
   const KEYS = 50_000;
   const passed = (): number => readCounts.deletesSkipped + readCounts.keysSkipped;
@@ -92,7 +92,7 @@ test('dead keys: a walk over very many keys without a row gives way after a boun
   for (let i = 1; i < KEYS - 1; i++) batch.delete(CF.default, fromLatin1(keyOf(i)));
   engine.write(batch);
   using after = engine.snapshot();
-  // For the first snapshot all between is too new, for the second it is deleted.
+  // The keys in between are too new for the first snapshot, and deleted for the second.
   for (const snapshot of [before, after]) {
     for (const backward of [false, true]) {
       let longest = 0;
@@ -116,7 +116,7 @@ test('dead keys: a walk over very many keys without a row gives way after a boun
   await engine.close();
 });
 
-test('dead keys: random deletions over levels, memtables and snapshots: walks both ways equal a model', async () => {
+test('dead keys: scans in both directions match a model under random deletions', async () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const random = new Prng(seed);
     const gapKeysMin = random.pick([1, 8, 64]);
@@ -125,7 +125,7 @@ test('dead keys: random deletions over levels, memtables and snapshots: walks bo
       memtablesMax: 1000,
       blockBytes: 2048,
       gapKeysMin,
-      // Tables of many ages beside one another.
+      // This leaves SST files of many different ages.
       ...(random.chance(0.5)
         ? { automaticCompaction: true, tableBytes: 2048, levelBaseBytes: 8192, blockBytes: 512 }
         : {}),
@@ -179,7 +179,7 @@ test('dead keys: random deletions over levels, memtables and snapshots: walks bo
   }
 });
 
-test('dead keys: tables that a range deletion covers for the most part give their space back', async () => {
+test('dead keys: the space of SST files that a range deletion mostly covers is reclaimed', async () => {
   const engine = await open({ automaticCompaction: true, tableBytes: 1 << 20, memtableBytes: 4 << 20 });
   const bytes = (): number => [...engine.version.files()].reduce((sum, file) => sum + file.sizeBytes, 0);
   for (const isDeep of [false, true]) {

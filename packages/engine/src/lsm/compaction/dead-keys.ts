@@ -1,16 +1,17 @@
 /**
- * Keys without a row that walks of a snapshot pass on their way to the next row: deleted ones, mostly, and those written after the snapshot.
+ * Tracks the dead keys that an iterator skips on the way to the next row. A dead key is one that is deleted or was
+ * written after the snapshot.
  *
- * A walk that meets data which is not in memory is run again from its start when that is loaded. So that it does not pass the same dead keys each
- * time, the snapshot remembers ranges that were found empty, and the next run leaps over them. Other snapshots learn of those that are worth it
- * (`gaps.ts`). And a walk over very many dead keys stops now and then, as if something were missing, so that others get their turn.
+ * A read that misses a block restarts from the beginning after the load. The snapshot remembers the ranges that were
+ * found empty, so that the retry skips them. Large ranges are also shared with other snapshots (`gaps.ts`). An iterator
+ * that skips very many dead keys periodically throws a miss in order to yield to the event loop.
  */
 import { latin1 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
 import type { Gap, Gaps } from '../read/gaps.ts';
 import { SEQUENCE_MAX } from '../table/coding.ts';
 
-/** Nothing from `first` on and before `end` has a row, but for what is newer than `sequence`. */
+/** `[first, end)` contains no row, except for entries newer than `sequence`. */
 export interface DeadRange {
   readonly first: string;
   readonly end: string;
@@ -21,14 +22,14 @@ interface OwnRange extends DeadRange {
   readonly cf: ColumnFamily;
 }
 
-/** A walk makes a text of one key in so many: a run after a miss passes fewer than these again. */
+/** The iterator saves one in this many keys as a string, so a retry skips fewer than this many keys again. */
 const KEEP_EVERY = 64;
-/** Keys between two pauses: some tenths of a millisecond. */
+/** Keys skipped between two yields, which takes a few tenths of a millisecond. */
 export const PAUSE_EVERY = 2048;
-/** One operation rarely walks in more places at once. */
+/** One operation rarely iterates over more ranges than this at once. */
 const RANGES_MAX = 32;
 
-/** What is known of a snapshot; newer entries do not matter to it. */
+/** The dead ranges of one snapshot. Entries newer than the snapshot are irrelevant to them. */
 export class DeadRanges {
   #ranges: OwnRange[] = [];
 
@@ -36,7 +37,7 @@ export class DeadRanges {
     return this.#ranges.find((range) => range.cf === cf && range.first <= key && key < range.end);
   }
 
-  /** Joins it with those that it touches. */
+  /** Adds a range and merges it with the ranges that it touches. */
   add(cf: ColumnFamily, from: string, to: string): void {
     let first = from;
     let end = to;
@@ -55,26 +56,31 @@ export interface DeadKeysOwner {
   readonly dead: DeadRanges;
   readonly gaps: Gaps;
   readonly versionGaps: Gaps;
-  /** Throws a miss that others' turn ends. */
+  /** Throws a miss whose load only yields to the event loop. */
   pause(): never;
 }
 
-/** Of one walk from row to row, either way. */
+/** The dead keys skipped by one move of an iterator, in either direction. */
 export class DeadKeys {
   readonly #owner: DeadKeysOwner;
   readonly #cf: ColumnFamily;
   readonly #every: number;
   #count = 0;
-  /** Where the walk came from: the first key that was looked at, and where it is now. Both are passed, but for an `#open` last one. */
+  /**
+   * The first and the latest recorded key of the move. Both have been skipped, except for `#last` if `#open` is set.
+   */
   #first: string | undefined;
   #last = '';
   #open = false;
-  /** The walk has just leapt over this range: the next key may be in another. */
+  /** The range that the iterator has just jumped over. The next key may be in another one. */
   #leapt: DeadRange | undefined;
-  /** What is known of the gaps that it has leapt over holds at this sequence at least. */
+  /** The oldest sequence number among the gaps that the move has jumped over. */
   #oldest = Number.POSITIVE_INFINITY;
 
-  /** The walk is in a gap of versions, whose keys have rows, though none for its reader: nobody else may learn what it passes. */
+  /**
+   * Set while the iterator is in a version gap. Its keys exist but are invisible to this MVCC reader, so the skipped
+   * range must not be recorded for other readers.
+   */
   versionGap: Gap | undefined;
 
   constructor(owner: DeadKeysOwner, cf: ColumnFamily) {
@@ -83,30 +89,32 @@ export class DeadKeys {
     this.#every = Math.min(KEEP_EVERY, owner.gaps.keysMin);
   }
 
-  /** Whether others should learn what the walk has passed: it is much, or what is known of it grows old. */
-  get isWorthTelling(): boolean {
+  /** Whether to publish the skipped range as a gap, because it is large or its existing gaps need renewal. */
+  get shouldPublish(): boolean {
     const { gaps, sequence } = this.#owner;
     if (this.#first === undefined || this.versionGap !== undefined) return false;
     return this.#count >= gaps.keysMin || (this.#oldest < gaps.renewBefore && sequence >= gaps.renewBefore);
   }
 
-  /** The walk, forward, has found a row or its bound at `end`; undefined: there is nothing more. */
-  tellTo(end: string | undefined): void {
+  /**
+   * Publishes the gap of a forward move that reached a row or its bound at `end`. Undefined means the end of the data.
+   */
+  publishTo(end: string | undefined): void {
     const first = this.#first as string;
-    this.#tell(first, end ?? this.#leapt?.end ?? `${this.#last}\0`);
+    this.#publish(first, end ?? this.#leapt?.end ?? `${this.#last}\0`);
   }
 
-  /** Backward, it found a row or nothing just before `first`. */
-  tellFrom(first: string): void {
-    this.#tell(first, `${this.#first}\0`);
+  /** Publishes the gap of a backward move, which starts at `first`. */
+  publishFrom(first: string): void {
+    this.#publish(first, `${this.#first}\0`);
   }
 
-  #tell(first: string, end: string): void {
+  #publish(first: string, end: string): void {
     const { gaps, sequence } = this.#owner;
     if (first < end) gaps.add(this.#cf, { first, end, sequence });
   }
 
-  /** The walk begins, or has found a row or its end. */
+  /** Called when a move starts or finishes. */
   reset(): void {
     this.#count = 0;
     this.#first = undefined;
@@ -115,16 +123,16 @@ export class DeadKeys {
   }
 
   /**
-   * The walk passes this key, or, when that is `open`, a version of it that is too new: an older one may still be a row. Returns a range around it
-   * that is known to be dead. May throw a miss, when the entry counts as passed.
+   * Records a skipped key, and returns a known dead range that contains it, if any. With `open`, only one version was
+   * skipped, and an older version may still be visible. May throw a miss, in which case the entry counts as skipped.
    */
   pass(bytes: Uint8Array, start: number, end: number, open = false): DeadRange | undefined {
     if (this.versionGap !== undefined) {
-      if (++this.#count % PAUSE_EVERY === 0) this.#giveUpGap();
+      if (++this.#count % PAUSE_EVERY === 0) this.#dropGap();
       return undefined;
     }
     const count = ++this.#count;
-    // Single new versions are everywhere where others write: they are not worth a text.
+    // Concurrent writers leave isolated newer versions everywhere, which are not worth creating a string for.
     if ((count > 1 || open) && count % this.#every !== 0 && this.#leapt === undefined) return undefined;
     this.#last = latin1(bytes, start, end);
     this.#open = open;
@@ -136,7 +144,7 @@ export class DeadKeys {
     return this.#find();
   }
 
-  /** So many keys that are certainly dead may be passed without a call of {@link pass}. */
+  /** The number of dead keys that may be skipped without calling {@link pass}. */
   get quiet(): number {
     return this.#first === undefined || this.versionGap !== undefined || this.#leapt !== undefined
       ? 0
@@ -147,7 +155,7 @@ export class DeadKeys {
     this.#count += keys;
   }
 
-  /** The walk is interrupted. */
+  /** Saves the progress of an interrupted move. */
   keep(): void {
     if (this.#count < this.#every) return;
     if (this.versionGap !== undefined) {
@@ -157,11 +165,11 @@ export class DeadKeys {
     const range = this.#passed();
     if (range === undefined) return;
     this.#owner.dead.add(this.#cf, range.first, range.end);
-    if (this.isWorthTelling) this.#tell(range.first, range.end);
+    if (this.shouldPublish) this.#publish(range.first, range.end);
   }
 
-  /** So much in it is newer that the way through is long: without it the reader remembers how far it came. */
-  #giveUpGap(): never {
+  /** Drops a version gap that contains too many newer entries. Without the gap, the reader can save its progress. */
+  #dropGap(): never {
     this.#owner.versionGaps.remove(this.#cf, this.versionGap as Gap);
     this.#owner.pause();
   }
@@ -169,7 +177,7 @@ export class DeadKeys {
   #find(): DeadRange | undefined {
     const { dead, gaps, sequence } = this.#owner;
     const found = dead.find(this.#cf, this.#last) ?? gaps.find(this.#cf, this.#last, sequence);
-    // What is newer than a gap is passed one by one: there the walk has not moved.
+    // Entries newer than a gap are skipped one by one, so finding the same gap again does not move the iterator.
     const leaps = found !== undefined && found !== this.#leapt;
     this.#leapt = leaps ? found : undefined;
     if (!leaps) return undefined;

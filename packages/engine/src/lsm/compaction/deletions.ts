@@ -1,4 +1,4 @@
-/** The range deletions that an iterator sees: those of every memtable and of all tables. */
+/** The range deletions that an iterator sees, from all memtables and SST files. */
 import { fromLatin1, latin1 } from '@tessera/base';
 import type { InternalIterator } from '../read/internal-iterator.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
@@ -17,7 +17,7 @@ export class Deletions {
     return this.sets.length === 0;
   }
 
-  /** The newest deletion of the key, 0 when none. */
+  /** Returns the sequence number of the newest range deletion that covers the key, or 0. */
   cover(key: string): number {
     let newest = 0;
     for (let i = 0; i < this.sets.length; i++) {
@@ -27,12 +27,14 @@ export class Deletions {
     return newest;
   }
 
-  /** How far behind the top's key all is deleted by ranges as new as `cover`, that of the key, at least: the end, which is not. */
+  /**
+   * Returns the exclusive end of the range after `top`'s key that is covered by deletions at least as new as `cover`.
+   */
   endAfter(top: InternalIterator, cover: number): Uint8Array {
     return fromLatin1(this.#reach(top, cover, 1));
   }
 
-  /** The same on the way back: the first key that is. */
+  /** Like {@link endAfter}, but returns the inclusive start of the range. */
   startBefore(top: InternalIterator, cover: number): Uint8Array {
     return fromLatin1(this.#reach(top, cover, -1));
   }

@@ -11,7 +11,7 @@ const VALUE_BYTES = 4096;
 const TABLES = 4;
 const keyOf = (i: number): Uint8Array => fromLatin1(`k${String(i).padStart(4, '0')}`);
 
-/** Four overlapping tables of level 0 on a disk that has room for half of them again. Their compaction has failed once. */
+/** Creates four overlapping level 0 files, with free space for half of them. Their compaction has failed once. */
 async function crowded() {
   const quota = { totalBytes: 1.5 * KEYS * VALUE_BYTES };
   let failures = 0;
@@ -31,7 +31,7 @@ async function crowded() {
     engine.write(batch);
     await engine.flush();
     await engine.settle();
-    // Files go behind the edit that names them no more.
+    // Files are deleted asynchronously after the edit that removes them.
     for (let i = 0; i < 500; i++) await undefined;
   };
   const prng = new Prng(1);
@@ -47,7 +47,7 @@ async function crowded() {
   return { engine, quota, flush, touch, level0, failures: () => failures };
 }
 
-test('no room: a compaction that did not fit does not fill the disk again after each flush, and runs when there is room', async () => {
+test('disk space: a compaction that did not fit is retried when space is freed, not after each flush', async () => {
   const { engine, quota, touch, level0, failures } = await crowded();
   for (let i = 0; i < 3; i++) await touch();
   assert.equal(failures(), 1);
@@ -57,7 +57,7 @@ test('no room: a compaction that did not fit does not fill the disk again after 
   await engine.close();
 });
 
-test('no room: it runs when deletions have made it smaller', async () => {
+test('disk space: a compaction is retried when deletions have made it smaller', async () => {
   const { engine, flush, level0, failures } = await crowded();
   await flush((batch) => {
     for (let i = 10; i < KEYS; i++) batch.delete(CF.default, keyOf(i));
@@ -66,7 +66,7 @@ test('no room: it runs when deletions have made it smaller', async () => {
   await engine.close();
 });
 
-test('no room: it is tried again after a look for garbage, since a filter may drop more now', async () => {
+test('disk space: a compaction is retried after garbage estimation, because the filter may drop more', async () => {
   const { engine, failures } = await crowded();
   await engine.collectGarbage();
   await engine.settle();
@@ -74,7 +74,7 @@ test('no room: it is tried again after a look for garbage, since a filter may dr
   await engine.close();
 });
 
-test('no room: it does not keep a smaller compaction from giving room back', async () => {
+test('disk space: a failed compaction does not block a smaller one that frees space', async () => {
   const { engine, flush } = await crowded();
   const compacted = () => engine.approximateStats(CF.lock).sizeBytes === 0;
   await flush((batch) => batch.put(CF.lock, keyOf(1), new Uint8Array(VALUE_BYTES)));

@@ -1,47 +1,51 @@
 /**
- * Compactions that ran out of room on the disk. Each try fills the disk before it fails, and meanwhile the store refuses writes and its raft log may
- * find no room. So such a compaction is not begun again until something speaks for another outcome: the disk has more room, or deletions have joined its
- * tables. Its size cannot be foretold instead: one that drops most of its inputs fits where they would not.
+ * Remembers compactions that ran out of disk space. Each attempt fills the disk before it fails, and meanwhile the
+ * store rejects writes and the Raft log may run out of space. Such a compaction is retried only when more space is free
+ * or its inputs contain more tombstones.
+ *
+ * The output size cannot be predicted instead, because a compaction that drops most of its input needs little space.
  */
 import type { TableFile } from '../version/version.ts';
 import type { Compaction } from './compaction-picker.ts';
 
-/** Of the inputs' size. Less than that comes and goes with the files of the raft log. */
-const MORE_ROOM_SHARE = 0.25;
+/**
+ * The additional free space required for a retry, as a fraction of the input size. Raft log files cause smaller
+ * fluctuations.
+ */
+const MORE_SPACE_SHARE = 0.25;
 
 interface Failure {
   readonly tables: readonly number[];
   readonly deletions: number;
-  /** From so many free bytes on it is worth another try. */
+  /** The free space at which a retry is worthwhile. */
   readonly wantedBytes: number;
 }
 
-export class NoRoom {
+export class OutOfSpaceCompactions {
   #failures: Failure[] = [];
 
   get isEmpty(): boolean {
     return this.#failures.length === 0;
   }
 
-  /** `freeBytes`: after its outputs were removed. */
+  /** Records a failure. `freeBytes` is measured after the compaction's outputs were removed. */
   failed(compaction: Compaction, freeBytes: number): void {
     const files = filesOf(compaction);
     const inputBytes = files.reduce((sum, file) => sum + file.sizeBytes, 0);
-    const wantedBytes = freeBytes + MORE_ROOM_SHARE * inputBytes;
+    const wantedBytes = freeBytes + MORE_SPACE_SHARE * inputBytes;
     this.#failures.push({ tables: files.map((file) => file.number), deletions: deletionsIn(files), wantedBytes });
   }
 
-  /** Forgets those that may fit into `freeBytes`. */
+  /** Forgets the failed compactions that may fit in `freeBytes`. */
   measured(freeBytes: number): void {
     this.#failures = this.#failures.filter(({ wantedBytes }) => freeBytes < wantedBytes);
   }
 
-  /** Forgets all. */
   clear(): void {
     this.#failures = [];
   }
 
-  /** Whether it has all tables of one that failed, and no further deletions. */
+  /** Whether the compaction includes all files of a failed one and has no additional tombstones. */
   rulesOut(compaction: Compaction): boolean {
     if (this.isEmpty) return false;
     const files = filesOf(compaction);

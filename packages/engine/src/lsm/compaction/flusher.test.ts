@@ -8,7 +8,7 @@ import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import type { Question } from './merge-task.ts';
 
-test('flush: many who ask during a slow one do not leave a memtable each, and all get what they asked for', async () => {
+test('flush: requests during a slow flush share one memtable rotation, and all succeed', async () => {
   const clock = new ManualClock();
   const { disk, tasks } = createMemoryEnv({ clock });
   const engine = await LsmEngine.open({ directory: '/db', disk, tasks, clock });
@@ -29,7 +29,7 @@ test('flush: many who ask during a slow one do not leave a memtable each, and al
   await engine.close();
 });
 
-test('flush: leave to write is asked seldom where the rate is high, and a low rate is kept', async () => {
+test('flush: quota is rarely requested at a high rate limit, and a low limit is enforced', async () => {
   const MIB = 1024 * 1024;
   for (const [bytesPerSec, asksMax, msMin] of [
     [0, 3, 0],

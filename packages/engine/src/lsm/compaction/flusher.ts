@@ -1,6 +1,6 @@
 /**
- * Flush: full memtables become tables of level 0, all families in one edit. After a crash the engine holds a prefix of the writes,
- * never a part of one family without the same part of another.
+ * Flushes immutable memtables to level 0. All column families are flushed in one edit, so after a crash the engine
+ * holds a prefix of the writes that is consistent across column families.
  */
 import { COLUMN_FAMILIES } from '../../kv-engine.ts';
 import { syncDirectory } from '../files.ts';
@@ -13,23 +13,23 @@ import { flushTask, type MergeRunner } from './merge-runner.ts';
 export interface FlusherOwner {
   readonly context: { readonly options: ResolvedOptions; readonly health: Health };
   readonly runner: MergeRunner;
-  /** Newest first; the first still takes writes. */
+  /** Returns the memtables, newest first. The first one is the active memtable. */
   memtables(): readonly Memtable[];
-  /** Sequences of live snapshots, ascending. */
+  /** Returns the sequence numbers of live snapshots in ascending order. */
   snapshots(): number[];
-  /** Writes up to this one are in tables. */
+  /** Returns the sequence number up to which writes are in SST files. */
   flushedSequence(): number;
   /** Makes the edit durable and, with it, drops the oldest `flushed` memtables. */
   install(edit: VersionEdit, flushed: number): Promise<void>;
-  /** Resolves when the ingestion under way is over. */
+  /** Resolves when the ingestion in progress has finished. */
   ingested(): Promise<void>;
-  /** A flush in the background succeeded. */
+  /** Called when a background flush has succeeded. */
   flushed(): void;
 }
 
 /**
- * While so many memtables wait, those who ask for a flush share one more when the flush under way has ended. With one each, however
- * empty, a few splits would reach the number at which all writes stop.
+ * With more memtables than this, flush requests wait for the running flush and then share the next one. If each request
+ * rotated the memtable, a few region splits would reach the limit at which all writes are rejected.
  */
 const WAITING_MAX = 3;
 
@@ -42,18 +42,18 @@ export class Flusher {
     this.#owner = owner;
   }
 
-  /** The flush under way, if any. */
+  /** The flush in progress, if any. */
   get running(): Promise<void> | undefined {
     return this.#running;
   }
 
   /**
-   * Only memtables whose writes are all up to this sequence are flushed: an ingestion that took the next ones is under way, and
-   * what came after it must not be in tables before it, nor share a table with what came before.
+   * Only memtables with no write after this sequence number are flushed. It is set during an ingestion, because later
+   * writes must not reach SST files before the ingested files do, or share a file with earlier writes.
    */
   barrier = Number.POSITIVE_INFINITY;
 
-  /** One flush at a time; it takes all memtables that are full when it starts. */
+  /** Starts a flush of all immutable memtables, or returns the flush that is already running. */
   start(): Promise<void> {
     this.#running ??= this.#flush()
       .catch((error) => this.#owner.context.health.rethrow(error))
@@ -63,7 +63,10 @@ export class Flusher {
     return this.#running;
   }
 
-  /** Until no full memtable is left: those that fill up meanwhile would else wait for the next to be full, and writers for them. */
+  /**
+   * Flushes until no immutable memtable is left. Otherwise, a memtable that filled up during a flush would wait for the
+   * next rotation and stall writers.
+   */
   inBackground(): void {
     if (this.#inBackground) return;
     this.#inBackground = true;
@@ -75,20 +78,20 @@ export class Flusher {
         if (!health.closed && this.#due().length > 0) this.inBackground();
       },
       (error) => {
-        // Tried again when the next memtable is full.
+        // The next memtable rotation triggers a retry.
         this.#inBackground = false;
         health.backgroundFailed('flush', error);
       },
     );
   }
 
-  /** Full memtables that may be flushed, newest first. */
+  /** Returns the immutable memtables that may be flushed, newest first. */
   #due(): readonly Memtable[] {
     const full = this.#owner.memtables().slice(1);
     return full.filter((memtable) => memtable.lastSequence <= this.barrier);
   }
 
-  /** Resolves when all writes up to `sequence` are in tables; `rotate` begins a new memtable. */
+  /** Resolves when all writes up to `sequence` are in SST files. `rotate` starts a new memtable. */
   async all(sequence: number, rotate: () => void): Promise<void> {
     if (this.#running !== undefined && this.#owner.memtables().length > WAITING_MAX) {
       await this.#running.catch(() => {});
@@ -99,15 +102,15 @@ export class Flusher {
     await this.upTo(sequence);
   }
 
-  /** Resolves when all writes up to `sequence`, which are in full memtables, are in tables. */
+  /** Resolves when all writes up to `sequence`, which must be in immutable memtables, are in SST files. */
   async upTo(sequence: number): Promise<void> {
     const { health } = this.#owner.context;
-    // Of a flush that began before this call, a failure is no answer to it.
+    // The failure of a flush that started before this call must not fail this call.
     await this.#running?.catch(() => {});
     health.check();
-    // A failed ingestion leaves sequences that no write has: without a memtable there is nothing to wait for.
+    // A failed ingestion leaves unused sequence numbers, so stop when no immutable memtable is left.
     while (this.#owner.flushedSequence() < sequence && this.#owner.memtables().length > 1) {
-      // Behind an ingestion one waits for its end.
+      // Writes that are newer than an ingestion can be flushed only after it has finished.
       if (sequence > this.barrier) await this.#owner.ingested();
       await this.start();
       health.check();

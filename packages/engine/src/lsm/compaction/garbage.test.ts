@@ -6,7 +6,7 @@ import { CF, runRead } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 
-it('garbage: a table full of deletions is compacted though no level is too large; a few deletions, or a snapshot that needs them, are left alone', async () => {
+it('garbage: an SST file is compacted for its tombstones, unless they are few or a snapshot needs them', async () => {
   const engine = await LsmEngine.open({
     directory: '/db',
     disk: new MemoryDisk(),

@@ -1,6 +1,7 @@
 /**
- * Compactions for the sake of what they drop: tables full of deletions, or of entries that the owner's filter would remove (MVCC garbage), though no level is
- * too large. Deletions are counted in the manifest; of the rest the owner's policy makes an estimate from a table's properties.
+ * Chooses compactions that reclaim space even though no level is oversized. The candidates are SST files with many
+ * tombstones, or with many entries that the compaction filter would remove (MVCC garbage). The manifest counts
+ * tombstones, and the owner's policy estimates the rest from each file's properties.
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
 import { CF, COLUMN_FAMILIES } from '../../kv-engine.ts';
@@ -11,24 +12,29 @@ import { filesOverlap, LEVELS, type TableFile, type Version } from '../version/v
 import { type Compaction, compactionOf } from './compaction-picker.ts';
 import { olderTables, shareWithOlderVersions } from './hidden-versions.ts';
 
-/** A rewrite that drops less than this share was in vain: its outputs are left alone until they move. */
+/**
+ * If a rewrite drops less than this fraction, its outputs are not picked again until another compaction replaces them.
+ */
 const FRUITFUL_SHARE = 0.1;
 
 export class Garbage {
   readonly #options: ResolvedOptions;
-  /** By table number, as of the last look. */
+  /** The latest garbage estimates, by file number. */
   readonly #redundant = new Map<number, number>();
   readonly #fruitless = new Set<number>();
-  /** Shares of keys that have versions in older tables. To find one takes reads, and it holds until the table is merged with those. */
+  /**
+   * The fraction of each file's keys that have versions in older files. Measuring it requires reads, and the result
+   * holds until the file is merged with those files.
+   */
   readonly #hidingShares = new Map<number, number>();
-  /** Of an entry of the default family, in the mean: where long values are, which go with their versions. */
+  /** The mean entry size in the default column family. It stores long values, which are freed with their versions. */
   #valueBytes = 0;
 
   constructor(options: ResolvedOptions) {
     this.#options = options;
   }
 
-  /** Asks the policy about every table, or `only` about some. The caller holds `version`. */
+  /** Updates the garbage estimates of all files, or of those in `only`. The caller must retain `version`. */
   async look(version: Version, only?: readonly TableFile[]): Promise<void> {
     const { policy: owner } = this.#options;
     const policy = owner?.module.create(owner.settings()) ?? {};
@@ -48,7 +54,10 @@ export class Garbage {
     }
   }
 
-  /** Versions in older tables that `file` makes garbage of; 0 unless they are worth the rewrite of all these tables, which in a deep tree they never are. */
+  /**
+   * Estimates how many versions in older files are made obsolete by `file`. Returns 0 unless they justify rewriting all
+   * of those files, which they never do in a deep tree.
+   */
   async #hidden(version: Version, level: number, file: TableFile, settledKeys: number): Promise<number> {
     if (settledKeys === 0) return 0;
     const older = olderTables(version, level, file);
@@ -60,7 +69,9 @@ export class Garbage {
     return hidden < worth ? 0 : hidden;
   }
 
-  /** The table with the largest share of garbage, if that is worth a rewrite. `oldestSnapshot` keeps what it sees. */
+  /**
+   * Picks the file with the highest garbage ratio above the thresholds. Data that `oldestSnapshot` sees is not garbage.
+   */
   pick(version: Version, oldestSnapshot: number | undefined): Compaction | undefined {
     let best = 0;
     let found: PlacedFile | undefined;
@@ -73,13 +84,16 @@ export class Garbage {
     if (found === undefined) return undefined;
     const { file, level } = found;
     const { cf } = file;
-    // All of level 0, whose tables overlap.
+    // Level 0 files overlap, so take all of them.
     if (level === 0) return compactionOf(version, cf, 0, 1, version.level(cf, 0));
     const stays = level === LEVELS - 1 || !overlapsBelow(version, cf, level, file);
     return compactionOf(version, cf, level, stays ? level : level + 1, [file]);
   }
 
-  /** What became of a compaction that {@link pick} chose. One that moved deletions down was not in vain: what they delete may lie deeper. */
+  /**
+   * Records the result of a compaction chosen by {@link pick}. Moving tombstones down always counts as progress,
+   * because the keys that they delete may be deeper.
+   */
   compacted({ level, outputLevel, inputs }: Compaction, outputs: readonly TableFile[]): void {
     if (level !== outputLevel) return;
     if (entriesOf(outputs) <= entriesOf(inputs) * (1 - FRUITFUL_SHARE)) return;
@@ -90,12 +104,12 @@ export class Garbage {
     if (file.entries === 0 || this.#fruitless.has(file.number)) return 0;
     if (oldestSnapshot !== undefined && oldestSnapshot < file.largestSequence) return 0;
     const { tombstonesPercent, redundantPercent } = this.#options.garbage;
-    // On a nearly full disk a small table counts, too: its few entries may hold large values in blob files.
+    // On a nearly full disk, small files qualify too, because their few entries may reference large blob values.
     const isTight = this.#options.freeBytesMin > 0;
     const { tombstonesMin, redundantMin } = isTight ? { tombstonesMin: 1, redundantMin: 1 } : this.#options.garbage;
     const redundant = this.#redundant.get(file.number) ?? 0;
     const deleted = file.deletions + deletedKeysIn(version, file, oldestSnapshot ?? SEQUENCE_MAX);
-    // Fewer entries than the minimum suffice when their values would fill a table.
+    // Fewer entries than the minimum are enough if their values would fill an SST file.
     const filling = this.#options.tableBytes / this.#valueBytes;
     const byTombstones = shareAbove(deleted, file.entries, Math.min(tombstonesMin, filling), tombstonesPercent);
     return Math.max(
@@ -120,7 +134,7 @@ function entriesOf(files: readonly TableFile[]): number {
   return files.reduce((sum, file) => sum + file.entries, 0);
 }
 
-/** Of an entry that is no deletion, with what it has in blob files. */
+/** Returns the mean size of an entry that is not a tombstone, including its data in blob files. */
 function meanBytes(files: readonly TableFile[]): number {
   let bytes = 0;
   let values = 0;

@@ -1,6 +1,7 @@
 /**
- * Old versions that a table hides in older tables. No table's properties show them: each may hold a key only once. So some keys of the
- * newer table are tried on the filters of the older ones, or looked for in their blocks where a filter has keys with their timestamps.
+ * Estimates how many MVCC versions in older SST files are shadowed by a newer file. Properties cannot reveal this,
+ * because each file may hold only one version of a key. Sampled keys of the newer file are therefore tested against the
+ * bloom filters of the older files, or looked up in their blocks if the filter includes timestamps.
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import { VERSION_BYTES } from '../key-schema.ts';
@@ -10,11 +11,11 @@ import { SEQUENCE_MAX, sameBytes } from '../table/coding.ts';
 import type { DataBlock } from '../table/table.ts';
 import { fileAtOrAfter, filesOverlap, LEVELS, type TableFile, type Version } from '../version/version.ts';
 
-/** Some 150 keys of a table, which tell a share to within a tenth where it is alike all over. */
+/** This samples about 150 keys per file, which gives the fraction to within 0.1 if it is uniform across the file. */
 const SAMPLED_BLOCKS = 8;
 const SAMPLED_EVERY = 16;
 
-/** Tables behind `file` in its level, and in those below, that it overlaps. */
+/** Returns the older files, in the same level or deeper, that overlap `file`. */
 export function olderTables(version: Version, level: number, file: TableFile): TableFile[] {
   const beside = level === 0 ? version.level(file.cf, 0) : [];
   const older = beside.slice(beside.indexOf(file) + 1).filter((other) => filesOverlap(other, file));
@@ -29,7 +30,7 @@ export function olderTables(version: Version, level: number, file: TableFile): T
   return older;
 }
 
-/** About which share of the keys of `file` has a version in one of `older`. The caller holds a version with all of them. */
+/** Estimates the fraction of keys in `file` that have a version in `older`. The caller must retain all of the files. */
 export async function shareWithOlderVersions(file: TableFile, older: readonly TableFile[]): Promise<number> {
   const keys = await sampleKeys(file);
   let unmatched = keys;
@@ -37,7 +38,7 @@ export async function shareWithOlderVersions(file: TableFile, older: readonly Ta
   return keys.length === 0 ? 0 : 1 - unmatched.length / keys.length;
 }
 
-/** Those of `keys`, which are in order, that have no older version in `file`. */
+/** Returns those of the sorted `keys` that have no older version in `file`. */
 async function withoutVersionIn(file: TableFile, keys: readonly Uint8Array[]): Promise<Uint8Array[]> {
   const meta = await file.table.loadMeta();
   const sought = new SoughtKey();
@@ -58,8 +59,8 @@ async function withoutVersionIn(file: TableFile, keys: readonly Uint8Array[]): P
   for (const key of keys) {
     sought.set(key, 0, key.length);
     const length = key.length - VERSION_BYTES;
-    // Each filter that is asked errs now and then, so only those of tables around the key are.
-    const isAround = !sought.isBehind(file) && !sought.prefixIsBefore(file, length);
+    // Every filter adds false positives, so only test the files whose bounds include the key.
+    const isAround = !sought.isAfter(file) && !sought.prefixIsBefore(file, length);
     if (!isAround || !(meta.isVersioned ? meta.mayContain(sought) : await isInBlock(key, length))) without.push(key);
   }
   return without;
@@ -69,17 +70,17 @@ async function sampleKeys({ table }: TableFile): Promise<Uint8Array[]> {
   await table.loadMeta();
   const keys: Uint8Array[] = [];
   const cursor = new BlockCursor();
-  let room: Uint8Array = new Uint8Array(0);
+  let buffer: Uint8Array = new Uint8Array(0);
   const step = Math.ceil(table.blockCount / SAMPLED_BLOCKS);
   for (let ordinal = 0; ordinal < table.blockCount; ordinal += step) {
-    const run = await table.loadRun(ordinal, ordinal, room);
+    const run = await table.loadRun(ordinal, ordinal, buffer);
     for (const block of run.blocks) {
       cursor.enter(block);
       for (let at = cursor.firstInBlock(), i = 0; at; at = cursor.nextInBlock(), i++) {
         if (i % SAMPLED_EVERY === 0) keys.push(cursor.keyBytes.slice(cursor.keyStart, cursor.keyEnd));
       }
     }
-    room = run.room;
+    buffer = run.buffer;
   }
   return keys;
 }

@@ -8,10 +8,10 @@ import { Memtable } from '../memtable/memtable.ts';
 import { MemtableIterator } from '../memtable/memtable-iterator.ts';
 import { LoserTree } from './loser-tree.ts';
 
-/** Few letters: keys repeat one another's beginnings, and each other. */
+/** A small alphabet produces shared prefixes and duplicate keys. */
 const key = fc.string({ unit: fc.constantFrom('a', 'b', '\xff'), maxLength: 9 });
 
-test('loser tree: every entry of every run comes in internal order, with what its key has in common with the one before', () => {
+test('loser tree: returns every entry in internal key order, with its shared prefix length', () => {
   fc.assert(
     fc.property(fc.array(fc.array(key, { maxLength: 20 }), { maxLength: 6 }), (runs) => {
       const expected: (readonly [key: string, sequence: number])[] = [];

@@ -1,29 +1,34 @@
 /**
- * The runs of a flush or compaction as one walk in internal order: a tree of losers (Knuth, TAOCP 5.4.1) that compares by how much of the last
- * key each run's key repeats (offset-value coding, Graefe 2006). All of those keys come after the last one. So the one that repeats more of it is the
- * smaller, and bytes are only compared where two repeat equally much, from there on. Runs know what a key has in common with the one
- * before it, since blocks store no more than the rest.
+ * Merges the runs of a flush or compaction in internal key order. It is a tree of losers (Knuth, TAOCP 5.4.1) with
+ * offset-value coding (Graefe 2006).
  *
- * Only forward. A move that throws a miss may be repeated.
+ * Every run's current key sorts after the last output key, so the key that shares a longer prefix with that key is the
+ * smaller one. Bytes are compared only if two prefixes have equal length, and only after the prefix. The runs know
+ * these lengths already, because blocks are prefix-compressed.
+ *
+ * The merge only moves forward. A move that throws a miss can be retried.
  */
 import type { InternalIterator } from '../read/internal-iterator.ts';
 
-/** A run as a merge walks it. */
+/** One sorted input of a merge. */
 export interface MergeInput extends InternalIterator {
-  /** After `next`: how many bytes the user key has in common with that of the entry before. */
+  /** After `next`, the length of the prefix that the user key shares with the previous entry's. */
   readonly common: number;
-  /** Of `valueBytes`. */
+  /** A view of `valueBytes`. */
   readonly valueView: DataView;
 }
 
 // HOT
 export class LoserTree {
   readonly #inputs: readonly MergeInput[];
-  /** Of each input's key, the bytes that it has in common with the last top's. */
+  /** For each input, the length of the prefix that its key shares with the last winner's. */
   readonly #common: Int32Array;
-  /** At 0 the input on top, below it whoever lost there; node `i` has the nodes `2i` and `2i + 1` below it, and behind the nodes come the inputs. */
+  /**
+   * Node 0 holds the winner, and every other node holds the loser of its match. The children of node `i` are `2i` and
+   * `2i + 1`. Indexes past the last node denote inputs.
+   */
   readonly #nodes: Int32Array;
-  /** Inputs that stand on their first entry. */
+  /** The number of inputs that have been positioned on their first entry. */
   #ready = 0;
 
   constructor(inputs: readonly MergeInput[]) {
@@ -38,7 +43,10 @@ export class LoserTree {
     return top?.valid === true ? top : undefined;
   }
 
-  /** What the top's key has in common with that of the entry before: all of it when it is the same key. */
+  /**
+   * The length of the prefix that the current key shares with the previous entry's. It is the whole length if the keys
+   * are equal.
+   */
   get common(): number {
     return this.#common[this.#nodes[0] as number] as number;
   }
@@ -75,7 +83,9 @@ export class LoserTree {
     return leftWins ? left : right;
   }
 
-  /** Whether input `a` goes before input `b`. What the loser has in common with the winner, which is the next top or loses itself, is known then. */
+  /**
+   * Whether input `a` sorts before input `b`. Afterwards, the loser's shared prefix length is relative to the winner.
+   */
   #isBefore(a: number, b: number): boolean {
     const left = this.#inputs[a] as MergeInput;
     const right = this.#inputs[b] as MergeInput;

@@ -1,10 +1,11 @@
 /**
- * Merges runs into new tables, the common part of flush and compaction: drops what no reader can see any more, applies the
- * compaction filter, splits the output. Synchronous and in steps; the driver (table-writer.ts) does the disk.
+ * Merges sorted runs into new SST files, for both flushes and compactions. It drops entries that no reader can see,
+ * applies the compaction filter, and splits the output. It runs in synchronous steps, and `table-writer.ts` does the
+ * I/O.
  *
- * Which entries go. Live snapshots cut sequences into stripes: two versions of a key in one stripe are told apart by no reader, so
- * only the newest stays. The same holds for an entry and a range deletion of its key in one stripe. A deletion goes when it is in the oldest
- * stripe and nothing deeper holds its key.
+ * Live snapshots divide sequence numbers into stripes. No reader can distinguish two versions of a key in one stripe,
+ * so only the newest is kept. Likewise, an entry is dropped if a range deletion in the same stripe covers it. A
+ * tombstone is dropped if it is in the oldest stripe and no deeper level can hold its key.
  */
 import { LastView, latin1 } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
@@ -21,33 +22,33 @@ export interface MergeJobOptions {
   readonly merge: LoserTree;
   /** Range deletions of all inputs. */
   readonly tombstones: RangeTombstones;
-  /** Those, and others that are known: what they cover goes. */
+  /** Those range deletions plus other known ones. The entries that they cover are dropped. */
   readonly covering: RangeTombstones;
-  /** Sequences of live snapshots, ascending, no duplicates. */
+  /** The distinct sequence numbers of live snapshots, in ascending order. */
   readonly snapshots: readonly number[];
-  /** Tables of the levels below the output: sorted and disjoint within each level. */
+  /** The files of the levels below the output, sorted and disjoint within each level. */
   readonly deeper: readonly (readonly KeyBounds[])[];
-  /** False: something not among `deeper` may hold older versions too, so deletions stay. */
+  /** False if files outside `deeper` may hold older versions, so that tombstones must be kept. */
   readonly mayDropDeletions: boolean;
   readonly filter: CompactionFilter | undefined;
-  /** Called for each output table. */
+  /** Called for each output file. */
   readonly table: () => TableOptions;
-  /** Output tables are cut at the first new key after this size. */
+  /** An output file ends at the first new user key after it reaches this size. */
   readonly tableBytes: number;
   /** Decides where large values go; undefined leaves them as they are. */
   readonly blobs: BlobOutput | undefined;
-  /** Memory for blocks that are not written yet. */
+  /** The buffer for blocks that have not been written yet. */
   readonly out: ByteWriter;
 }
 
-/** A step ends early with so much to write: large values would pile up. */
+/** A step ends early when this much output is pending, so that large values do not accumulate in memory. */
 const STEP_OUTPUT_BYTES = 512 * 1024;
 
 const NO_STRIPE = -1;
-/** More bytes than any key has. It must be a small integer to V8: else every length and offset that follows from it, down to the copies, is a float. */
+/** Longer than any key. It must be a V8 small integer, or every length and offset derived from it becomes a float. */
 const WHOLE_KEY = 2 ** 30;
 
-/** `cut`: the builder is complete and another follows. */
+/** `cut` means that the current output file is complete and another follows. */
 export type StepResult = 'more' | 'cut' | 'done';
 
 export class MergeJob {
@@ -56,15 +57,18 @@ export class MergeJob {
   readonly #blobView = new LastView();
   builder: TableBuilder;
   #started = false;
-  /** The merge stands on an entry that is already dealt with. */
+  /** Whether the merge's current entry has already been processed. */
   #advance = false;
-  /** What the current key has in common with the last one that was written. */
+  /** The length of the prefix that the current key shares with the last written key. */
   #common = 0;
-  /** Stripe of the newer version of the same key that was seen last; a sequence, or Infinity for the newest stripe. */
+  /**
+   * The stripe of the previous (newer) version of the same key. It is a sequence number, or Infinity for the newest
+   * stripe.
+   */
   #stripe = NO_STRIPE;
-  /** Output tables hold keys from here on. */
+  /** The lower bound of the current output file. */
   #outputStart = '';
-  /** Entries read, entries dropped. */
+  /** Entry counters. */
   read = 0;
   dropped = 0;
   filtered = 0;
@@ -75,7 +79,10 @@ export class MergeJob {
     this.builder = new TableBuilder(options.cf, options.table(), options.out);
   }
 
-  /** Deals with up to `entries` entries. May throw a miss of its source and is then called again. After `cut` the driver takes the builder and calls `nextOutput`. */
+  /**
+   * Processes up to `entries` entries. If the source throws a miss, call it again after the load. After `cut`, the
+   * caller takes the builder and calls `nextOutput`.
+   */
   step(entries: number): StepResult {
     const { merge } = this.#options;
     if (!this.#started) {
@@ -100,7 +107,7 @@ export class MergeJob {
         this.#outputStart = cutAt;
         return 'cut';
       }
-      // Before the next block has anything, which would have to be moved when these are written.
+      // Stop before the next block is started, because its bytes would have to be moved when the output is drained.
       if (newKey && this.builder.closeFullBlock() && this.builder.readyBytes >= STEP_OUTPUT_BYTES) break;
       this.#take(top, newKey);
       this.read++;
@@ -114,7 +121,9 @@ export class MergeJob {
     this.builder = new TableBuilder(this.#options.cf, this.#options.table(), this.#options.out);
   }
 
-  /** May throw a miss for a separated value: nothing that a second call would do again has happened then. */
+  /**
+   * Processes one entry. It may throw a miss for a blob value, but only before any side effect, so it can be retried.
+   */
   #take(top: MergeInput, newKey: boolean): void {
     if (newKey) this.#stripe = NO_STRIPE;
     const stripe = this.#stripeOf(top.sequence);
@@ -157,7 +166,7 @@ export class MergeJob {
     return filter.remove(keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd, removable) && removable;
   }
 
-  /** The oldest snapshot that sees `sequence`, Infinity when only readers to come do. */
+  /** Returns the oldest snapshot that sees `sequence`, or Infinity if only future readers see it. */
   #stripeOf(sequence: number): number {
     const { snapshots } = this.#options;
     if (snapshots.length === 0 || (snapshots[snapshots.length - 1] as number) < sequence)
@@ -182,7 +191,7 @@ export class MergeJob {
     return !covering.empty && covering.cover(latin1(keyBytes, keyStart, keyEnd), stripe) > sequence;
   }
 
-  /** Whether no deeper level can hold the current key. Keys come in order, so each level is walked once. */
+  /** Whether no deeper level can hold the current key. Keys arrive in order, so each level is scanned once. */
   #nothingDeeper({ keyBytes, keyStart, keyEnd }: MergeInput): boolean {
     const { deeper, mayDropDeletions } = this.#options;
     if (!mayDropDeletions) return false;
@@ -191,7 +200,7 @@ export class MergeJob {
     for (let i = 0; i < deeper.length; i++) {
       const files = deeper[i] as readonly KeyBounds[];
       let at = this.#deeperAt[i] as number;
-      // An exclusive end that equals the key counts as holding it: a deletion kept too long harms nobody.
+      // An exclusive end that equals the key counts as holding it, because keeping a tombstone longer is harmless.
       while (at < files.length && (files[at] as KeyBounds).largest < key) at++;
       this.#deeperAt[i] = at;
       const file = files[at];
@@ -200,7 +209,7 @@ export class MergeJob {
     return true;
   }
 
-  /** Writes the range deletions of the current output, up to `end`: of each stripe the newest. */
+  /** Writes the newest range deletion of each stripe to the current output, clipped at `end`. */
   #addTombstones(end: string | undefined): void {
     const { tombstones, deeper, mayDropDeletions } = this.#options;
     if (tombstones.empty) return;

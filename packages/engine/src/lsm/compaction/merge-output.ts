@@ -1,4 +1,4 @@
-/** What a merge writes with, and the tables that come out. */
+/** The output interface of a merge, and the description of its output files. */
 import type { Disk } from '@tessera/env';
 import type { TableSummary } from '../table/table-summary.ts';
 
@@ -6,9 +6,9 @@ export interface TableWriter {
   readonly disk: Disk;
   readonly directory: string;
   newFileNumber(): Promise<number>;
-  /** Waits until the rate limit allows so many bytes more. */
+  /** Waits until the rate limiter allows `bytes` more bytes to be written. */
   mayWrite(bytes: number): Promise<void>;
-  /** Throws when the job should end. */
+  /** Throws if the job has been canceled. */
   betweenSteps(): Promise<void>;
 }
 

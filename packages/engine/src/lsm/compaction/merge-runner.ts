@@ -1,6 +1,7 @@
 /**
- * The loop's side of flush and compaction: describes the merge as plain data, has a helper run it, answers its questions, and turns its outputs into
- * tables of ours. Errors come back as engine errors, whichever thread they are from.
+ * The main thread's side of flushes and compactions. It describes a merge as plain data, runs it in a helper, serves
+ * the helper's requests, and wraps the output files. Errors are rethrown as engine errors, whichever thread they come
+ * from.
  */
 import { assert, TesseraError } from '@tessera/base';
 import { Cancellation, DiskError } from '@tessera/env';
@@ -27,7 +28,7 @@ import {
   type Tombstone,
 } from './merge-task.ts';
 
-/** What came out of a merge, as tables that no version names yet. */
+/** The result of a merge. No version references its files yet. */
 export interface Merged extends Omit<MergeOutcome, 'tables' | 'blobs'> {
   readonly files: readonly TableFile[];
   readonly blobs: readonly BlobFile[];
@@ -36,10 +37,10 @@ export interface Merged extends Omit<MergeOutcome, 'tables' | 'blobs'> {
 export interface MergeOwner {
   readonly options: ResolvedOptions;
   newFileNumber(): number;
-  /** Writes what a filter has deleted, to the log too. Throws KV:Engine:Busy when there is no room. */
+  /** Applies and logs a compaction filter's deletions. Throws KV:Engine:Busy if the memtables are full. */
   applyFiltered(batch: WriteBatch): void;
-  /** Resolves when a memtable was flushed. */
-  makeRoom(): Promise<void>;
+  /** Resolves when a memtable has been flushed. */
+  waitForFlush(): Promise<void>;
 }
 
 export class MergeRunner {
@@ -53,7 +54,7 @@ export class MergeRunner {
     this.rate = new WriteRate(owner.options.clock, owner.options.rateBytesPerSec);
   }
 
-  /** Runs the tasks; their outputs are synced, the directory is not. After a failure nothing is left of them. */
+  /** Runs the tasks and syncs their outputs, but not the directory. After a failure, all outputs are removed. */
   async run(tasks: readonly MergeTask[], urgent: boolean): Promise<Merged[]> {
     const { options } = this.#owner;
     const { disk } = options;
@@ -63,7 +64,7 @@ export class MergeRunner {
     try {
       const outcomes = await this.#runJob(tasks, urgent).catch(async (error) => {
         if (!isOutOfDescriptors(error)) throw error;
-        // A thread cannot close our files; once more with fewer of them.
+        // A helper thread cannot close this thread's files, so close some here and retry.
         await disk.giveBack();
         return await this.#runJob(tasks, urgent);
       });
@@ -129,16 +130,16 @@ export class MergeRunner {
       statistics.compactionMs += ms;
     }
     const { log } = this.#owner.options;
-    log?.debug?.(isFlush ? 'flush ran' : 'compaction ran', { ms: Math.round(ms), written });
+    log?.debug?.(isFlush ? 'flush job finished' : 'compaction job finished', { ms: Math.round(ms), written });
   }
 
-  /** Running merges end at their next step. */
+  /** Cancels running merges at their next step. */
   cancel(): void {
     this.#cancellation.cancel();
     this.rate.close();
   }
 
-  /** Outputs that will not be installed. */
+  /** Removes outputs that will not be installed. */
   async discard(merged: readonly Merged[]): Promise<void> {
     const { disk } = this.#owner.options;
     for (const { files, blobs } of merged) await removeOutputs(disk, [...files.map((file) => file.table), ...blobs]);
@@ -167,22 +168,22 @@ export class MergeRunner {
     }
   }
 
-  /** How many bytes a merge may write, `asked` at least. */
+  /** Returns the number of bytes that a merge may write, which is at least `asked`. */
   async #allow(asked: number, urgent: boolean): Promise<number> {
     const isTight = !urgent && this.#owner.options.freeBytesMin > 0;
-    if (isTight) await this.#checkRoom(asked);
+    if (isTight) await this.#checkFreeSpace(asked);
     const bytes = isTight ? asked : Math.max(asked, this.rate.portionBytes);
     await this.rate.take(bytes, urgent);
     return bytes;
   }
 
-  async #checkRoom(bytes: number): Promise<void> {
+  async #checkFreeSpace(bytes: number): Promise<void> {
     const { disk, directory, freeBytesMin } = this.#owner.options;
     const { freeBytes } = await disk.space(directory);
     if (freeBytes - bytes < freeBytesMin) throw new DiskError('compaction', directory, 'ENOSPC');
   }
 
-  /** A filter's deletions: they can wait for room. */
+  /** Applies a compaction filter's deletions, waiting for a flush if the memtables are full. */
   async #apply(batch: WriteBatch): Promise<void> {
     for (;;) {
       try {
@@ -190,13 +191,13 @@ export class MergeRunner {
         return;
       } catch (error) {
         if (!(error instanceof EngineError) || error.code !== 'KV:Engine:Busy') throw error;
-        await this.#owner.makeRoom();
+        await this.#owner.waitForFlush();
       }
     }
   }
 }
 
-/** The merge of immutable memtables into tables of level 0; undefined when they hold nothing of the family. */
+/** Describes the flush of one column family to level 0. Returns undefined if the memtables have no data for it. */
 export function flushTask(
   cf: MergeTask['cf'],
   memtables: readonly Memtable[],
@@ -228,7 +229,7 @@ export function flushTask(
   };
 }
 
-/** The merge of `runs` of a version into tables of `outputLevel`. */
+/** Describes the compaction of `runs` into `outputLevel`. */
 export function compactionTask(
   version: Version,
   cf: MergeTask['cf'],
@@ -255,17 +256,20 @@ export function compactionTask(
     tombstones: [],
     filtered: true,
     covering: coveringOf(version, cf, hull),
-    // Older tables of level 0 may hold what a deletion there hides.
+    // Older level 0 files may hold keys that a tombstone in level 0 deletes.
     mayDropDeletions: outputLevel > 0,
     runs: runs.map((files) => files.map(referenceTo)),
     table: tableOptionsAt(options, cf, outputLevel),
-    // What replaces a table of level 0 must not be several: they are told apart by sequence.
+    // Level 0 files must have disjoint sequence ranges, so a level 0 output cannot be split.
     tableBytes: outputLevel > 0 ? options.tableBytes : Number.POSITIVE_INFINITY,
     blobs: blobRuleFor(version, cf, [...inputs], options),
   };
 }
 
-/** Range deletions that reads have opened already; others only cost room that a later compaction frees. */
+/**
+ * Returns the range deletions that are already loaded. Missing one only delays reclaiming space until a later
+ * compaction.
+ */
 function coveringOf(version: Version, cf: MergeTask['cf'], hull: KeyBounds): readonly Tombstone[] {
   const known = version.tombstones(cf);
   const covering: Tombstone[] = [];
@@ -276,7 +280,10 @@ function coveringOf(version: Version, cf: MergeTask['cf'], hull: KeyBounds): rea
   return covering;
 }
 
-/** Tables of a level that overlap the hull and, in a sorted level, the one behind it: a filter may ask about keys just beyond. */
+/**
+ * Returns the files of a level that overlap `hull`. In a sorted level it adds the next file, because a filter may query
+ * keys just past the range.
+ */
 function neighbours(version: Version, cf: MergeTask['cf'], level: number, hull: KeyBounds): readonly TableFile[] {
   const files = version.level(cf, level);
   if (level === 0) return files;

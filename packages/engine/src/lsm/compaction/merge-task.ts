@@ -1,7 +1,8 @@
 /**
- * A flush or compaction as plain data: what to merge, by which rules, and what came out. Built on the loop by merge-runner.ts, run in a helper thread
- * (or inline) by {@link job}: inputs are files and memtable arenas in shared memory, outputs are files. Tables exist for nobody until an edit
- * names them. What only the loop knows is asked for: numbers of new files, leave to write so many bytes, deletions that a filter wants.
+ * A flush or compaction as plain data. `merge-runner.ts` builds it on the main thread, and {@link job} runs it in a
+ * helper thread or inline. The inputs are files and shared memtable arenas. The outputs are files, which are invisible
+ * until a manifest edit adds them. The job calls the main thread to get file numbers and write quota, and to apply a
+ * filter's deletions.
  */
 import { borrowLongXxh3Room, latin1, returnLongXxh3Room } from '@tessera/base';
 import type { Job, JobContext } from '@tessera/env';
@@ -31,7 +32,7 @@ import {
   type PolicyReference,
 } from './policy.ts';
 
-/** A table to read. */
+/** An input SST file. */
 export interface TableReference extends KeyBounds {
   readonly path: string;
   readonly sizeBytes: number;
@@ -39,40 +40,42 @@ export interface TableReference extends KeyBounds {
   readonly rangeDeletions: number;
 }
 
-/** An immutable memtable; `tombstones` are those of the family in question. */
+/** An immutable input memtable. */
 export interface MemtableReference {
   readonly buffer: SharedArrayBuffer;
 }
 
 export type Tombstone = readonly [start: string, end: string, sequence: number];
 
-/** One family's merge. */
+/** The merge of one column family. */
 export interface MergeTask {
   readonly cf: ColumnFamily;
   /** Newest first. */
   readonly memtables: readonly MemtableReference[];
-  /** Range deletions of the memtables; tables bring their own. */
+  /** Range deletions of the memtables. Those of SST files are read from the files. */
   readonly tombstones: readonly Tombstone[];
-  /** Range deletions of tables that are not inputs: they stay where they are, but what they cover goes. */
+  /**
+   * Range deletions in files that are not inputs. They are not rewritten, but the entries that they cover are dropped.
+   */
   readonly covering: readonly Tombstone[];
-  /** Runs of disjoint tables, each in the order of keys. */
+  /** Sorted runs of disjoint SST files. */
   readonly runs: readonly (readonly TableReference[])[];
-  /** Sequences of live snapshots, ascending, no duplicates. */
+  /** The distinct sequence numbers of live snapshots, in ascending order. */
   readonly snapshots: readonly number[];
-  /** Tables of the levels below the output: sorted and disjoint within each level. */
+  /** The files of the levels below the output, sorted and disjoint within each level. */
   readonly deeper: readonly (readonly KeyBounds[])[];
-  /** All tables that are not inputs and may hold neighbours of their keys, deeper ones too. */
+  /** All files in any level that are not inputs but may hold keys in or next to the input range. */
   readonly others: readonly KeyBounds[];
-  /** False: something not among `deeper` may hold older versions too, so deletions stay. */
+  /** False if files outside `deeper` may hold older versions, so that tombstones must be kept. */
   readonly mayDropDeletions: boolean;
   readonly filtered: boolean;
   readonly table: Omit<TableOptions, 'collectors'>;
-  /** Output tables are cut at the first new key after this size. */
+  /** An output file ends at the first new user key after it reaches this size. */
   readonly tableBytes: number;
   readonly blobs: BlobRule | undefined;
 }
 
-/** Merges whose outputs are installed together; after a failure none of them is left. */
+/** Merges whose outputs are installed together. If one fails, all outputs are removed. */
 export interface MergeInput {
   readonly directory: string;
   readonly policy: PolicyReference | undefined;
@@ -82,10 +85,10 @@ export interface MergeInput {
 export interface MergeOutcome {
   readonly tables: readonly OutputTable[];
   readonly blobs: readonly OutputBlob[];
-  /** Values that were fetched from blob files because they had to leave them, and their bytes. */
+  /** The number and size of the values that were moved out of blob files. */
   readonly moved: number;
   readonly movedBytes: number;
-  /** Entries read; dropped, because no reader can see them; removed by the filter. */
+  /** Entries read, entries dropped because no reader can see them, and entries removed by the filter. */
   readonly read: number;
   readonly dropped: number;
   readonly filtered: number;
@@ -94,18 +97,18 @@ export interface MergeOutcome {
 
 export type Question =
   | { readonly kind: 'file number' }
-  /** Answered when so many more bytes may be written, with their number or a greater one. */
+  /** Requests write quota. The response is the number of bytes granted, which is at least `bytes`. */
   | { readonly kind: 'write'; readonly bytes: number }
   /** An encoded batch to apply. */
   | { readonly kind: 'apply'; readonly batch: Uint8Array };
 
-/** Inputs of one merge that are open at a time: it reads each from front to back, one of every run. */
+/** Maximum number of open input files. A merge reads one file per run at a time, sequentially. */
 const INPUT_FILES_MAX = 32;
 
-/** To begin with. */
+/** Initial size of the output buffer. */
 const OUT_BYTES = 64 * 1024;
 
-/** A filter's deletions are applied when they are so many bytes. */
+/** A filter's deletions are applied when their batch reaches this size. */
 const DELETES_BYTES = 256 * 1024;
 
 export const job: Job<MergeInput, readonly MergeOutcome[]> = {
@@ -132,10 +135,10 @@ class MergeRun implements FilterJob {
   readonly #context: JobContext;
   readonly #inputs: FileCache;
   readonly #deletes = new WriteBatch();
-  /** Every table read, to be closed. */
+  /** Every opened input file, so that it can be closed. */
   readonly #tables: Table[] = [];
   readonly #blobs = new Map<number, BlobFile>();
-  /** What it may write without asking. */
+  /** The write quota that has been granted but not yet used. */
   #allowedBytes = 0;
 
   constructor(task: MergeTask, policy: MergePolicy, directory: string, context: JobContext) {
@@ -149,14 +152,14 @@ class MergeRun implements FilterJob {
   }
 
   async run(): Promise<MergeOutcome> {
-    // Blocks are built where they are hashed.
-    const room = borrowLongXxh3Room();
-    const out = new ByteWriter(room === undefined ? OUT_BYTES : 0);
-    if (room !== undefined) out.bytes = room;
+    // Build blocks directly in the XXH3 buffer, so that checksumming needs no copy.
+    const buffer = borrowLongXxh3Room();
+    const out = new ByteWriter(buffer === undefined ? OUT_BYTES : 0);
+    if (buffer !== undefined) out.bytes = buffer;
     try {
       return await this.#run(out);
     } finally {
-      if (room !== undefined) returnLongXxh3Room();
+      if (buffer !== undefined) returnLongXxh3Room();
       for (const table of this.#tables) await table.close().catch(() => {});
       for (const blob of this.#blobs.values()) await blob.close().catch(() => {});
     }

@@ -1,4 +1,4 @@
-/** Tables and blob files that no version names any more: forgets their blocks and deletes their files, one after the other. */
+/** Evicts and deletes, one at a time, the SST and blob files that no version references any more. */
 import { BlobFile } from '../blob/blob-file.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { BlockCache } from '../table/block-cache.ts';
@@ -6,7 +6,7 @@ import type { TableFile } from '../version/version.ts';
 
 export class ObsoleteTables {
   #waiting: (TableFile | BlobFile)[] = [];
-  /** Swept, but not gone yet. */
+  /** Files whose deletion is in progress. */
   readonly #going = new Set<TableFile | BlobFile>();
   #removing: Promise<void> = Promise.resolve();
 
@@ -14,17 +14,17 @@ export class ObsoleteTables {
     this.#waiting.push(file);
   }
 
-  /** Forgets what was added: before the engine opened, strays are found by their names. */
+  /** Discards the queued files. At startup, unreferenced files are found by listing the directory instead. */
   forget(): void {
     this.#waiting = [];
   }
 
-  /** Blob files that are replaced and not removed yet. */
+  /** Blob files that have been replaced but not yet deleted. */
   get blobs(): BlobFile[] {
     return [...this.#waiting, ...this.#going].filter((file) => file instanceof BlobFile);
   }
 
-  /** Resolves when all swept files are gone. */
+  /** Deletes the queued files, and resolves when they are gone. */
   sweep(options: ResolvedOptions, cache: BlockCache): Promise<void> {
     if (this.#waiting.length === 0) return this.#removing;
     const files = this.#waiting;
@@ -48,7 +48,7 @@ export class ObsoleteTables {
   }
 }
 
-/** What stays behind is removed at the next start. */
+/** A file that cannot be deleted now is deleted at the next startup. */
 async function removeFiles({ disk }: ResolvedOptions, files: readonly (TableFile | BlobFile)[]): Promise<void> {
   for (const file of files) {
     const open = file instanceof BlobFile ? file : file.table;

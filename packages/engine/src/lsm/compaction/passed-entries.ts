@@ -1,8 +1,14 @@
-/** Entries of a restart interval, decoded on the way forward to be taken on the way back: keys are copied, values are offsets into the block. */
+/**
+ * The entries of one restart interval, decoded forward so that they can be returned in reverse. Keys are copied, and
+ * values are offsets into the block.
+ */
 import type { Rows } from '../read/rows.ts';
 import { compareRanges, copyWords, KIND_BLOB, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
 
-/** Per entry: offset in the block, key start, key end, value start, value end, kind, whether its key is that of the entry before it. */
+/**
+ * Fields per entry: offset in the block, key start, key end, value start, value end, kind, and whether the key equals
+ * the previous entry's.
+ */
 const FIELDS = 7;
 const KIND = 5;
 const SAME_KEY = 6;
@@ -20,7 +26,7 @@ interface CurrentEntry {
   readonly sameKey: boolean;
 }
 
-/** A row whose value lies in the block. */
+/** A row whose value is stored in the block. */
 export interface RowPlace {
   readonly key: Uint8Array;
   readonly valueStart: number;
@@ -70,8 +76,9 @@ export class PassedEntries {
   }
 
   /**
-   * Hands out the rows on the way back, from the entry that was popped last: of each key the newest version that `snapshot` sees. The first key of the
-   * interval is left, since the one before it may have more versions of it. The first row has its key elsewhere. False: some lie before `lower`.
+   * Fills `rows` in reverse order with `first` and then the newest visible version of each key, starting at the last
+   * popped entry. The first key of the interval is omitted, because the previous interval may hold newer versions of
+   * it. Returns false, without filling, if the interval starts before `lower`.
    */
   fill(rows: Rows, first: RowPlace, snapshot: number, lower: Uint8Array | undefined): boolean {
     const places = this.#places;
@@ -96,7 +103,7 @@ export class PassedEntries {
       newest = -1;
       left = i - 1;
     }
-    // To be popped once more.
+    // The caller pops the next entry again.
     this.count = left + 1;
     return true;
   }

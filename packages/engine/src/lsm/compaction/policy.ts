@@ -1,19 +1,24 @@
 /**
- * What the engine's owner adds to flush and compaction: a filter that drops entries which no reader needs any more (MVCC garbage, expired values), and
- * collectors of table properties. Both run in the thread of the job, so a policy is a module: the thread imports it by URL and makes the policy
- * from settings, which are plain data asked for at the start of each job (a GC safe point).
+ * The owner's extensions to flushes and compactions: a compaction filter that drops unneeded entries (MVCC garbage,
+ * expired values), and collectors of SST file properties. Both run in the job's thread, so a policy is a module that
+ * the thread imports by URL. It is configured by plain-data settings, such as a GC safe point, that are fetched at the
+ * start of each job.
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
 import type { TableCollector } from '../table/table-builder.ts';
 
 /**
- * Decides about live entries while they are compacted: of each key the newest version that is left, in the order of keys. Must be
- * deterministic and must not keep the buffers. A removed key is gone for every reader that has no snapshot.
+ * Decides which live entries a compaction removes. It sees the newest remaining version of each key, in key order. It
+ * must be deterministic and must not retain the buffers. A removed key disappears for every reader without an older
+ * snapshot.
  */
 export interface CompactionFilter {
-  /** Remove also what live snapshots see: for filters whose readers are known to be gone. */
+  /** Allows removing entries that live snapshots can see. Use it if no reader can need those entries. */
   readonly ignoreSnapshots: boolean;
-  /** HOT. True removes the entry, when `removable`; otherwise a snapshot sees it, and the filter is only told. All buffers are borrowed. */
+  /**
+   * HOT. Returns true to remove the entry. If `removable` is false, a snapshot sees the entry and the result is
+   * ignored. All buffers are borrowed.
+   */
   remove(
     keyBytes: Uint8Array,
     keyStart: number,
@@ -23,47 +28,52 @@ export interface CompactionFilter {
     valueEnd: number,
     removable: boolean,
   ): boolean;
-  /** After the last entry. */
+  /** Called after the last entry. */
   finish?(): void;
-  /** Counts for the engine's statistics, after `finish`. */
+  /** Returns counters for the engine's statistics. Called after `finish`. */
   counts?(): Readonly<Record<string, number>>;
 }
 
-/** What a filter may ask and do about the rest of the engine. */
+/** A compaction filter's access to the rest of the engine. */
 export interface FilterJob {
   readonly cf: ColumnFamily;
-  /** Some snapshot is live: what it sees stays. */
+  /** Whether any snapshot is live. The entries that it sees are kept. */
   readonly hasSnapshots: boolean;
-  /** Whether some table outside this compaction may hold a key of `[start, end)` of the family. Memtables are not asked. */
+  /** Whether an SST file outside this compaction may hold a key in `[start, end)`. Memtables are not checked. */
   heldElsewhere(start: Uint8Array, end: Uint8Array): boolean;
-  /** Deletes a key, of another family too, as a write of its own: soon, and not atomically with the compaction. Borrowed. */
+  /**
+   * Deletes a key in any column family. This is a separate write, which is not atomic with the compaction. `key` is
+   * borrowed.
+   */
   delete(cf: ColumnFamily, key: Uint8Array): void;
 }
 
 export interface MergePolicy {
-  /** A fresh filter for one compaction; undefined leaves the family alone. */
+  /** Creates the filter for one compaction, or returns undefined to keep all entries. */
   filter?(job: FilterJob): CompactionFilter | undefined;
-  /** Fresh collectors for one table, whose entries went through the filter or not. */
+  /** Creates the collectors for one SST file. `isFiltered` indicates whether its entries passed through the filter. */
   collectors?(cf: ColumnFamily, isFiltered: boolean): readonly TableCollector[];
-  /** How many entries of a table with these properties a filter would remove now, about. */
+  /** Estimates from an SST file's properties how many of its entries the filter would remove now. */
   garbage?(cf: ColumnFamily, properties: ReadonlyMap<string, Uint8Array>): number;
-  /** Of how many keys of such a table a filter would remove older versions now, if it met them, about. For versioned families. */
+  /**
+   * Estimates how many keys of an SST file make all of their older versions removable. For versioned column families.
+   */
   settledKeys?(cf: ColumnFamily, properties: ReadonlyMap<string, Uint8Array>): number;
 }
 
-/** Exported under the name `policy` by the module at `module` (its import.meta.url). */
+/** The module whose `import.meta.url` is `module` must export this under the name `policy`. */
 export interface PolicyModule {
   readonly module: string;
   create(settings: unknown): MergePolicy;
 }
 
-/** What a job is sent. */
+/** The form in which a policy is sent to a job. */
 export interface PolicyReference {
   readonly module: string;
   readonly settings: unknown;
 }
 
-/** Modules of engines opened in this thread: what an import would find, at once; a simulation must not wait for a real file. */
+/** The policies of engines opened in this thread. They avoid a dynamic import, which a simulation must not wait for. */
 const known = new Map<string, PolicyModule>();
 
 export function rememberPolicy(policy: PolicyModule): void {

@@ -7,7 +7,7 @@ import { CF } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 
-test('automatic compaction: what a restart interrupted goes on without a write', async () => {
+test('automatic compaction: resumes after a restart without any write', async () => {
   const options = {
     directory: '/db',
     disk: new MemoryDisk(),

@@ -1,22 +1,24 @@
 /**
- * The entries of a memtable, one a write, in an arena that is one fixed SharedArrayBuffer. Entries grow from its start, the nodes of
- * the trees that order them (`memtable-tree.ts`) from its end.
+ * The layout of memtable entries. Each write is one entry in the arena, a fixed SharedArrayBuffer. Entries grow from
+ * the start of the arena, and tree nodes (`memtable-tree.ts`) grow from its end.
  *
- * A key entry holds a key and the oldest version of it. An entry is named by where its bytes begin, in bytes, a multiple of 4; a header of 32-bit words
- * lies before them, so header and key are fetched at once:
- *   +------------------+--------+----------+----------+-------+--------+---------+-----+-------+
- *   | key length << 4  | value  | sequence | sequence | newer | newest | express | key | value |
- *   | | kind           | length | low 32   | high 21  |       |        |         |     |       |
- *   +------------------+--------+----------+----------+-------+--------+---------+-----+-------+
+ * A key entry holds a key and its oldest version. An entry is identified by the byte offset of its data, which is a
+ * multiple of 4. A header of 32-bit words directly precedes the data, so header and key are fetched together:
+ *    +------------------+--------+----------+----------+-------+--------+---------+-----+-------+
+ *    | key length << 4  | value  | sequence | sequence | newer | newest | express | key | value |
+ *    | | kind           | length | low 32   | high 21  |       |        |         |     |       |
+ *    +------------------+--------+----------+----------+-------+--------+---------+-----+-------+
  * A version entry holds a later version of that key, without the key:
- *   | 8 | kind         | as above                     | newer | older  | express | value       |
- * Links are names of entries, 0 is none. `newer` of the newest version is minus its key entry (0 in a key entry that is the newest). One version
- * in 64 is also in a list of its own, `express`, so that an old snapshot does not walk all versions of a key that is written often.
- * Entries change only in these links, and where no snapshot looks.
+ *    | 8 | kind         | as above                     | newer | older  | express | value       |
+ *
+ * Links are entry offsets, and 0 means none. In the newest version, `newer` is the negated offset of the key entry, or
+ * 0 if the key entry itself is the newest. One version in 64 is also linked into the `express` list, so that an old
+ * snapshot does not traverse all versions of a hot key. Apart from its links, an entry is modified only if no snapshot
+ * sees it.
  */
 import { COLUMN_FAMILIES } from '../../kv-engine.ts';
 
-/** Words of a header, by name as drawn above. */
+/** Word offsets within a header. */
 export const VALUE_LENGTH = 1;
 export const SEQUENCE_LOW = 2;
 export const SEQUENCE_HIGH = 3;
@@ -25,16 +27,16 @@ export const NEWEST = 5;
 export const OLDER = 5;
 export const EXPRESS = 6;
 export const HEADER_WORDS = 7;
-/** In the kind of a version entry. */
+/** The flag that marks a version entry. */
 export const IS_VERSION = 8;
 export const KIND_MASK = IS_VERSION - 1;
-/** At the start of the arena, of each family's tree; so no entry is named 0. */
+/** Each column family's tree has a head of this many words at the start of the arena, so no entry has offset 0. */
 export const HEAD_WORDS = 4;
 export const HEADS_BYTES = COLUMN_FAMILIES.length * HEAD_WORDS * 4;
 export const WORD_BASE = 4_294_967_296;
 
 // HOT
-/** The first word of an entry's header. */
+/** Returns the word index of an entry's header. */
 export function headerOf(entry: number): number {
   return (entry >>> 2) - HEADER_WORDS;
 }

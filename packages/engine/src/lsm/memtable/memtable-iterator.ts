@@ -1,8 +1,9 @@
 /**
- * Walks a family of a memtable, both ways. Keys and values are the arena's bytes.
+ * Iterates over one column family of a memtable in both directions. Keys and values point into the arena.
  *
- * It stands at a place of a leaf. Inserts between its moves may push its key on, within the leaf or into the next: it asks the leaf whether the
- * key is still there, and looks for it again when it is not. A lock that its snapshot does not see may also have left the tree.
+ * The position is a slot in a leaf. Inserts between two moves may shift the current key within its leaf or into the
+ * next one, so the iterator checks that the key is still in its slot and searches for it if not. A transient key that
+ * its snapshot does not see may also have been removed from the tree.
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
 import type { MergeInput } from '../compaction/loser-tree.ts';
@@ -12,7 +13,7 @@ import type { Memtable } from './memtable.ts';
 import { headerOf, IS_VERSION, keyEndOf, NEWER, NEWEST, OLDER, VALUE_LENGTH } from './memtable-entries.ts';
 import { AGE_MAX, type MemtableTree } from './memtable-tree.ts';
 
-/** A fill that finds mostly deletions ends after so many entries. */
+/** Maximum entries that one `fillRows` call examines, which matters if most are tombstones. */
 const FILL_STEPS_MAX = 4096;
 
 // HOT
@@ -32,11 +33,11 @@ export class MemtableIterator implements MergeInput {
   readonly #memtable: Memtable;
   readonly #tree: MemtableTree;
   readonly #cf: ColumnFamily;
-  /** The current version; its key's entry is or was at this place. */
+  /** The current version, and the slot where its key entry was last seen. */
   #entry = 0;
   #leaf = 0;
   #index = 0;
-  /** Where the key before the last move of {@link next} begins. */
+  /** The key entry that was current before the last call of {@link next}. */
   #previousKey = 0;
 
   constructor(memtable: Memtable, cf: ColumnFamily) {
@@ -60,13 +61,13 @@ export class MemtableIterator implements MergeInput {
   seekToFirst(): void {
     this.#leaf = this.#tree.firstLeaf(this.#cf);
     this.#index = 0;
-    this.#standOnKey(true);
+    this.#enterSlot(true);
   }
 
   seekToLast(): void {
     this.#leaf = this.#tree.lastLeaf(this.#cf);
     this.#index = this.#tree.count(this.#leaf) - 1;
-    this.#standOnKey(false);
+    this.#enterSlot(false);
   }
 
   seek(key: Uint8Array, sequence: number): void {
@@ -77,12 +78,12 @@ export class MemtableIterator implements MergeInput {
       const version = memtable.versionAt(keyEntry, sequence);
       if (version !== 0) {
         this.#setKey(keyEntry);
-        this.#stand(version);
+        this.#setVersion(version);
         return;
       }
       this.#index++;
     }
-    this.#standOnKey(true);
+    this.#enterSlot(true);
   }
 
   seekBefore(key: Uint8Array, sequence: number): void {
@@ -94,15 +95,15 @@ export class MemtableIterator implements MergeInput {
       const newer = version === 0 ? keyEntry : (memtable.words[headerOf(version) + NEWER] as number);
       if (newer > 0) {
         this.#setKey(keyEntry);
-        this.#stand(newer);
+        this.#setVersion(newer);
         return;
       }
     }
     this.#index--;
-    this.#standOnKey(false);
+    this.#enterSlot(false);
   }
 
-  /** The place of `key`, or of the first one behind it; false: it is not there. */
+  /** Moves to the slot of `key` or of the next greater key, and returns whether `key` exists. */
   #locate(key: Uint8Array): boolean {
     const tree = this.#tree;
     const found = tree.locate(this.#cf, key, 0, key.length);
@@ -117,23 +118,23 @@ export class MemtableIterator implements MergeInput {
     this.#previousKey = this.keyStart;
     if (((words[header] as number) & IS_VERSION) !== 0) {
       this.sameKey = true;
-      this.#stand(words[header + OLDER] as number);
+      this.#setVersion(words[header + OLDER] as number);
       return;
     }
     this.sameKey = false;
     this.#settle(this.#entry);
     this.#index++;
-    this.#standOnKey(true);
+    this.#enterSlot(true);
   }
 
   prev(): void {
     const newer = this.#memtable.words[headerOf(this.#entry) + NEWER] as number;
     if (newer > 0) {
-      this.#stand(newer);
+      this.#setVersion(newer);
       return;
     }
     if (this.#settle(newer < 0 ? -newer : this.#entry)) this.#index--;
-    this.#standOnKey(false);
+    this.#enterSlot(false);
   }
 
   leap(key: Uint8Array, sequence: number): void {
@@ -146,7 +147,7 @@ export class MemtableIterator implements MergeInput {
     if (this.#newestIn(leaf) <= sequence) index = tree.index;
     this.#leaf = leaf;
     this.#index = index;
-    this.#standOnKey(true);
+    this.#enterSlot(true);
   }
 
   leapBack(key: Uint8Array, sequence: number): void {
@@ -158,7 +159,7 @@ export class MemtableIterator implements MergeInput {
     while (leaf !== tree.leaf && this.#newestIn(leaf) <= sequence) leaf = tree.previousNode(leaf);
     this.#index = (this.#newestIn(leaf) <= sequence ? tree.index : tree.count(leaf)) - 1;
     this.#leaf = leaf;
-    this.#standOnKey(false);
+    this.#enterSlot(false);
   }
 
   #newestIn(leaf: number): number {
@@ -179,14 +180,14 @@ export class MemtableIterator implements MergeInput {
     for (let steps = 0; rows.end < rows.max && steps < FILL_STEPS_MAX; steps++) {
       const header = headerOf(this.#entry);
       if (((words[header] as number) & IS_VERSION) !== 0) {
-        this.#stand(words[header + OLDER] as number);
+        this.#setVersion(words[header + OLDER] as number);
       } else {
         this.#settle(this.#entry);
         let next = tree.entryAt(this.#leaf, this.#index + 1);
         if (next !== 0) this.#index++;
         else {
           const leaf = tree.nextNode(this.#leaf);
-          // At the end it stays on the last entry: `next` finds out.
+          // At the end, stay on the last entry and let `next` invalidate the iterator.
           if (leaf === 0) break;
           tree.fetch(leaf);
           this.#leaf = leaf;
@@ -194,7 +195,7 @@ export class MemtableIterator implements MergeInput {
           next = tree.entryAt(leaf, 0);
         }
         this.#setKey(next);
-        this.#stand(words[headerOf(next) + NEWEST] as number);
+        this.#setVersion(words[headerOf(next) + NEWEST] as number);
         decided = false;
         if (rows.isBeyond(bytes, this.keyStart, this.keyEnd)) break;
       }
@@ -209,7 +210,7 @@ export class MemtableIterator implements MergeInput {
     return false;
   }
 
-  /** Makes the place that of this key again. False: the key is gone, and the place is that of the one before it. */
+  /** Finds the current slot of a key entry. If the key was removed, moves to the slot before it and returns false. */
   #settle(keyEntry: number): boolean {
     const tree = this.#tree;
     if (tree.entryAt(this.#leaf, this.#index) === keyEntry) return true;
@@ -219,8 +220,11 @@ export class MemtableIterator implements MergeInput {
     return found;
   }
 
-  /** Stands on the newest version of the key at the place, which may be just behind its leaf, or on the oldest, where it may be just before. */
-  #standOnKey(newest: boolean): void {
+  /**
+   * Moves to the newest or oldest version of the key in the current slot. The slot may be just past the end of its leaf
+   * if `newest` is set, and otherwise just before its start.
+   */
+  #enterSlot(newest: boolean): void {
     const memtable = this.#memtable;
     const tree = this.#tree;
     let entry = this.#leaf === 0 || this.#index < 0 ? 0 : tree.entryAt(this.#leaf, this.#index);
@@ -238,7 +242,7 @@ export class MemtableIterator implements MergeInput {
       return;
     }
     this.#setKey(entry);
-    this.#stand(newest ? (memtable.words[headerOf(entry) + NEWEST] as number) : entry);
+    this.#setVersion(newest ? (memtable.words[headerOf(entry) + NEWEST] as number) : entry);
   }
 
   #setKey(keyEntry: number): void {
@@ -246,8 +250,8 @@ export class MemtableIterator implements MergeInput {
     this.keyEnd = keyEndOf(this.#memtable.words, keyEntry);
   }
 
-  /** On a version of the key that is set. */
-  #stand(entry: number): void {
+  /** Makes a version of the current key the current entry. */
+  #setVersion(entry: number): void {
     const memtable = this.#memtable;
     this.#entry = entry;
     this.valid = true;

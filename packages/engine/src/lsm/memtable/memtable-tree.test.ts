@@ -32,7 +32,7 @@ const SHAPES: Readonly<Record<string, Keys>> = {
   'ascending from the middle outwards': (_random, i) => number(i % 2 === 0 ? 50_000 + i : 50_000 - i, 4),
 };
 
-/** Versions by key, keys in order: what a memtable should hold. */
+/** The model of a memtable: sorted keys and their versions. */
 class Model {
   readonly keys: string[] = [];
   readonly versions = new Map<string, { sequence: number; value: string | undefined }[]>();
@@ -46,7 +46,7 @@ class Model {
     }
   }
 
-  /** Keys before this one. */
+  /** Returns the number of keys before this one. */
   rank(key: string): number {
     let [low, high] = [0, this.keys.length];
     while (low < high) {
@@ -84,7 +84,7 @@ function keyOf({ keyBytes, keyStart, keyEnd }: MemtableIterator): string {
   return latin1(keyBytes, keyStart, keyEnd);
 }
 
-/** A step of an iterator that was made some batches ago. */
+/** Moves an iterator that was created some batches earlier. */
 function step(iterator: MemtableIterator, forward: boolean, model: Model): void {
   const [key, sequence] = [keyOf(iterator), iterator.sequence];
   if (forward) iterator.next();
@@ -122,11 +122,11 @@ function whole(memtable: Memtable, model: Model): void {
   assert.deepEqual(backward.reverse(), expected);
 }
 
-/** Batches of every size, from buffers at every offset; iterators stay where they are meanwhile. */
+/** Applies batches of all sizes and buffer alignments while iterators stay open. */
 function history(random: Prng, keys: Keys, operations: number): void {
   const model = new Model();
   const capacity = Memtable.bytesFor(operations * 400, operations);
-  // An arena that holds anything but zeros.
+  // Start with an arena that is full of stale data.
   const arena = new SharedArrayBuffer(Memtable.arenaBytes(capacity));
   new Uint8Array(arena).fill(0xdb);
   const arenas = new Arenas(arena.byteLength, 1);
@@ -174,12 +174,12 @@ function history(random: Prng, keys: Keys, operations: number): void {
 
 const rounds = Number(process.env['TESSERA_MEMTABLE_ROUNDS'] ?? 4);
 for (const [name, keys] of Object.entries(SHAPES)) {
-  it(`memtable: keys ${name} equal a sorted map, for iterators that live through the writes too`, () => {
+  it(`memtable: keys ${name} match a sorted map, also for iterators that stay open during writes`, () => {
     for (let seed = 1; seed <= rounds; seed++) history(new Prng(seed), keys, 3000);
   });
 }
 
-it('memtable: families that ascend in turn, with others between, keep their keys apart', () => {
+it('memtable: interleaved sequential inserts keep the column families separate', () => {
   const memtable = Memtable.create(8 << 20);
   const families = [CF.default, CF.lock, CF.write];
   const expected = families.map(() => new Set<string>());
@@ -202,12 +202,12 @@ it('memtable: families that ascend in turn, with others between, keep their keys
   }
 });
 
-it('memtable: nodes stay within the room that was reckoned for them, whatever order splits most', () => {
+it('memtable: nodes stay within their reserved space for the worst insertion orders', () => {
   const ascending = Array.from({ length: 65 }, (_, i) => 10_000 * i);
   const orders: Record<string, (i: number) => readonly number[]> = {
-    // A run that fills a node and begins another, then a key into the middle of the full one.
+    // Fill a node and start another, then insert a key in the middle of the full one.
     'runs, each halved': (i) => [...ascending, 315_000].map((at) => i * 1_000_000 + at),
-    // Once the same, then keys that all come just behind the full node.
+    // Do the same once, then insert all keys directly after the full node.
     'behind a full node': (i) =>
       i === 0
         ? ascending
@@ -217,12 +217,12 @@ it('memtable: nodes stay within the room that was reckoned for them, whatever or
     const memtable = Memtable.create(1 << 20);
     const batch = new WriteBatch();
     let keys = 0;
-    for (let i = 0, room = true; room; i++) {
+    for (let i = 0, fits = true; fits; i++) {
       for (const at of order(i)) {
         batch.clear();
         batch.put(CF.default, fromLatin1(number(at, 6)), fromLatin1(''));
-        room = memtable.fits(batch.sizeBytes, 1);
-        if (!room) break;
+        fits = memtable.fits(batch.sizeBytes, 1);
+        if (!fits) break;
         memtable.apply(batch.encoded(), ++keys, SEQUENCE_MAX);
         const most = Memtable.arenaBytes(Memtable.bytesFor(keys * batch.sizeBytes, keys));
         assert.ok(memtable.memoryBytes <= most, `${name}: ${keys} keys take ${memtable.memoryBytes} bytes`);
@@ -232,7 +232,7 @@ it('memtable: nodes stay within the room that was reckoned for them, whatever or
   }
 });
 
-it('memtable: estimates of ranges are near the truth', () => {
+it('memtable: range estimates are close to the exact values', () => {
   const random = new Prng(5);
   const memtable = Memtable.create(32 << 20);
   const numbers: number[] = [];

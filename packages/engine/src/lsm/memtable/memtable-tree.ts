@@ -1,36 +1,36 @@
 /**
- * The order of a memtable's keys: a B+ tree a family, of nodes as in `memtable-nodes.ts`, over key entries as in `memtable-entries.ts`. Three
- * hundred thousand keys cost a search one node that is not cached, where a skip list visits some twenty entries. Nodes lie at the end of the
- * arena and grow downwards, close together.
+ * The B+ trees that order a memtable's key entries (`memtable-entries.ts`), one per column family. With 300,000 keys, a
+ * search visits one node that is not in the CPU cache, whereas a skip list visits about twenty entries. Nodes are
+ * allocated contiguously from the end of the arena downward.
  *
- * A leaf has keys; an inner node has for each child the first key the child had when it was made. That of its first child counts as lower than
- * every key. A node is never freed, and a leaf's first key is never removed: so no leaf is empty, and none begins behind what the node above says.
- * A place (leaf and index) is right as long as its key entry is found there, which is how iterators live through writes.
+ * A leaf holds keys. An inner node holds, for each child, the first key that the child had when it was created. The key
+ * of the first child counts as lower than every key. Nodes are never freed and a leaf's first key is never removed, so
+ * no leaf is empty or starts after its separator. A position (leaf and index) is valid as long as its key entry is
+ * found there, which lets iterators survive writes.
  *
- * A full node splits in halves; or, when half of its keys at least came in order at its end and so does the new one, that one begins a node of
- * its own: keys that come in order fill nodes. Between two splits of a node lie HALF new keys, but for the one that may follow a node
- * of its own at once. That bounds what nodes take ({@link treeBytesMax}).
+ * A full node splits in half. If at least half of its keys were appended in order, and so is the new key, that key
+ * starts a new node instead, so sequential inserts fill nodes completely. A node receives `HALF` new keys between two
+ * splits, except for one split that may directly follow such a new node. This bounds the memory of the nodes
+ * ({@link treeBytesMax}).
+ *
+ * The cost of a search is dominated by cache misses. A node therefore stores the common prefix of its keys and the next
+ * four bytes of each key in an array. A search reads a key only if those bytes are equal, which is usually the key that
+ * it is looking for. The layout, in 32-bit words:
+ *    +-------+------+----------+--------+-----+-----------------+--------+---------------+-----------+--------------+
+ *    | count | next | previous | prefix | run | common prefix,  | newest | four bytes of | key entry | child x 64   |
+ *    |       |      |          | length |     | big-endian x 10 | (leaf) | each key x 64 | x 64      | (inner only) |
+ *    +-------+------+----------+--------+-----+-----------------+--------+---------------+-----------+--------------+
+ * `run` counts the keys that were most recently appended in order. `newest` is an upper bound for the age of the leaf's
+ * versions, where an age is a sequence number relative to the memtable's first. The four bytes are big-endian and
+ * zero-padded, with the sign bit flipped so that they compare as signed integers. Unused slots hold {@link NOTHING}, so
+ * a search can start without reading the count.
  */
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
 import { HEAD_WORDS, HEADER_WORDS, headerOf, keyEndOf, VALUE_LENGTH } from './memtable-entries.ts';
 
 /**
- * A node of a memtable's trees, and what is done within one. What a search costs is misses of the processor's cache, and a node is laid out to
- * cause few: it says what all its keys begin with and has the next four bytes of each beside one another, so that a search reads keys
- * only where those are equal, which is at the key it looks for.
- *
- * In 32-bit words, at the end of the arena:
- *   +-------+------+----------+--------+-----+-----------------+--------+---------------+---------------+----------------------+
- *   | count | next | previous | common | run | common bytes,   | newest | four bytes of | key entry     | child                |
- *   |       |      |          | length |     | big-endian x 10 | (leaf) | each key x 64 | of each x 64  | of each x 64 (inner) |
- *   +-------+------+----------+--------+-----+-----------------+--------+---------------+---------------+----------------------+
- * Keys are in order. `run`: so many of the last keys came at the end one after the other. `newest`: no version in the leaf is newer, counted from the
- * memtable's first. The four bytes are big-endian, zeros behind a short key, and
- * with the sign turned, so that they compare as signed numbers; the places behind the last key have {@link NOTHING}, so that a search
- * begins without knowing the count.
+ * Keys per node. Halving it adds a level, and doubling it doubles the words moved per insert without saving a level.
  */
-
-/** Half as many: a level more. Twice as many: twice the words to move for a key, and no level less. */
 const WIDTH = 64;
 const HALF = WIDTH / 2;
 const COUNT = 0;
@@ -39,37 +39,40 @@ const PREVIOUS = 2;
 const COMMON = 3;
 const RUN = 4;
 const COMMON_WORDS = 5;
-/** Bytes kept of what keys have in common; longer stems cost a look at a key. A record's key of a TiDB table shares 19 to 27 with its neighbour. */
+/**
+ * Maximum stored length of the common prefix. Longer prefixes are read from a key. Adjacent TiDB record keys share 19
+ * to 27 bytes.
+ */
 const COMMON_BYTES_MAX = 40;
 const NEWEST_HERE = 15;
-/** Stands for all that is later, too. */
+/** Ages saturate at this value. */
 export const AGE_MAX = 0x7fff_ffff;
 const PREFIXES = 16;
 const ENTRIES = PREFIXES + WIDTH;
 const CHILDREN = ENTRIES + WIDTH;
 const LEAF_WORDS = ENTRIES + WIDTH;
 const INNER_WORDS = CHILDREN + WIDTH;
-/** Of the processor's cache. */
+/** Words per CPU cache line. */
 const LINE_WORDS = 16;
 const SIGN = 0x8000_0000 | 0;
 const NOTHING = 0x7fff_ffff;
 
-/** A line of the processor's cache. */
+/** Nodes are aligned to CPU cache lines. */
 const ALIGNMENT_WORDS = 16;
-/** Of 16 keys each: more than an arena of 2 GiB can hold. */
+/** Even at 16 keys per node, this many levels hold more keys than a 2 GiB arena can. */
 const LEVELS_MAX = 8;
 
-/** Words of a family's head. */
+/** Word offsets within the head of a column family's tree. */
 const ROOT = 0;
 const LEVELS = 1;
 const FIRST_LEAF = 2;
 
-/** Room for the trees of a memtable of no keys. */
+/** The space reserved for the trees of an empty memtable. */
 export const EMPTY_TREES_BYTES = (COLUMN_FAMILIES.length * LEAF_WORDS + ALIGNMENT_WORDS) * 4;
-/** A leaf for 16 keys, an inner node for 16 nodes below it and for the first 65 keys. */
+/** The worst case is one leaf per 16 keys, and one inner node per 16 children and for the first 65 keys. */
 const TREE_BYTES_A_KEY = Math.ceil((LEAF_WORDS * 4) / 16 + (INNER_WORDS * 4) / 50);
 
-/** What the nodes of so many keys take at most, beyond {@link EMPTY_TREES_BYTES}. */
+/** Returns the maximum size of the nodes for this many keys, in addition to {@link EMPTY_TREES_BYTES}. */
 export function treeBytesMax(keys: number): number {
   return keys * TREE_BYTES_A_KEY;
 }
@@ -81,25 +84,27 @@ export class MemtableTree {
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
   readonly view: DataView;
-  /** The key of the search in big-endian words, zeros behind it. */
+  /** The search key as zero-padded big-endian words. */
   readonly #key = new Int32Array(COMMON_BYTES_MAX / 4 + 2);
-  /** Nobody wants it, but the compiler must not find that out. */
+  /** Receives the result of prefetching loads, so that the compiler cannot eliminate them. */
   fetched = 0;
-  /** Of the version that is being written, counted from the memtable's first. */
+  /** The age of the version that is being written. */
   age = 0;
-  /** Where the last {@link locate} ended: the place of the key, or where it belongs. */
+  /** The result of the last {@link locate}: the position of the key, or where it would be inserted. */
   leaf = 0;
   index = 0;
-  /** By level, where it went down; leaves are level 0. */
+  /** The node and slot at each level of the last descent. Leaves are level 0. */
   readonly #path = new Int32Array(LEVELS_MAX);
   readonly #slots = new Int32Array(LEVELS_MAX);
-  /** By family, the leaf whose end took the last new key that came to an end: keys in order go beside it without a way down. */
+  /**
+   * For each column family, the leaf that was last appended to. Sequential keys are inserted there without a descent.
+   */
   readonly #fingers = new Int32Array(COLUMN_FAMILIES.length);
-  /** The place was found from there, so {@link #path} does not lead to it. */
+  /** Whether the position came from a finger, in which case {@link #path} does not lead to it. */
   #byFinger = false;
-  /** Nodes a family and level. */
+  /** The node count per column family and level. */
   readonly #nodes = new Int32Array(COLUMN_FAMILIES.length * LEVELS_MAX);
-  /** The lowest node. */
+  /** The word offset of the most recently allocated node. */
   #lowest: number;
 
   constructor(bytes: Uint8Array, words: Int32Array, view: DataView) {
@@ -109,12 +114,12 @@ export class MemtableTree {
     this.#lowest = this.words.length - (this.words.length % ALIGNMENT_WORDS);
   }
 
-  /** What the nodes take. */
+  /** The memory used by the nodes. */
   get treeBytes(): number {
     return (this.words.length - this.#lowest) * 4;
   }
 
-  /** Finds the key `key[start, end)`; says whether it is there. */
+  /** Searches for `key[start, end)` and returns whether it exists. */
   locate(cf: ColumnFamily, key: Uint8Array, start: number, end: number): boolean {
     const root = this.words[cf * HEAD_WORDS + ROOT] as number;
     this.index = 0;
@@ -124,7 +129,7 @@ export class MemtableTree {
     return this.#descend(cf, root, key, start, end);
   }
 
-  /** {@link locate} for a write, with a view of `key`: a new key that comes in order is found beside the one before it. */
+  /** Like {@link locate}, but tries the finger first. `view` is a view of `key`. */
   locateToWrite(cf: ColumnFamily, key: Uint8Array, view: DataView, start: number, end: number): boolean {
     const leaf = this.#fingers[cf] as number;
     if (leaf === 0) return this.locate(cf, key, start, end);
@@ -139,7 +144,7 @@ export class MemtableTree {
     return false;
   }
 
-  /** From the root to the place of the key of `#setKey`. */
+  /** Descends from the root to the position of the search key. */
   #descend(cf: ColumnFamily, root: number, key: Uint8Array, start: number, end: number): boolean {
     const { words } = this;
     let node = root;
@@ -158,7 +163,7 @@ export class MemtableTree {
     return at >= 0;
   }
 
-  /** Finds the key of a key entry again. */
+  /** Searches for the key of a key entry. */
   locateEntry(cf: ColumnFamily, entry: number): boolean {
     return this.locate(cf, this.bytes, entry, keyEndOf(this.words, entry));
   }
@@ -176,7 +181,7 @@ export class MemtableTree {
     return node;
   }
 
-  /** Puts a key entry where {@link locateToWrite} has just missed its key. */
+  /** Inserts a key entry at the position where {@link locateToWrite} has just failed to find its key. */
   addKey(cf: ColumnFamily, entry: number): void {
     const { words } = this;
     const head = cf * HEAD_WORDS;
@@ -187,27 +192,27 @@ export class MemtableTree {
       this.leaf = leaf;
     }
     const count = words[this.leaf + COUNT] as number;
-    // A split needs the way to the leaf.
+    // A split needs the path from the root.
     if (count === WIDTH && this.#byFinger) this.locateEntry(cf, entry);
     const { leaf, index } = this;
     this.#insert(cf, 0, leaf, index, entry, 0);
     if (index === count) this.#fingers[cf] = count < WIDTH ? leaf : (words[leaf + NEXT] as number);
   }
 
-  /** What nodes take at most that `keys` more need, when there are `present`. */
+  /** Returns the maximum node memory needed to add `keys` keys to a tree that has `present` keys. */
   growthBytesMax(present: number, keys: number): number {
     let levels = 0;
     for (let cf = 0; cf < COLUMN_FAMILIES.length; cf++) {
       levels = Math.max(levels, this.words[cf * HEAD_WORDS + LEVELS] as number);
     }
-    // Few keys split few nodes, each with all above it; many cannot split more than they fill.
+    // Two bounds apply: each key splits at most one node per level, and the whole tree is bounded by `treeBytesMax`.
     const few = keys * (LEAF_WORDS + (levels + 1) * INNER_WORDS) * 4;
     return Math.min(few, EMPTY_TREES_BYTES + treeBytesMax(present + keys) - this.treeBytes);
   }
 
   /**
-   * Which entries stand for the family's keys in an estimate: those of the highest level with at least `wanted`, each for so many keys.
-   * Calls back for those in the range, when there are many only for every so manieth.
+   * Samples the keys in a range from the highest level that has at least `wanted` entries, using a stride if it has
+   * many more. Calls `callback` with each sampled entry and the number of keys that it represents.
    */
   sample(
     cf: ColumnFamily,
@@ -240,7 +245,7 @@ export class MemtableTree {
     return level === 0 ? keys : (this.#nodes[cf * LEVELS_MAX + level - 1] as number);
   }
 
-  /** The node of a level where a key belongs; its place there is in `#slots`. */
+  /** Returns the node of a level in which a key belongs, and stores its slot in `#slots`. */
   #nodeAt(cf: ColumnFamily, level: number, key: Uint8Array): number {
     this.locate(cf, key, 0, key.length);
     if (level > 0) return this.#path[level] as number;
@@ -248,7 +253,7 @@ export class MemtableTree {
     return this.leaf;
   }
 
-  /** Puts an entry at `at` of a node of `level`, with its child in an inner one; splits the node when it is full. */
+  /** Inserts an entry, with its child if the node is an inner node, at slot `at`. Splits the node if it is full. */
   #insert(cf: ColumnFamily, level: number, node: number, at: number, entry: number, child: number): void {
     const { words } = this;
     const count = words[node + COUNT] as number;
@@ -265,7 +270,7 @@ export class MemtableTree {
     this.#addNode(cf, level + 1, node, right);
   }
 
-  /** Makes a node that split off known to the level above. */
+  /** Adds the new node `right`, which was split off `node`, to the parent level. */
   #addNode(cf: ColumnFamily, level: number, node: number, right: number): void {
     const { words } = this;
     const head = cf * HEAD_WORDS;
@@ -292,27 +297,28 @@ export class MemtableTree {
     return this.#lowest;
   }
 
-  /** The key entry at a place, 0 when there is none. */
+  /** Returns the key entry in a slot, or 0 if the slot is unused. */
   entryAt(node: number, index: number): number {
     const { words } = this;
     return index < (words[node + COUNT] as number) ? (words[node + ENTRIES + index] as number) : 0;
   }
 
-  /** 0 behind the last. */
+  /** Returns the next node of the level, or 0. */
   nextNode(node: number): number {
     return this.words[node + NEXT] as number;
   }
 
   /**
-   * Brings the entries of a leaf that a walk enters into the processor's cache. They lie anywhere in the arena: one after the other each would wait for
-   * memory, and loads that do not depend on one another wait together.
+   * Prefetches the entries of a leaf that an iterator enters. They are scattered over the arena, and independent loads
+   * overlap their cache misses.
    */
   fetch(leaf: number): void {
     const { words } = this;
     const entries = leaf + ENTRIES;
     const first = headerOf(words[entries] as number);
     const bytes = ((words[first] as number) >>> 4) + (words[first + VALUE_LENGTH] as number);
-    // The others are about as long. Behind the third line the processor sees by itself where this goes.
+    // Assume that all entries are about as long as the first. After three cache lines, the hardware prefetcher takes
+    // over.
     const third = Math.min(HEADER_WORDS + (bytes >>> 2), 2 * LINE_WORDS);
     let sum = 0;
     for (let i = entries + (words[leaf + COUNT] as number) - 1; i >= entries; i--) {
@@ -322,7 +328,7 @@ export class MemtableTree {
     this.fetched = sum | 0;
   }
 
-  /** 0 before the first. */
+  /** Returns the previous node of the level, or 0. */
   previousNode(node: number): number {
     return this.words[node + PREVIOUS] as number;
   }
@@ -331,17 +337,17 @@ export class MemtableTree {
     return this.words[node + COUNT] as number;
   }
 
-  /** No version in the leaf is newer, counted from the memtable's first one, but for {@link AGE_MAX}. */
+  /** Returns an upper bound for the ages in the leaf, unless it has saturated at {@link AGE_MAX}. */
   newestAge(leaf: number): number {
     return this.words[leaf + NEWEST_HERE] as number;
   }
 
-  /** A key of the leaf got a version. */
+  /** Records that a key of the leaf has received a new version. */
   noteAge(leaf: number): void {
     this.words[leaf + NEWEST_HERE] = this.age;
   }
 
-  /** Begins searches for `key[start, end)`. */
+  /** Sets the search key to `key[start, end)`. */
   #setKey(key: Uint8Array, start: number, end: number): void {
     const into = this.#key;
     let at = start;
@@ -356,7 +362,7 @@ export class MemtableTree {
     this.#endKey(i, key, at, end);
   }
 
-  /** The same for a writer, who has a `view` of the bytes of all its keys: a word at a time. */
+  /** Like `#setKey`, but reads whole words through `view`. */
   #setKeyToWrite(key: Uint8Array, view: DataView, start: number, end: number): void {
     const into = this.#key;
     let at = start;
@@ -365,7 +371,7 @@ export class MemtableTree {
     this.#endKey(i, key, at, end);
   }
 
-  /** The last bytes, fewer than a word, and zeros behind them. */
+  /** Stores the last partial word of the search key, and zero-fills the rest. */
   #endKey(from: number, key: Uint8Array, at: number, end: number): void {
     const into = this.#key;
     let i = from;
@@ -373,7 +379,7 @@ export class MemtableTree {
     while (i < into.length) into[i++] = 0;
   }
 
-  /** Place of the first key at or after the one of `#setKey`; its complement when that is another key. */
+  /** Returns the slot of the search key, or the bitwise complement of its insertion point if it is absent. */
   #search(node: number, key: Uint8Array, start: number, end: number): number {
     const { words } = this;
     const common = words[node + COMMON] as number;
@@ -384,7 +390,8 @@ export class MemtableTree {
     for (let step = HALF; step > 0; step >>= 1)
       low += step & -Number((words[prefixes + low + step - 1] as number) < prefix);
     if ((words[prefixes + low] as number) < prefix) low++;
-    // Keys with the same four bytes are mostly versions of one, and it is the newest that is wanted: so the first of them is looked at first.
+    // Keys with equal bytes here are usually MVCC versions of one key, and the newest is usually wanted, so try the
+    // first one first.
     for (let high = words[node + COUNT] as number, middle = low; low < high; middle = (low + high) >>> 1) {
       const isSame = words[prefixes + middle] === prefix;
       const order = isSame ? this.#compareFrom(words[node + ENTRIES + middle] as number, key, start, end, common) : 1;
@@ -395,7 +402,7 @@ export class MemtableTree {
     return ~low;
   }
 
-  /** `#compare` with the key of `#setKey`, by words as far as they are kept. */
+  /** Like `#compare` for the search key, but compares whole words where possible. */
   #compareFrom(entry: number, key: Uint8Array, start: number, end: number, known: number): number {
     const mine = this.#key;
     const whole = Math.min(Math.min(keyEndOf(this.words, entry) - entry, end - start) >>> 2, mine.length);
@@ -407,7 +414,7 @@ export class MemtableTree {
     return this.#compare(entry, key, start, end, i * 4);
   }
 
-  /** Brings a leaf into the processor's cache: a search would wait for its lines one after the other. */
+  /** Prefetches a leaf, so that a search does not wait for its cache lines one at a time. */
   #fetchLeaf(leaf: number): void {
     const { words } = this;
     let sum = 0;
@@ -415,7 +422,10 @@ export class MemtableTree {
     this.fetched = sum & 1;
   }
 
-  /** Whether the key of `#setKey` belongs behind the last of this leaf's keys. Says no where a look at it does not suffice. */
+  /**
+   * Whether the search key belongs directly after the last key of this leaf. Returns false if the key lacks the leaf's
+   * common prefix.
+   */
   #isJustAfter(leaf: number, count: number, key: Uint8Array, start: number, end: number): boolean {
     const { words } = this;
     const common = words[leaf + COMMON] as number;
@@ -430,7 +440,7 @@ export class MemtableTree {
     return next === 0 || this.#compare(words[next + ENTRIES] as number, key, start, end, 0) > 0;
   }
 
-  /** The four bytes that a node keeps of a key, of the key of `#setKey`. */
+  /** Returns the four bytes of the search key that follow the common prefix, encoded as in a node. */
   #prefix(common: number, key: Uint8Array, start: number, end: number): number {
     if (common > COMMON_BYTES_MAX) return wordAt(key, start + common, end) ^ SIGN;
     const i = common >>> 2;
@@ -438,7 +448,7 @@ export class MemtableTree {
     return (((this.#key[i] as number) << shift) | (((this.#key[i + 1] as number) >>> 1) >>> (31 - shift))) ^ SIGN;
   }
 
-  /** Whether the key begins with what the node's keys have in common. */
+  /** Whether the search key starts with the node's common prefix. */
   #shares(node: number, common: number, key: Uint8Array, start: number, end: number): boolean {
     if (end - start < common) return false;
     const { words } = this;
@@ -455,13 +465,13 @@ export class MemtableTree {
     return true;
   }
 
-  /** A key that does not begin as the node's keys is before or behind all of them. */
+  /** A key without the node's common prefix sorts before or after all of the node's keys. */
   #searchOutside(node: number, key: Uint8Array, start: number, end: number): number {
     const order = this.#compare(this.words[node + ENTRIES] as number, key, start, end, 0);
     return ~(order > 0 ? 0 : (this.words[node + COUNT] as number));
   }
 
-  /** Moves the keys from `keep` on into the new node `right`, which goes behind this one. */
+  /** Moves the keys from slot `keep` on into the new node `right`, and links it after `node`. */
   #split(node: number, right: number, keep: number, inner: boolean): void {
     const { words } = this;
     const next = words[node + NEXT] as number;
@@ -484,14 +494,14 @@ export class MemtableTree {
     this.#narrow(right);
   }
 
-  /** Makes whatever lies there a node without keys. */
+  /** Initializes an empty node. */
   #clear(node: number): void {
     const { words } = this;
     for (let i = 0; i < PREFIXES; i++) words[node + i] = 0;
     for (let i = 0; i < WIDTH; i++) words[node + PREFIXES + i] = NOTHING;
   }
 
-  /** Into a node with room. */
+  /** Inserts an entry into a node that is not full. */
   #place(node: number, count: number, at: number, entry: number, child: number): void {
     const { words } = this;
     for (let i = node + PREFIXES + count; i > node + PREFIXES + at; i--) words[i] = words[i - 1] as number;
@@ -507,11 +517,11 @@ export class MemtableTree {
     words[node + PREFIXES + at] =
       wordAt(this.bytes, entry + (words[node + COMMON] as number), keyEndOf(this.words, entry)) ^ SIGN;
     this.#widen(node, count, at);
-    // Where the four bytes are the same in all of them they tell nothing.
+    // If the four bytes are equal for all keys, they are useless, so try to extend the common prefix.
     if ((count & 3) === 3 && words[node + PREFIXES] === words[node + PREFIXES + count]) this.#narrow(node);
   }
 
-  /** Takes a key out of a leaf. */
+  /** Removes a key from a leaf. */
   remove(leaf: number, at: number): void {
     const { words } = this;
     const last = (words[leaf + COUNT] as number) - 1;
@@ -524,7 +534,10 @@ export class MemtableTree {
     words[leaf + RUN] = Math.min(words[leaf + RUN] as number, last);
   }
 
-  /** The first child of an inner node may have lower keys by now than when it was made: keys stay in order. */
+  /**
+   * Updates the first key of an inner node to keep its keys sorted, because its first child may have received lower
+   * keys.
+   */
   #replaceFirst(node: number, entry: number): void {
     const { words } = this;
     words[node + ENTRIES] = entry;
@@ -532,19 +545,22 @@ export class MemtableTree {
     this.#setCommon(node, Math.min(words[node + COMMON] as number, this.commonBytes(entry, last)));
   }
 
-  /** Keys have less in common when the new one, at `at`, begins otherwise. */
+  /** Shortens the common prefix if the new key at slot `at` does not share it. */
   #widen(node: number, count: number, at: number): void {
     const { words } = this;
     const common = words[node + COMMON] as number;
-    // At the ends only: between two keys every key begins as both.
+    // Only a key at either end can shorten it, because a key between two keys has their common prefix.
     if (common === 0 || (at !== 0 && at !== count)) return;
-    // The first of a node that goes on behind a full one, which it took its common bytes from.
+    // An empty node inherited its prefix from its full predecessor, so compare with the last key of that node.
     const of = count === 0 ? (words[node + PREVIOUS] as number) + WIDTH - 1 : at === 0 ? node + 1 : node;
     const shared = this.commonBytes(words[node + ENTRIES + at] as number, words[of + ENTRIES] as number);
     if (shared < common) this.#setCommon(node, shared);
   }
 
-  /** Keys have more in common when they are fewer or closer: not worth reading them for a byte. */
+  /**
+   * Extends the common prefix after the keys have become fewer or closer. A gain of one byte is not worth reading the
+   * keys.
+   */
   #narrow(node: number): void {
     const { words } = this;
     const count = words[node + COUNT] as number;
@@ -568,7 +584,7 @@ export class MemtableTree {
     }
   }
 
-  /** Order of a key entry's key and `key[start, end)`, which have the first `known` bytes in common. */
+  /** Compares the key of a key entry with `key[start, end)`. The first `known` bytes are known to be equal. */
   #compare(keyEntry: number, key: Uint8Array, start: number, end: number, known: number): number {
     const { bytes } = this;
     const length = (this.words[headerOf(keyEntry)] as number) >>> 4;
@@ -580,20 +596,20 @@ export class MemtableTree {
     return length - (end - start);
   }
 
-  /** How many bytes the keys of two key entries begin with in common. */
+  /** Returns the length of the common prefix of two key entries. */
   commonBytes(a: number, b: number): number {
     const { words } = this;
     const length = Math.min(keyEndOf(this.words, a) - a, keyEndOf(this.words, b) - b);
     for (let i = 0; i < length; i += 4) {
       const difference = (words[(a + i) >>> 2] as number) ^ (words[(b + i) >>> 2] as number);
-      // The first byte is the lowest.
+      // Words are little-endian, so the first byte is the least significant.
       if (difference !== 0) return Math.min(length, i + ((31 - Math.clz32(difference & -difference)) >>> 3));
     }
     return length;
   }
 }
 
-/** Four bytes from `at` on, big-endian, zeros from `end` on. */
+/** Reads four big-endian bytes at `at`, treating the bytes from `end` on as zero. */
 function wordAt(bytes: Uint8Array, at: number, end: number): number {
   if (at + 4 <= end) {
     return (

@@ -47,7 +47,7 @@ function filled(random: Prng, firstSequence: number): { memtable: Memtable; entr
 }
 
 for (const firstSequence of [1, 2 ** 32 - 300, 2 ** 50]) {
-  it(`memtable: walks and seeks equal a sorted list, sequences from ${firstSequence}`, () => {
+  it(`memtable: scans and seeks match a sorted list, sequences from ${firstSequence}`, () => {
     const random = new Prng(3);
     const { memtable, entries } = filled(random, firstSequence);
     const iterator = new MemtableIterator(memtable, CF.write);
@@ -87,7 +87,7 @@ for (const firstSequence of [1, 2 ** 32 - 300, 2 ** 50]) {
   });
 }
 
-it('memtable: a key that is written very often is found at every sequence, and does not hide its neighbours', () => {
+it('memtable: a hot key is found at every sequence number, and does not hide its neighbors', () => {
   const memtable = Memtable.create(1 << 20);
   const key = (i: number): Uint8Array => fromLatin1(`key${i}`);
   for (let sequence = 1; sequence <= 6000; sequence++) {
@@ -118,7 +118,7 @@ it('memtable: a key that is written very often is found at every sequence, and d
   assert.equal(count, 6000);
 });
 
-it('memtable: what fits by its own reckoning is applied without overflow', () => {
+it('memtable: a batch that passes fits() is applied without overflow', () => {
   const memtable = Memtable.create(4096);
   const batch = new WriteBatch();
   for (let i = 0; ; i++) {
@@ -130,7 +130,7 @@ it('memtable: what fits by its own reckoning is applied without overflow', () =>
   assert.ok((memtable.entries[CF.default] as number) > 20);
 });
 
-it('memtable: a version that no snapshot sees is overwritten, all others stay as they were', () => {
+it('memtable: only versions that no snapshot sees are overwritten', () => {
   const random = new Prng(11);
   const memtable = Memtable.create(1 << 20);
   const keys = ['a', 'ab', 'abc', 'b', 'bcd'];
@@ -168,7 +168,7 @@ it('memtable: a version that no snapshot sees is overwritten, all others stay as
   assert.deepEqual(backward.reverse(), walked);
 });
 
-it('memtable: overwriting takes no room, but counts as written', () => {
+it('memtable: an overwrite uses no memory, but counts as written', () => {
   const memtable = Memtable.create(1 << 16);
   const batch = new WriteBatch();
   batch.put(CF.default, fromLatin1('key'), fromLatin1('v'.repeat(1000)));
@@ -179,7 +179,7 @@ it('memtable: overwriting takes no room, but counts as written', () => {
   assert.equal(memtable.writtenBytes, memoryBytes + 1000 * 1003);
 });
 
-it('memtable: short keys and values at every place of a batch and of its buffer are copied whole, and nothing beside them', () => {
+it('memtable: short keys and values are copied exactly at every buffer alignment', () => {
   for (let length = 0; length < 12; length++) {
     for (let offset = 0; offset < 4; offset++) {
       const memtable = Memtable.create(1 << 14);
@@ -208,7 +208,7 @@ it('memtable: short keys and values at every place of a batch and of its buffer 
   }
 });
 
-it('memtable: deleted locks count as gaps when they go in order, other keys in any order', () => {
+it('memtable: deletes of transient keys count toward gaps only if they are adjacent', () => {
   const keyOf = (i: number): Uint8Array => fromLatin1(String(i).padStart(6, '0'));
   const counted = (cf: typeof CF.lock | typeof CF.write, stride: number): number => {
     const memtable = Memtable.create(4 << 20, undefined, CF.lock);

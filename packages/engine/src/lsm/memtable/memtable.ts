@@ -1,8 +1,11 @@
 /**
- * A memtable: recent writes of all families, sorted, in one fixed SharedArrayBuffer: entries (`memtable-entries.ts`) under a tree a family
- * (`memtable-tree.ts`). One writer; other threads may read it once it is immutable and its buffer was posted to them.
- * A version that no snapshot sees any more is overwritten in place, and a deleted lock that hides nothing leaves its tree.
- * Range deletions are few and live beside it as {@link RangeTombstones}.
+ * A memtable holds the recent writes of all column families in one fixed SharedArrayBuffer. It manages the entries and
+ * their version chains (`memtable-entries.ts`), and a {@link MemtableTree} orders the keys. There is one writer. Other
+ * threads may read the memtable once it is immutable and its buffer has been posted to them.
+ *
+ * A version that no snapshot sees is overwritten in place. A deleted key of the transient column family is removed from
+ * the tree if its tombstone would hide nothing. Range deletions are rare and are stored outside the arena as
+ * {@link RangeTombstones}.
  */
 import { assert, copyPart, LONG_COPY_BYTES, latin1, viewOf } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily, type RangeStats } from '../../kv-engine.ts';
@@ -29,19 +32,19 @@ import {
 } from './memtable-entries.ts';
 import { AGE_MAX, EMPTY_TREES_BYTES, MemtableTree, treeBytesMax } from './memtable-tree.ts';
 
-/** Half as many: twice the links to keep; twice as many: twice the steps between two of them. */
+/** The spacing of express links. Halving it doubles the links, and doubling it doubles the steps between two links. */
 const EXPRESS_EVERY = 64;
-/** An entry without its key and value, and what aligns the next one. */
+/** The overhead of an entry: its header and alignment padding. */
 const ENTRY_BYTES_MAX = HEADER_WORDS * 4 + 3;
-/** An estimate looks at so many keys at least, where there are. */
+/** Minimum number of keys that an estimate samples, if there are that many. */
 const SAMPLE = 256;
-/** More locks than a small transaction has beside one another. */
+/** More than the number of adjacent locks that a small transaction holds. */
 const ADJACENT_DELETIONS_MIN = 8;
 const NO_VIEW: DataView = new DataView(new ArrayBuffer(0));
 
-/** What lies beneath a memtable in the lock family. */
+/** The data that is older than a memtable, in the transient column family. */
 export interface OlderKeys {
-  /** False: no older memtable and no table has a lock on the key `bytes[start, end)`. */
+  /** Returns false only if no older memtable and no SST file holds the key `bytes[start, end)`. */
   mayHold(cf: ColumnFamily, bytes: Uint8Array, start: number, end: number): boolean;
 }
 
@@ -59,30 +62,30 @@ export class Memtable {
   readonly #transientFamily: number;
   readonly tombstones: RangeTombstones[] = COLUMN_FAMILIES.map(() => new RangeTombstones());
   readonly entries: number[] = COLUMN_FAMILIES.map(() => 0);
-  /** Deletions of single keys that may have left gaps, and the key entry of the last one. */
+  /** For each column family, the number of point deletes that may have left gaps, and the key entry of the last one. */
   readonly deletions: number[] = COLUMN_FAMILIES.map(() => 0);
   readonly lastDeleted: number[] = COLUMN_FAMILIES.map(() => 0);
-  /** Keys that were added to the trees, and of the lock family those that have left again. */
+  /** Keys added to each tree, and keys removed again from the tree of the transient column family. */
   readonly #keys: number[] = COLUMN_FAMILIES.map(() => 0);
   #removedKeys = 0;
-  /** First and last sequence in it, 0 when empty. */
+  /** The first and last sequence number, or 0 if the memtable is empty. */
   firstSequence = 0;
   lastSequence = 0;
-  /** Views that have it. */
+  /** The number of views that contain the memtable. */
   #references = 0;
-  /** Where the arena goes when there are none. */
+  /** The pool that receives the arena when the last reference is released. */
   readonly #arenas: Arenas | undefined;
-  /** The write-ahead log that holds it, when there is one. */
+  /** The number of the memtable's write-ahead log, if it has one. */
   logNumber = 0;
   /** Bytes of range deletions, which are outside the arena. */
   #tombstoneBytes = 0;
-  /** End of the entries. */
+  /** The offset after the last entry. */
   #used = HEADS_BYTES;
-  /** Bytes of keys and values that took no room of their own. */
+  /** Bytes of keys and values that were written without allocating an entry. */
   #overwrittenBytes = 0;
-  /** Of the batch being applied. */
+  /** A view of the batch that is being applied. */
   #batchView = NO_VIEW;
-  /** Where the last lock was deleted, and how many before it in order. */
+  /** The leaf of the last delete in the transient column family, and the number of adjacent deletes before it. */
   #lastDeletionLeaf = 0;
   #adjacentDeletions = 0;
   #random = 0x2545f491;
@@ -97,7 +100,7 @@ export class Memtable {
     this.#arenas = arenas;
   }
 
-  /** Size of an arena for so much. */
+  /** Returns the arena size for a given capacity. */
   static arenaBytes(capacityBytes: number): number {
     return (capacityBytes + HEADS_BYTES + EMPTY_TREES_BYTES + 3) & ~3;
   }
@@ -105,7 +108,7 @@ export class Memtable {
   static create(capacityBytes: number, arenas?: Arenas, transientFamily?: ColumnFamily): Memtable {
     const size = Memtable.arenaBytes(capacityBytes);
     const buffer = arenas?.take(size) ?? new SharedArrayBuffer(size);
-    // The rest of an arena may be what another memtable left in it.
+    // Clear only the tree heads. The rest of a reused arena may contain stale data.
     new Uint8Array(buffer, 0, HEADS_BYTES).fill(0);
     return new Memtable(buffer, arenas, transientFamily);
   }
@@ -114,22 +117,22 @@ export class Memtable {
     this.#references++;
   }
 
-  /** After the last one it must not be used. */
+  /** The memtable must not be used after the last release. */
   release(): void {
     if (--this.#references === 0) this.#arenas?.give(this.buffer);
   }
 
-  /** The entries of an immutable memtable of another thread, for walking; what lives beside the arena is not here. */
+  /** Wraps the arena of another thread's immutable memtable for iteration. State outside the arena is not included. */
   static attach(buffer: SharedArrayBuffer): Memtable {
     return new Memtable(buffer);
   }
 
-  /** What it takes of memory now. */
+  /** The current memory usage. */
   get memoryBytes(): number {
     return this.#used + this.tree.treeBytes + this.#tombstoneBytes;
   }
 
-  /** All that was written to it: what writing it anew would take. */
+  /** The total bytes written, including overwritten data. This is what a replay would have to write. */
   get writtenBytes(): number {
     return this.memoryBytes + this.#overwrittenBytes;
   }
@@ -138,12 +141,12 @@ export class Memtable {
     return this.lastSequence === 0;
   }
 
-  /** Capacity that holds a batch of this size for certain. */
+  /** Returns a capacity that is guaranteed to hold a batch of this size. */
   static bytesFor(encodedBytes: number, operations: number): number {
     return encodedBytes + operations * ENTRY_BYTES_MAX + treeBytesMax(operations);
   }
 
-  /** Whether a batch of this size has room. */
+  /** Whether a batch of this size is guaranteed to fit. */
   fits(encodedBytes: number, operations: number): boolean {
     let keys = 0;
     for (let cf = 0; cf < this.#keys.length; cf++) keys += this.#keys[cf] as number;
@@ -152,8 +155,8 @@ export class Memtable {
   }
 
   /**
-   * Applies a batch that {@link fits}; its operations get the sequences from `firstSequence` on. Versions after `seenSequence`, the
-   * newest one that a snapshot sees, are overwritten.
+   * Applies a batch that {@link fits}, numbering its operations from `firstSequence`. Versions newer than
+   * `seenSequence`, the sequence number of the newest snapshot, may be overwritten in place.
    */
   apply(encoded: Uint8Array, firstSequence: number, seenSequence: number, olderKeys = ANY_KEY): void {
     assert(firstSequence > this.lastSequence, 'a batch is newer than those before it');
@@ -173,7 +176,7 @@ export class Memtable {
     this.lastSequence = sequence - 1;
   }
 
-  /** The newest entry of exactly this key at or before `sequence`, 0 when there is none. */
+  /** Returns the newest entry of `key` at or before `sequence`, or 0. */
   get(cf: ColumnFamily, key: Uint8Array, sequence: number): number {
     if (!this.tree.locate(cf, key, 0, key.length)) return 0;
     return this.versionAt(this.tree.entryAt(this.tree.leaf, this.tree.index), sequence);
@@ -189,18 +192,18 @@ export class Memtable {
     return (words[header + SEQUENCE_HIGH] as number) * WORD_BASE + ((words[header + SEQUENCE_LOW] as number) >>> 0);
   }
 
-  /** Offset of the value's bytes. */
+  /** Returns the offset of an entry's value. */
   valueAt(entry: number): number {
     return entry + ((this.words[headerOf(entry)] as number) >>> 4);
   }
 
-  /** A view of the arena. */
+  /** Returns an entry's value as a view of the arena. */
   value(entry: number): Uint8Array {
     const start = this.valueAt(entry);
     return this.bytes.subarray(start, start + (this.words[headerOf(entry) + VALUE_LENGTH] as number));
   }
 
-  /** The newest version at or before `sequence` of a key entry's key, 0 when all are newer. */
+  /** Returns the newest version of a key entry at or before `sequence`, or 0 if all versions are newer. */
   versionAt(keyEntry: number, sequence: number): number {
     const { words } = this;
     let version = words[headerOf(keyEntry) + NEWEST] as number;
@@ -217,7 +220,7 @@ export class Memtable {
     return version;
   }
 
-  /** Estimates of keys and their newest values. */
+  /** Estimates the number of keys in a range and their size with their newest values. */
   stats(cf: ColumnFamily, start: Uint8Array | undefined, end: Uint8Array | undefined): RangeStats {
     const found = { sizeBytes: 0, keys: 0 };
     const total = (this.#keys[cf] as number) - (cf === this.#transientFamily ? this.#removedKeys : 0);
@@ -245,7 +248,7 @@ export class Memtable {
         tree.remove(tree.leaf, tree.index);
         this.#removedKeys++;
       }
-      // The log holds it all the same.
+      // The delete still occupies space in the log.
       this.#overwrittenBytes += keyEnd - keyStart;
       return;
     }
@@ -265,14 +268,18 @@ export class Memtable {
     this.entries[cf] = (this.entries[cf] as number) + 1;
   }
 
-  /** Whether the key that was located may leave its tree: it is not its leaf's first, and no snapshot sees even its oldest version. */
+  /**
+   * Whether the located key may be removed: it is not the first in its leaf, and no snapshot sees even its oldest
+   * version.
+   */
   #mayLeave(seenSequence: number): boolean {
     return this.tree.index > 0 && this.sequence(this.tree.entryAt(this.tree.leaf, this.tree.index)) > seenSequence;
   }
 
   #noteDeletion(cf: ColumnFamily, keyEntry: number): void {
     if (cf === this.#transientFamily) {
-      // Every transaction deletes its locks, each in another place, and soon there are new ones between them. Only large ones leave gaps.
+      // Every transaction deletes its locks, but they are scattered, and new locks soon appear between them. Only large
+      // transactions leave gaps.
       const isAdjacent =
         this.tree.leaf === this.#lastDeletionLeaf || this.tree.previousNode(this.tree.leaf) === this.#lastDeletionLeaf;
       this.#lastDeletionLeaf = this.tree.leaf;
@@ -283,7 +290,7 @@ export class Memtable {
     this.lastDeleted[cf] = keyEntry;
   }
 
-  /** Puts a version in the place of the newest of its key, if nobody sees that and its bytes suffice. */
+  /** Overwrites the newest version of a key in place, if no snapshot sees it and the new value fits. */
   #overwrite(cursor: BatchCursor, sequence: number, seenSequence: number, keyEntry: number): boolean {
     const { words } = this;
     const { keyStart, valueStart, valueEnd } = cursor;
@@ -291,7 +298,7 @@ export class Memtable {
     if (this.sequence(entry) <= seenSequence) return false;
     const header = headerOf(entry);
     const valueAt = this.valueAt(entry);
-    // Entries are aligned: the next one begins behind the padding.
+    // Entries are aligned, so the padding can be used too.
     const endAt = (valueAt + (words[header + VALUE_LENGTH] as number) + 3) & ~3;
     if (valueAt + valueEnd - valueStart > endAt) return false;
     this.#fill(header, cursor, sequence, (words[header] as number) & ~KIND_MASK);
@@ -300,7 +307,7 @@ export class Memtable {
     return true;
   }
 
-  /** Puts a version in front of those of its key. */
+  /** Adds a version at the head of a key's version chain. */
   #addVersion(cursor: BatchCursor, sequence: number, keyEntry: number): void {
     const { words } = this;
     const entry = this.#newEntry(cursor, sequence, IS_VERSION, cursor.valueStart);
@@ -316,7 +323,7 @@ export class Memtable {
     words[keyHeader + EXPRESS] = entry;
   }
 
-  /** An entry behind the others, with the batch's bytes from `from` on; links are the caller's, and none so far. */
+  /** Appends an entry with the operation's bytes from `from` on. The caller sets its links. */
   #newEntry(cursor: BatchCursor, sequence: number, first: number, from: number): number {
     const { words } = this;
     const header = this.#used >>> 2;
@@ -331,7 +338,7 @@ export class Memtable {
     return entry;
   }
 
-  /** What a header says of the version; `first` is its first word without the kind. */
+  /** Writes the version fields of a header. `first` is its first word without the kind. */
   #fill(header: number, { valueStart, valueEnd, kind }: BatchCursor, sequence: number, first: number): void {
     const { words } = this;
     words[header] = first | (kind === BATCH_PUT ? KIND_PUT : KIND_DELETE);
@@ -340,7 +347,7 @@ export class Memtable {
     words[header + SEQUENCE_HIGH] = Math.floor(sequence / WORD_BASE);
   }
 
-  /** Copies the operation's bytes from `from` on to `at`. */
+  /** Copies the operation's bytes from `from` on to offset `at`. */
   #copy({ bytes, valueEnd }: BatchCursor, from: number, at: number): void {
     if (valueEnd - from >= LONG_COPY_BYTES) copyPart(this.bytes, at, bytes, from, valueEnd);
     else copyRange(this.view, at, this.#batchView, from, valueEnd - from);

@@ -46,7 +46,7 @@ function writeSome(engine: LsmEngine, random: Prng, count: number): void {
   engine.write(batch);
 }
 
-it('read beside the loop: gives what the snapshot shows, whatever is written, flushed and compacted since', async () => {
+it('background read: returns the snapshot data despite later writes, flushes and compactions', async () => {
   for (let seed = 1; seed <= 3; seed++) {
     const random = new Prng(seed);
     const engine = await openOn(new MemoryDisk());
@@ -72,7 +72,7 @@ it('read beside the loop: gives what the snapshot shows, whatever is written, fl
   }
 });
 
-it('read beside the loop: damage of a table is named, and stops the engine', async () => {
+it('background read: reports a corrupt SST file and stops the engine', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   for (let i = 0; i < 5; i++) writeSome(engine, new Prng(i), 1000);

@@ -1,4 +1,6 @@
-/** Long reads that helper threads do while the loop serves others: jobs of the owner's modules over a snapshot that is sent to them. */
+/**
+ * Runs the owner's long read jobs in helper threads, on a shipped snapshot, so that they do not block the event loop.
+ */
 import { TesseraError } from '@tessera/base';
 import type { Job } from '@tessera/env';
 import { EngineError, type EngineSnapshot, type FamilyRange, type SnapshotInput } from '../../kv-engine.ts';
@@ -11,7 +13,7 @@ import type { Loads } from './loads.ts';
 import type { LsmSnapshot } from './lsm-snapshot.ts';
 import { isMuch, shipSnapshot } from './shipped-snapshot.ts';
 
-/** What it needs of its engine. */
+/** The parts of the engine that background reads need. */
 interface ReadEngine {
   readonly options: ResolvedOptions;
   readonly health: Health;
@@ -29,7 +31,7 @@ export class BackgroundReads {
     this.#loads = loads;
   }
 
-  /** `KvEngine.readBeside`. */
+  /** Implements `KvEngine.readBeside`. */
   readonly run = async <I, O>(
     job: Job<SnapshotInput<I>, O>,
     given: EngineSnapshot,
@@ -41,7 +43,7 @@ export class BackgroundReads {
     const snapshot = (given instanceof LentSnapshot ? given.inner : given) as LsmSnapshot;
     const newest = snapshot.view.memtables[0] as Memtable;
     const takesWrites = (): boolean => newest === this.#view.memtables[0];
-    // At once another memtable takes writes; when the flush fails, the next one tries again.
+    // The flush rotates the memtable synchronously. If it fails afterwards, the next flush retries.
     if (takesWrites() && isMuch(newest, ranges)) this.#engine.flush({ inBackground: true }).catch(() => {});
     const shipped = shipSnapshot(snapshot, ranges, takesWrites());
     const { disk, helpers } = options;

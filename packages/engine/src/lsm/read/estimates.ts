@@ -1,6 +1,6 @@
 /**
- * Estimates: sizes and split keys of ranges, and the signals of flow control. From what memtables count and what tables say of themselves
- * in the manifest (bounds, counts, size samples); no file is read.
+ * Estimates range sizes, split keys and flow control signals. The estimates use memtable counters and the manifest's
+ * bounds, counts and size samples, so they read no file.
  */
 import { fromLatin1, latin1 } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily, type EngineSignals, type RangeStats } from '../../kv-engine.ts';
@@ -23,7 +23,7 @@ export function signalsOf(view: View, options: ResolvedOptions): EngineSignals {
   };
 }
 
-/** Asked with every write, a version lives for seconds. */
+/** Cached per version, because every write needs it and a version lives for seconds. */
 const pendingByVersion = new WeakMap<Version, readonly number[]>();
 
 function pendingOf(version: Version, options: ResolvedOptions): readonly number[] {
@@ -35,7 +35,7 @@ function pendingOf(version: Version, options: ResolvedOptions): readonly number[
   return pending;
 }
 
-/** The properties blocks of the tables in the range; reads those that were not opened yet. */
+/** Returns the properties of the SST files that overlap the range, opening the files if necessary. */
 export async function propertiesOf(
   version: Version,
   cf: ColumnFamily,
@@ -96,7 +96,7 @@ function deletionsOf(memtables: readonly Memtable[], version: Version, cf: Colum
   return sets.filter((set) => !set.empty);
 }
 
-/** About how many keys of a table are deleted by ranges, as far as whoever reads at `snapshot` or later can tell. */
+/** Estimates how many keys of a file are covered by range deletions that are visible at `snapshot`. */
 export function deletedKeysIn(version: Version, file: TableFile, snapshot: number): number {
   const deletions = version.tombstones(file.cf);
   if (!(deletions instanceof RangeTombstones) || deletions.empty) return 0;
@@ -110,7 +110,10 @@ export function deletedKeysIn(version: Version, file: TableFile, snapshot: numbe
   ).keys;
 }
 
-/** What of a table or memtable lies under range deletions that are newer than all of it, at least. */
+/**
+ * Estimates a lower bound for the part of a file or memtable that is covered by range deletions newer than all of its
+ * entries.
+ */
 function deadPart(
   deletions: readonly RangeTombstones[],
   newestSequence: number,
@@ -129,13 +132,13 @@ function deadPart(
       sizeBytes += dead.sizeBytes;
       keys += dead.keys;
     });
-    // Two sets may delete the same keys.
+    // Take the maximum rather than the sum, because two sets may cover the same keys.
     if (sizeBytes > most.sizeBytes) most = { sizeBytes, keys };
   }
   return most;
 }
 
-/** Keys at about every `pieceBytes` of the range, from the samples of all tables in it. */
+/** Returns keys that are about `pieceBytes` apart, based on the size samples of all files in the range. */
 export function splitKeysOf(
   version: Version,
   cf: ColumnFamily,
@@ -171,14 +174,14 @@ export function splitKeysOf(
   return keys;
 }
 
-/** About what of the file is in `[start, end)`. */
+/** Estimates the part of the file that is in `[start, end)`. */
 function partOf(file: TableFile, start: string, end: string | undefined): RangeStats {
   const from = before(file, start);
   const to = end === undefined ? whole(file) : before(file, end);
   return { sizeBytes: Math.max(0, to.sizeBytes - from.sizeBytes), keys: Math.max(0, to.entries - from.entries) };
 }
 
-/** About how much of the file is before `key`. */
+/** Estimates the part of the file that is before `key`. */
 function before(file: TableFile, key: string): { sizeBytes: number; entries: number } {
   if (key <= file.smallest) return { sizeBytes: 0, entries: 0 };
   if (endsBefore(file, key)) return whole(file);
@@ -202,7 +205,7 @@ function lastSample(file: TableFile): SizeSample {
   return { key: file.largest, sizeBytes: dataBytesOf(file), entries: file.entries };
 }
 
-/** The table and what it refers to. */
+/** Returns the size of the SST file plus the blob records that it references. */
 function dataBytesOf(file: TableFile): number {
   let bytes = file.sizeBytes;
   for (const use of file.blobs) bytes += use.bytes;

@@ -1,4 +1,4 @@
-/** Walking back: the newest visible version so far of the key that is being passed. The run has moved on from it. */
+/** During reverse iteration, holds the newest visible version of the current key after its run has moved past it. */
 import type { InternalIterator } from './internal-iterator.ts';
 
 // HOT

@@ -32,7 +32,7 @@ function write(engine: LsmEngine, from: number, to: number, isDelete = false): v
   engine.write(batch);
 }
 
-/** The first rows, or the last ones, and how many keys without a row were passed for them. */
+/** Returns the first or last rows, and the number of dead keys skipped to reach them. */
 async function scan(engine: LsmEngine, wanted: number, backward = false): Promise<{ keys: string[]; passed: number }> {
   using snapshot = engine.snapshot();
   const before = readCounts.deletesSkipped + readCounts.keysSkipped;
@@ -51,10 +51,10 @@ async function scan(engine: LsmEngine, wanted: number, backward = false): Promis
   return { keys, passed: readCounts.deletesSkipped + readCounts.keysSkipped - before };
 }
 
-/** What engine, disk and scanner do in microtasks is over then. */
+/** Waits until the microtasks of the engine, disk and scanner have finished. */
 const quiet = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('gaps: equal a list of what is known of each key', () => {
+test('gaps: match a per-key model', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = new Prng(seed);
     const gaps = new Gaps();
@@ -69,7 +69,7 @@ test('gaps: equal a list of what is known of each key', () => {
         assert.equal(found?.sequence, known.get(i), `seed ${seed}: key ${i} at ${sequence}`);
         assert.equal(gaps.find(CF.lock, keyOf(i), sequence), undefined);
       }
-      // A reader that began before the gap was found learns nothing of it.
+      // A reader that is older than the gap must not use it.
       assert.equal(gaps.find(CF.default, keyOf(first), sequence - 1), undefined);
     }
   }
@@ -95,7 +95,7 @@ async function readBehindDeletions(memtableBytes: number): Promise<void> {
   await check('in memory');
   await engine.flush();
   await check('flushed');
-  // Newer writes beside the gap, and one in it.
+  // Write newer keys next to the gap, and one inside it.
   write(engine, KEYS + 20, KEYS + 30);
   write(engine, KEYS / 2, KEYS / 2 + 1);
   await engine.flush();
@@ -104,13 +104,13 @@ async function readBehindDeletions(memtableBytes: number): Promise<void> {
   await check('with a row in it');
 }
 
-test('gaps: behind single deletions the first read passes few keys, in memory, in tables and half compacted, both ways', async () => {
+test('gaps: the first read after point deletes skips few keys, in every layout and direction', async () => {
   await readBehindDeletions(64 << 20);
-  // Many are full before the last key is deleted.
+  // Many memtables fill up before the last key is deleted.
   await readBehindDeletions(256 << 10);
 });
 
-test('gaps: deletions among rows, or in no order, cost two short reads now and then', async () => {
+test('gaps: scattered or unordered deletes cost only two occasional short reads', async () => {
   const random = new Prng(1);
   const KEYS = 20_000;
   await using engine = await open();
@@ -126,7 +126,7 @@ test('gaps: deletions among rows, or in no order, cost two short reads now and t
   assert.ok(passed < 100, `${passed} keys passed`);
 });
 
-test('gaps: rows of an ingestion show, though reads during it saw nothing there', async () => {
+test('gaps: ingested rows are visible even if a read during the ingestion found the range empty', async () => {
   const disk = new MemoryDisk();
   await using engine = await open({ disk, gapKeysMin: 1 });
   write(engine, 0, 100);
@@ -159,7 +159,7 @@ test('gaps: rows of an ingestion show, though reads during it saw nothing there'
   assert.equal((await scan(engine, 100, true)).keys.length, 22);
 });
 
-/** Deletions and writes of neighbours; compactions make tables in which entries newer than a gap lie beside old ones. */
+/** Deletes and writes adjacent keys. Compactions then mix entries newer than a gap with older ones in one file. */
 async function history(seed: number): Promise<void> {
   const KEYS = 400;
   const random = new Prng(seed);
@@ -196,6 +196,6 @@ async function history(seed: number): Promise<void> {
   }
 }
 
-test('gaps: in a gap, entries that it knows stay hidden in tables that have newer ones, too', async () => {
+test('gaps: entries older than a gap stay hidden in SST files that also have newer ones', async () => {
   for (const seed of [1, 6, 11]) await history(seed);
 });

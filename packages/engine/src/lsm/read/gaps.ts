@@ -1,32 +1,33 @@
 /**
- * Ranges of keys in which a read found no row, though there is data: deleted keys, one by one. Reads after it leap over them. What a gap says holds
- * for good: at its sequence no key in it had a row, so a row that a later read finds there is newer, and it looks only at what is newer.
+ * A gap is a key range in which a read found only point tombstones and the keys that they delete. Later reads skip it.
+ * A gap never becomes wrong: no key in it was live at its sequence number, so a later read only has to examine newer
+ * entries.
  */
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
 
-/** At `sequence` nothing from `first` on and before `end` had a row. */
+/** `[first, end)` contained no row at `sequence`. */
 export interface Gap {
   readonly first: string;
   readonly end: string;
   readonly sequence: number;
-  /** Of gaps that versioned reads have told: so for readers at this time and later. */
+  /** Set for version gaps, which apply only to MVCC reads at this timestamp or later. */
   readonly at?: bigint;
 }
 
-/** A walk over fewer keys takes less than a tenth of a millisecond. */
+/** Skipping fewer keys than this takes less than 0.1 ms. */
 export const GAP_KEYS_MIN = 256;
-/** Of a family. Looks are binary searches, and each gap was worth some thousand keys. */
+/** Maximum gaps per column family. Lookups are binary searches, and a gap typically covers thousands of keys. */
 const GAPS_MAX = 1024;
 
 export class Gaps {
-  /** Gaps of fewer keys are not worth a place. */
+  /** Gaps with fewer keys are not recorded. */
   readonly keysMin: number;
   /**
-   * The last write of the newest full memtable. A gap that does not know of it is soon worth less: that memtable becomes a table, whose entries are told apart
-   * by nothing, so that reads have to look at all of them.
+   * The last sequence number of the newest immutable memtable. Older gaps should be renewed. Once that memtable is an
+   * SST file, all of its entries share one newest sequence number, so an older gap cannot skip any of them.
    */
   renewBefore = 0;
-  /** Disjoint, in the order of keys. */
+  /** For each column family, disjoint gaps in key order. */
   readonly #gaps: Gap[][] = COLUMN_FAMILIES.map(() => []);
 
   constructor(keysMin = GAP_KEYS_MIN) {
@@ -42,19 +43,19 @@ export class Gaps {
     if (at >= 0) (this.#gaps[cf] as Gap[]).splice(at, 1);
   }
 
-  /** A family's. */
+  /** Returns the gaps of a column family. */
   of(cf: ColumnFamily): readonly Gap[] {
     return this.#gaps[cf] as Gap[];
   }
 
-  /** The gap that holds `key`, for a reader at `sequence`. */
+  /** Returns the gap that contains `key` and applies to a reader at `sequence`. */
   find(cf: ColumnFamily, key: string, sequence: number, at = 0n): Gap | undefined {
     const gaps = this.#gaps[cf] as Gap[];
     const gap = gaps[firstEndingAfter(gaps, key)];
     return gap !== undefined && gap.first <= key && gap.sequence <= sequence && (gap.at ?? 0n) <= at ? gap : undefined;
   }
 
-  /** Takes the place of older ones, whose ends stay. What a read says that began before theirs is known better. */
+  /** Adds a gap, replacing the parts of older gaps that it overlaps. It is ignored if it overlaps a newer gap. */
   add(cf: ColumnFamily, gap: Gap): void {
     const { first, end, sequence } = gap;
     const gaps = this.#gaps[cf] as Gap[];

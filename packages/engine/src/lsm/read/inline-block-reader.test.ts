@@ -11,11 +11,11 @@ import type { LsmOptions } from '../options.ts';
 const KEYS = 40;
 const KIB = 1024;
 
-/** Gives all of a finished file at once, as the file system's cache does. */
+/** Serves all reads of a finished file synchronously, like the page cache. */
 class CachingDisk extends DiskLayer {
   readonly remote = undefined;
   bytesAtOnceMax = 0;
-  /** Reads at once give a flipped bit. */
+  /** Makes synchronous reads return a flipped bit. */
   damages = false;
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
@@ -41,7 +41,7 @@ async function filled(
   more: Partial<LsmOptions>,
 ): Promise<LsmEngine & AsyncDisposable> {
   const inline = new InlineHelpers(microtasks);
-  // With inline helpers themselves snapshots would lend copies.
+  // With plain inline helpers, snapshots would return copies.
   const helpers: Helpers = { threads: 0, run: (job, input, call) => inline.run(job, input, call) };
   const engine = await LsmEngine.open({
     directory: '/db',
@@ -58,7 +58,7 @@ async function filled(
   return Object.assign(engine, { [Symbol.asyncDispose]: () => engine.close() });
 }
 
-/** Reads in turns of a snapshot each, whose values are all checked at its end. Gives the memory that they lay in. */
+/** Reads in rounds of one snapshot each, and checks the values at the end of each round. Returns their buffers. */
 async function readInTurns(engine: LsmEngine, sizeOf: (i: number) => number, turns: number): Promise<Set<unknown>> {
   const random = new Prng(1);
   const buffers = new Set<unknown>();
@@ -87,14 +87,14 @@ const PACKED: Readonly<Record<string, Partial<LsmOptions>>> = {
 };
 
 for (const [place, options] of Object.entries(PLACES)) {
-  it(`reads at once: large values in ${place} take the memory of those before them`, async () => {
+  it(`inline reads: large values in ${place} reuse the buffers of earlier ones`, async () => {
     const sizeOf = (i: number): number => 100 * KIB + i * 50;
     await using engine = await filled(new CachingDisk(new MemoryDisk()), sizeOf, options);
     const { size } = await readInTurns(engine, sizeOf, 50);
     assert.ok(size < 40, `500 values lay in ${size} pieces of memory`);
   });
 
-  it(`reads at once: huge values in ${place} are left to a load`, async () => {
+  it(`inline reads: huge values in ${place} are loaded asynchronously`, async () => {
     const disk = new CachingDisk(new MemoryDisk());
     const sizeOf = (i: number): number => (i % 10 === 0 ? 600 * KIB : 20 * KIB);
     await using engine = await filled(disk, sizeOf, { ...options, blockBytes: KIB });
@@ -108,7 +108,7 @@ for (const [place, options] of Object.entries({ tables: {}, 'packed tables': PAC
     'at once': () => new CachingDisk(new MemoryDisk()),
     'by loads': () => new MemoryDisk(),
   })) {
-    it(`reads ${way}: blocks of ${place} take the memory of those before them`, async () => {
+    it(`reads ${way}: blocks of ${place} reuse the buffers of earlier ones`, async () => {
       const sizeOf = (i: number): number => 20 * KIB + i;
       await using engine = await filled(diskOf(), sizeOf, options);
       const { size } = await readInTurns(engine, sizeOf, 50);
@@ -116,7 +116,7 @@ for (const [place, options] of Object.entries({ tables: {}, 'packed tables': PAC
     });
   }
 
-  it(`loads: a block of ${place} that two wait for holds for the second, though the first has gone and the cache keeps nothing`, async () => {
+  it(`loads: a block of ${place} that two reads wait for stays valid for the second one`, async () => {
     const sizeOf = (i: number): number => 20 * KIB + i;
     await using engine = await filled(new MemoryDisk(), sizeOf, options);
     engine.cache.resize(0);
@@ -131,7 +131,7 @@ for (const [place, options] of Object.entries({ tables: {}, 'packed tables': PAC
     };
     const first = engine.snapshot();
     const second = engine.snapshot();
-    // The table's index.
+    // Load the file's index.
     await engine.load(missOf(second));
     const loads = [missOf(first), missOf(second)].map((miss) => engine.load(miss));
     first[Symbol.dispose]();
@@ -143,7 +143,7 @@ for (const [place, options] of Object.entries({ tables: {}, 'packed tables': PAC
 }
 
 for (const [place, options] of Object.entries({ ...PLACES, ...PACKED })) {
-  it(`reads at once: values of all sizes in ${place} hold until their snapshot ends, and damaged ones are read again`, async () => {
+  it(`inline reads: values in ${place} stay valid for the snapshot, and corrupt ones are reread`, async () => {
     const disk = new CachingDisk(new MemoryDisk());
     const sizeOf = (i: number): number => ([20, 2, 16, 70, 17][i % 5] as number) * KIB + i;
     await using engine = await filled(disk, sizeOf, options);

@@ -1,9 +1,10 @@
 /**
- * Blocks and blob values that reads take from the file system's cache on the spot, without a promise.
+ * Reads blocks and blob values synchronously from the page cache, without a promise.
  *
- * Memory for a block, and its collection, cost as much as reading it. So while the block cache is full, point reads look into blocks that lie in one
- * room, and copy what they find. Which of them are worth a place in the cache shows by itself: one that is wanted twice in a row, and every eighth
- * of the others. A block that is read often is soon among those; most of the others pass by without evicting anything.
+ * Allocating and collecting a block's buffer costs as much as reading the block. While the block cache is full, point
+ * reads therefore use a shared scratch buffer and copy the value that they find. A block is admitted to the cache if it
+ * is read twice in a row, and so is every eighth other block. Hot blocks are soon admitted, while most cold blocks
+ * evict nothing.
  */
 import { viewOf, xxh3Room } from '@tessera/base';
 import { readCounts } from '../../read-counts.ts';
@@ -13,93 +14,112 @@ import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
 import { copyRange } from '../table/coding.ts';
 import type { DataBlock, Table } from '../table/table.ts';
 
-/** Fewer: blocks that nobody wants again evict others. More: one that is often wanted is read longer. */
+/**
+ * One in this many blocks is admitted. A lower value lets cold blocks evict hot ones, and a higher value delays caching
+ * hot ones.
+ */
 const KEPT_OF = 8;
-/** To copy and check so much takes a tenth of a millisecond, and a slow disk gives it in a few. More is read beside the loop. */
+/**
+ * Larger reads are asynchronous. Copying and verifying this much takes 0.1 ms, and a slow disk needs a few milliseconds
+ * for it.
+ */
 const NOW_BYTES_MAX = 512 * 1024;
-/** Copies of values lie together: memory for one alone costs more than its bytes. */
+/** Copied values share buffers of this size, because allocating one per value costs more than the copy. */
 const COPIES_BYTES = 16 * 1024;
 
-/** All engines of this thread have one room, where blocks need not be copied to be checked. Larger blocks hold large values: to copy those costs what is saved. */
-let room: DataView | undefined;
-/** And one that a passing block is unpacked into. */
-let unpackedRoom: DataView | undefined;
-/** The block in one of the two. */
+/**
+ * The scratch buffer of all engines in this thread. It is the XXH3 buffer, so blocks are verified without a copy.
+ * Blocks that do not fit hold large values, and copying those out would cancel the saving.
+ */
+let scratch: DataView | undefined;
+/** The scratch buffer into which an uncached block is decompressed. */
+let decompressedScratch: DataView | undefined;
+/** The uncached block that is currently in one of the two scratch buffers. */
 let passing: DataBlock | undefined;
-/** Where a packed block that the cache will keep is read into. */
-let packedRoom: DataView | undefined;
+/** The scratch buffer for the compressed bytes of a block that will be cached. */
+let compressedScratch: DataView | undefined;
 
-const ROOM_BYTES = 64 * 1024;
-const newRoom = (): DataView => viewOf(new Uint8Array(ROOM_BYTES));
+const SCRATCH_BYTES = 64 * 1024;
+const newScratch = (): DataView => viewOf(new Uint8Array(SCRATCH_BYTES));
 
 // HOT
 export class InlineBlockReader {
   readonly #cache: BlockCache;
-  readonly #rooms: BlockBufferPool;
+  readonly #pool: BlockBufferPool;
   #passed = 0;
   #copies = viewOf(new Uint8Array(COPIES_BYTES));
   #copied = 0;
 
-  readonly #roomToKeep = (bytes: number): DataView => this.#rooms.take(bytes);
-  readonly #roomToPass = (bytes: number): DataView =>
-    bytes > ROOM_BYTES ? this.#rooms.take(bytes) : (unpackedRoom ??= newRoom());
+  readonly #allocateCached = (bytes: number): DataView => this.#pool.take(bytes);
+  readonly #allocateUncached = (bytes: number): DataView =>
+    bytes > SCRATCH_BYTES ? this.#pool.take(bytes) : (decompressedScratch ??= newScratch());
 
-  constructor(cache: BlockCache, rooms: BlockBufferPool) {
+  constructor(cache: BlockCache, pool: BlockBufferPool) {
     this.#cache = cache;
-    this.#rooms = rooms;
+    this.#pool = pool;
   }
 
-  /** A block that the cache keeps; undefined: the disk does not give it at once. */
+  /** Reads and caches a block. Returns undefined if the disk cannot return it immediately. */
   read(table: Table, ordinal: number): DataBlock | undefined {
     const bytes = table.storedBytes(ordinal);
     if (bytes > NOW_BYTES_MAX || !table.readsNow) return undefined;
-    const room = table.packs && bytes <= ROOM_BYTES ? (packedRoom ??= newRoom()) : this.#rooms.take(bytes);
-    const block = table.blockNow(ordinal, room, this.#roomToKeep);
-    if (room === packedRoom) return block && this.#keep(block.view === room ? block.copy() : block);
-    if (block?.view !== room) this.#rooms.leave(room);
+    const buffer =
+      table.packs && bytes <= SCRATCH_BYTES ? (compressedScratch ??= newScratch()) : this.#pool.take(bytes);
+    const block = table.blockNow(ordinal, buffer, this.#allocateCached);
+    if (buffer === compressedScratch) return block && this.#keep(block.view === buffer ? block.copy() : block);
+    if (block?.view !== buffer) this.#pool.leave(buffer);
     return block && this.#keep(block);
   }
 
-  /** The same for the record of `size` bytes at `offset` of a blob file. One that passes by is lent to the snapshots of now. */
+  /**
+   * Reads the blob record of `size` bytes at `offset`. A value that is not cached stays valid for the currently live
+   * snapshots.
+   */
   value(file: BlobFile, offset: number, size: number): BlobValue | undefined {
     if (size > NOW_BYTES_MAX || !file.readsNow) return undefined;
-    const room = this.#rooms.take(size);
-    const value = file.valueNow(offset, size, room);
+    const buffer = this.#pool.take(size);
+    const value = file.valueNow(offset, size, buffer);
     if (value !== undefined) count(value);
     const isKept = value !== undefined && this.#keepsNext();
-    if (isKept && value.room === room) value.rooms = this.#rooms;
-    else this.#rooms.leave(room);
+    if (isKept && value.buffer === buffer) value.pool = this.#pool;
+    else this.#pool.leave(buffer);
     if (!isKept) return value;
     file.values.set(offset, value);
     this.#cache.insert(value);
     return value;
   }
 
-  /** The same for a point read, which ends before the next call and gives what it finds to {@link kept}. */
+  /**
+   * Reads a block for a point read, possibly without caching it. The caller must finish before the next call, and must
+   * pass its value to {@link kept}.
+   */
   pass(table: Table, ordinal: number): DataBlock | undefined {
     const last = passing;
     passing = undefined;
     if (last?.ordinal === ordinal && last.table === table) {
       return this.#keep(last.copy());
     }
-    room ??= viewOf(xxh3Room());
-    if (this.#keepsNext() || table.storedBytes(ordinal) > room.byteLength) return this.read(table, ordinal);
-    const block = table.blockNow(ordinal, room, this.#roomToPass);
+    scratch ??= viewOf(xxh3Room());
+    if (this.#keepsNext() || table.storedBytes(ordinal) > scratch.byteLength) return this.read(table, ordinal);
+    const block = table.blockNow(ordinal, scratch, this.#allocateUncached);
     if (block === undefined) return undefined;
-    if (block.view !== room && block.view !== unpackedRoom) return this.#keep(block);
+    if (block.view !== scratch && block.view !== decompressedScratch) return this.#keep(block);
     passing = block;
     count(block);
     return block;
   }
 
-  /** A value in a block that {@link pass} gave: a copy where the next block overwrites it. */
+  /**
+   * Returns a stable view of a value in a block from {@link pass}. The value is copied if the block is in a scratch
+   * buffer.
+   */
   kept(bytes: Uint8Array, start: number, end: number): Uint8Array {
     if (bytes !== passing?.bytes) return bytes.subarray(start, end);
     const length = end - start;
     if (length * 4 > COPIES_BYTES) {
-      const room = this.#rooms.lend(length);
-      copyRange(room, 0, passing.view, start, length);
-      return bytesOf(room, length);
+      const buffer = this.#pool.lend(length);
+      copyRange(buffer, 0, passing.view, start, length);
+      return bytesOf(buffer, length);
     }
     if (this.#copied + length > COPIES_BYTES) {
       this.#copies = viewOf(new Uint8Array(COPIES_BYTES));
@@ -116,7 +136,7 @@ export class InlineBlockReader {
   }
 
   #keep(block: DataBlock): DataBlock {
-    block.rooms = this.#rooms;
+    block.pool = this.#pool;
     block.table.blocks[block.ordinal] = block;
     count(block);
     this.#cache.insert(block);

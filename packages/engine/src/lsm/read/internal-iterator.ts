@@ -1,13 +1,13 @@
-/** What the merge walks: see the interface. */
+/** The interface of the iterators that are merged. */
 
 import type { RowPlace } from '../compaction/passed-entries.ts';
 import type { Rows } from './rows.ts';
 
 /**
- * A cursor over internal entries (every version, deletions too) of one run of data: a memtable, a table, a level, or a merge.
- * The current entry is plain fields, so that walking costs no object a row.
+ * An iterator over the internal entries (all versions and tombstones) of one sorted run: a memtable, an SST file or a
+ * level. The current entry is exposed as plain fields, so iterating allocates no object per row.
  *
- * A move may throw a miss; the same call is then repeated after the load. Between the two nothing else may be asked of it but another seek.
+ * A move may throw a miss. After the load, the caller must either repeat the same call or seek.
  */
 export interface InternalIterator {
   valid: boolean;
@@ -15,44 +15,52 @@ export interface InternalIterator {
   keyBytes: Uint8Array;
   keyStart: number;
   keyEnd: number;
-  /** Of `keyBytes`: keys are copied and compared in words. */
+  /** A view of `keyBytes`, for copying and comparing keys word by word. */
   readonly keyView: DataView;
-  /** After `next`: the user key is that of the entry before. */
+  /** After `next`, whether the user key equals the previous entry's. */
   sameKey: boolean;
   sequence: number;
-  /** No entry of the part that it stands in is newer: a table, or a leaf of a memtable. */
+  /**
+   * An upper bound for the sequence numbers in the current part of the run, which is an SST file or a memtable leaf.
+   */
   readonly newestSequence: number;
   /** KIND_PUT, KIND_DELETE or KIND_BLOB, whose value is an index into a blob file. */
   kind: number;
-  /** The buffer stays as it is after moves: a view may be kept while its snapshot lives. */
+  /** Moves do not overwrite this buffer, so a view of it stays valid while the snapshot is live. */
   valueBytes: Uint8Array;
   valueStart: number;
   valueEnd: number;
 
   seekToFirst(): void;
   seekToLast(): void;
-  /** First entry at or after (key, sequence): of the same key, one with this sequence or an older one. */
+  /**
+   * Moves to the first entry at or after (key, sequence). For the same key, that is an entry with this or a lower
+   * sequence number.
+   */
   seek(key: Uint8Array, sequence: number): void;
-  /** Last entry before (key, sequence). */
+  /** Moves to the last entry before (key, sequence). */
   seekBefore(key: Uint8Array, sequence: number): void;
   next(): void;
   prev(): void;
   /**
-   * On to `key`, which is behind the current one, without a look at what is between, but for parts with entries newer than `sequence`: the
-   * first of those is where it stops, or stays. {@link seek} undoes it.
+   * Skips forward to `key` without reading the entries in between. It stops early at the first part that has entries
+   * newer than `sequence`, or does not move if the current part has any. {@link seek} undoes it.
    */
   leap(key: Uint8Array, sequence: number): void;
-  /** The same on the way back, to the entries before `key`. */
+  /** Like {@link leap}, but skips backward to the last entry before `key`. */
   leapBack(key: Uint8Array, sequence: number): void;
   /**
-   * Fills `rows` with the current entry, a put, and the rows after it that `snapshot` sees, before the rows' limit and of buffers at hand: never
-   * misses. Only after a forward move. Then it stands on the last entry it looked at. True: of that entry's key there is no more to show
-   * (it is the last row's, or deleted); false: whether it is a row is still open.
+   * Fills `rows` with the current entry, which must be a put, and the following rows that are visible at `snapshot` and
+   * before the limit of `rows`. It uses only loaded data, so it never misses. The last move must have been forward.
+   *
+   * Afterwards, the iterator is on the last entry that it examined. Returns true if that entry's key is finished (it
+   * was the last row or is deleted), and false if the key may still yield a row.
    */
   fillRows(rows: Rows, snapshot: number): boolean;
   /**
-   * The same on the way back, where it stands before all versions of the row `first`, whose value is in `valueBytes`: that row and those before it,
-   * down to `lower`. It then stands before the last of them. False: it has none at hand, and nothing has happened.
+   * The reverse of {@link fillRows}. The iterator must be before all versions of the row `first`, whose value is in
+   * `valueBytes`. Fills `rows` with that row and the preceding rows down to `lower`, and leaves the iterator before the
+   * last of them. Returns false, without any effect, if no rows are readily available.
    */
   fillRowsBack(rows: Rows, first: RowPlace, snapshot: number, lower: Uint8Array | undefined): boolean;
 }

@@ -1,6 +1,7 @@
 /**
- * A snapshot that lends copies and spoils them when the loan ends: code that reads on finds out at once, not after the day when a memtable wrote
- * over the bytes or used its arena again. For tests and simulation.
+ * A snapshot wrapper for tests and simulation. It returns copies and poisons them when the snapshot is disposed. Use
+ * after disposal then fails immediately, rather than only when a memtable happens to overwrite the bytes or reuse its
+ * arena.
  */
 import type {
   ColumnFamily,
@@ -17,7 +18,7 @@ class Loans {
   #lent: Uint8Array[] = [];
 
   lend(bytes: Uint8Array): Uint8Array {
-    // `slice` of a Buffer, which blocks out of zlib are, would be a view.
+    // Do not use `slice`: zlib returns Buffers, and `Buffer.slice` returns a view.
     const copy = new Uint8Array(bytes);
     this.#lent.push(copy);
     return copy;
@@ -37,7 +38,7 @@ export class LentSnapshot implements EngineSnapshot {
     this.#inner = inner;
   }
 
-  /** The snapshot itself, for whoever copies what it reads. */
+  /** The wrapped snapshot, for callers that copy what they read. */
   get inner(): EngineSnapshot {
     return this.#inner;
   }
@@ -84,7 +85,7 @@ export class LentSnapshot implements EngineSnapshot {
   }
 }
 
-/** Its loans end with the snapshot: memtables keep what they have until then. */
+/** Its copies are poisoned when the snapshot is disposed, because memtables keep their data until then. */
 class LentIterator implements EngineIterator {
   readonly #inner: EngineIterator;
   readonly #loans: Loans;
@@ -154,7 +155,7 @@ class LentIterator implements EngineIterator {
     return { keyBytes: keys, valueBytes: values, places: own, begin: 0, end: end - begin };
   }
 
-  /** The ranges that `places` names from column `at` on, one after the other; `places` is changed to say so. */
+  /** Concatenates the keys (`at` is 0) or values (`at` is 2) of `places`, and updates `places` to the new offsets. */
   #gathered(bytes: Uint8Array, places: Int32Array, at: 0 | 2): Uint8Array {
     const parts: Uint8Array[] = [];
     let length = 0;

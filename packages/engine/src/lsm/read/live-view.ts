@@ -1,4 +1,6 @@
-/** The engine's current view and how it changes: a new memtable in front when the first is full, flushed ones leave, versions follow one another. */
+/**
+ * Holds the engine's current view, and replaces it when a memtable is rotated or flushed or a new version is installed.
+ */
 import { EngineError } from '../../kv-engine.ts';
 import { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
@@ -8,8 +10,8 @@ import { Gaps } from './gaps.ts';
 import { View } from './view.ts';
 
 /**
- * A memtable whose keys are written again and again is flushed when it has taken so many times its size: until then the raft log, or the
- * log of its own, is kept and read at the next start.
+ * A memtable whose keys are overwritten in place is flushed after this many times its size has been written. This
+ * bounds the Raft log or write-ahead log that must be kept and replayed at startup.
  */
 const OVERWRITES_MAX = 4;
 const REFUSALS_PER_LINE = 1000;
@@ -18,12 +20,12 @@ export class LiveView {
   readonly #options: ResolvedOptions;
   readonly #versions: VersionSet;
   readonly #wal: WriteAheadLog;
-  /** A view ended: tables may have become obsolete. */
+  /** Called after the view is replaced, when files may have become obsolete. */
   readonly #changed: () => void;
   #current: View;
-  /** Memory of the memtables that wait for their flush. */
+  /** Memory used by the immutable memtables. */
   #waitingBytes = 0;
-  /** Writes that found no room. */
+  /** The number of writes rejected because all memtables were full. */
   refused = 0;
 
   constructor(options: ResolvedOptions, versions: VersionSet, wal: WriteAheadLog, changed: () => void) {
@@ -39,7 +41,7 @@ export class LiveView {
     return this.#current;
   }
 
-  /** Newest first; the first takes writes. */
+  /** The memtables, newest first. The first one is the active memtable. */
   get memtables(): readonly Memtable[] {
     return this.#current.memtables;
   }
@@ -51,7 +53,10 @@ export class LiveView {
     return isFull || newest.writtenBytes > this.#options.memtableBytes * OVERWRITES_MAX || this.#tooMuch(newest);
   }
 
-  /** Memory is short. A small memtable makes it no better: then the flush under way has to. */
+  /**
+   * Whether the memory limit requires a rotation. Rotating a small memtable would not help, so that case is left to the
+   * running flush.
+   */
   #tooMuch(newest: Memtable): boolean {
     const { memtablesBytesMax } = this.#options;
     if (memtablesBytesMax === 0 || newest.empty) return false;
@@ -59,20 +64,24 @@ export class LiveView {
     return bytes * 2 >= memtablesBytesMax && bytes + this.#waitingBytes >= memtablesBytesMax;
   }
 
-  /** Whether a memtable takes so much of the memory there is for all that it should not wait for others to be flushed with it. */
+  /**
+   * Whether a memtable uses so much of the memory limit that it should be flushed without waiting for more memtables.
+   */
   isShort(memtable: Memtable): boolean {
     const { memtablesBytesMax } = this.#options;
     return memtablesBytesMax > 0 && memtable.memoryBytes * 4 >= memtablesBytesMax;
   }
 
-  /** For a batch of this size. Throws KV:Engine:Busy when too many wait already. */
+  /**
+   * Starts a memtable with space for a batch of this size. Throws KV:Engine:Busy if too many are waiting to be flushed.
+   */
   rotateFor(encodedBytes: number, operations: number): void {
     const { memtablesMax } = this.#options;
     if (this.memtables.length > memtablesMax) {
-      // Once for a while: each refused write would be a line.
+      // Log only a sample of the rejected writes.
       if (this.refused++ % REFUSALS_PER_LINE === 0)
-        this.#options.log?.warn?.('writes are refused: flushes do not keep up', { memtablesMax });
-      throw new EngineError('KV:Engine:Busy', `${memtablesMax} memtables wait for their flush`);
+        this.#options.log?.warn?.('rejecting writes because memtable flushes cannot keep up', { memtablesMax });
+      throw new EngineError('KV:Engine:Busy', `${memtablesMax} memtables are waiting to be flushed; retry later`);
     }
     this.rotate(Memtable.bytesFor(encodedBytes, operations));
   }
@@ -80,16 +89,19 @@ export class LiveView {
   rotate(bytesNeeded = 0): void {
     const memtable = this.#newMemtable(Math.max(this.#options.memtableBytes, bytesNeeded));
     const [current, ...full] = this.memtables as [Memtable, ...Memtable[]];
-    // One that was too small for its first batch is not worth a flush.
+    // Discard an empty memtable, which was too small for its first batch, instead of flushing it.
     this.install(current.empty ? [memtable, ...full] : [memtable, current, ...full]);
   }
 
-  /** Takes over the current version, without the oldest `flushed` memtables. */
+  /** Switches to the current version and drops the oldest `flushed` memtables. */
   drop(flushed: number, revealing: boolean): void {
     this.install(this.memtables.slice(0, this.memtables.length - flushed), revealing);
   }
 
-  /** With the current version. `revealing`: it may show rows under sequences that reads have seen already. */
+  /**
+   * Installs a view of `memtables` and the current version. `revealing` means that rows may appear at sequence numbers
+   * that reads have already seen, which invalidates all gaps.
+   */
   install(memtables: readonly Memtable[], revealing = false): void {
     const old = this.#current;
     const gaps = revealing ? new Gaps(this.#options.gapKeysMin) : old.gaps;

@@ -1,4 +1,7 @@
-/** Loads of what reads have missed, and other reading of tables, while under way: the end of the engine waits for them before it closes files. */
+/**
+ * Loads missing blocks and tracks all file reads in progress, so that the engine can wait for them before it closes
+ * files.
+ */
 import { Cancellation, type Tasks } from '@tessera/env';
 import type { BlockLoads, BlockMiss } from '../../kv-engine.ts';
 import type { MissingBlob } from '../blob/blob-file.ts';
@@ -7,52 +10,55 @@ import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
 import type { MissingBlocks } from '../table/table.ts';
 import { type LsmSnapshot, PAUSE } from './lsm-snapshot.ts';
 
-/** Of blocks that are read ahead: the loop checks and copies them in one go, and the snapshot pins them. */
+/**
+ * Maximum read-ahead per load. The event loop verifies and copies these blocks without yielding, and the snapshot pins
+ * them.
+ */
 const LOAD_BYTES_MAX = 1024 * 1024;
 
 export class Loads {
   readonly #cache: BlockCache;
-  readonly #rooms: BlockBufferPool;
+  readonly #pool: BlockBufferPool;
   readonly #tasks: Tasks;
-  readonly #underWay = new Set<Promise<unknown>>();
-  /** Of reading in other threads. */
+  readonly #inProgress = new Set<Promise<unknown>>();
+  /** Cancels reads in helper threads. */
   readonly cancellation = new Cancellation();
 
-  constructor(cache: BlockCache, rooms: BlockBufferPool, tasks: Tasks) {
+  constructor(cache: BlockCache, pool: BlockBufferPool, tasks: Tasks) {
     this.#cache = cache;
-    this.#rooms = rooms;
+    this.#pool = pool;
     this.#tasks = tasks;
   }
 
-  /** Rejects when one part of it fails, after the others have ended. */
+  /** Loads everything that a miss lists. If one part fails, it rejects after the other parts have finished. */
   async run({ snapshot, blocks, loaded }: BlockMiss): Promise<void> {
     const missing = blocks as readonly (MissingBlocks | MissingBlob | typeof PAUSE)[];
     const parts = missing.map((one) =>
       one === PAUSE
         ? new Promise<void>((resolve) => this.#tasks.defer(resolve))
-        : loadMissing(this.#cache, this.#rooms, one, snapshot as LsmSnapshot, loaded),
+        : loadMissing(this.#cache, this.#pool, one, snapshot as LsmSnapshot, loaded),
     );
     const failed = (await this.during(Promise.allSettled(parts))).find((part) => part.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
   }
 
-  /** Other reading of tables, which the end of the engine waits for, too. */
+  /** Tracks another file read that `close` must wait for. */
   async during<T>(reading: Promise<T>): Promise<T> {
-    this.#underWay.add(reading);
-    return await reading.finally(() => this.#underWay.delete(reading));
+    this.#inProgress.add(reading);
+    return await reading.finally(() => this.#inProgress.delete(reading));
   }
 
-  /** Resolves when those that are under way now have ended; in other threads they end soon. */
+  /** Cancels reads in helper threads, and resolves when all reads in progress have finished. */
   async ended(): Promise<void> {
     this.cancellation.cancel();
-    await Promise.allSettled(this.#underWay);
+    await Promise.allSettled(this.#inProgress);
   }
 }
 
-/** Loads what a read missed into the cache, pinned by its snapshot. */
+/** Loads missing data into the cache and pins it for the snapshot. */
 async function loadMissing(
   cache: BlockCache,
-  rooms: BlockBufferPool,
+  pool: BlockBufferPool,
   missing: MissingBlocks | MissingBlob,
   snapshot: LsmSnapshot,
   loaded: BlockLoads,
@@ -71,7 +77,7 @@ async function loadMissing(
     return;
   }
   if (table.blockCount === 0) await table.loadMeta();
-  for (const block of await table.loadBlocks(first, table.lastWithin(first, last, LOAD_BYTES_MAX), rooms)) {
+  for (const block of await table.loadBlocks(first, table.lastWithin(first, last, LOAD_BYTES_MAX), pool)) {
     const known = table.blocks[block.ordinal];
     if (known !== undefined) {
       snapshot.pin(known);

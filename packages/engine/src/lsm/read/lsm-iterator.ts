@@ -1,8 +1,10 @@
 /**
- * The walk of an iterator from row to row: of every key the newest version that the snapshot sees, without deleted keys.
+ * The user-facing iterator. It returns the newest version of each key that the snapshot sees and skips deleted keys,
+ * one row at a time or in batches.
  *
- * Forward, the merge stands on the current entry. Backward it stands before all versions of the current key, whose
- * value is kept aside. A miss may strike in the middle of skipping; `walk` then says how the same call goes on.
+ * When moving forward, the merging iterator is on the current entry. When moving backward, it is before all versions of
+ * the current key, whose value is saved separately. If a miss interrupts a move, `#walk` records how the repeated call
+ * resumes.
  */
 import { assert, copyBytes, fromLatin1, latin1 } from '@tessera/base';
 import type { ColumnFamily, EngineIterator, RowBatch } from '../../kv-engine.ts';
@@ -16,13 +18,13 @@ import type { MergingIterator } from './merging-iterator.ts';
 import { Rows } from './rows.ts';
 import { isBefore, KeyView, SavedKey, successor, topBefore } from './saved-key.ts';
 
-/** What an iterator needs of its snapshot. */
+/** The parts of a snapshot that an iterator needs. */
 export interface IteratedSnapshot extends DeadKeysOwner {
   readonly sequence: number;
   readonly disposed: boolean;
-  /** The value behind a blob index; may miss. `ahead`: how many in a row were taken before it. */
+  /** Resolves a blob index, and may throw a miss. `ahead` is the number of consecutive blob values read before it. */
   blobValue(bytes: Uint8Array, start: number, end: number, ahead: number): Uint8Array;
-  /** May miss. */
+  /** May throw a miss. */
   deletions(cf: ColumnFamily): Deletions;
 }
 
@@ -35,36 +37,42 @@ export class LsmIterator implements EngineIterator {
   readonly #sequence: number;
   readonly #lower: Uint8Array | undefined;
   readonly #upper: Uint8Array | undefined;
-  /** Within the bounds: a walk ends there for the moment, see {@link lookTo}. */
+  /** A temporary bound within the real bounds; see {@link lookTo}. */
   #horizon: Uint8Array | undefined;
   #atHorizon = false;
   readonly #snapshot: IteratedSnapshot;
-  /** Range deletions of all runs, known from the first seek on; empty in nearly every iterator. */
+  /** The range deletions of all runs, loaded by the first seek. There are usually none. */
   #deletions: Deletions | undefined;
   readonly #dead: DeadKeys;
   /**
-   * The walk has leapt into a gap, and is in it until this key. Parts with newer entries are still there, and of them only those count that are newer
-   * than `gapSequence`: what deletes the others may have been leapt over.
+   * While the iterator is in a gap, this is the key at which the gap ends. Parts with newer entries are still merged,
+   * but only their entries newer than `#gapSequence` count, because the tombstones of older ones may have been skipped.
    */
   #gapTo: Uint8Array | undefined;
   #gapSequence = 0;
   #direction: Direction = 'forward';
-  /** A walk that a miss interrupted: the same move goes on with it. */
+  /** The move that a miss interrupted, which the repeated call resumes. */
   #walk: Direction | 'turn back' | 'alone' | undefined;
-  /** Forward: entries with this key are skipped, when `skip`. Backward: the current key. */
+  /**
+   * When moving forward, the key whose remaining versions are skipped if `#skip` is set. When moving backward, the
+   * current key.
+   */
   readonly #saved = new SavedKey();
   #skip = false;
-  /** Backward: the newest visible version of the saved key so far. */
+  /** When moving backward, whether `#version` holds the newest visible version of the saved key so far. */
   #found = false;
   readonly #version = new FoundVersion();
   readonly #cf: ColumnFamily;
   readonly #keyView = new KeyView();
-  /** Rows decoded ahead. While `#inRows` its first one is the current row and the merge stands behind its last. */
+  /**
+   * Rows decoded ahead. While `#inRows` is set, the first one is the current row, and the merge is at or past the last
+   * one.
+   */
   #rows: Rows | undefined;
   #inRows = false;
-  /** Of the entry that the merge stands on behind rows: its key is done with. */
+  /** After a batch of rows, whether the key of the merge's current entry is finished. */
   #decided = false;
-  /** Separated values asked for: tells how many more will be wanted. */
+  /** The number of blob values read so far, which determines the read-ahead. */
   #blobs = 0;
 
   constructor(
@@ -127,7 +135,7 @@ export class LsmIterator implements EngineIterator {
         if (++rows.begin < rows.end) return;
         this.#leaveRows();
       } else if (this.#merge.single) {
-        // The run itself knows where the key changes: nothing is copied, nothing compared.
+        // A single run detects key changes itself, so no key is copied or compared.
         this.valid = false;
         this.#walk = 'alone';
       } else {
@@ -203,18 +211,18 @@ export class LsmIterator implements EngineIterator {
   }
 
   passGap(at: bigint): void {
-    assert(this.valid && !this.#inRows, 'a gap is passed before rows are asked for');
+    assert(this.valid && !this.#inRows, 'passGap is called before rows');
     if (this.#gapTo !== undefined) return;
     const gap = this.#snapshot.versionGaps.find(this.#cf, latin1(this.key()), this.#sequence, at);
     const isForward = this.#direction === 'forward';
-    // Backward, the merge is past the current row already.
+    // When moving backward, the merge has already passed the current row, so a row newer than the gap would be lost.
     if (gap === undefined || (!isForward && this.#version.sequence > gap.sequence)) return;
     this.#dead.reset();
     this.#dead.versionGap = gap;
     this.valid = false;
     this.#found = false;
     this.#skip = false;
-    // When this misses, the next move ends it.
+    // If the skip misses, the next move completes it.
     this.#walk = this.#direction;
     this.#leapOver(gap);
     if (isForward) this.#findForward();
@@ -228,7 +236,7 @@ export class LsmIterator implements EngineIterator {
     else this.#findBackward();
   }
 
-  /** From the merge's place on, stops on the first entry to show. */
+  /** Advances the merge to the first visible row at or after its position. */
   #findForward(): void {
     this.#walk = 'forward';
     try {
@@ -238,11 +246,11 @@ export class LsmIterator implements EngineIterator {
       throw thrown;
     }
     this.#walk = undefined;
-    if (this.#dead.isWorthTelling) {
+    if (this.#dead.shouldPublish) {
       const { top } = this.#merge;
       const bound = this.#horizon ?? this.#upper;
-      if (this.valid && top !== undefined) this.#dead.tellTo(latin1(top.keyBytes, top.keyStart, top.keyEnd));
-      else this.#dead.tellTo(bound && latin1(bound));
+      if (this.valid && top !== undefined) this.#dead.publishTo(latin1(top.keyBytes, top.keyStart, top.keyEnd));
+      else this.#dead.publishTo(bound && latin1(bound));
     }
     this.#dead.reset();
   }
@@ -294,7 +302,7 @@ export class LsmIterator implements EngineIterator {
     }
   }
 
-  /** From the merge's place back: gathers the versions of one key, oldest first, until a key has one to show. */
+  /** Moves the merge backward, visiting each key's versions oldest first, until it finds a key with a visible row. */
   #findBackward(): void {
     this.#walk = 'backward';
     try {
@@ -304,10 +312,10 @@ export class LsmIterator implements EngineIterator {
       throw thrown;
     }
     this.#walk = undefined;
-    if (this.#dead.isWorthTelling) {
+    if (this.#dead.shouldPublish) {
       const bound = this.#horizon ?? this.#lower;
-      if (this.valid) this.#dead.tellFrom(`${this.#saved.text()}\0`);
-      else this.#dead.tellFrom(bound === undefined ? '' : latin1(bound));
+      if (this.valid) this.#dead.publishFrom(`${this.#saved.text()}\0`);
+      else this.#dead.publishFrom(bound === undefined ? '' : latin1(bound));
     }
     this.#dead.reset();
   }
@@ -371,7 +379,7 @@ export class LsmIterator implements EngineIterator {
 
   #leaveGap(): void {
     this.#gapTo = undefined;
-    // What was told of versions does not hold for all readers.
+    // A version gap does not apply to all readers, so discard what was skipped inside it.
     if (this.#dead.versionGap !== undefined) this.#dead.reset();
     this.#dead.versionGap = undefined;
   }
@@ -381,7 +389,7 @@ export class LsmIterator implements EngineIterator {
     return !deletions.none && deletions.cover(this.#saved.text()) > this.#version.sequence;
   }
 
-  /** Rows of the current run from the current one on; false where there is another reason to go step by step. */
+  /** Fills `rows` from the current run. Returns false if the iterator has to proceed one entry at a time. */
   #fill(rows: Rows): boolean {
     const merge = this.#merge;
     const top = merge.top as InternalIterator;
@@ -396,7 +404,7 @@ export class LsmIterator implements EngineIterator {
     return true;
   }
 
-  /** The same on the way back. */
+  /** The reverse of `#fill`. */
   #fillBack(rows: Rows): boolean {
     const { top, single } = this.#merge;
     const { kind, valueBytes, valueStart, valueEnd } = this.#version;
@@ -411,14 +419,14 @@ export class LsmIterator implements EngineIterator {
     return this.#inRows;
   }
 
-  /** The current row alone. */
+  /** Fills `rows` with only the current row. */
   #single(rows: Rows, keysOnly: boolean): void {
     rows.keyBytes = this.key();
     rows.valueBytes = keysOnly ? rows.keyBytes : this.value();
     rows.push(0, rows.keyBytes.length, 0, rows.valueBytes.length);
   }
 
-  /** The last row has been passed: the merge goes on behind it. */
+  /** Resumes the merge after the last row of a batch. */
   #leaveRows(): void {
     this.#inRows = false;
     this.#skip = this.#decided && !this.#merge.single;

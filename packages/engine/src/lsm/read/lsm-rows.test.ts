@@ -8,7 +8,10 @@ import { LsmEngine } from '../lsm-engine.ts';
 
 type Row = readonly [key: string, value: string];
 
-/** Keys that share prefixes of all lengths, some a prefix of another, some longer than any buffer is at first. */
+/**
+ * Generates keys with shared prefixes of all lengths. Some are prefixes of other keys, and some exceed the initial
+ * buffers.
+ */
 function randomKey(random: Prng): string {
   const stem = random.pick(['', 'a', 'tt\x00\x01', 'stem'.repeat(random.chance(0.02) ? 1200 : random.pick([5, 40]))]);
   const tail = random.pick(['', '\x00', '\x01', '\xff', String(random.int(0, 60))]);
@@ -36,7 +39,7 @@ function randomBatch(random: Prng, model: Map<string, string>, ranges: boolean):
   return batch;
 }
 
-/** The same call again after each load: what the contract allows, beside running the whole operation anew. */
+/** Repeats the same call after each load, which the contract allows as an alternative to restarting the operation. */
 async function insist<T>(engine: LsmEngine, call: () => T): Promise<T> {
   for (;;) {
     try {
@@ -143,7 +146,7 @@ async function history(seed: number): Promise<void> {
   await engine.close();
 }
 
-it('rows: what next, key and value give, over all layouts of data, with misses in the middle', async () => {
+it('rows: matches next, key and value for all data layouts, with misses in between', async () => {
   for (let seed = 1; seed <= 20; seed++) {
     try {
       await history(seed);

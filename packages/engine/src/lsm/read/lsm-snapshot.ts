@@ -1,6 +1,7 @@
 /**
- * A snapshot of the LSM engine: a sequence number and a view. It is also where its reads get blocks from: the cache, or a
- * {@link BlockMiss}. Blocks loaded for its misses are pinned by it, so that the repeated read finds them.
+ * A snapshot of the LSM engine consists of a sequence number and a view. It also supplies blocks to its reads, from the
+ * cache or by throwing a {@link BlockMiss}. It pins the blocks loaded for its misses, so that the retried read finds
+ * them.
  */
 import { assert, latin1, prefixEnd } from '@tessera/base';
 import {
@@ -35,17 +36,17 @@ import { SoughtKey } from './sought-key.ts';
 import { mayHoldKey } from './transient-filter.ts';
 import type { View } from './view.ts';
 
-/** Blocks read at once by a long forward scan: one disk read of about a megabyte at the default block size. */
+/** Maximum blocks that a long forward scan loads with one disk read. */
 const READ_AHEAD_BLOCKS_MAX = 32;
-/** A scan that has taken more blocks than this in a row is better served by reading ahead. */
+/** A scan that has read more consecutive blocks than this switches from synchronous reads to read-ahead. */
 const BLOCKS_NOW_MAX = 3;
-/** Of blob files likewise. */
+/** Maximum read-ahead in a blob file. */
 const BLOB_AHEAD_BYTES_MAX = 1024 * 1024;
 
-/** Missed by a walk that has taken long without a result: the turn of others. */
+/** A pseudo-block that a long-running iterator reports as missing in order to yield to the event loop. */
 export const PAUSE = 'pause';
 
-/** What snapshots need of their engine. */
+/** The parts of the engine that a snapshot needs. */
 export interface SnapshotOwner {
   readonly cache: BlockCache;
   readonly inlineReader: InlineBlockReader;
@@ -57,9 +58,9 @@ export interface SnapshotOwner {
 export class LsmSnapshot implements EngineSnapshot, BlockSource {
   readonly sequence: number;
   readonly view: View;
-  /** Of all that its engine has taken, see `SnapshotList`. */
+  /** The snapshot's position in creation order; see `SnapshotList`. */
   number = 0;
-  /** Live snapshots form a list by age. */
+  /** Live snapshots form a linked list in creation order. */
   older: LsmSnapshot | undefined;
   newer: LsmSnapshot | undefined;
   readonly #owner: SnapshotOwner;
@@ -110,7 +111,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     return this.#seekNearest(cf, key, prefixLength);
   }
 
-  /** A method of its own: V8 prepares for `using` whenever the block that has it is entered. */
+  /** This is a separate method because V8 pays the setup cost of `using` whenever the enclosing block is entered. */
   #seekNearest(cf: ColumnFamily, key: Uint8Array, prefixLength: number): NearRow | undefined {
     const end = prefixEnd(key.subarray(0, prefixLength));
     using iterator = this.iterator(cf, end.length > 0 ? { upper: end } : {});
@@ -122,7 +123,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     this.#assertLive();
     const children: InternalIterator[] = [];
     for (const memtable of this.view.memtables) {
-      // One that is empty now gets only entries that we do not see.
+      // A memtable that is empty now can only receive entries that this snapshot does not see.
       if ((memtable.entries[cf] as number) > 0) children.push(new MemtableIterator(memtable, cf));
     }
     const lower = options.lower === undefined ? '' : latin1(options.lower);
@@ -141,7 +142,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     return new LsmIterator(this, cf, new MergingIterator(children), options);
   }
 
-  /** All range deletions there are in the family; may miss. */
+  /** Returns all range deletions of the column family. May throw a miss. */
   deletions(cf: ColumnFamily): Deletions {
     const tombstones = this.view.memtableTombstones(cf);
     const ofTables = this.#tableTombstones(cf);
@@ -208,7 +209,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     return block;
   }
 
-  /** For one look: see `InlineBlockReader`. */
+  /** Returns a block for a single lookup; see `InlineBlockReader.pass`. */
   passingBlock(table: Table, ordinal: number): DataBlock {
     const block = table.blocks[ordinal] ?? this.#owner.inlineReader.pass(table, ordinal);
     if (block === undefined) return this.#miss(table, ordinal, ordinal);
@@ -235,7 +236,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     return undefined;
   }
 
-  /** Stands the shared point cursor on the key's newest version that we see. */
+  /** Positions the shared cursor on the newest visible version of the key, and returns whether there is one. */
   #findIn(file: TableFile, key: Uint8Array): boolean {
     if (!sought.isWithin(file)) return false;
     const { table } = file;
@@ -263,11 +264,11 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   blobValue(bytes: Uint8Array, start: number, end: number, ahead: number): Uint8Array {
     const { number, offset, size } = decodeBlobIndex(bytes, start, end, 'a blob index');
     const use = this.view.version.blobs.get(number);
-    assert(use !== undefined, 'a version names every blob file that its tables refer to');
+    assert(use !== undefined, 'a version lists every referenced blob file');
     const found =
       use.file.values.get(offset) ?? (ahead > 0 ? undefined : this.#owner.inlineReader.value(use.file, offset, size));
     if (found === undefined) {
-      // What a small cache cannot hold until it is wanted is not read ahead.
+      // Limit read-ahead to what a small cache can hold until it is needed.
       const aheadMax = Math.min(BLOB_AHEAD_BYTES_MAX, this.#owner.cache.capacityBytes / 16);
       const missing: MissingBlob = { blob: use.file, offset, size, ahead: Math.min(ahead * size, aheadMax) };
       throw new BlockMiss(this, [missing]);
@@ -276,7 +277,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     return found.value;
   }
 
-  /** Whether a range deletion that we see hides the key's version of this sequence. */
+  /** Whether a visible range deletion covers the version of `key` at `sequence`. */
   #isCovered(cf: ColumnFamily, key: Uint8Array, sequence: number): boolean {
     for (const memtable of this.view.memtables) {
       if (this.#hides(memtable.tombstones[cf] as RangeTombstones, key, sequence)) return true;
@@ -285,7 +286,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     return ofTables !== undefined && this.#hides(ofTables, key, sequence);
   }
 
-  /** Nearly always all of them are older: those that a region's data came with. */
+  /** Check the sequence number first, because range deletions usually date from when the region's data arrived. */
   #hides(tombstones: RangeTombstones, key: Uint8Array, sequence: number): boolean {
     return tombstones.newest >= sequence && tombstones.cover(latin1(key), this.sequence) >= sequence;
   }
@@ -305,7 +306,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   }
 }
 
-/** Point reads are synchronous and leave nothing behind: all of them share one cursor and one key. */
+/** Point reads are synchronous and keep no state, so they all share one cursor and one key. */
 const pointCursor = new BlockCursor();
 const sought = new SoughtKey();
 

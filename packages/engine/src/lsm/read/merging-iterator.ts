@@ -1,8 +1,8 @@
 /**
- * Merges runs into one walk in internal order: a binary heap of the runs' iterators, smallest entry on top (largest when walking back).
- * `top` is the current entry; its fields are read in place.
+ * Merges sorted runs in internal key order, using a binary heap of their iterators. `top` is on the smallest entry, or
+ * on the largest when moving backward, and its fields are read in place.
  *
- * A move that throws a miss may be repeated: the top has not moved, or the whole repositioning is done again.
+ * A move that throws a miss can be repeated, because either the top has not moved or the whole seek is redone.
  */
 import { BlockMiss } from '../../kv-engine.ts';
 import { compareRanges, KIND_DELETE, SEQUENCE_MAX } from '../table/coding.ts';
@@ -10,7 +10,7 @@ import type { InternalIterator } from './internal-iterator.ts';
 import type { Rows } from './rows.ts';
 import { orderOf, type SavedKey } from './saved-key.ts';
 
-/** A leap that a miss has interrupted. */
+/** A skip that was interrupted by a miss. */
 interface Leap {
   readonly key: Uint8Array;
   readonly sequence: number;
@@ -33,7 +33,7 @@ export class MergingIterator {
     return this.#heap[0];
   }
 
-  /** Whether only one run has entries left: the next entry is then the top's own next. */
+  /** Whether only one run has entries left. */
   get single(): boolean {
     return this.#heap.length === 1;
   }
@@ -46,17 +46,17 @@ export class MergingIterator {
     this.#seekAll((child) => child.seekToLast(), true);
   }
 
-  /** First entry of a key >= `key`, newest version first. */
+  /** Moves to the newest version of the first key >= `key`. */
   seek(key: Uint8Array): void {
     this.#seekAll((child) => child.seek(key, SEQUENCE_MAX), false);
   }
 
-  /** Last entry (the oldest version) of the last key < `key`; {@link prev} goes on from there. */
+  /** Moves to the oldest version of the last key < `key`. {@link prev} continues from there. */
   seekBefore(key: Uint8Array): void {
     this.#seekAll((child) => child.seekBefore(key, SEQUENCE_MAX), true);
   }
 
-  /** Lets rows end where a run but the top's goes on: what {@link fillRows} needs. */
+  /** Limits `rows` to the keys before the next key of any other run. Call it before {@link fillRows}. */
   limitRows(rows: Rows): void {
     const heap = this.#heap;
     for (let i = 1; i < heap.length && i < 3; i++) {
@@ -65,15 +65,15 @@ export class MergingIterator {
     }
   }
 
-  /** Lets the top, which is before the rows' limit, fill them. The result tells of the new top, see `InternalIterator.fillRows`. */
+  /** Fills `rows` from the top run, which must be before the limit. See `InternalIterator.fillRows` for the result. */
   fillRows(rows: Rows, snapshot: number): boolean {
     const decided = (this.#heap[0] as InternalIterator).fillRows(rows, snapshot);
-    // It may stand beyond the limit now, but only where that entry is open.
+    // The run can only have passed the limit if its current key is unfinished.
     if (!decided && this.#heap.length > 1) this.#siftDown(0);
     return decided;
   }
 
-  /** Only after a forward seek. */
+  /** Requires a preceding forward seek. */
   next(): void {
     const top = this.#heap[0] as InternalIterator;
     top.next();
@@ -81,9 +81,10 @@ export class MergingIterator {
   }
 
   /**
-   * Passes keys whose newest version is a deletion in the top's run, with one older version in another run at most: what deletions of single keys
-   * leave until they are compacted. `most` keys at most; returns how many, 0 where only single steps can tell. Of a key that is passed `saved`
-   * becomes a copy when more of its versions follow. Only after a forward seek.
+   * A fast path for uncompacted point deletes. It skips up to `most` keys whose newest version is a tombstone in the
+   * top run and that have at most one older version in another run. Returns the number skipped, or 0 if the caller must
+   * proceed entry by entry. If a skipped key has more versions, it is copied to `saved`. Requires a preceding forward
+   * seek.
    */
   passDeleted(snapshot: number, most: number, saved: SavedKey): number {
     const heap = this.#heap;
@@ -97,7 +98,7 @@ export class MergingIterator {
         if (under?.valid === true) {
           const order = orderOf(top, under);
           if (order > 0 || (order === 0 && under.sequence > top.sequence)) break;
-          // When it misses, the deletion is still there.
+          // Advance the older run first, so that the tombstone is still current after a miss.
           if (order === 0) under.next();
           if (order === 0 && under.valid && under.sameKey) break;
         }
@@ -114,7 +115,7 @@ export class MergingIterator {
     return passed;
   }
 
-  /** The run that stands first of those but two. */
+  /** Returns the first run in merge order, excluding the two given runs. */
   #firstBut(one: InternalIterator, other: InternalIterator): InternalIterator | undefined {
     let first: InternalIterator | undefined;
     for (const child of this.#heap) {
@@ -123,7 +124,7 @@ export class MergingIterator {
     return first;
   }
 
-  /** Only after a backward seek. */
+  /** Requires a preceding backward seek. */
   prev(): void {
     const top = this.#heap[0] as InternalIterator;
     top.prev();
@@ -131,15 +132,16 @@ export class MergingIterator {
   }
 
   /**
-   * Past keys that need no look, in the direction of the walk: the merge, or its top's run `alone`, goes on at `key`, backward before it, but for parts
-   * with entries newer than `sequence` (see `InternalIterator.leap`). When that throws a miss, {@link endLeap} must follow.
+   * Skips to `key`, or to just before it when moving backward. It moves all runs, or only the top run if `alone` is
+   * set. Parts with entries newer than `sequence` are not skipped (see `InternalIterator.leap`). After a miss, the
+   * caller must call {@link endLeap}.
    */
   leap(key: Uint8Array, sequence: number, alone: boolean): void {
     this.#leap = { key, sequence, alone };
     this.endLeap();
   }
 
-  /** Ends a leap that a miss has interrupted, if one has. */
+  /** Completes a skip that was interrupted by a miss, if there is one. */
   endLeap(): void {
     const leap = this.#leap;
     if (leap === undefined) return;
@@ -164,11 +166,11 @@ export class MergingIterator {
     else child.leap(key, sequence);
   }
 
-  /** Every run that has entries left and is not there yet. */
+  /** Skips in every run that has entries left and has not reached `key`. */
   #leapAll(key: Uint8Array, sequence: number): void {
     let miss: BlockMiss | undefined;
     for (const child of this.#heap) {
-      // One that is not valid has missed before.
+      // An invalid run in the heap missed during an earlier attempt.
       if (child.valid && this.#isAt(child, key)) continue;
       try {
         this.#leapWith(child, key, sequence);
@@ -180,12 +182,12 @@ export class MergingIterator {
     this.#heapify(this.#heap);
   }
 
-  /** Whether a run is at or behind `key`, on the way back before it. */
+  /** Whether a run has reached `key`: it is at or after the key, or before it when moving backward. */
   #isAt({ keyBytes, keyStart, keyEnd }: InternalIterator, key: Uint8Array): boolean {
     return compareRanges(keyBytes, keyStart, keyEnd, key, 0, key.length) >= 0 !== this.#backward;
   }
 
-  /** Tries every child, so that one miss names what all of them lack. */
+  /** Seeks in every run, so that one miss lists the missing blocks of all of them. */
   #seekAll(seek: (child: InternalIterator) => void, backward: boolean): void {
     let miss: BlockMiss | undefined;
     this.#heap = [];
@@ -202,13 +204,13 @@ export class MergingIterator {
     this.#heapify(this.#children);
   }
 
-  /** Of those that have entries. */
+  /** Rebuilds the heap from the runs that have entries left. */
   #heapify(children: readonly InternalIterator[]): void {
     this.#heap = children.filter((child) => child.valid);
     for (let i = (this.#heap.length >>> 1) - 1; i >= 0; i--) this.#siftDown(i);
   }
 
-  /** The top has moved: puts it where it belongs. */
+  /** Restores the heap order after the top has moved. */
   #settle(top: InternalIterator): void {
     const heap = this.#heap;
     if (!top.valid) {
@@ -243,7 +245,7 @@ export class MergingIterator {
   }
 }
 
-/** One miss names what all runs lack. */
+/** Combines two misses into one. */
 function joined(miss: BlockMiss | undefined, thrown: unknown): BlockMiss {
   if (!(thrown instanceof BlockMiss)) throw thrown;
   return miss === undefined ? thrown : new BlockMiss(miss.snapshot, [...miss.blocks, ...thrown.blocks]);

@@ -8,7 +8,7 @@ import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 
 const KEYS = 40;
-/** Newest first, as timestamps of eight bytes stand in keys. */
+/** Encodes an eight-byte timestamp suffix that sorts newest first. */
 const versionOf = (key: number, ts: number): Uint8Array =>
   utf8(`k${String(key).padStart(3, '0')}/${String(99_999_999 - ts)}`);
 const PREFIX_BYTES = 5;
@@ -31,7 +31,7 @@ function byLook(snapshot: EngineSnapshot, key: Uint8Array, end?: Uint8Array): st
   return found && `${latin1(found.key())}=${latin1(found.value())}`;
 }
 
-test('nearest: finds what an iterator finds, over memtables and tables of every level, with deleted versions between', async () => {
+test('nearest: matches an iterator across memtables and all levels, with deleted versions', async () => {
   const random = new Prng(11);
   const engine = await open();
   const old: EngineSnapshot[] = [];
@@ -66,7 +66,7 @@ test('nearest: finds what an iterator finds, over memtables and tables of every 
   await engine.close();
 });
 
-test('nearest: tables without any version of a key are passed by their filter', async () => {
+test('nearest: the bloom filter skips SST files without any version of the key', async () => {
   const engine = await open();
   for (let round = 0; round < 4; round++) {
     const batch = new WriteBatch();
@@ -84,7 +84,7 @@ test('nearest: tables without any version of a key are passed by their filter', 
   await engine.close();
 });
 
-test('nearest: with an end, a table whose versions all lie behind it is not read', async () => {
+test('nearest: an SST file whose versions are all past the end is not read', async () => {
   const engine = await open();
   const batch = new WriteBatch();
   for (let key = 0; key < KEYS; key++) batch.put(CF.write, versionOf(key, 100 + key), utf8('v'));

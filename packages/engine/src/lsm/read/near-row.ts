@@ -1,9 +1,10 @@
 /**
- * One look for the first row at or after a key, among those that share its beginning: what a read of a versioned key is, at a timestamp. An iterator
- * finds the same, but costs an object and buffers for each run of data before it moves; here nothing is made but the views of the result.
+ * Finds the first row at or after a key among the rows that share its prefix, which is how MVCC reads a key at a
+ * timestamp. An iterator gives the same result, but allocates an object and buffers for each run. This lookup allocates
+ * only the views of the result.
  *
- * Every memtable and table that may hold such a key is asked for its first, newest to oldest; the lowest key is the row. Where that one is
- * deleted, or a table ends meanwhile, the caller takes an iterator after all.
+ * It checks every memtable and SST file that may hold the prefix, newest first, and takes the smallest key. If that key
+ * is deleted, or the prefix may continue in the next file, the caller falls back to an iterator.
  */
 import { BlockMiss, type ColumnFamily, type NearRow } from '../../kv-engine.ts';
 import { VERSION_BYTES } from '../key-schema.ts';
@@ -16,14 +17,14 @@ import type { TableFile } from '../version/version.ts';
 import { SoughtKey } from './sought-key.ts';
 import type { View } from './view.ts';
 
-/** What it needs of the snapshot. */
+/** The parts of a snapshot that the lookup needs. */
 export interface NearSource {
   readonly sequence: number;
   readonly view: View;
-  /** Both may miss. */
+  /** This and `passingBlock` may throw a miss. */
   meta(table: Table): TableMeta;
   passingBlock(table: Table, ordinal: number): DataBlock;
-  /** Of the block that was handed out last: a value that stays. */
+  /** Returns a stable view of a value in the most recently returned block. */
   kept(bytes: Uint8Array, start: number, end: number): Uint8Array;
 }
 
@@ -42,7 +43,7 @@ class Nearest implements NearRow {
   found = false;
   #key = new Uint8Array(VIEWED_BYTES_MAX);
   #length = 0;
-  /** Views of the key by its length: a new one costs as much as a look into a table's filter. */
+  /** Cached views of the key, by length. Creating a view costs as much as a bloom filter check. */
   #keyViews = noViews();
   readonly #cursor = new BlockCursor();
   readonly #sought = new SoughtKey();
@@ -58,7 +59,7 @@ class Nearest implements NearRow {
     return this.#value;
   }
 
-  /** False: only an iterator can tell. Without a row, {@link found} is false. */
+  /** Returns false if the caller must use an iterator. Otherwise, {@link found} indicates whether there is a row. */
   find(
     source: NearSource,
     cf: ColumnFamily,
@@ -66,7 +67,7 @@ class Nearest implements NearRow {
     prefixLength: number,
     end: Uint8Array | undefined,
   ): boolean {
-    // The end stands in for a row: only what is nearer counts.
+    // Use `end` as the initial candidate, so that only smaller keys are accepted.
     if (end === undefined) this.#length = -1;
     else this.#take(end, 0, end.length, KIND_PUT, 0);
     this.found = false;
@@ -120,13 +121,13 @@ class Nearest implements NearRow {
       for (let i = first; i <= last; i++) {
         const file = files[i] as TableFile;
         if (level === 0 && this.#isOutdone(file.table.meta, prefixLength)) continue;
-        if (sought.isBehind(file) || sought.prefixIsBefore(file, prefixLength)) continue;
+        if (sought.isAfter(file) || sought.prefixIsBefore(file, prefixLength)) continue;
         try {
           const isWhole = this.#lookIntoTable(file.table, source, key, prefixLength);
           const next = level === 0 || isWhole ? undefined : files[i + 1];
           if (next !== undefined && !sought.prefixIsBefore(next, prefixLength)) return false;
         } catch (thrown) {
-          // One miss names what all of them lack.
+          // Combine the misses of all files into one.
           if (!(thrown instanceof BlockMiss)) throw thrown;
           miss = miss === undefined ? thrown : new BlockMiss(miss.snapshot, [...miss.blocks, ...thrown.blocks]);
         }
@@ -136,7 +137,7 @@ class Nearest implements NearRow {
     return true;
   }
 
-  /** False: no key in it is known to lie behind those that begin so. */
+  /** Searches one SST file. Returns false if the first matching row could still be in the next file. */
   #lookIntoTable(table: Table, source: NearSource, key: Uint8Array, prefixLength: number): boolean {
     const meta = source.meta(table);
     if (this.#isOutdone(meta, prefixLength) || !meta.mayHoldBeginning(this.#sought, prefixLength)) return false;
@@ -158,14 +159,14 @@ class Nearest implements NearRow {
     return false;
   }
 
-  /** Whether the row that was found is as new as any in the table. */
+  /** Whether the row found so far is at least as new as any version in the file. */
   #isOutdone(meta: TableMeta | undefined, prefixLength: number): boolean {
     if (meta === undefined || this.#length !== prefixLength + VERSION_BYTES) return false;
     meta.touched = true;
     return meta.newest.isAtMost(this.#key, prefixLength);
   }
 
-  /** Of equal keys the first one that was found is the newest. */
+  /** An equal key does not replace the candidate, because the one found first is newer. */
   #isNearer(bytes: Uint8Array, start: number, end: number): boolean {
     return this.#length < 0 || compareRanges(bytes, start, end, this.#key, 0, this.#length) < 0;
   }
@@ -184,7 +185,7 @@ class Nearest implements NearRow {
     this.sequence = sequence;
   }
 
-  /** What an iterator found instead. */
+  /** Stores the row that the fallback iterator found. */
   takeRow(key: Uint8Array, value: Uint8Array): this {
     this.#take(key, 0, key.length, KIND_PUT, 0);
     this.#value = value;
@@ -192,10 +193,10 @@ class Nearest implements NearRow {
   }
 }
 
-/** Looks are synchronous and their row is borrowed until the next one: all of them share it. */
+/** All lookups share this object. They are synchronous, and a result is borrowed only until the next lookup. */
 export const nearest = new Nearest();
 
-/** From the end of the beginning, where neighbours differ. */
+/** Compares a prefix backward, because adjacent keys differ near its end. */
 function beginsAs(bytes: Uint8Array, start: number, end: number, key: Uint8Array, length: number): boolean {
   if (end - start < length) return false;
   for (let i = length - 1; i >= 0; i--) if (bytes[start + i] !== key[i]) return false;

@@ -1,17 +1,17 @@
 /**
- * Rows that lie ready: what `EngineIterator.rows` hands out. Runs fill it, many rows at a call, as places in two buffers: the
- * keys' (rebuilt one after the other, or a memtable's arena) and the values' (a block, or the arena).
+ * The batch that `EngineIterator.rows` returns. A run fills it with offsets into two buffers. The key buffer is a
+ * scratch buffer or a memtable's arena, and the value buffer is a block or the arena.
  */
 import { fromLatin1, latin1 } from '@tessera/base';
 import type { RowBatch } from '../../kv-engine.ts';
 import { compareRanges } from '../table/coding.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 
-/** About the rows of a block of 16 KiB; their keys stay in the processor's first cache. */
+/** About the number of rows in a 16 KiB block. Their keys fit in the L1 cache. */
 const ROWS_MAX = 128;
 const NO_BYTES = new Uint8Array(0);
 
-/** A key that lies in a larger buffer. */
+/** A key within a larger buffer. */
 interface KeyPlace {
   readonly keyBytes: Uint8Array;
   readonly keyStart: number;
@@ -25,17 +25,20 @@ export class Rows implements RowBatch {
   readonly places = new Int32Array(4 * ROWS_MAX);
   begin = 0;
   end = 0;
-  /** Rows wanted at most. */
+  /** Maximum number of rows to return. */
   max = ROWS_MAX;
-  /** Rows end before this key, the bytes `[limitStart, limitEnd)`; none when `limitEnd` is -1. Another run goes on there, or the walk ends. */
+  /**
+   * The exclusive limit of the batch is `limitBytes[limitStart, limitEnd)`, or there is none if `limitEnd` is -1. It is
+   * the next key of another run, or the iterator's bound.
+   */
   limitBytes: Uint8Array = NO_BYTES;
   limitStart = 0;
   limitEnd = -1;
-  /** Where runs rebuild keys that are not whole anywhere. */
+  /** The buffer in which prefix-compressed keys are rebuilt. */
   scratch = new Uint8Array(4096);
   scratchView = new DataView(this.scratch.buffer);
 
-  /** Empties it and makes room for `max` rows. */
+  /** Empties the batch and limits it to `max` rows. */
   reset(max: number): void {
     this.begin = 0;
     this.end = 0;
@@ -53,7 +56,7 @@ export class Rows implements RowBatch {
     this.end++;
   }
 
-  /** Rows end before `bytes[start, end)` too. */
+  /** Lowers the limit to `bytes[start, end)`, if that is smaller. */
   limit(bytes: Uint8Array, start: number, end: number): void {
     if (this.limitEnd >= 0 && compareRanges(bytes, start, end, this.limitBytes, this.limitStart, this.limitEnd) >= 0) {
       return;
@@ -63,7 +66,10 @@ export class Rows implements RowBatch {
     this.limitEnd = end;
   }
 
-  /** Rows end before the first deletion at or after the current entry's key, too: keys there must be asked one by one. */
+  /**
+   * Lowers the limit to the first range deletion at or after the given key, because keys there must be checked
+   * individually.
+   */
   limitAtDeletions(tombstones: readonly RangeTombstones[], { keyBytes, keyStart, keyEnd }: KeyPlace): void {
     for (let i = 0; i < tombstones.length; i++) {
       const deleted = (tombstones[i] as RangeTombstones).nextFrom(latin1(keyBytes, keyStart, keyEnd));
@@ -71,15 +77,15 @@ export class Rows implements RowBatch {
     }
   }
 
-  /** Whether a key is not before the limit. */
+  /** Whether a key is at or after the limit. */
   isBeyond(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.limitEnd < 0) return false;
     return compareRanges(bytes, start, end, this.limitBytes, this.limitStart, this.limitEnd) >= 0;
   }
 
   /**
-   * For the key `scratch[start, end)`, known to be as the limit in its first `known` bytes: how many it has in common with it, -1 when it is not
-   * before it.
+   * Returns the length of the prefix that `scratch[start, end)` shares with the limit, or -1 if the key is not before
+   * the limit. The first `known` bytes are known to match.
    */
   commonWithLimit(start: number, end: number, known: number): number {
     const { scratch, limitBytes, limitStart, limitEnd } = this;
@@ -93,7 +99,7 @@ export class Rows implements RowBatch {
     return j - limitStart;
   }
 
-  /** Of the first row. */
+  /** Returns the key of the first row. */
   key(): Uint8Array {
     return this.keyBytes.subarray(this.places[this.begin * 4], this.places[this.begin * 4 + 1]);
   }
@@ -102,7 +108,7 @@ export class Rows implements RowBatch {
     return this.valueBytes.subarray(this.places[this.begin * 4 + 2], this.places[this.begin * 4 + 3]);
   }
 
-  /** Room in the scratch buffer for keys of about `keyBytes`; what is in it is lost. */
+  /** Grows the scratch buffer for keys of about `keyBytes` bytes, discarding its contents. */
   reserve(keyBytes: number): void {
     if (keyBytes * 4 <= this.scratch.length) return;
     this.scratch = new Uint8Array(keyBytes * 8);

@@ -1,6 +1,6 @@
 /**
- * Walks a run: tables with disjoint keys in order (one table of level 0, or a whole level). Blocks come from a
- * {@link BlockSource}, which may throw a miss: before anything has changed, so that the same move can be repeated.
+ * Iterates over a sorted run of disjoint SST files, which is one level 0 file or a whole deeper level. Blocks come from
+ * a {@link BlockSource}. A miss is thrown before any state changes, so the move can be repeated.
  */
 import { latin1 } from '@tessera/base';
 import type { MergeInput } from '../compaction/loser-tree.ts';
@@ -10,10 +10,10 @@ import type { KeyBounds } from '../table/key-bounds.ts';
 import type { BlockSource, DataBlock, Table } from '../table/table.ts';
 import { endsBefore, fileAtOrAfter } from '../version/version.ts';
 
-/** A table of a run. */
+/** An SST file of a run. */
 export interface RunTable extends KeyBounds {
   readonly table: Table;
-  /** Of its entries; absent where nobody asks. */
+  /** The largest sequence number in the file. Absent if the caller never skips by sequence number. */
   readonly largestSequence?: number;
 }
 
@@ -24,10 +24,10 @@ export class RunIterator extends BlockCursor implements MergeInput {
   readonly #source: BlockSource;
   /** The file of the current block. */
   #fileIndex = 0;
-  /** Blocks entered one after the other: tells the source how much to read ahead. */
+  /** The number of consecutive blocks entered, which determines the read-ahead. */
   #inRow = 0;
 
-  /** The current block's number in its table. */
+  /** The index of the current block within its file. */
   get ordinal(): number {
     return (this.block as DataBlock).ordinal;
   }
@@ -36,7 +36,7 @@ export class RunIterator extends BlockCursor implements MergeInput {
     return this.#files[this.#fileIndex]?.largestSequence ?? SEQUENCE_MAX;
   }
 
-  /** `files` are disjoint and in the order of their keys. */
+  /** `files` must be disjoint and in key order. */
   constructor(files: readonly RunTable[], source: BlockSource) {
     super();
     this.#files = files;
@@ -64,7 +64,7 @@ export class RunIterator extends BlockCursor implements MergeInput {
     if (file === undefined) return;
     const ordinal = this.#source.meta(file.table).find(text);
     for (let i = ordinal; i < file.table.blockCount; i++) {
-      // More than one round only where versions of one key fill several blocks, in tables of others.
+      // This loops only in external files, where the versions of one key may span several blocks.
       this.#enterBlock(fileIndex, i);
       this.valid = this.seekInBlock(key, sequence);
       if (this.valid) return;
@@ -130,7 +130,7 @@ export class RunIterator extends BlockCursor implements MergeInput {
     this.#backwardFrom(i, Number.MAX_SAFE_INTEGER);
   }
 
-  /** Whether there is such a file, without an entry newer than `sequence`. */
+  /** Whether the file exists and has no entry newer than `sequence`. */
   #isOlder(fileIndex: number, sequence: number): boolean {
     const file = this.#files[fileIndex];
     return file !== undefined && (file.largestSequence ?? SEQUENCE_MAX) <= sequence;

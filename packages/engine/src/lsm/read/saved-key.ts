@@ -1,4 +1,4 @@
-/** A copy of the key that a walk stands on or has passed: its run has moved on. Also what comparing and stepping keys takes. */
+/** A copy of an iterator's key that stays valid after its run moves, and helpers for comparing keys. */
 import { latin1, viewOf } from '@tessera/base';
 import { compareRanges, copyRange } from '../table/coding.ts';
 import type { InternalIterator } from './internal-iterator.ts';
@@ -28,7 +28,7 @@ export class SavedKey {
     this.length = length;
   }
 
-  /** From the end, where neighbours differ, a word at a time; the first bytes may be looked at twice. */
+  /** Tests for equality word by word, starting at the end, where adjacent keys differ. */
   is({ keyView, keyStart, keyEnd }: InternalIterator): boolean {
     const { length } = this;
     if (keyEnd - keyStart !== length) return false;
@@ -48,7 +48,7 @@ export class SavedKey {
   }
 }
 
-/** The last view handed out of a key; the same again while buffer, place and length are. */
+/** Caches the last view of a key, and reuses it while the buffer, offset and length are unchanged. */
 export class KeyView {
   #view: Uint8Array = new Uint8Array(0);
   #start = -1;
@@ -62,7 +62,7 @@ export class KeyView {
   }
 }
 
-/** Of the keys where two runs stand; a word at a time, since neighbours begin alike. */
+/** Compares the current user keys of two runs word by word, because adjacent keys share long prefixes. */
 export function orderOf(a: InternalIterator, b: InternalIterator): number {
   const [aView, aStart, bView, bStart] = [a.keyView, a.keyStart, b.keyView, b.keyStart];
   const [aLength, bLength] = [a.keyEnd - aStart, b.keyEnd - bStart];

@@ -1,6 +1,7 @@
 /**
- * The other end of `shipped-snapshot.ts`: reads a range of a snapshot from front to back, in a helper thread. Blocks do not go through a cache. They
- * are read half a megabyte at a time into memory that is used again, on the spot where the disk gives them so, which a thread's does.
+ * Reads a shipped snapshot (`shipped-snapshot.ts`) sequentially in a helper thread. Blocks bypass the cache and are
+ * read 512 KiB at a time into reused buffers. Reads are synchronous if the disk supports it, as a helper thread's disk
+ * does.
  */
 import { must } from '@tessera/base';
 import type { JobContext } from '@tessera/env';
@@ -21,35 +22,35 @@ import type { ShippedMemtable, ShippedSnapshot, ShippedTable } from './shipped-s
 import { View } from './view.ts';
 
 const FILES_MAX = 64;
-/** For indexes, filters, values of blob files, and blocks that the disk does not give at once. */
+/** The cache holds indexes, filters, blob values, and blocks that could not be read synchronously. */
 const CACHE_BYTES = 16 * 1024 * 1024;
 const READ_BYTES = 512 * 1024;
-/** Of a reader that has leapt: it may leap again. */
+/** The size of the first read after a seek, which may be followed by another seek. */
 const FIRST_READ_BYTES = 64 * 1024;
-/** The current read of a table, and the one before it: a page may begin where the last one ended. */
+/** The current and the previous read of a file are kept, because a page may start where the previous page ended. */
 const KEPT_READS = 2;
-/** Memory for reads that is free, of all snapshots of this thread: half a megabyte costs more to get than to fill. */
-const rooms: Uint8Array[] = [];
-const ROOMS_MAX = 4;
+/** Free read buffers, shared by all snapshots of this thread. Allocating 512 KiB costs more than filling it. */
+const freeBuffers: Uint8Array[] = [];
+const FREE_BUFFERS_MAX = 4;
 
 export interface OpenedSnapshot {
-  /** What it lends holds until `unpin`. */
+  /** The keys and values that it returns are valid until `unpin`. */
   readonly snapshot: EngineSnapshot;
   load(miss: BlockMiss): Promise<void>;
   close(): Promise<void>;
 }
 
-/** `given`: as `SnapshotInput` has it. */
+/** Opens the `snapshot` field of a `SnapshotInput`. */
 export function openSnapshot(given: unknown, context: JobContext): OpenedSnapshot {
   const shipped = given as ShippedSnapshot;
   const disk = new FileCache(context.disk, FILES_MAX);
   const cache = new BlockCache(CACHE_BYTES);
   const version = versionOf(shipped, disk);
   const view = new View(shipped.memtables.map(attach), version);
-  // The one snapshot never ends, so no memory is used twice.
-  const rooms = new BlockBufferPool();
-  const owner = { cache, inlineReader: new InlineBlockReader(cache, rooms), health: new Health(), released: () => {} };
-  const loads = new Loads(cache, rooms, { defer: (task) => void context.pause().then(task) });
+  // The only snapshot is never disposed, so the pool reuses no buffers.
+  const pool = new BlockBufferPool();
+  const owner = { cache, inlineReader: new InlineBlockReader(cache, pool), health: new Health(), released: () => {} };
+  const loads = new Loads(cache, pool, { defer: (task) => void context.pause().then(task) });
   const snapshot = new SequentialSnapshot(owner, view, shipped.sequence, undefined);
   return {
     snapshot,
@@ -95,14 +96,14 @@ function versionOf({ levels, blobs }: ShippedSnapshot, disk: FileCache): Version
 interface Read {
   readonly blocks: readonly DataBlock[];
   readonly first: number;
-  readonly room: Uint8Array;
-  /** Since the last `unpin`, by what it has lent. */
+  readonly buffer: Uint8Array;
+  /** Whether the read was used since the last `unpin`. */
   used: boolean;
 }
 
 // HOT
 export class SequentialSnapshot extends LsmSnapshot {
-  /** Of each table, the newest first. */
+  /** The reads of each file, newest first. */
   readonly #reads = new Map<Table, Read[]>();
 
   override block(table: Table, ordinal: number, ahead: number): DataBlock {
@@ -119,22 +120,22 @@ export class SequentialSnapshot extends LsmSnapshot {
     }
     const last = reads[0];
     const goesOn = ordinal === 0 || (last !== undefined && last.first + last.blocks.length === ordinal);
-    const room = rooms.pop() ?? new Uint8Array(READ_BYTES);
-    const found = table.runNow(ordinal, goesOn ? READ_BYTES : FIRST_READ_BYTES, room);
-    if (found?.room !== room) rooms.push(room);
-    // Each load takes turns of the loop, so a walk that goes on asks for all that one load brings.
+    const buffer = freeBuffers.pop() ?? new Uint8Array(READ_BYTES);
+    const found = table.runNow(ordinal, goesOn ? READ_BYTES : FIRST_READ_BYTES, buffer);
+    if (found?.buffer !== buffer) freeBuffers.push(buffer);
+    // Each load costs event-loop iterations, so a sequential scan requests as much as one load can return.
     if (found === undefined) return super.block(table, ordinal, ahead > 1 ? table.blockCount : ahead);
     reads.unshift({ ...found, first: ordinal, used: true });
     return must(found.blocks[0], 'a read begins with the block that is wanted');
   }
 
-  /** What was lent before ends. */
+  /** Invalidates the keys and values returned so far. */
   override unpin(): void {
     super.unpin();
     for (const [table, reads] of this.#reads) {
       const isLeft = !reads.some(({ used }) => used);
       for (const read of isLeft ? reads.splice(0) : reads.splice(KEPT_READS)) {
-        if (read.room.length === READ_BYTES && rooms.length < ROOMS_MAX) rooms.push(read.room);
+        if (read.buffer.length === READ_BYTES && freeBuffers.length < FREE_BUFFERS_MAX) freeBuffers.push(read.buffer);
       }
       if (isLeft) this.#reads.delete(table);
       for (const read of reads) read.used = false;

@@ -1,7 +1,7 @@
 /**
- * A snapshot as plain data, for long reads that would hold up the loop: a helper thread opens it (`sequential-snapshot.ts`) and reads a range of it
- * while the loop serves others. Immutable memtables are shared as they are. Of the one that takes writes a copy of the range is made, and where there
- * is much of it, the memtable is closed first. The files stay as long as the snapshot here does.
+ * Converts a snapshot to plain data, so that a helper thread can scan it (`sequential-snapshot.ts`) without blocking
+ * the event loop. Immutable memtables are shared. The requested range of the active memtable is copied; if that range
+ * is large, the memtable is rotated first instead. The original snapshot keeps the files alive.
  */
 import { fromLatin1, latin1, must } from '@tessera/base';
 import { COLUMN_FAMILIES, type FamilyRange } from '../../kv-engine.ts';
@@ -20,7 +20,7 @@ export interface ShippedMemtable {
   readonly buffer: SharedArrayBuffer;
   readonly firstSequence: number;
   readonly lastSequence: number;
-  /** By family. */
+  /** Indexed by column family. */
   readonly entries: readonly number[];
   readonly tombstones: readonly (readonly Tombstone[])[];
 }
@@ -42,22 +42,22 @@ export interface ShippedSnapshot {
   readonly sequence: number;
   /** Newest first. */
   readonly memtables: readonly ShippedMemtable[];
-  /** `[family][level]`: what overlaps the ranges. */
+  /** The files that overlap the ranges, indexed by column family, then level. */
   readonly levels: readonly (readonly (readonly ShippedTable[])[])[];
   readonly blobs: readonly ShippedBlobFile[];
 }
 
-/** More than this in the ranges is not copied: a fraction of a millisecond. */
+/** Maximum bytes copied from the active memtable, which takes a fraction of a millisecond. */
 const COPY_BYTES_MAX = 128 * 1024;
 
-/** Whether the memtable that takes writes must be closed before the ranges can be shipped. */
+/** Whether the active memtable must be rotated before the ranges can be shipped. */
 export function isMuch(memtable: Memtable, ranges: readonly FamilyRange[]): boolean {
   let bytes = 0;
   for (const { cf, lower, upper } of ranges) bytes += memtable.stats(cf, lower, upper).sizeBytes;
   return bytes > COPY_BYTES_MAX;
 }
 
-/** `takesWrites`: of its newest memtable. */
+/** `takesWrites` indicates whether the snapshot's newest memtable is still the active one. */
 export function shipSnapshot(
   { sequence, view }: LsmSnapshot,
   ranges: readonly FamilyRange[],
@@ -73,7 +73,7 @@ export function shipSnapshot(
     }),
   );
   const blobs = [...used].map((number) => {
-    const { file } = must(version.blobs.get(number), 'a version names every blob file that its tables refer to');
+    const { file } = must(version.blobs.get(number), 'a version lists every referenced blob file');
     const { cf, sizeBytes, entries, recordBytes, valueBytes, path } = file;
     return { number, cf, sizeBytes, entries, recordBytes, valueBytes, path };
   });
@@ -88,7 +88,7 @@ export function shipSnapshot(
     };
   }
   const copied = copyOf(newest, ranges, sequence);
-  // All else is older than what was copied, so that this may be told to be newer than it is.
+  // All other data is older than the copy, so the shipped snapshot can safely use the copy's higher sequence number.
   return { sequence: copied.lastSequence, levels, blobs, memtables: [copied, ...shipped] };
 }
 
@@ -125,7 +125,10 @@ function sharedOf(
   };
 }
 
-/** What a reader at `seen` finds of the ranges: of each key the newest version, a deletion where a range deletion hides it. */
+/**
+ * Copies the newest version of each key in the ranges that is visible at `seen`. A key covered by a range deletion
+ * becomes a tombstone.
+ */
 function copyOf(memtable: Memtable, ranges: readonly FamilyRange[], seen: number): ShippedMemtable {
   const batch = new WriteBatch();
   for (const { cf, lower, upper } of ranges) {

@@ -1,4 +1,4 @@
-/** The live snapshots by age: compactions, and writes over writes, keep what they see. */
+/** The live snapshots in creation order. Compactions and in-place overwrites preserve the versions that they see. */
 
 import type { Version } from '../version/version.ts';
 import { LsmSnapshot, type SnapshotOwner } from './lsm-snapshot.ts';
@@ -7,17 +7,17 @@ import type { View } from './view.ts';
 export class SnapshotList {
   #newest: LsmSnapshot | undefined;
   #oldest: LsmSnapshot | undefined;
-  /** Number of the last one that was taken. */
+  /** The number of the most recently created snapshot. */
   last = 0;
-  /** Live ones. */
+  /** How many snapshots are live. */
   count = 0;
 
-  /** The last write that a snapshot sees; -1 without snapshots. */
+  /** The sequence number of the newest live snapshot, or -1 if there is none. */
   get newestSequence(): number {
     return this.#newest?.sequence ?? -1;
   }
 
-  /** Number of the oldest live one, infinity without any. */
+  /** The number of the oldest live snapshot, or Infinity if there is none. */
   get oldest(): number {
     return this.#oldest?.number ?? Number.POSITIVE_INFINITY;
   }
@@ -48,7 +48,7 @@ export class SnapshotList {
     return versions;
   }
 
-  /** Ascending, each once. */
+  /** Returns the distinct sequence numbers of live snapshots in ascending order. */
   sequences(): number[] {
     const sequences: number[] = [];
     for (let snapshot = this.#newest; snapshot !== undefined; snapshot = snapshot.older) {

@@ -1,6 +1,6 @@
 /**
- * The key that a point read looks for in tables. Most tables are ruled out by their bounds or their filter. So the key is compared with
- * bounds as the bytes it is, hashed once for all filters, and made a string only when an index is searched.
+ * The key of a point read in SST files. Most files are ruled out by their bounds or bloom filter. The key is therefore
+ * compared with bounds as bytes, hashed once for all filters, and converted to a string only when an index is searched.
  */
 import { EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
 import { hashKey } from '../table/bloom.ts';
@@ -14,7 +14,7 @@ export class SoughtKey implements HashedKey {
   #bytes: Uint8Array = EMPTY_BYTES;
   #start = 0;
   #text: string | undefined;
-  /** How many bytes {@link #hash} is of; -1: of none yet. */
+  /** The prefix length that {@link #hash} was computed for, or -1. */
   #hashedBytes = -1;
   #hash = 0;
 
@@ -40,17 +40,17 @@ export class SoughtKey implements HashedKey {
     return this.#hash >>> 0;
   }
 
-  /** Whether the key lies within the file's bounds. */
+  /** Whether the key is within the file's bounds. */
   isWithin(file: TableFile): boolean {
-    return !this.isBehind(file) && this.#compare(boundsOf(file).smallest) >= 0;
+    return !this.isAfter(file) && this.#compare(boundsOf(file).smallest) >= 0;
   }
 
-  isBehind(file: TableFile): boolean {
+  isAfter(file: TableFile): boolean {
     const order = this.#compare(boundsOf(file).largest);
     return order > 0 || (order === 0 && file.largestExclusive);
   }
 
-  /** Whether the file begins behind every key that has the first `length` bytes of this one. */
+  /** Whether the file starts after every key that shares the first `length` bytes with this key. */
   prefixIsBefore(file: TableFile, length: number): boolean {
     const { smallest } = boundsOf(file);
     return (
@@ -58,13 +58,15 @@ export class SoughtKey implements HashedKey {
     );
   }
 
-  /** The first of disjoint sorted files that the key is not behind; their number when there is none. */
+  /**
+   * Returns the index of the first of the sorted, disjoint `files` that does not end before the key, or `files.length`.
+   */
   firstOf(files: readonly TableFile[]): number {
     let low = 0;
     let high = files.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.isBehind(files[middle] as TableFile)) low = middle + 1;
+      if (this.isAfter(files[middle] as TableFile)) low = middle + 1;
       else high = middle;
     }
     return low;

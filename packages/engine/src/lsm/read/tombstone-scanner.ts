@@ -1,7 +1,12 @@
 /**
- * Finds the gaps that deletions of single keys make, soon after they were written: else the first read would have to pass all of them. Each time that so
- * many keys of a family were deleted, it reads from the last one of them both ways to the next row, as others would; what it passes, the walk tells later
- * reads (`gaps.ts`). Deletions that lie together are so passed once, and those that do not cost two short reads.
+ * Finds runs of point tombstones in the background, so that the first scan after a bulk delete does not have to iterate
+ * over all of them.
+ *
+ * After every `gapKeysMin * MARK_EVERY` deletes in a column family, the scanner seeks backward and forward from a
+ * recently deleted key (a *mark*) to the nearest live key. The iterator records the empty range in `Gaps`, and later
+ * scans skip it.
+ *
+ * A contiguous run of tombstones is read once. Scattered deletes cost two short seeks per mark.
  */
 import { fromLatin1, latin1 } from '@tessera/base';
 import type { Tasks } from '@tessera/env';
@@ -21,53 +26,61 @@ import { SequentialSnapshot } from './sequential-snapshot.ts';
 import type { SnapshotList } from './snapshot-list.ts';
 import type { View } from './view.ts';
 
-/** Of the keys that make a gap worth remembering. Fewer: more reads. More: the first reader finds more that is unknown. */
+/**
+ * Deletes per mark, as a multiple of `gapKeysMin`. A lower value causes more background reads, and a higher value
+ * leaves more work to the first reader.
+ */
 const MARK_EVERY = 16;
-/** A read that passes more than so many times the keys that were deleted since the last one is given up: they lie among others. */
+/**
+ * A seek is abandoned after skipping this many times the number of keys deleted since the last mark, because the
+ * deletes are then mixed with other dead keys.
+ */
 const PASSED_MAX = 4;
-/** Marks that wait: a million deletions. Those between two marks are found from either. */
+/**
+ * Maximum queued marks, which corresponds to a million deletes. Tombstones between two marks are found from either one.
+ */
 const MARKS_MAX = 256;
-/** Pauses of a walk that it passes over when it is far behind: two milliseconds. */
+/** A backlogged scanner yields at only one in this many pause points, which is every two milliseconds. */
 const PAUSES_MAX = 8;
 
 interface Mark {
   readonly cf: ColumnFamily;
   readonly key: Uint8Array;
-  /** So many keys are passed each way, about. */
+  /** The approximate maximum number of keys to skip in each direction. */
   readonly passes: number;
 }
 
-/** What it needs of its engine. */
-interface ScoutedEngine extends SnapshotOwner {
+/** The parts of the engine that the scanner needs. */
+interface ScannedEngine extends SnapshotOwner {
   readonly options: { readonly gapKeysMin: number; readonly tasks: Tasks };
   readonly sequence: number;
   load(miss: BlockMiss): Promise<void>;
 }
 
-// HOT: each write asks it.
+// HOT: called for each write.
 export class TombstoneScanner {
-  readonly #engine: ScoutedEngine;
+  readonly #engine: ScannedEngine;
   readonly #view: { readonly current: View };
   readonly #snapshots: SnapshotList;
   readonly #every: number;
   #marks: Mark[] = [];
   #pauses = 0;
   #running = false;
-  /** The memtable that took the last write, and its deletions of each family when the last mark was set. */
+  /** The memtable of the last write, and its delete count per column family at the last mark. */
   #memtable: Memtable | undefined;
   #seen: number[] = [];
-  /** The last mark of each family: deletions in order go on from there. */
+  /** The last mark of each column family. Sequential deletes continue from there. */
   readonly #last: (Uint8Array | undefined)[] = [];
   #renewed = 0;
 
-  constructor(engine: ScoutedEngine, view: { readonly current: View }, snapshots: SnapshotList) {
+  constructor(engine: ScannedEngine, view: { readonly current: View }, snapshots: SnapshotList) {
     this.#engine = engine;
     this.#view = view;
     this.#snapshots = snapshots;
     this.#every = engine.options.gapKeysMin * MARK_EVERY;
   }
 
-  /** A batch went to this memtable. */
+  /** Called after a batch has been applied to `memtable`. */
   written(memtable: Memtable): void {
     if (memtable !== this.#memtable) {
       this.#memtable = memtable;
@@ -80,7 +93,7 @@ export class TombstoneScanner {
     }
   }
 
-  /** A memtable is full: what is known of the gaps has to hold for all that is in it. */
+  /** Renews the gaps after a memtable rotation, so that they cover all entries of the immutable memtable. */
   renew(): void {
     if (this.#view.current.gaps.renewBefore <= this.#renewed || this.#view.current.gaps.isEmpty) return;
     this.#start();
@@ -91,7 +104,7 @@ export class TombstoneScanner {
     this.#seen[cf] = memtable.deletions[cf] as number;
     const entry = memtable.lastDeleted[cf] as number;
     const key = memtable.bytes.slice(entry, keyEndOf(memtable.words, entry));
-    // From the mark before it the way leads forward, which costs less.
+    // Start at the previous mark, because iterating forward is cheaper.
     this.#add({ cf, key: this.#last[cf] ?? key, passes });
     this.#last[cf] = key;
   }
@@ -110,7 +123,7 @@ export class TombstoneScanner {
         this.#running = false;
       },
       () => {
-        // Who reads next meets the same failure, and says so. Or the engine is closed.
+        // Either the engine is closed, or the next read will hit the same error and report it.
         this.#running = false;
         this.#marks = [];
       },
@@ -118,21 +131,21 @@ export class TombstoneScanner {
   }
 
   async #run(): Promise<void> {
-    await this.#turn();
+    await this.#yield();
     for (;;) {
       const { gaps } = this.#view.current;
       if (gaps.renewBefore > this.#renewed) await this.#renewAll(gaps);
       const mark = this.#marks.shift();
       if (mark === undefined) return;
       const known = gaps.find(mark.cf, latin1(mark.key), Number.MAX_SAFE_INTEGER);
-      // One before it has led past this mark, and one behind it leads on.
+      // An earlier scan has passed this mark, and a later mark will continue from there.
       if (known !== undefined && this.#marks.some(({ cf }) => cf === mark.cf)) continue;
       await this.#read(mark, known === undefined);
-      await this.#turn();
+      await this.#yield();
     }
   }
 
-  /** A read from the first of several gaps that lie together makes one of them. */
+  /** Rescans all outdated gaps. A scan from the first of several adjacent gaps merges them. */
   async #renewAll(gaps: Gaps): Promise<void> {
     const before = gaps.renewBefore;
     this.#renewed = before;
@@ -154,11 +167,11 @@ export class TombstoneScanner {
     await this.#look(snapshot, mark, (iterator) => iterator.seek(mark.key));
   }
 
-  #turn(): Promise<void> {
+  #yield(): Promise<void> {
     return new Promise((resolve) => this.#engine.options.tasks.defer(resolve));
   }
 
-  /** As `runRead`, but the walk goes on where it missed something, and may be given up. */
+  /** Like `runRead`, but resumes after a miss instead of restarting, and gives up after skipping `passes` keys. */
   async #look(
     snapshot: EngineSnapshot,
     { cf, passes }: Mark,
@@ -169,15 +182,15 @@ export class TombstoneScanner {
     for (let passed = 0; passed <= passes; ) {
       try {
         move(iterator);
-        // It may have ended, or not have begun: to begin again costs a leap.
+        // The resumed move may have finished or never started. Seeking again costs only one skip over the known gap.
         if (move === begin || iterator.valid) break;
         move = begin;
       } catch (thrown) {
         if (!(thrown instanceof BlockMiss)) throw thrown;
-        move = goOn;
+        move = resume;
         if (thrown.blocks.includes(PAUSE)) {
           passed += PAUSE_EVERY;
-          // Behind writers that never stop it takes longer turns than others.
+          // Yield less often when there is a backlog, to keep up with continuous writers.
           if (++this.#pauses % Math.min(PAUSES_MAX, 1 + this.#marks.length) > 0) continue;
         }
         await this.#engine.load(thrown);
@@ -187,7 +200,7 @@ export class TombstoneScanner {
   }
 }
 
-/** An interrupted walk does when it is told how far it may look. */
-function goOn(iterator: EngineIterator): void {
+/** Resumes an interrupted move by resetting the iterator's horizon. */
+function resume(iterator: EngineIterator): void {
   iterator.lookTo(undefined);
 }

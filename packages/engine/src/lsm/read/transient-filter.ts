@@ -1,8 +1,12 @@
 /**
- * One filter over the locks in all tables of a version. These are few, the locks that were held at a flush, but every transactional read and
- * write asks for a lock, and each table would have to be asked by itself. Deletions are left out: a key that has only those has no lock.
+ * One bloom filter over all SST files of the transient column family (see `KeySchema`) in a version.
  *
- * It is made in the background whenever the tables change. Until then, and while a large transaction fills the tables, a version has none.
+ * These files hold few live keys, namely the locks that were held during a flush. But every transactional read and
+ * write looks up a lock, and would otherwise have to check each file. Tombstones are omitted, because a key that has
+ * only tombstones is absent.
+ *
+ * The filter is built in the background whenever the files change. A version has no filter until then, or while a large
+ * transaction fills the files.
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
@@ -13,24 +17,27 @@ import { KIND_DELETE } from '../table/coding.ts';
 import type { HashedKey, Table } from '../table/table.ts';
 import type { TableFile, Version } from '../version/version.ts';
 
-/** Their filter takes 128 KiB, and milliseconds to build for each version. */
+/** A filter for this many keys takes 128 KiB, and milliseconds to build for each version. */
 const KEYS_MAX = 65_536;
-/** Of all tables: read in a tenth of a second. More are deletions of a large transaction, which a compaction is about to drop. */
+/**
+ * Maximum total file size, which takes 0.1 s to read. Larger files hold the tombstones of a large transaction, which a
+ * compaction is about to drop.
+ */
 const TABLE_BYTES_MAX = 16 * 1024 * 1024;
-/** One absent key in a thousand passes. */
+/** The false positive rate is about 0.1%. */
 const BITS_PER_KEY = 16;
-/** Looked through before others run: a fraction of a millisecond. */
+/** Bytes scanned before yielding to the event loop, which takes a fraction of a millisecond. */
 const READ_BYTES = 64 * 1024;
 
 // HOT
-/** False: no table of the version has a lock on the key. */
+/** Returns false only if no SST file of the version holds a value for the key. */
 export function mayHoldKey(version: Version, cf: ColumnFamily, key: HashedKey): boolean {
   if (cf !== version.filteredFamily) return true;
   const filter = version.transientFilter;
   return filter.length > 0 && mayContain(filter, key.hash(key.length));
 }
 
-/** The end of the engine waits for these. */
+/** Tracks the reads that the engine waits for when it closes. */
 interface Readings {
   during<T>(reading: Promise<T>): Promise<T>;
 }
@@ -40,7 +47,7 @@ export class TransientFilters {
   readonly #current: () => Version;
   readonly #loads: Readings;
   readonly #health: Health;
-  /** Of the locks in each table that was read. */
+  /** The hashes of the live keys in each file that has been read. */
   readonly #hashes = new WeakMap<Table, readonly number[]>();
   #isReading = false;
 
@@ -51,7 +58,7 @@ export class TransientFilters {
     this.#health = health;
   }
 
-  /** Gives the current version its filter: at once where its tables have been read. */
+  /** Builds the filter of the current version. This is synchronous if all of its files have been read before. */
   renew(): void {
     const version = this.#current();
     const cf = this.#cf;
@@ -65,7 +72,7 @@ export class TransientFilters {
       version.transientFilter = hashes.length === 0 ? EMPTY_BYTES : buildFilter(hashes, BITS_PER_KEY);
       version.filteredFamily = cf;
     } else if (!this.#isReading) {
-      // Who reads the table next meets the same failure, and says so. The next version tries again.
+      // The next read of the file will hit the same error and report it. The next version retries the filter.
       this.#loads.during(this.#read(version.retain(), unread.table)).then(
         () => this.renew(),
         () => {},
@@ -73,7 +80,7 @@ export class TransientFilters {
     }
   }
 
-  /** Releases the version, which keeps the table meanwhile. */
+  /** Hashes the keys of a file, and then releases `version`, which keeps the file alive meanwhile. */
   async #read(version: Version, table: Table): Promise<void> {
     this.#isReading = true;
     try {
@@ -88,10 +95,10 @@ export class TransientFilters {
     await table.loadMeta();
     const hashes: number[] = [];
     const cursor = new BlockCursor();
-    let room = EMPTY_BYTES;
+    let buffer = EMPTY_BYTES;
     for (let first = 0; first < table.blockCount; ) {
       this.#health.check();
-      const run = await table.loadRun(first, table.lastWithin(first, table.blockCount, READ_BYTES), room);
+      const run = await table.loadRun(first, table.lastWithin(first, table.blockCount, READ_BYTES), buffer);
       for (const block of run.blocks) {
         cursor.enter(block);
         for (let at = cursor.firstInBlock(); at; at = cursor.nextInBlock()) {
@@ -99,7 +106,7 @@ export class TransientFilters {
         }
       }
       first += run.blocks.length;
-      room = run.room;
+      buffer = run.buffer;
     }
     return hashes;
   }

@@ -1,6 +1,7 @@
 /**
- * A view: the memtables and the version that together are the engine's state at a moment. Immutable but for the newest memtable, to which
- * writes with higher sequences are added. Rotations, flushes and compactions make the next view; snapshots keep theirs.
+ * A view is the set of memtables and the version that make up the engine's state at one point in time. It is immutable,
+ * except that the active memtable receives writes with higher sequence numbers. Rotations, flushes and compactions
+ * create a new view, and snapshots keep the one they started with.
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
 import type { Memtable } from '../memtable/memtable.ts';
@@ -9,12 +10,12 @@ import type { Version } from '../version/version.ts';
 import { Gaps } from './gaps.ts';
 
 export class View {
-  /** Newest first; the first takes writes. */
+  /** The memtables, newest first. The first one is the active memtable. */
   readonly memtables: readonly Memtable[];
   readonly version: Version;
-  /** What reads have found out, for later ones. */
+  /** Ranges of deleted keys that earlier reads have found. */
   readonly gaps: Gaps;
-  /** What reads of versioned keys have told. */
+  /** Ranges that MVCC reads have reported through `tellGap`. */
   readonly versionGaps: Gaps;
   references = 0;
 

@@ -1,47 +1,53 @@
 /**
- * Memory of blocks and blob values that the cache has let go, for the next ones. New memory has to be collected, and V8 looks through its whole heap
- * for each few dozen megabytes of it; of large pieces the kernel has to clear every page, too. That costs a cold read more than the reading.
- * What a snapshot was lent may lie in a room, so it waits until all snapshots have ended that were there when it was left.
+ * Reuses the buffers of blocks and blob values that the cache has evicted. Allocating a buffer costs a cold read more
+ * than the read itself: V8 scans its whole heap after every few dozen megabytes, and the kernel zeroes each page of a
+ * large buffer.
+ *
+ * A snapshot may still hold a view of a released buffer, so the buffer is reused only after all snapshots that existed
+ * at its release have been disposed.
  */
 import { viewOf } from '@tessera/base';
 
-/** A new room is larger by this share than what it is made for, and serves for as much less: most blocks differ by less. */
+/**
+ * A new buffer is this much larger than requested, and also serves requests that are this much smaller. Most block
+ * sizes differ by less.
+ */
 const SPREAD = 1 / 16;
-/** Enough for the reads of a turn. Long snapshots hold up more than that: it is left to V8. */
+/** Enough for the reads of one event-loop iteration. Any excess held up by long-lived snapshots is left to V8. */
 const WAITING_MAX = 64;
-/** Half of what V8 lets pile up before it collects. */
+/** Half of the external memory growth that triggers a V8 garbage collection. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Memory for a block of so many bytes, at least as large. */
-export type RoomFor = (bytes: number) => DataView;
+/** Returns a buffer of at least `bytes` bytes. */
+export type AllocateBuffer = (bytes: number) => DataView;
 
-/** The beginning of a room. */
-export function bytesOf(room: DataView, length: number): Uint8Array {
-  return new Uint8Array(room.buffer, room.byteOffset, length);
+/** Returns the first `length` bytes of a buffer. */
+export function bytesOf(buffer: DataView, length: number): Uint8Array {
+  return new Uint8Array(buffer.buffer, buffer.byteOffset, length);
 }
 
-/** Snapshots are numbered from 1 on as they are taken. */
+/** Snapshots are numbered in creation order, starting at 1. */
 export interface SnapshotNumbers {
   readonly last: number;
-  /** Of the live ones, infinity without any. */
+  /** The number of the oldest live snapshot, or Infinity if there is none. */
   readonly oldest: number;
 }
 
 // HOT
 export class BlockBufferPool {
   readonly #snapshots: SnapshotNumbers | undefined;
-  /** In the order in which they were left. */
+  /** Released buffers, oldest first. */
   readonly #waiting: DataView[] = [];
-  /** The last snapshot that may have looked into each. */
+  /** For each buffer, the number of the last snapshot that may reference it. */
   readonly #seenBy: number[] = [];
   #waitingBytes = 0;
 
-  /** Without `snapshots` nobody tells when a room is free, and none is used twice. */
+  /** Without `snapshots`, the pool cannot know when a buffer is free, so it reuses none. */
   constructor(snapshots?: SnapshotNumbers) {
     this.#snapshots = snapshots;
   }
 
-  /** Of `bytes` at least, and not many more. Its contents mean nothing. */
+  /** Returns an uninitialized buffer of `bytes` bytes or slightly more. */
   take(bytes: number): DataView {
     const oldest = this.#snapshots?.oldest ?? 0;
     const bytesMax = bytes * (1 + 2 * SPREAD);
@@ -52,33 +58,33 @@ export class BlockBufferPool {
     return viewOf(new Uint8Array(Math.floor(bytes * (1 + SPREAD))));
   }
 
-  /** For what a snapshot of now is lent. */
+  /** Returns a buffer that stays valid until all currently live snapshots are disposed. */
   lend(bytes: number): DataView {
-    const room = this.take(bytes);
-    this.leave(room);
-    return room;
+    const buffer = this.take(bytes);
+    this.leave(buffer);
+    return buffer;
   }
 
-  /** Nobody finds what is in it any more. */
-  leave(room: DataView): void {
+  /** Releases a buffer that new reads can no longer reach. */
+  leave(buffer: DataView): void {
     if (this.#snapshots === undefined) return;
-    this.#waiting.push(room);
+    this.#waiting.push(buffer);
     this.#seenBy.push(this.#snapshots.last);
-    this.#waitingBytes += room.byteLength;
+    this.#waitingBytes += buffer.byteLength;
     while (this.#waiting.length > WAITING_MAX || this.#waitingBytes > WAITING_BYTES_MAX) this.#remove(0);
   }
 
   #remove(index: number): DataView {
     const waiting = this.#waiting;
     const seenBy = this.#seenBy;
-    const room = waiting[index] as DataView;
+    const buffer = waiting[index] as DataView;
     for (let i = index; i > 0; i--) {
       waiting[i] = waiting[i - 1] as DataView;
       seenBy[i] = seenBy[i - 1] as number;
     }
     waiting.shift();
     seenBy.shift();
-    this.#waitingBytes -= room.byteLength;
-    return room;
+    this.#waitingBytes -= buffer.byteLength;
+    return buffer;
   }
 }

@@ -1,24 +1,24 @@
 /**
- * What of the tables is in memory, within a byte budget: data blocks, and each table's index with filter. A table finds its blocks by
- * position in its own array, so a hit hashes nothing and allocates nothing: it sets a flag. The cache only decides what goes:
- * a CLOCK over all entries; pinned ones stay, even above the budget.
+ * The block cache keeps data blocks, indexes and filters within a byte budget. Each SST file finds its blocks in its
+ * own array, so a hit only sets a flag, without hashing or allocating. The cache only chooses what to evict, using the
+ * CLOCK algorithm. Pinned entries are kept even if the cache is over budget.
  */
 import { assert } from '@tessera/base';
 
 export abstract class CacheEntry {
   readonly sizeBytes: number;
-  /** Set by a hit, cleared by the hand. */
+  /** Set by a hit and cleared by the clock hand. */
   touched = true;
-  /** Operations that must find it again after a miss. */
+  /** The number of operations that must find this entry when they retry after a miss. */
   pins = 0;
-  /** Position in the ring, -1 outside. */
+  /** The position in the ring, or -1 if the entry is not cached. */
   slot = -1;
 
   constructor(sizeBytes: number) {
     this.sizeBytes = sizeBytes;
   }
 
-  /** Forgets the entry where readers look it up. */
+  /** Removes the entry from the structure in which readers look it up. */
   abstract drop(): void;
 }
 
@@ -38,13 +38,13 @@ export class BlockCache {
     return this.#capacityBytes;
   }
 
-  /** Evicts at once what is above it. */
+  /** Changes the capacity and immediately evicts any excess. */
   resize(capacityBytes: number): void {
     this.#capacityBytes = capacityBytes;
     this.shrink();
   }
 
-  /** Or nearly: a few blocks more would evict others. */
+  /** Whether the cache is so full that a few more blocks would cause evictions. */
   get isFull(): boolean {
     return this.#usedBytes > this.#capacityBytes * FULL_SHARE;
   }
@@ -63,7 +63,7 @@ export class BlockCache {
 
   /** Evicts down to the budget as far as pins allow. */
   shrink(): void {
-    // Two rounds clear every flag; what is left then is pinned.
+    // Two rounds clear every flag, so any entry that remains after them is pinned.
     for (let steps = this.#ring.length * 2; this.#usedBytes > this.#capacityBytes && steps > 0; steps--) {
       if (this.#hand >= this.#ring.length) this.#hand = 0;
       const entry = this.#ring[this.#hand];

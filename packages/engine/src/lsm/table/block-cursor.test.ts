@@ -13,7 +13,7 @@ interface Version {
   readonly sequence: number;
 }
 
-/** `whole`: as RocksDB writes blocks, which may share parts of the trailers. */
+/** With `whole`, the shared prefix may extend into the trailer, as in RocksDB's blocks. */
 function blockOf(versions: readonly Version[], restartInterval: number, whole: boolean, valueBytes: number): DataBlock {
   const builder = new BlockBuilder(new ByteWriter(), restartInterval);
   let last: Uint8Array = new Uint8Array(0);
@@ -36,7 +36,7 @@ function blockOf(versions: readonly Version[], restartInterval: number, whole: b
   return new DataBlock(table, 0, Uint8Array.from([...builder.out.view(), 0, 0, 0]), builder.out.length);
 }
 
-it('a point lookup finds in every block what a walk finds', () => {
+it('block cursor: a point lookup matches a seek in every block', () => {
   const random = new Prng(11);
   const draw = (): Uint8Array => Uint8Array.from({ length: random.int(0, 6) }, () => random.pick([0, 1, 7, 255]));
   for (let round = 0; round < 200; round++) {

@@ -1,6 +1,7 @@
 /**
- * A position in one data block. The current key is rebuilt in a scratch buffer (entries share key prefixes); values are offsets into the
- * block. Decoding trusts nothing: a block whose checksum is right and whose entries are not is reported as corrupt.
+ * A position in one data block. Keys are prefix-compressed, so the current key is rebuilt in a scratch buffer. Values
+ * are offsets into the block. The decoder validates its input, and reports malformed entries as corruption even if the
+ * block's checksum is correct.
  */
 
 import { PassedEntries, type RowPlace } from '../compaction/passed-entries.ts';
@@ -19,19 +20,19 @@ import {
 } from './coding.ts';
 import type { DataBlock } from './table.ts';
 
-export const Found = { yes: 1, no: 0, /** All entries of the block are before it. */ beyond: -1 } as const;
+export const Found = { yes: 1, no: 0, /** The key is after the whole block. */ beyond: -1 } as const;
 export type Found = (typeof Found)[keyof typeof Found];
 
 const EMPTY = new DataView(new ArrayBuffer(0));
 
 // HOT
-/** Moves return whether there is an entry. */
+/** Each move returns whether the cursor is on an entry. */
 export class BlockCursor {
   keyBytes: Uint8Array = new Uint8Array(128);
   keyStart = 0;
   keyEnd = 0;
   sameKey = false;
-  /** After `next`: how many bytes the user key has in common with that of the entry before. */
+  /** After `next`, the length of the prefix that the user key shares with the previous entry's. */
   common = 0;
   sequence = 0;
   kind = 0;
@@ -39,22 +40,22 @@ export class BlockCursor {
   valueStart = 0;
   valueEnd = 0;
   protected block: DataBlock | undefined;
-  /** Of the block's bytes and of the scratch key: keys are copied in words. */
+  /** Views of the block and of the scratch key, for copying keys word by word. */
   valueView: DataView = EMPTY;
   keyView: DataView = new DataView(this.keyBytes.buffer);
-  /** Where the current entry starts, and the next one. */
+  /** The offsets of the current entry, the next entry, and the end of the entries. */
   protected at = 0;
   protected nextAt = 0;
   protected end = 0;
-  /** Whole length of the key in the scratch buffer. */
+  /** The length of the key in the scratch buffer, including its trailer. */
   protected keyLength = 0;
   protected globalSequence = 0;
   protected reading = 0;
-  /** Where keys are rebuilt: `keyBytes`, but while entries come from `#passed`. */
+  /** The buffer in which keys are rebuilt. It is `keyBytes`, except while entries come from `#passed`. */
   #scratch = this.keyBytes;
   #scratchView = this.keyView;
   #matched = 0;
-  /** Walking back: the entries of one restart interval before the current one, decoded once; the last is the next to come. */
+  /** During reverse iteration, the decoded entries of the restart interval that precede the current entry. */
   #passed: PassedEntries | undefined;
 
   enter(block: DataBlock): void {
@@ -106,7 +107,7 @@ export class BlockCursor {
     const key = this.keyBytes;
     const { valueView: view, keyView: scratchView } = this;
     const keyEnd = keyLength - TRAILER_BYTES;
-    // Compares before it copies: what is there is the key of the entry before, even at a restart or in the block before.
+    // Compare before copying: the buffer still holds the previous key, even at a restart point or in a new block.
     const limit = Math.min(keyEnd, this.keyEnd);
     let common = Math.min(shared, limit);
     while (common < limit && key[common] === bytes[at + common - shared]) common++;
@@ -127,7 +128,9 @@ export class BlockCursor {
     return true;
   }
 
-  /** After it, the way on is back or by a seek: the scratch key is not the current one. */
+  /**
+   * The next move must be another `prevInBlock` or a seek, because the scratch buffer no longer holds the current key.
+   */
   prevInBlock(): boolean {
     const target = this.at;
     if (target === 0) return false;
@@ -144,12 +147,16 @@ export class BlockCursor {
     return true;
   }
 
-  /** See `InternalIterator.fillRows`. Stays within the block, so it never misses. */
+  /**
+   * Decodes many rows in one call; see `InternalIterator.fillRows`. Keys are rebuilt consecutively in the buffer of
+   * `rows`, where an invisible entry is overwritten by the next one. It stays within the block, so it never misses.
+   */
   fillRows(rows: Rows, snapshot: number): boolean {
     const { end, valueView: view, valueBytes: bytes, globalSequence } = this;
     this.#beginRows(rows);
     const { places, max, scratch: keys, scratchView: target } = rows;
-    // Bytes that the last key has in common with the limit, -1 without one: a next key that shares more need not be compared.
+    // The length of the prefix that the last key shares with the limit, or -1 if there is no limit. A key that shares
+    // more than this with its predecessor is also before the limit.
     let common = rows.limitEnd < 0 ? -1 : rows.commonWithLimit(0, this.keyEnd, 0);
     let at = this.nextAt;
     let { at: entry, valueStart, valueEnd, keyLength: length } = this;
@@ -219,7 +226,7 @@ export class BlockCursor {
     return decided;
   }
 
-  /** The current entry is the first row. */
+  /** Adds the current entry as the first row. */
   #beginRows(rows: Rows): void {
     const { keyLength, keyView } = this;
     rows.reserve(keyLength);
@@ -229,7 +236,7 @@ export class BlockCursor {
     rows.push(0, this.keyEnd, this.valueStart, this.valueEnd);
   }
 
-  /** Makes an entry the current one whose key was rebuilt in the rows' buffer and whose trailer is `low` and `high`. */
+  /** Makes an entry current. Its key was rebuilt in the buffer of `rows`, and its trailer is `low` and `high`. */
   #setCurrent(rows: Rows, start: number, length: number, low: number, high: number): void {
     if (length > this.keyBytes.length - 3) this.#growKey(length);
     copyWords(this.keyView, 0, rows.scratchView, start, length);
@@ -250,10 +257,11 @@ export class BlockCursor {
     return true;
   }
 
-  /** First entry at or after (key, sequence). */
+  /** Moves to the first entry at or after (key, sequence). */
   seekInBlock(key: Uint8Array, sequence: number): boolean {
     this.#restart(this.#lastRestartBefore(key, sequence));
-    // How many bytes the entry before, which is lower, begins with as `key` does. Most entries are told by that and `common` alone.
+    // The length of the prefix that the previous, smaller entry shares with `key`. Comparing it with `common` decides
+    // most entries.
     let matched = 0;
     for (let common = 0; this.nextInBlock(); common = -1) {
       if (common < 0) common = this.common;
@@ -269,19 +277,23 @@ export class BlockCursor {
     return false;
   }
 
-  /** Last entry before (key, sequence). */
+  /** Moves to the last entry before (key, sequence). */
   seekBeforeInBlock(key: Uint8Array, sequence: number): boolean {
     if (!this.seekInBlock(key, sequence)) return this.lastInBlock();
     return this.prevInBlock();
   }
 
-  /** The newest version of exactly `key` at or before `sequence`; kind, sequence and value are then its own, the key is not. */
+  /**
+   * Point lookup: finds the newest version of `key` at or before `sequence`. Unlike a seek, it does not rebuild the
+   * keys that it skips, and compares only their unshared bytes in place. It sets the kind, sequence and value, but not
+   * the key.
+   */
   find(block: DataBlock, key: Uint8Array, sequence: number): Found {
     this.enter(block);
     const { valueBytes: bytes, end } = this;
     const { length } = key;
     let at = this.#offsetOfRestart(this.#lastRestartBefore(key, sequence));
-    // How long the key of the entry before is, and how many of its bytes are those of `key`: it is lower.
+    // The length of the previous, smaller key, and of the prefix that it shares with `key`.
     let lastLength = 0;
     let matched = 0;
     while (at < end) {
@@ -296,13 +308,13 @@ export class BlockCursor {
         valueLength = this.#varint();
         at = this.reading;
       }
-      // RocksDB's tables may share parts of trailers.
+      // In files written by RocksDB, the shared prefix may extend into the trailer.
       if (unshared < TRAILER_BYTES || shared > lastLength) return this.#findBySeek(key, sequence);
       const trailerAt = at + unshared - TRAILER_BYTES;
       const valueStart = at + unshared;
       if (valueStart + valueLength > end) this.#malformed();
       lastLength = shared + unshared - TRAILER_BYTES;
-      // At a restart the key is there as a whole, whatever it shares.
+      // A restart point stores the whole key, regardless of what it shares with the previous one.
       if (shared === 0) matched = 0;
       if (shared < matched) return Found.no;
       if (shared === matched) {
@@ -338,11 +350,11 @@ export class BlockCursor {
     return Found.yes;
   }
 
-  /** The last restart whose entry is before (key, sequence), 0 when none: from there on one walks. */
+  /** Returns the last restart point before (key, sequence), or 0 if there is none. The linear search starts there. */
   #lastRestartBefore(key: Uint8Array, sequence: number): number {
     let low = 0;
     let high = (this.block as DataBlock).restarts - 1;
-    // What lies between two keys begins with what they have in common.
+    // Every key between two keys has their common prefix.
     let lowMatched = 0;
     let highMatched = 0;
     while (low < high) {
@@ -358,7 +370,7 @@ export class BlockCursor {
     return low;
   }
 
-  /** `known` bytes of both keys are the same; how many are is left in `#matched`. */
+  /** The keys are known to share `known` bytes. The actual length of their common prefix is stored in `#matched`. */
   #isRestartBefore(restart: number, key: Uint8Array, sequence: number, known: number): boolean {
     const bytes = this.valueBytes;
     const at = this.#offsetOfRestart(restart);
@@ -371,7 +383,7 @@ export class BlockCursor {
       start = this.reading;
     }
     const keyLength = length - TRAILER_BYTES;
-    if (bytes[at] !== 0 || keyLength < 0 || start + length > this.end) this.#corrupt('malformed restart');
+    if (bytes[at] !== 0 || keyLength < 0 || start + length > this.end) this.#corrupt('malformed restart point');
     const limit = Math.min(keyLength, key.length);
     let matched = known;
     while (matched < limit && bytes[start + matched] === key[matched]) matched++;
@@ -381,7 +393,7 @@ export class BlockCursor {
     return (this.globalSequence > 0 ? this.globalSequence : readSequence(bytes, start + keyLength)) > sequence;
   }
 
-  /** The last restart that starts before offset `target`. */
+  /** Returns the last restart point before offset `target`. */
   #restartBefore(target: number): number {
     let low = 0;
     let high = (this.block as DataBlock).restarts - 1;
@@ -395,7 +407,7 @@ export class BlockCursor {
 
   #offsetOfRestart(restart: number): number {
     const offset = this.valueView.getUint32(this.end + restart * 4, true);
-    if (offset >= this.end && offset > 0) this.#corrupt('restart beyond the entries');
+    if (offset >= this.end && offset > 0) this.#corrupt('restart point is past the end of the block');
     return offset;
   }
 
@@ -426,7 +438,7 @@ export class BlockCursor {
     this.#corrupt(`entry of unknown kind ${kind}`);
   }
 
-  /** Room for a key of `length` bytes and the word that its last bytes are copied with. */
+  /** Grows the scratch buffer to hold `length` bytes plus padding for word-wise copies. */
   #growKey(length: number): void {
     const grown = new Uint8Array(length * 2 + 8);
     grown.set(this.keyBytes);

@@ -1,24 +1,31 @@
 /**
- * Bloom filter over user keys, split into 64-byte lines so that a test touches one cache line.
- *   +--------------------+----------------+
- *   | lines, 64 B each   | probes, 1 byte |
- *   +--------------------+----------------+
- * The high bits of a key's hash choose the line, a second mix of it the bits in the line. At 10 bits a key about 1 % of absent keys pass.
+ * A bloom filter over user keys. It is split into 64-byte lines, so that a lookup touches one cache line.
+ *    +--------------------+----------------+
+ *    | lines, 64 B each   | probes, 1 byte |
+ *    +--------------------+----------------+
+ * The high bits of a key's hash select the line, and a remix of the hash selects the bits within it. At 10 bits per
+ * key, the false positive rate is about 1%.
  */
 import { VERSION_BYTES } from '../key-schema.ts';
 
-/** The prefix tells RocksDB that it is a filter (sst_dump aborts on meta blocks of no kind); an unknown name after it is ignored. */
+/**
+ * The prefix marks the block as a filter, because sst_dump aborts on unknown meta blocks. RocksDB ignores a filter with
+ * an unknown name.
+ */
 export const FILTER_NAME = 'fullfilter.tessera.Bloom';
-/** Of tables whose keys end in a timestamp: their filter has what stands before it, so it has a key once and tells whether any version is there. */
+/**
+ * The filter of a versioned column family. It hashes keys without their timestamps, so it reports whether any version
+ * of a key may exist.
+ */
 export const VERSIONED_FILTER_NAME = 'fullfilter.tessera.VersionedBloom';
 const LINE_BYTES = 64;
 
-/** How much of a key of `length` bytes is in the filter. */
+/** Returns the length of the key prefix that the filter hashes. */
 export function filteredBytes(length: number, versioned: boolean): number {
   return versioned ? Math.max(0, length - VERSION_BYTES) : length;
 }
 
-/** 32 bits over `bytes[start, end)`; stored in files by its effect, so it never changes. */
+/** Returns a 32-bit hash of `bytes[start, end)`. Stored filters depend on it, so it must never change. */
 export function hashKey(bytes: Uint8Array, start: number, end: number): number {
   let hash = 0x9747b28c ^ (end - start);
   let i = start;
@@ -34,7 +41,7 @@ export function hashKey(bytes: Uint8Array, start: number, end: number): number {
   return finish(hash);
 }
 
-/** The same of `view[0, length)`, for whoever has one. */
+/** Like {@link hashKey}, for `view[0, length)`. */
 function hashView(view: DataView, length: number): number {
   let hash = 0x9747b28c ^ length;
   let i = 0;
@@ -61,12 +68,12 @@ function finish(mixed: number): number {
   return (hash ^ (hash >>> 16)) >>> 0;
 }
 
-/** Of the keys of a table, while it is written. */
+/** Collects key hashes while an SST file is written. */
 export class FilterBuilder {
   #hashes = new Uint32Array(1024);
   #count = 0;
 
-  /** HOT: `key[0, length)`. */
+  /** HOT. Adds `key[0, length)`. */
   add(key: DataView, length: number): void {
     const hash = hashView(key, length);
     if (this.#count > 0 && this.#hashes[this.#count - 1] === hash) return;
@@ -78,7 +85,7 @@ export class FilterBuilder {
     this.#hashes[this.#count++] = hash;
   }
 
-  /** Undefined without keys. */
+  /** Returns undefined if no key was added. */
   build(bitsPerKey: number): Uint8Array | undefined {
     return this.#count === 0 ? undefined : buildFilter(this.#hashes.subarray(0, this.#count), bitsPerKey);
   }
@@ -103,7 +110,7 @@ export function buildFilter(hashes: Uint32Array, bitsPerKey: number): Uint8Array
   return filter;
 }
 
-/** False: no key with this hash was added. A filter of an impossible shape lets everything pass. */
+/** Returns false only if no key with this hash was added. A malformed filter matches every key. */
 export function mayContain(filter: Uint8Array, hash: number): boolean {
   const lines = (filter.length - 1) / LINE_BYTES;
   if (lines < 1 || !Number.isInteger(lines)) return true;

@@ -1,16 +1,16 @@
 /**
- * Byte-level helpers of the engine's file formats: little-endian integers, varints, internal keys, errors that name file and offset.
+ * Encoding helpers for the engine's file formats: little-endian integers, varints, internal keys and corruption errors.
  *
- * An internal key is what memtables and tables order by: the user key, then the newest version first.
- *   +----------+---------+--------------------------+
- *   | user key | kind    | sequence                 |   as in RocksDB: u64 LE of (sequence << 8 | kind)
- *   | n bytes  | 1 byte  | 7 bytes, little endian   |
- *   +----------+---------+--------------------------+
+ * Memtables and SST files are ordered by internal key: by user key, and then by descending sequence number.
+ *    +----------+---------+--------------------------+
+ *    | user key | kind    | sequence                 |   as in RocksDB: u64 LE of (sequence << 8 | kind)
+ *    | n bytes  | 1 byte  | 7 bytes, little endian   |
+ *    +----------+---------+--------------------------+
  */
 import { copyPart } from '@tessera/base';
 import { EngineError } from '../../engine-error.ts';
 
-/** Kinds of entries; RocksDB's values, since they are in files. */
+/** Entry kinds. They are stored in files and match RocksDB's values. */
 export const KIND_DELETE = 0;
 export const KIND_PUT = 1;
 export const KIND_SINGLE_DELETE = 7;
@@ -19,14 +19,14 @@ export const KIND_BLOB = 17;
 export const KIND_RANGE_DELETE = 15;
 
 export const TRAILER_BYTES = 8;
-/** Sorts before every real version of a key: a seek with it finds the newest. */
+/** Sorts before every real version of a key, so a seek with it finds the newest version. */
 export const SEQUENCE_MAX = Number.MAX_SAFE_INTEGER;
 
 export function corruption(file: string, offset: number, what: string): EngineError {
   return new EngineError('KV:Engine:Corruption', `${file}: ${what} at offset ${offset}`, { details: { file, offset } });
 }
 
-/** RocksDB stores checksums rotated and shifted, so that a checksum of data that holds checksums stays strong. */
+/** RocksDB rotates and offsets stored checksums, so that a checksum over data that contains checksums stays strong. */
 export function maskCrc(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;
 }
@@ -48,14 +48,14 @@ export function writeU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value >>> 24;
 }
 
-/** The sequence in the trailer at `at`; above 2^53 it is no number of ours and comes out rounded. */
+/** Reads the sequence number of the trailer at `at`. Values above 2^53, which Tessera never writes, are rounded. */
 export function readSequence(bytes: Uint8Array, at: number): number {
   const low = (bytes[at + 1] as number) | ((bytes[at + 2] as number) << 8) | ((bytes[at + 3] as number) << 16);
   const high = readU32(bytes, at + 4);
   return high * 0x1000000 + low;
 }
 
-/** The sequence of a trailer read as two words, little endian. */
+/** Returns the sequence number of a trailer that was read as two little-endian words. */
 export function sequenceOf(low: number, high: number): number {
   return (high >>> 0) * 0x1000000 + (low >>> 8);
 }
@@ -78,7 +78,7 @@ export function writeTrailer(bytes: Uint8Array, at: number, sequence: number, ki
   writeU32(bytes, at + 4, Math.floor(sequence / 0x1000000));
 }
 
-/** Order of user keys that are ranges of buffers. */
+/** Compares two user keys that are given as buffer ranges. */
 export function compareRanges(
   a: Uint8Array,
   aStart: number,
@@ -97,24 +97,27 @@ export function compareRanges(
   return aLength - bLength;
 }
 
-/** Whether `a[start, end)` is what stands in `b` from `at` on. */
+/** Whether `a[start, end)` equals the bytes of `b` starting at `at`. */
 export function sameBytes(a: Uint8Array, start: number, end: number, b: Uint8Array, at: number): boolean {
   for (let i = start; i < end; i++) if (a[i] !== b[at + i - start]) return false;
   return true;
 }
 
 /**
- * Copies `length` bytes, rounded up to whole words of four: a byte at a time costs three times as much, and `set` pays off far above the length of
- * keys. Both sides must have up to three bytes more; a target before its source may overlap it.
+ * Copies `length` bytes, rounded up to a multiple of four. A bytewise copy costs three times as much, and `set` pays
+ * off only for much longer data. Both buffers need up to three bytes of padding. The ranges may overlap if the target
+ * comes first.
  */
 export function copyWords(target: DataView, to: number, source: DataView, from: number, length: number): void {
   for (let i = 0; i < length; i += 4) target.setInt32(to + i, source.getInt32(from + i, true), true);
 }
 
-/** From here on it pays to make views for `copyPart`. Who has the arrays calls that much sooner. */
+/**
+ * From this length on, creating views for `copyPart` pays off. A caller that already has arrays uses it much earlier.
+ */
 const VIEWS_BYTES = 768;
 
-/** Copies `length` bytes exactly, eight at a time; the last ones overlap those before them. The ranges must not overlap. */
+/** Copies exactly `length` bytes, eight at a time, with an overlapping final word. The ranges must not overlap. */
 export function copyRange(target: DataView, to: number, source: DataView, from: number, length: number): void {
   if (length >= VIEWS_BYTES) {
     const bytes = new Uint8Array(source.buffer, source.byteOffset + from, length);
@@ -122,7 +125,7 @@ export function copyRange(target: DataView, to: number, source: DataView, from: 
   } else if (length >= 8) {
     const last = length - 8;
     let i = 0;
-    // Four at a time: the loop itself costs more than the copy.
+    // Unrolled, because the loop overhead exceeds the cost of one copy.
     for (; i < last - 24; i += 32) {
       target.setBigInt64(to + i, source.getBigInt64(from + i, true), true);
       target.setBigInt64(to + i + 8, source.getBigInt64(from + i + 8, true), true);
@@ -145,7 +148,7 @@ export class ByteWriter {
     this.bytes = new Uint8Array(capacityBytes);
   }
 
-  /** Makes room for `count` more bytes. */
+  /** Ensures capacity for `count` more bytes. */
   reserve(count: number): void {
     const needed = this.length + count;
     if (needed <= this.bytes.length) return;
@@ -165,13 +168,13 @@ export class ByteWriter {
     this.length += 4;
   }
 
-  /** A safe integer in eight bytes. */
+  /** Writes a safe integer as eight bytes. */
   u64(value: number): void {
     this.u32(value % 0x1_0000_0000);
     this.u32(Math.floor(value / 0x1_0000_0000));
   }
 
-  /** A safe integer, seven bits a byte, least significant first. */
+  /** Writes a safe integer with seven bits per byte, least significant first. */
   varint(value: number): void {
     this.reserve(8);
     let rest = value;
@@ -188,7 +191,7 @@ export class ByteWriter {
     this.length += end - start;
   }
 
-  /** Length and bytes. */
+  /** Writes length-prefixed bytes. */
   block(source: Uint8Array): void {
     this.varint(source.length);
     this.append(source);
@@ -204,7 +207,9 @@ export class ByteWriter {
   }
 }
 
-/** Reads what {@link ByteWriter} wrote; anything else is a corruption named by `file` and `base` plus the position. */
+/**
+ * Reads what {@link ByteWriter} wrote. Malformed input is reported as corruption in `file` at `base` plus the position.
+ */
 export class ByteReader {
   readonly bytes: Uint8Array;
   readonly file: string;
@@ -252,14 +257,14 @@ export class ByteReader {
     }
   }
 
-  /** Goes past `count` bytes; where they begin. */
+  /** Skips `count` bytes and returns their offset. */
   pass(count: number): number {
     if (this.position + count > this.bytes.length) this.fail('data ends early');
     this.position += count;
     return this.position - count;
   }
 
-  /** `count` bytes as a view. */
+  /** Returns a view of the next `count` bytes. */
   take(count: number): Uint8Array {
     return this.bytes.subarray(this.pass(count), this.position);
   }

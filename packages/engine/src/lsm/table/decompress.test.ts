@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { concatBytes, fromHex, Prng, utf8 } from '@tessera/base';
 import { unpackLz4, unpackSnappy } from './decompress.ts';
 
-/** Text that repeats, a run that copies itself, noise: every kind of element. */
+/** Repeated text, an overlapping match and noise, which together use every kind of element. */
 const sample = concatBytes(
   utf8(Array.from({ length: 12 }, (_, i) => `account/${i} balance;`).join('')),
   new Uint8Array(300).fill(0x78),
@@ -11,7 +11,7 @@ const sample = concatBytes(
   utf8('account/7 balance;'),
 );
 
-/** `sample` as the reference libraries pack it (liblz4 1.9, libsnappy 1.1 through Python). */
+/** `sample` as compressed by the reference libraries (liblz4 1.9 and libsnappy 1.1, through Python). */
 const packed = {
   lz4: fromHex(
     'f4036163636f756e742f302062616c616e63653b12001d3112001d3212001d3312001d3412001d3512001d3612001d3712001d3812001d3912001f31' +
@@ -30,14 +30,14 @@ for (const [name, unpack] of [
   ['lz4', unpackLz4],
   ['snappy', unpackSnappy],
 ] as const) {
-  it(`${name}: what the reference library packed comes out whole, any other length does not`, () => {
+  it(`${name}: decompresses the output of the reference library, and rejects a wrong length`, () => {
     assert.deepEqual(unpack(packed[name], sample.length), sample);
     assert.equal(unpack(packed[name], sample.length - 1), undefined);
     assert.equal(unpack(packed[name], sample.length + 1), undefined);
     assert.equal(unpack(packed[name], 2 ** 30), undefined, 'no memory is taken for a length that cannot be');
   });
 
-  it(`${name}: cut or flipped bytes end in nothing or in other bytes of that length, never beyond`, () => {
+  it(`${name}: truncated or corrupt input never produces more than the expected length`, () => {
     const random = new Prng(31);
     for (let end = 0; end < packed[name].length; end++) {
       assert.equal(unpack(packed[name].subarray(0, end), sample.length), undefined, `cut at ${end}`);

@@ -1,19 +1,23 @@
 /**
- * Unpacks blocks of the kinds RocksDB packs them with, into a known number of bytes. Node brings deflate and zstd (`zstd.ts`); LZ4 and Snappy, which
- * TiKV's and RocksDB's defaults choose, are small enough to stand here. Hostile bytes end in `undefined`, never beyond `length`.
+ * Decompresses blocks in the formats that RocksDB uses. Node provides deflate and zstd (`zstd.ts`). LZ4 and Snappy, the
+ * defaults of TiKV and RocksDB, are small enough to implement here. Malformed input returns `undefined` and never
+ * produces more than `length` bytes.
  */
 import { inflateRawSync } from 'node:zlib';
 
-/** What `packed` unpacks to, or undefined when that is not `length` bytes. It may use `target`, which has that length. */
+/**
+ * Decompresses `packed`, or returns undefined if the result is not `length` bytes. It may write into `target`, which
+ * has that length.
+ */
 export type Unpack = (packed: Uint8Array, length: number, target?: Uint8Array) => Uint8Array | undefined;
 
-/** No byte of either stands for more: a length above that is a lie, and no memory is taken for it. */
+/** Maximum compression ratios. A declared length above them is invalid, and is rejected before memory is allocated. */
 const LZ4_RATIO_MAX = 256;
 const SNAPPY_RATIO_MAX = 64;
 
 export const unpackDeflate: Unpack = (packed, length) => unpackByZlib(inflateRawSync, packed, length);
 
-/** As {@link Unpack}, by a function of `node:zlib`. */
+/** Implements {@link Unpack} with a function of `node:zlib`. */
 export function unpackByZlib(
   unpack: (packed: Uint8Array, options: { maxOutputLength: number }) => Uint8Array,
   packed: Uint8Array,
@@ -23,12 +27,12 @@ export function unpackByZlib(
     const { buffer, byteOffset, byteLength } = unpack(packed, { maxOutputLength: Math.max(1, length) });
     return byteLength === length ? new Uint8Array(buffer, byteOffset, length) : undefined;
   } catch {
-    // A failure to unpack and a wrong length are the same damage.
+    // A decompression failure and a wrong length are both corruption.
     return undefined;
   }
 }
 
-/** github.com/lz4/lz4, doc/lz4_Block_format.md: runs of literals, each but the last followed by a copy of what came before. */
+/** See github.com/lz4/lz4, doc/lz4_Block_format.md. Each run of literals except the last is followed by a match. */
 export const unpackLz4: Unpack = (packed, length) => {
   if (length > packed.length * LZ4_RATIO_MAX) return undefined;
   const target = new Output(length);
@@ -59,7 +63,7 @@ export const unpackLz4: Unpack = (packed, length) => {
   return target.whole();
 };
 
-/** github.com/google/snappy, format_description.txt, after its length: literals, and copies of three widths. */
+/** See github.com/google/snappy, format_description.txt. `packed` excludes the length preamble. */
 export const unpackSnappy: Unpack = (packed, length) => {
   if (length > packed.length * SNAPPY_RATIO_MAX) return undefined;
   const target = new Output(length);
@@ -85,7 +89,7 @@ export const unpackSnappy: Unpack = (packed, length) => {
   return target.whole();
 };
 
-/** Bytes of a known number that are made of literals and of repetitions of themselves. */
+/** A fixed-size output buffer that is filled with literals and back-references. */
 class Output {
   readonly #bytes: Uint8Array;
   #length = 0;
@@ -94,7 +98,7 @@ class Output {
     this.#bytes = new Uint8Array(length);
   }
 
-  /** False: `source` or the room ends before. */
+  /** Appends literals. Returns false if `source` or the buffer is too short. */
   append(source: Uint8Array, from: number, count: number): boolean {
     if (from + count > source.length || this.#length + count > this.#bytes.length) return false;
     this.#bytes.set(source.subarray(from, from + count), this.#length);
@@ -102,7 +106,10 @@ class Output {
     return true;
   }
 
-  /** Appends `count` bytes that begin `distance` before the end; they may reach into what they append. False: there is no such place, or no room. */
+  /**
+   * Appends `count` bytes starting `distance` bytes before the end. The source may overlap the appended bytes. Returns
+   * false if the distance is invalid or the buffer is too short.
+   */
   repeat(distance: number, count: number): boolean {
     const bytes = this.#bytes;
     let to = this.#length;
@@ -113,7 +120,7 @@ class Output {
     return true;
   }
 
-  /** Undefined while bytes are missing. */
+  /** Returns the output, or undefined if it is incomplete. */
   whole(): Uint8Array | undefined {
     return this.#length === this.#bytes.length ? this.#bytes : undefined;
   }

@@ -1,6 +1,7 @@
 /**
- * Tables that travel: written from what an engine holds or from what is imported, taken over by another engine (`LsmEngine.ingest`), or read row
- * by row into one that takes no tables. They hold each key once, put or deleted, in order; without sequence, which the ingesting engine gives.
+ * Writes and reads external SST files, which carry data between engines or from an import. The receiver ingests them
+ * (`LsmEngine.ingest`), or reads them row by row if it has no SST files. They hold one put or delete per key, in key
+ * order. The ingesting engine assigns their sequence number.
  */
 import { crc32, crc32c, fromLatin1, latin1 } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
@@ -17,7 +18,10 @@ import { JobSource } from './table-writer.ts';
 
 const BLOCK_BYTES = 16 * 1024;
 
-/** As the engine's own deep tables, but uncompressed: compressing would cost the loop ten times the rest. */
+/**
+ * The options of the engine's deep levels, but without compression, which would cost the event loop ten times as much
+ * as everything else.
+ */
 const OPTIONS = {
   blockBytes: BLOCK_BYTES,
   restartInterval: 16,
@@ -27,7 +31,7 @@ const OPTIONS = {
 } as const;
 
 export interface ExternalTableOptions {
-  /** RocksDB can ingest the table too, and its checksum is the crc32 of TiKV's snapshots. */
+  /** Makes the file ingestible by RocksDB, and uses the CRC-32 file checksum of TiKV's snapshots. */
   readonly forRocksDb?: boolean;
   /** Default: none. */
   readonly compression?: Compression;
@@ -60,27 +64,27 @@ export class ExternalTableWriter {
     return new ExternalTableWriter(await disk.open(path, 'create'), cf, options);
   }
 
-  /** What was added, as a file. */
+  /** The file size so far, including unwritten blocks. */
   get sizeBytes(): number {
     return this.#builder.sizeBytes;
   }
 
-  /** Of what is in the file: crc32c, or crc32 (`forRocksDb`). */
+  /** The checksum of the bytes written so far: CRC-32C, or CRC-32 with `forRocksDb`. */
   get checksum(): number {
     return this.#checksum;
   }
 
-  /** Keys ascend; both are borrowed for the call. */
+  /** Adds a put. Keys must be added in ascending order. Both buffers are borrowed for the call. */
   add(key: Uint8Array, value: Uint8Array): void {
     this.#builder.add(key, 0, key.length, 0, KIND_PUT, value, 0, value.length);
   }
 
-  /** Of older versions of the key, in the engine that takes the table. */
+  /** Adds a tombstone, which deletes older versions of the key in the ingesting engine. */
   delete(key: Uint8Array): void {
     this.#builder.add(key, 0, key.length, 0, KIND_DELETE, key, 0, 0);
   }
 
-  /** Moves finished blocks from memory to the file; how many bytes. */
+  /** Writes the finished blocks to the file and returns their size. */
   async write(): Promise<number> {
     const bytes = this.#builder.drain();
     if (bytes.length === 0) return 0;
@@ -90,7 +94,10 @@ export class ExternalTableWriter {
     return bytes.length;
   }
 
-  /** Completes the file and closes it; synced only where that is asked for. The table must not be empty. What it holds, for {@link ExternalTable.checked}. */
+  /**
+   * Completes and closes the file, which must not be empty, and syncs it if requested. Returns the summary for
+   * {@link ExternalTable.checked}.
+   */
   async finish({ sync = false } = {}): Promise<TableSummary> {
     const summary = this.#builder.finish();
     await this.write();
@@ -99,7 +106,7 @@ export class ExternalTableWriter {
     return summary;
   }
 
-  /** Whatever is in the file. Idempotent. */
+  /** Closes the file, even if it is incomplete. Idempotent. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
@@ -118,7 +125,7 @@ async function withTable<T>(
   use: (table: OpenTable) => Promise<T>,
 ): Promise<T> {
   const stat = await disk.stat(path);
-  if (stat === undefined) throw new EngineError('KV:Engine:Invalid', `${path}: no such table`);
+  if (stat === undefined) throw new EngineError('KV:Engine:Invalid', `${path}: the SST file does not exist`);
   const table = new Table(disk, path, stat.sizeBytes);
   try {
     const source = new JobSource(BLOCK_BYTES);
@@ -128,7 +135,7 @@ async function withTable<T>(
   }
 }
 
-/** First and last key. Looks at the ends only: what is between is checked when it is read or ingested. */
+/** Returns the first and last key. The rest of the file is verified only when it is read or ingested. */
 export async function externalTableBounds(
   disk: Disk,
   table: ExternalTable,
@@ -140,7 +147,7 @@ export async function externalTableBounds(
   return await withTable(disk, table, async ({ source, iterator }) => {
     const keyAt = async (move: () => void): Promise<Uint8Array> => {
       await source.run(move);
-      if (!iterator.valid) throw new EngineError('KV:Engine:Invalid', `${table.path}: the table is empty`);
+      if (!iterator.valid) throw new EngineError('KV:Engine:Invalid', `${table.path}: the SST file is empty`);
       return iterator.keyBytes.slice(iterator.keyStart, iterator.keyEnd);
     };
     const smallest = await keyAt(() => iterator.seekToFirst());
@@ -149,8 +156,8 @@ export async function externalTableBounds(
 }
 
 /**
- * Gives all rows as puts and deletions, in batches of about `batchBytes`; `take` may keep a batch only until it resolves. Checks blocks and
- * order. Rejects with what `take` throws.
+ * Passes all entries to `take` in batches of about `batchBytes`, verifying checksums and key order. A batch is borrowed
+ * until `take` resolves. Rejects if `take` throws.
  */
 export async function readExternalTable(
   disk: Disk,
@@ -161,7 +168,10 @@ export async function readExternalTable(
   await withTable(disk, table, async ({ source, iterator }) => {
     const batch = new WriteBatch(1024);
     let last: string | undefined;
-    /** False at the end. A miss comes out of a move, before anything has changed. */
+    /**
+     * Returns false at the end of the file. A miss is thrown by a move before any state changes, so this can be
+     * retried.
+     */
     const fill = (): boolean => {
       while (batch.sizeBytes < batchBytes) {
         if (last === undefined) iterator.seekToFirst();
@@ -170,7 +180,11 @@ export async function readExternalTable(
         const { keyBytes, keyStart, keyEnd, kind, valueBytes, valueStart, valueEnd } = iterator;
         const key = latin1(keyBytes, keyStart, keyEnd);
         if ((kind !== KIND_PUT && kind !== KIND_DELETE) || (last !== undefined && key <= last)) {
-          throw corruption(table.path, 0, 'the table holds more than puts and deletions in ascending order');
+          throw corruption(
+            table.path,
+            0,
+            'an external SST file may only contain puts and deletes in strictly ascending key order',
+          );
         }
         last = key;
         const found = keyBytes.subarray(keyStart, keyEnd);

@@ -8,7 +8,7 @@ import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import { FileCache } from './file-cache.ts';
 
-/** A disk whose process has so many descriptors, and not one more. */
+/** A disk with a fixed limit on file descriptors. */
 class NarrowDisk extends MemoryDisk {
   override readonly open: Disk['open'];
   openNow = 0;
@@ -63,7 +63,7 @@ async function contentOf(file: DiskFile): Promise<string> {
 
 const NAMES = Array.from({ length: 40 }, (_, i) => `file-${String(i).padStart(2, '0')}`);
 
-it('file cache: reads any number of files through few descriptors; all are given back', async () => {
+it('file cache: reads any number of files through few descriptors, and releases all of them', async () => {
   const disk = new NarrowDisk();
   await fill(disk, NAMES);
   const cache = new FileCache(disk, 10);
@@ -76,18 +76,18 @@ it('file cache: reads any number of files through few descriptors; all are given
   }
   assert.ok(disk.openMax <= 11, `${disk.openMax} open`);
   assert.equal(cache.openFiles, disk.openNow);
-  // The ones read last still have theirs.
+  // The most recently read files are still open.
   const opens = cache.opens;
   for (let i = 0; i < 20; i++) await contentOf(files[i % 5] as DiskFile);
   assert.ok(cache.opens <= opens + 5);
-  // More at one time than the cache is for: nobody waits.
+  // Concurrent reads may exceed the limit instead of waiting.
   assert.deepEqual(await Promise.all(files.map(contentOf)), NAMES);
   for (const file of files) await file.close();
   assert.equal(disk.openNow, 0);
   await assert.rejects(contentOf(files[0] as DiskFile), { code: 'KV:Disk:EBADF' });
 });
 
-it('file cache: a close during a read waits for it; a missing file is missed when it is opened', async () => {
+it('file cache: close waits for a read in progress, and opening a missing file fails', async () => {
   const disk = new NarrowDisk();
   await fill(disk, ['a']);
   const cache = new FileCache(disk, 10);
@@ -100,7 +100,7 @@ it('file cache: a close during a read waits for it; a missing file is missed whe
   await assert.rejects((await cache.open('/d/a', 'read')).write(new Uint8Array(1), 0), { code: 'KV:Disk:EBADF' });
 });
 
-it('too many open files: the engine gives up half of those it keeps and goes on; nothing is lost', async () => {
+it('too many open files: the engine closes half of its files and continues without data loss', async () => {
   const disk = new NarrowDisk();
   const warnings: string[] = [];
   const log = { warn: (message: string) => void warnings.push(message), child: () => log };
@@ -135,7 +135,7 @@ it('too many open files: the engine gives up half of those it keeps and goes on;
   const { files } = engine.stats().levels[CF.default]?.[1] ?? assert.fail();
   assert.ok(files > 20, `${files} tables`);
   assert.ok(disk.openNow > files, 'all tables are open');
-  // As many as are open now, so the next output of a flush finds none left.
+  // Set the limit to the current count, so that the next flush cannot open its output.
   disk.limit = disk.openNow;
   write('2'.repeat(20));
   await engine.flush();
@@ -148,7 +148,7 @@ it('too many open files: the engine gives up half of those it keeps and goes on;
   assert.equal(disk.openNow, 0);
 });
 
-it('too many open files: when none can be given back reads and flushes say so, and go on when there are some again', async () => {
+it('too many open files: reads and flushes fail if none can be closed, and recover later', async () => {
   const disk = new NarrowDisk();
   const engine = await LsmEngine.open({ directory: '/db', disk, tasks: microtasks, blockCacheBytes: 0 });
   const put = (key: string): void => {

@@ -1,22 +1,24 @@
 /**
- * A disk in front of a disk that keeps few files open: what is opened for reading has a descriptor only while it is read, and as long as
- * the cache has room; the one that was not read for longest loses its own first. A store with thousands of tables needs no thousands of descriptors.
- * When the process has none left (EMFILE), the cache gives half of its own back, keeps to that from then on, and the open is tried once more.
+ * A disk layer that limits the number of open files, so that thousands of SST files do not need thousands of file
+ * descriptors. A file that is opened for reading gets a descriptor on demand, and the least recently used file loses
+ * its descriptor first. If the process runs out of descriptors (EMFILE), the cache closes half of its files, lowers its
+ * limit permanently, and retries once.
  *
- * Files opened for writing are not its business. Unlike below, a file opened for reading must not be removed or replaced before its `close`.
+ * Files opened for writing are not cached. Unlike with the underlying disk, a file opened for reading must not be
+ * removed or replaced before it is closed.
  */
 import type { Logger } from '@tessera/base';
 import { type Disk, DiskError, type DiskFile, DiskLayer, type OpenMode } from '@tessera/env';
 
-/** With fewer a compaction would open the same files again and again. */
+/** With fewer open files, a compaction would keep reopening its inputs. */
 const OPEN_FILES_MIN = 8;
 
 export class FileCache extends DiskLayer {
   readonly #log: Logger | undefined;
   #filesMax: number;
-  /** Those that have a descriptor, the one that was not read for longest first; reads on the spot only leave a mark. */
+  /** The files that have a descriptor, least recently used first. Synchronous reads only set `touched`. */
   readonly #open = new Set<CachedFile>();
-  /** Descriptors opened. */
+  /** The total number of descriptors opened. */
   opens = 0;
 
   constructor(disk: Disk, filesMax: number, log?: Logger) {
@@ -41,39 +43,39 @@ export class FileCache extends DiskLayer {
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     if (mode !== 'read') return await this.#tryTwice(() => this.below.open(path, mode));
     const file = new CachedFile(this, path);
-    // Whether it is there is known at once.
+    // Fail now if the file does not exist.
     await file.sizeBytes();
     return file;
   }
 
-  /** @internal A descriptor for `file`. */
+  /** @internal Opens a descriptor for `file`. */
   async descriptor(file: CachedFile): Promise<DiskFile> {
     this.opens++;
     return await this.#tryTwice(() => this.below.open(file.path, 'read'));
   }
 
-  /** @internal `file` has a descriptor and is being read. */
+  /** @internal Marks `file`, which has a descriptor, as most recently used. */
   used(file: CachedFile): void {
     this.#open.delete(file);
     this.#open.add(file);
   }
 
-  /** @internal A file was read: those that are too many give their descriptors back. */
+  /** @internal Called after a read. Closes the descriptors that exceed the limit. */
   unused(): void {
     if (this.#open.size > this.#filesMax) void this.#shrinkTo(this.#filesMax);
   }
 
-  /** @internal `file` is closed. */
+  /** @internal Called when `file` loses its descriptor. */
   forget(file: CachedFile): void {
     this.#open.delete(file);
   }
 
-  /** The process has no descriptor left: the cache gives back half of its own, for good. */
+  /** Closes half of the cache's descriptors and lowers its limit permanently. Called when the process has run out. */
   async giveBack(): Promise<void> {
     const filesMax = Math.max(OPEN_FILES_MIN, Math.floor(this.#open.size / 2));
     if (filesMax < this.#filesMax) {
       this.#filesMax = filesMax;
-      this.#log?.warn?.('too many open files: fewer tables are kept open from now on', { filesMax });
+      this.#log?.warn?.('too many open files: keeping fewer SST files open; raise ulimit -n', { filesMax });
     }
     await this.#shrinkTo(filesMax);
   }
@@ -97,7 +99,7 @@ export class FileCache extends DiskLayer {
         this.used(file);
         continue;
       }
-      // Of a file that was only read nothing is lost.
+      // The file is read-only, so a failed close loses nothing.
       if (file.idle) closing.push(file.rest().catch(() => {}));
     }
     await Promise.all(closing);
@@ -112,7 +114,7 @@ export class FileCache extends DiskLayer {
   }
 }
 
-/** Also where a helper thread or the manifest met it, whose errors carry the disk's as their cause. */
+/** Also checks the chain of causes, because helper threads and the manifest wrap disk errors. */
 export function isOutOfDescriptors(error: unknown): boolean {
   for (let at = error; at instanceof Error; at = at.cause) {
     if (at instanceof DiskError && (at.errno === 'EMFILE' || at.errno === 'ENFILE')) return true;
@@ -123,13 +125,13 @@ export function isOutOfDescriptors(error: unknown): boolean {
 class CachedFile implements DiskFile {
   readonly path: string;
   readonly #cache: FileCache;
-  /** Present while it has a descriptor, or is about to. */
+  /** Set while the file has a descriptor or is being opened. */
   #file: Promise<DiskFile> | undefined;
-  /** The same, once it is there. */
+  /** The resolved value of `#file`. */
   #ready: DiskFile | undefined;
   #users = 0;
   #closed = false;
-  /** Read on the spot since the cache last looked for one to close. */
+  /** Whether the file was read synchronously since the last eviction pass. */
   touched = false;
 
   constructor(cache: FileCache, path: string) {
@@ -145,7 +147,7 @@ class CachedFile implements DiskFile {
     return this.#use((file) => file.read(target, position));
   }
 
-  /** Only with a descriptor: taking one waits. */
+  /** Succeeds only if the file has a descriptor, because opening one is asynchronous. */
   readNow(target: Uint8Array, position: number): boolean {
     if (this.#ready?.readNow?.(target, position) !== true) return false;
     this.touched = true;
@@ -168,14 +170,14 @@ class CachedFile implements DiskFile {
     return this.#refuse('truncate');
   }
 
-  /** Reads under way end first. */
+  /** The descriptor is closed when the reads in progress have finished. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#cache.forget(this);
     if (this.#users === 0) await this.rest();
   }
 
-  /** Gives the descriptor back; the next read takes another. Nobody may be using it. */
+  /** Closes the descriptor, which must not be in use. The next read opens a new one. */
   async rest(): Promise<void> {
     const file = this.#file;
     this.#file = undefined;

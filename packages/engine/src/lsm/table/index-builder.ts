@@ -1,11 +1,14 @@
-/** The index of a table that is being built. A block's entry waits for the next block's first key: a short separator lies between the two. */
+/**
+ * Builds the index block of an SST file. A block's index entry is deferred until the next block's first key is known,
+ * so that a short separator can be chosen.
+ */
 import { ByteWriter } from './coding.ts';
 import { BlockBuilder, type BlockHandle, writeHandle } from './table-format.ts';
 
-// HOT: with values as large as a block every key passes here, so nothing is allocated.
+// HOT: if values are as large as a block, this runs for every key, so it allocates nothing.
 export class IndexBuilder {
   readonly #block = new BlockBuilder(new ByteWriter(4096), 1);
-  /** Of the block whose entry waits; else empty. */
+  /** The encoded handle of the block whose entry is deferred, or empty. */
   readonly #handle = new ByteWriter();
 
   get isWaiting(): boolean {
@@ -16,7 +19,7 @@ export class IndexBuilder {
     writeHandle(this.#handle, block);
   }
 
-  /** The entry that waits, under `separator[0, length)`. */
+  /** Adds the deferred entry with the key `separator[0, length)`. */
   add(separator: Uint8Array, length: number): void {
     const handle = this.#handle;
     this.#block.add(separator, length, handle.bytes, 0, handle.length);
@@ -30,8 +33,8 @@ export class IndexBuilder {
 }
 
 /**
- * Turns `last[0, lastLength)` into a separator `s` with `last <= s < next[nextStart, nextEnd)`, as short as we find one, and gives its length. What the two
- * have in common stays as it is.
+ * Shortens `last[0, lastLength)` in place to a separator `s` with `last <= s < next[nextStart, nextEnd)`, and returns
+ * its length. The common prefix is not modified.
  */
 export function shortenToSeparator(
   last: Uint8Array,

@@ -1,8 +1,8 @@
-/** The range of keys of a table. */
-/** What keys a table may hold, range deletions counted. Keys are latin1 texts. */
+/** The key range of an SST file. */
+/** The bounds include range deletions. Keys are latin1 strings. */
 export interface KeyBounds {
   readonly smallest: string;
   readonly largest: string;
-  /** `largest` is the end of a range deletion, which does not hold it. */
+  /** Whether `largest` is the exclusive end of a range deletion. */
   readonly largestExclusive: boolean;
 }

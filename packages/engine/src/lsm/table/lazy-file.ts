@@ -1,10 +1,10 @@
-/** A finished file of the engine, open from its first read on. */
+/** An immutable engine file that is opened on its first read. */
 import type { DiskFile } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
 
 type TableBytes = Pick<DiskFile, 'read' | 'readNow' | 'close'>;
 
-/** A disk, as far as readers of finished files need one. */
+/** The subset of `Disk` that readers of immutable files need. */
 export interface TableFiles {
   open(path: string, mode: 'read'): Promise<TableBytes>;
 }
@@ -13,7 +13,7 @@ export class LazyFile {
   readonly path: string;
   readonly #disk: TableFiles;
   #file: Promise<TableBytes> | undefined;
-  /** What {@link #file} came to. */
+  /** The resolved value of {@link #file}. */
   #opened: TableBytes | undefined;
 
   constructor(disk: TableFiles, path: string) {
@@ -26,12 +26,12 @@ export class LazyFile {
     return this.#opened?.readNow !== undefined;
   }
 
-  /** As of `DiskFile`. */
+  /** See `DiskFile.readNow`. */
   readNow(target: Uint8Array, offset: number): boolean {
     return this.#opened?.readNow?.(target, offset) ?? false;
   }
 
-  /** As of `DiskFile`; rejects with an EngineError that names the file. */
+  /** Like `DiskFile.read`, but rejects with an EngineError that contains the path. */
   async read(target: Uint8Array, offset: number): Promise<number> {
     this.#file ??= this.#disk.open(this.path, 'read');
     let file: TableBytes;
@@ -39,7 +39,7 @@ export class LazyFile {
       file = await this.#file;
       this.#opened = file;
     } catch (cause) {
-      // The next read tries again: too many open files passes.
+      // The next read retries, because running out of file descriptors is temporary.
       this.#file = undefined;
       throw new EngineError('KV:Engine:Io', `cannot open ${this.path}`, { cause });
     }

@@ -1,4 +1,4 @@
-/** Small blocks of a table: properties and the metaindex, which says where the others are, both by name; range deletions. */
+/** Encodes the meta blocks of an SST file: metaindex, properties and range deletions. */
 import { fromLatin1, utf8 } from '@tessera/base';
 import { ByteWriter, KIND_RANGE_DELETE, TRAILER_BYTES, writeTrailer } from './coding.ts';
 import { BlockBuilder, type BlockHandle, writeHandle } from './table-format.ts';
@@ -9,7 +9,7 @@ export function encodedHandle(handle: BlockHandle): Uint8Array {
   return bytes.view();
 }
 
-/** Values by name, in any order. */
+/** Encodes a block of named values. The input may be in any order. */
 export function namedBlock(values: readonly (readonly [name: string, value: Uint8Array])[]): Uint8Array {
   const block = new BlockBuilder(new ByteWriter(1024), 1);
   for (const [name, value] of values.toSorted(([a], [b]) => (a < b ? -1 : 1))) {
@@ -26,7 +26,7 @@ export interface RangeDeletion {
   readonly sequence: number;
 }
 
-/** In any order. */
+/** Encodes the range deletion block. The input may be in any order. */
 export function deletionBlock(deletions: readonly RangeDeletion[]): Uint8Array {
   const block = new BlockBuilder(new ByteWriter(), 1);
   const ordered = deletions.toSorted((a, b) =>

@@ -7,7 +7,7 @@ import { WriteBatch } from '../../write-batch.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import { NewestVersion } from './newest-version.ts';
 
-/** As transactions encode them: the newest version of a key comes first. */
+/** Encodes a key as MVCC does, so that its newest version sorts first. */
 function keyOf(name: number, version: number): Uint8Array {
   const key = new Uint8Array(12);
   const view = new DataView(key.buffer);
@@ -16,7 +16,7 @@ function keyOf(name: number, version: number): Uint8Array {
   return key;
 }
 
-test('newest version: compares all eight bytes, without a sign, and knows nothing of a table without it', () => {
+test('newest version: compares all eight bytes unsigned, and assumes nothing without the property', () => {
   const newest = new NewestVersion();
   for (const version of [5, 2 ** 40, 2 ** 40 - 1]) newest.add(keyOf(1, version), 12);
   for (const known of [newest, NewestVersion.of(newest.property())]) {
@@ -28,7 +28,7 @@ test('newest version: compares all eight bytes, without a sign, and knows nothin
   assert.equal(newest.isAtMost(keyOf(2, 2 ** 52), 4), false);
 });
 
-test('newest version: nearest rows are those of an iterator, whatever order versions are written and deleted in', async () => {
+test('newest version: nearest matches an iterator for any order of writes and deletes', async () => {
   const random = new Prng(7);
   const options = { directory: '/db', disk: new MemoryDisk(), tasks: microtasks, memtableBytes: 1 << 20 };
   const engine = await LsmEngine.open({ ...options, versionedFamilies: [CF.write], automaticCompaction: false });
@@ -36,7 +36,7 @@ test('newest version: nearest rows are those of an iterator, whatever order vers
   for (let round = 0; round < 400; round++) {
     const batch = new WriteBatch();
     for (let i = 0; i < 5; i++) {
-      // Newer ones, older ones as rollbacks are, and deletions of the last.
+      // Write newer versions, older ones as rollbacks do, and deletes of the last version.
       const key = keyOf(random.int(0, 12), 1000 + round - (random.chance(0.5) ? random.int(0, 200) : 0));
       if (random.chance(0.3) && written.length > 0) batch.delete(CF.write, random.pick(written.slice(-10)));
       else {

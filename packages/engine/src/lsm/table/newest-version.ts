@@ -1,27 +1,27 @@
 /**
- * The newest version of any key in a table whose keys end in a timestamp, larger ones first (a descending encoding). A read that has a newer version of its
- * key already need not look into the table: the usual case for keys that are written often. Deletions count: one that is passed over could bring back
- * what it deletes.
+ * Tracks the newest version suffix of any key in an SST file of a versioned column family (see `KeySchema`). A read
+ * that has already found a newer version of its key can skip the file, which is the common case for frequently written
+ * keys. Tombstones are included, because skipping one could resurrect the key that it deletes.
  */
 import { VERSION_BYTES } from '../key-schema.ts';
 
-/** In the table's properties: eight bytes as in the keys. A table without it may hold anything. */
+/** The SST file property, which holds an eight-byte suffix. A file without it may contain any version. */
 export const NEWEST_VERSION = 'tessera.newest-version';
 
-// HOT: each key that is written to such a table, and each table that a read meets.
+// HOT: runs for each key written to such a file, and for each file that a read considers.
 export class NewestVersion {
-  /** Of the encoding, whose smallest value is the newest. */
+  /** The smallest suffix so far, which is the newest because the encoding is descending. */
   #high = 0xffff_ffff;
   #low = 0xffff_ffff;
 
-  /** Undefined: nothing is known. */
+  /** Parses the property. If it is absent, the file is assumed to contain the newest possible version. */
   static of(property: Uint8Array | undefined): NewestVersion {
     const newest = new NewestVersion();
     newest.add(property ?? new Uint8Array(0), property?.length ?? 0);
     return newest;
   }
 
-  /** The key is the first `length` bytes. */
+  /** Records the key `key[0, length)`. */
   add(key: Uint8Array, length: number): void {
     const at = length - VERSION_BYTES;
     const high = at < 0 ? 0 : wordAt(key, at);
@@ -31,7 +31,7 @@ export class NewestVersion {
     this.#low = low;
   }
 
-  /** Whether no version in the table is newer than the one at `at`. */
+  /** Whether no version in the file is newer than the suffix at offset `at` of `key`. */
   isAtMost(key: Uint8Array, at: number): boolean {
     const high = wordAt(key, at);
     return high < this.#high || (high === this.#high && wordAt(key, at + 4) <= this.#low);

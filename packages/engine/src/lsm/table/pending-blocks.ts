@@ -1,9 +1,9 @@
 /**
- * What a table's builder has not handed out yet, in one piece of memory: complete blocks, and behind them the one that grows. So a value is copied once
- * between where it was and where it is written from.
- *   +-----------------+-----------------+--------------------+
- *   | handed out last | complete blocks | the one that grows |
- *   +-----------------+-----------------+--------------------+
+ * The output buffer of an SST builder. Complete blocks and the block under construction share one buffer, so a value is
+ * copied only once before it is written.
+ *    +--------------+-----------------+--------------------------+
+ *    | last drained | complete blocks | block under construction |
+ *    +--------------+-----------------+--------------------------+
  */
 import type { ByteWriter } from './coding.ts';
 import { BlockBuilder } from './table-format.ts';
@@ -11,9 +11,9 @@ import { BlockBuilder } from './table-format.ts';
 export class PendingBlocks {
   readonly out: ByteWriter;
   readonly growing: BlockBuilder;
-  /** All that was handed out. */
+  /** Total bytes drained so far. */
   drainedBytes = 0;
-  /** Bytes at the start that were, and are borrowed until more is added. */
+  /** The length of the drained prefix, which is borrowed until more data is added. */
   #taken = 0;
 
   constructor(out: ByteWriter, restartInterval: number) {
@@ -22,12 +22,12 @@ export class PendingBlocks {
     this.growing = new BlockBuilder(out, restartInterval);
   }
 
-  /** Of the file, if it ended here. */
+  /** The size of the file so far. */
   get sizeBytes(): number {
     return this.drainedBytes + this.out.length - this.#taken;
   }
 
-  /** What {@link drain} would hand out. */
+  /** The number of bytes that {@link drain} would return. */
   get readyBytes(): number {
     return this.growing.start - this.#taken;
   }
@@ -51,7 +51,7 @@ export class PendingBlocks {
     return bytes;
   }
 
-  /** HOT. Before anything is added: what was borrowed is not any more. */
+  /** HOT. Reclaims the drained prefix. Call it before adding data. */
   settle(): void {
     if (this.#taken === 0) return;
     const { out } = this;

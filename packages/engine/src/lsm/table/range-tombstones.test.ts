@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { Prng } from '@tessera/base';
 import { RangeTombstones } from './range-tombstones.ts';
 
-it('range tombstones: cover and fragments equal a list of ranges', () => {
+it('range tombstones: cover and fragments match a list of ranges', () => {
   const random = new Prng(9);
   const key = (): string => random.pick(['', 'a', 'ab', 'b', 'ba', 'c', 'd', 'da', 'e', 'f']);
   for (let round = 0; round < 200; round++) {

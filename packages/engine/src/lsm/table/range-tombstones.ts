@@ -1,6 +1,6 @@
 /**
- * Range deletions as disjoint fragments: `bounds[i]` up to `bounds[i + 1]` is deleted at each of `sequences[i]` (ascending; empty in
- * a gap). Asking what covers a key is one binary search. Keys are latin1 texts.
+ * Range deletions stored as disjoint fragments. `[bounds[i], bounds[i + 1])` is deleted at each sequence number in
+ * `sequences[i]`, which is ascending and may be empty. A lookup is one binary search. Keys are latin1 strings.
  */
 import { SEQUENCE_MAX } from './coding.ts';
 import type { KeyBounds } from './key-bounds.ts';
@@ -8,9 +8,9 @@ import type { KeyBounds } from './key-bounds.ts';
 export class RangeTombstones {
   readonly #bounds: string[] = [];
   readonly #sequences: number[][] = [];
-  /** Hint: the fragment of the last answer; neighbours ask in order. */
+  /** The fragment of the last lookup. It is tried first, because keys usually arrive in order. */
   #last = 0;
-  /** Sequence of the newest one; what is newer is covered by none. */
+  /** The sequence number of the newest range deletion. Newer entries cannot be covered. */
   newest = 0;
 
   get empty(): boolean {
@@ -36,7 +36,7 @@ export class RangeTombstones {
     });
   }
 
-  /** The newest deletion of `key` that a reader at `snapshot` sees, 0 when none. */
+  /** Returns the sequence number of the newest deletion of `key` that is visible at `snapshot`, or 0. */
   cover(key: string, snapshot: number): number {
     const at = this.#find(key);
     if (at < 0) return 0;
@@ -48,15 +48,15 @@ export class RangeTombstones {
     return 0;
   }
 
-  /** Whether all between the bounds is deleted by something newer than `sequence`. */
+  /** Whether range deletions newer than `sequence` cover the whole range. */
   coversAll({ smallest, largest, largestExclusive }: KeyBounds, sequence: number): boolean {
     const end = this.reach(smallest, sequence, SEQUENCE_MAX, 1);
     return end !== undefined && (end > largest || (largestExclusive && end === largest));
   }
 
   /**
-   * How far around `key` everything is deleted by something newer than `sequence` that a reader at `snapshot` sees: the end, which is not deleted, or
-   * with `step` -1 the first key. Undefined when the key itself is not.
+   * Finds the contiguous range around `key` that is covered by deletions newer than `sequence` and visible at
+   * `snapshot`. Returns its exclusive end, or its start if `step` is -1. Returns undefined if `key` is not covered.
    */
   reach(key: string, sequence: number, snapshot: number, step: 1 | -1): string | undefined {
     let at = this.#find(key);
@@ -74,7 +74,7 @@ export class RangeTombstones {
     return false;
   }
 
-  /** Where deletions go on: at `key` or before it when it may be deleted, else the next key that may be; undefined when none follows. */
+  /** Returns the start of the first deleted fragment that contains or follows `key`, or undefined if there is none. */
   nextFrom(key: string): string | undefined {
     for (let i = Math.max(0, this.#find(key)); i < this.#bounds.length; i++) {
       if ((this.#sequences[i] as number[]).length > 0) return this.#bounds[i];
@@ -82,7 +82,7 @@ export class RangeTombstones {
     return undefined;
   }
 
-  /** Calls back for each fragment that is deleted, clipped to `[lower, upper)`, in order. */
+  /** Calls `callback` for each deleted fragment in order, clipped to `[lower, upper)`. */
   each(
     lower: string,
     upper: string | undefined,
@@ -118,7 +118,7 @@ export class RangeTombstones {
     return low - 1;
   }
 
-  /** Makes `key` a bound; returns its index. */
+  /** Splits a fragment at `key` if necessary, and returns the index of that bound. */
   #cut(key: string): number {
     const at = this.#find(key);
     if (at >= 0 && this.#bounds[at] === key) return at;

@@ -41,7 +41,7 @@ async function countRows(engine: LsmEngine): Promise<number> {
   });
 }
 
-it('reading ahead: compactions and scans take a megabyte at most at a time, also of large values', async () => {
+it('read-ahead: compactions and scans read at most 1 MiB at a time, even for large values', async () => {
   const disk = new WatchedDisk(new MemoryDisk());
   const engine = await LsmEngine.open({ directory: '/db', disk, tasks: microtasks, compression: ['none'] });
   const batch = new WriteBatch();
@@ -54,7 +54,7 @@ it('reading ahead: compactions and scans take a megabyte at most at a time, also
   await engine.close();
 });
 
-/** With a table of so many short rows, of which nothing is in memory. */
+/** Opens an engine with one uncached SST file of short rows. */
 async function withRows(disk: WatchedDisk, rows: number): Promise<LsmEngine> {
   const engine = await LsmEngine.open({ directory: '/db', disk, tasks: microtasks });
   const batch = new WriteBatch();
@@ -65,7 +65,7 @@ async function withRows(disk: WatchedDisk, rows: number): Promise<LsmEngine> {
   return engine;
 }
 
-it('reading ahead: the first read of a table takes its tail, its index, its filter and a block', async () => {
+it('read-ahead: the first read of an SST file loads its tail, index, filter and one block', async () => {
   const disk = new WatchedDisk(new MemoryDisk());
   const engine = await withRows(disk, 1000);
   {
@@ -76,7 +76,7 @@ it('reading ahead: the first read of a table takes its tail, its index, its filt
   await engine.close();
 });
 
-it('reading ahead: the scanner of gaps asks for all that a load brings as soon as it goes on', async () => {
+it('read-ahead: the tombstone scanner requests full-size loads once it reads sequentially', async () => {
   const disk = new WatchedDisk(new MemoryDisk());
   const engine = await withRows(disk, 9000);
   for (const from of [0, 4096]) {

@@ -1,27 +1,28 @@
 /**
- * A block as it lies in a table: packed or not, behind it its trailer.
- *   +------------------+----------------------------------------------------+
- *   | compression byte | checksum of block and compression byte, u32 LE     |
- *   +------------------+----------------------------------------------------+
- * Ours have XXH3, which takes half the time of crc32c, and those that travel to any RocksDB masked crc32c. The footer says which.
+ * The stored form of a block: its contents, optionally compressed, followed by this trailer.
+ *    +------------------+----------------------------------------------------+
+ *    | compression byte | checksum of block and compression byte, u32 LE     |
+ *    +------------------+----------------------------------------------------+
+ * The engine's own files use XXH3, which takes half the time of CRC-32C. Files for RocksDB use masked CRC-32C. The
+ * footer specifies the checksum type.
  */
 import { crc32c, xxh3Low } from '@tessera/base';
-import { bytesOf, type RoomFor } from './block-buffer-pool.ts';
+import { type AllocateBuffer, bytesOf } from './block-buffer-pool.ts';
 import { ByteReader, type ByteWriter, corruption, maskCrc, readU32 } from './coding.ts';
 import { type Unpack, unpackDeflate, unpackLz4, unpackSnappy } from './decompress.ts';
 import { KEPT_STREAM_BYTES_MAX, packZstd, unpackZstd } from './zstd.ts';
 
 export const BLOCK_TRAILER_BYTES = 5;
-/** No block of ours or of any sane RocksDB is larger; a size above it is damage, not data. */
+/** A larger block size is treated as corruption. */
 export const BLOCK_BYTES_MAX = 2 ** 30;
 
 export type Compression = 'none' | 'zstd';
 
-/** As the footer names it: RocksDB's `ChecksumType`. */
+/** RocksDB's `ChecksumType`, as stored in the footer. */
 export const Checksum = { crc32c: 1, xxh3: 4 } as const;
 export type Checksum = (typeof Checksum)[keyof typeof Checksum];
 
-/** As the trailer names it: RocksDB's `CompressionType`. */
+/** RocksDB's `CompressionType`, as stored in the trailer. */
 const Packing = { none: 0, snappy: 1, deflate: 2, lz4: 4, lz4hc: 5, zstd: 7 } as const;
 
 const UNPACK = new Map<number, Unpack>([
@@ -35,7 +36,10 @@ const UNPACK = new Map<number, Unpack>([
 /** Folds the compression byte into XXH3 of the block before it (RocksDB, table/format.cc). */
 const LAST_BYTE_FACTOR = 0x6b9083d9;
 
-/** Makes a block with its trailer of what `target` holds from `start` on; compression is kept only when it saves an eighth. Its size without the trailer. */
+/**
+ * Compresses the bytes of `target` from `start` on, if that saves an eighth, and appends the trailer. Returns the block
+ * size without the trailer.
+ */
 export function sealBlock(
   target: ByteWriter,
   start: number,
@@ -60,12 +64,15 @@ export function sealBlock(
   return size;
 }
 
-/** Whether the block in `raw`, which holds its trailer too, must be unpacked. */
+/** Whether the block in `raw`, which includes its trailer, is compressed. */
 export function isPacked(raw: Uint8Array): boolean {
   return raw[raw.length - BLOCK_TRAILER_BYTES] !== Packing.none;
 }
 
-/** What RocksDB adds to a checksum from format 6 on, so that a block is right only at its place in its file. `context` is in the footer; 0: none. */
+/**
+ * Returns the modifier that RocksDB adds to checksums from format version 6 on, so that a block is valid only at its
+ * own offset in its own file. `context` comes from the footer, and 0 means no modifier.
+ */
 export function placeOf(context: number, offset: number): number {
   return context === 0 ? 0 : context ^ (offset + Math.floor(offset / 2 ** 32));
 }
@@ -77,14 +84,17 @@ export function checkBlock(raw: Uint8Array, checksum: Checksum, file: string, of
   }
 }
 
-/** Checks and unpacks the block in `raw`, which holds its trailer too. The result is a view of `raw`, of what `roomFor` gave, or of new memory. */
+/**
+ * Verifies and decompresses the block in `raw`, which includes its trailer. The result is a view of `raw`, of a buffer
+ * from `allocate`, or of a new buffer.
+ */
 export function openBlock(
   raw: Uint8Array,
   checksum: Checksum,
   file: string,
   offset: number,
   context = 0,
-  roomFor?: RoomFor,
+  allocate?: AllocateBuffer,
 ): Uint8Array {
   const size = raw.length - BLOCK_TRAILER_BYTES;
   checkBlock(raw, checksum, file, offset, context);
@@ -94,27 +104,30 @@ export function openBlock(
   if (unpack === undefined) throw corruption(file, offset, `block compression ${kind} is not supported`);
   const reader = new ByteReader(raw.subarray(0, size), file, offset);
   const length = reader.varint();
-  if (length > BLOCK_BYTES_MAX) reader.fail(`block of ${length} bytes`);
-  const room = kind === Packing.zstd && length <= KEPT_STREAM_BYTES_MAX ? roomFor?.(length) : undefined;
-  const target = room && bytesOf(room, length);
+  if (length > BLOCK_BYTES_MAX) reader.fail(`block size ${length} is too large`);
+  const buffer = kind === Packing.zstd && length <= KEPT_STREAM_BYTES_MAX ? allocate?.(length) : undefined;
+  const target = buffer && bytesOf(buffer, length);
   const unpacked = unpack(raw.subarray(reader.position, size), length, target);
-  if (unpacked === undefined) throw corruption(file, offset, 'block does not unpack');
+  if (unpacked === undefined) throw corruption(file, offset, 'block decompression failed');
   return unpacked;
 }
 
-/** Of the block `bytes[start, end)` and the byte behind it. */
+/** Returns the checksum of the block `bytes[start, end)` and the compression byte that follows it. */
 export function checksumOf(bytes: Uint8Array, start: number, end: number, checksum: Checksum): number {
   if (checksum === Checksum.crc32c) return maskCrc(crc32c(bytes, start, end + 1));
   return (xxh3Low(bytes, start, end) ^ Math.imul(bytes[end] as number, LAST_BYTE_FACTOR)) >>> 0;
 }
 
-/** After data that does not pack so many blocks at most are not tried: packing costs more than all the rest. */
+/**
+ * Maximum number of blocks for which compression is skipped after an incompressible one. Compression costs more than
+ * everything else combined.
+ */
 const UNTRIED_BLOCKS_MAX = 16;
 
-/** Which blocks of a table are worth an attempt to pack them. */
+/** Decides which blocks to try to compress, backing off exponentially on incompressible data. */
 export class PackingTrials {
   #untried = 0;
-  /** How many they were after the last miss. */
+  /** The number of blocks skipped after the last failed attempt. */
   #untriedNext = 0;
 
   isNext(): boolean {

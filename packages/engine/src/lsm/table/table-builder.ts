@@ -1,8 +1,9 @@
 /**
- * Builds one table in RocksDB's block-based format from entries in internal order. Pure: bytes pile up in `out`, which the driver
- * writes and empties between entries, so that memory stays at one chunk plus index and filter.
+ * Builds one SST file in RocksDB's block-based format from entries in internal key order. It does no I/O. The caller
+ * drains and writes the output between entries, so memory usage is one chunk plus the index and filter.
  *
- * Invariants: all versions of a user key are in one data block, so that separators are user keys and a point read looks into one block.
+ * All versions of a user key are stored in one data block. Separators are therefore user keys, and a point read
+ * accesses one block.
  */
 import { assert, copyInto, LastView, latin1, viewOf } from '@tessera/base';
 import type { ColumnFamily } from '../../kv-engine.ts';
@@ -29,8 +30,8 @@ import { tableProperties } from './table-properties.ts';
 import type { SizeSample, TableSummary } from './table-summary.ts';
 
 /**
- * Gathers properties of one table while it is written (MVCC statistics, expiry times): sees every entry in order and names
- * what goes into the table's properties block. One object a table; it must not keep the buffers.
+ * Collects properties, such as MVCC statistics or expiry times, while one SST file is written. It sees every entry in
+ * order and must not retain the buffers.
  */
 export interface TableCollector {
   add(
@@ -42,25 +43,25 @@ export interface TableCollector {
     valueStart: number,
     valueEnd: number,
   ): void;
-  /** Names must not begin with `rocksdb.`. */
+  /** Returns the properties to store. Their names must not begin with `rocksdb.`. */
   finish(): ReadonlyMap<string, Uint8Array>;
 }
 
 export interface TableOptions {
-  /** A data block is closed when it reaches this. */
+  /** A data block is closed when it reaches this size. */
   readonly blockBytes: number;
   readonly restartInterval: number;
-  /** 0 writes no filter. */
+  /** 0 disables the bloom filter. */
   readonly bloomBitsPerKey: number;
-  /** Keys end in a timestamp, which the filter leaves out. */
+  /** Whether keys end in a timestamp, which the bloom filter omits. */
   readonly versioned?: boolean;
   readonly compression: Compression;
-  /** Of zstd, 1 to 22; default: the library's. */
+  /** The zstd level, from 1 to 22. The default is the library's. */
   readonly compressionLevel?: number;
-  /** A size sample (for split keys and range sizes) each so many bytes. */
+  /** The distance between size samples, which are used for split keys and range estimates. */
   readonly sampleEveryBytes: number;
   readonly collectors?: readonly TableCollector[] | undefined;
-  /** RocksDB can ingest the table. */
+  /** Makes the file ingestible by RocksDB. */
   readonly forRocksDb?: boolean;
 }
 
@@ -72,7 +73,7 @@ export class TableBuilder {
   readonly #options: TableOptions;
   readonly #cf: ColumnFamily;
   readonly #collectors: readonly TableCollector[];
-  /** Every RocksDB knows crc32c, XXH3 those from 6.27 on. */
+  /** Every RocksDB version supports CRC-32C. XXH3 requires 6.27 or later. */
   readonly #checksum: Checksum;
   readonly #isVersioned: boolean;
   readonly #data: BlockBuilder;
@@ -82,7 +83,7 @@ export class TableBuilder {
   #last = new Uint8Array(256);
   #lastView = viewOf(this.#last);
   #lastKeyLength = -1;
-  /** Of what {@link add} is given. */
+  /** Cached views of the buffers passed to {@link add}. */
   readonly #keyView = new LastView();
   readonly #valueView = new LastView();
   readonly #tombstones: RangeDeletion[] = [];
@@ -100,7 +101,7 @@ export class TableBuilder {
   readonly #blobs = new BlobUses();
   readonly #newest = new NewestVersion();
 
-  /** `out`: of a builder that has ended, which this one follows. */
+  /** `out` can be the buffer of a finished builder, to reuse its memory. */
   constructor(cf: ColumnFamily, options: TableOptions, out = new ByteWriter(64 * 1024)) {
     this.#out = out;
     this.#blocks = new PendingBlocks(out, options.restartInterval);
@@ -112,12 +113,12 @@ export class TableBuilder {
     this.#checksum = options.forRocksDb ? Checksum.crc32c : Checksum.xxh3;
   }
 
-  /** Size of the file if it ended here, without its meta blocks. */
+  /** The size of the file so far, without meta blocks. */
   get sizeBytes(): number {
     return this.#blocks.sizeBytes;
   }
 
-  /** What {@link drain} would hand out. */
+  /** The number of bytes that {@link drain} would return. */
   get readyBytes(): number {
     return this.#blocks.readyBytes;
   }
@@ -126,17 +127,17 @@ export class TableBuilder {
     return this.#entries === 0 && this.#tombstones.length === 0;
   }
 
-  /** Takes the complete blocks, borrowed until more is added; the driver writes them at the position after what it took before. */
+  /** Returns the complete blocks, which the caller appends to the file. They are borrowed until more data is added. */
   drain(): Uint8Array {
     return this.#blocks.drain();
   }
 
-  /** As {@link drain}, but the memory is the caller's then; `next` is that for what follows. */
+  /** Like {@link drain}, but transfers the buffer to the caller and continues in `next`. */
   take(next: Uint8Array): Uint8Array {
     return this.#blocks.take(next);
   }
 
-  /** HOT. Entries come in internal order; all buffers are borrowed for the call. */
+  /** HOT. Entries must be added in internal key order. All buffers are borrowed for the call. */
   add(
     keyBytes: Uint8Array,
     keyStart: number,
@@ -153,8 +154,10 @@ export class TableBuilder {
     this.append(keyView, keyStart, keyEnd, common, sequence, kind, value, valueStart, valueEnd);
   }
 
-  /** HOT. As `add`, for callers that know how much the key has in common with the last one that was added: `common` is at least that for the first key.
-   * Without `value` the caller fills the end of the block. */
+  /**
+   * HOT. Like `add`, for callers that already know `common`, the length of the prefix shared with the previous key. It
+   * is ignored for the first key. If `value` is undefined, the caller copies the value to the end of the block.
+   */
   append(
     key: DataView,
     keyStart: number,
@@ -188,7 +191,7 @@ export class TableBuilder {
     this.#count(kind, keyLength, valueLength);
   }
 
-  /** HOT. Between two user keys. Whether there was such a block. */
+  /** HOT. Closes the current block if it is full, and returns whether it did. Call it only between two user keys. */
   closeFullBlock(): boolean {
     const data = this.#data;
     if (data.sizeBytes < this.#options.blockBytes || data.count === 0) return false;
@@ -196,27 +199,31 @@ export class TableBuilder {
     return true;
   }
 
-  /** What is more to know of the entry that was just added. */
+  /** Updates the statistics and collectors for the entry that was just added. */
   #count(kind: number, keyLength: number, valueLength: number): void {
     const { bytes, length } = this.#out;
     if (kind === KIND_DELETE) this.#deletions++;
     else if (kind === KIND_BLOB) this.#blobs.add(bytes, length - valueLength, length);
-    // What a value says is not known here when it is in a blob file.
+    // Collectors do not see blob entries, because their values are not available here.
     for (const collector of kind === KIND_BLOB ? NO_COLLECTORS : this.#collectors) {
       collector.add(this.#last, 0, keyLength, kind === KIND_PUT, bytes, length - valueLength, length);
     }
   }
 
-  /** HOT. A pair without a sequence, for tables that travel and have no collectors; both are borrowed for the call. The key is `key[0, keyLength)`. */
+  /**
+   * HOT. Adds a put without a sequence number to an external SST file that has no collectors. The key is `key[0,
+   * keyLength)`. Both buffers are borrowed for the call.
+   */
   put(key: Uint8Array, keyLength: number, value: Uint8Array): void {
     const keyView = this.#keyView.of(key);
     this.append(keyView, 0, keyLength, this.#commonWith(key, 0, keyLength), 0, KIND_PUT, undefined, 0, value.length);
-    // Copied once, and by the runtime, since values come in views of their own: another view of each would cost as much.
+    // Copy the array directly. Each value has its own view, and creating a DataView for it would cost as much as the
+    // copy.
     const { bytes, length } = this.#out;
     copyInto(bytes, length - value.length, value);
   }
 
-  /** How much the key has in common with the last one. */
+  /** Returns the length of the prefix that the key shares with the previous key. */
   #commonWith(key: Uint8Array, start: number, end: number): number {
     const last = this.#last;
     const limit = Math.min(end - start, this.#lastKeyLength);
@@ -225,14 +232,14 @@ export class TableBuilder {
     return common;
   }
 
-  /** In any order, before `finish`. */
+  /** Adds a range deletion. They may be added in any order before `finish`. */
   addTombstone(start: string, end: string, sequence: number): void {
     this.#tombstones.push({ start, end, sequence });
   }
 
-  /** Appends everything behind the data blocks. The table must not be empty. */
+  /** Appends the meta blocks and the footer. The file must not be empty. */
   finish(): TableSummary {
-    assert(!this.empty, 'an empty table is not written');
+    assert(!this.empty, 'an SST file is not empty');
     this.#blocks.settle();
     if (this.#data.count > 0) this.#closeBlock();
     if (this.#index.isWaiting) this.#index.add(this.#last, this.#lastKeyLength);
@@ -279,7 +286,7 @@ export class TableBuilder {
     };
   }
 
-  /** A new user key: remembers it and, for the filter, its hash. The first `common` bytes are there already. */
+  /** Saves a new user key and adds it to the filter. Its first `common` bytes are already saved. */
   #setLast(key: DataView, keyStart: number, keyLength: number, common: number): void {
     if (keyLength > this.#last.length) {
       const grown = new Uint8Array(keyLength * 2);

@@ -1,6 +1,6 @@
 /**
- * Looks through a table made elsewhere before it becomes the engine's: every block whole, every entry well formed, keys strictly ascending, nothing that
- * only its old engine could read. Keys are compared where they differ from the one before, which blocks say.
+ * Verifies an external SST file before ingestion. Every block and entry must be well formed, keys must be strictly
+ * ascending, and no entry may refer to a blob file. Keys are compared only after their shared prefix.
  */
 import { latin1, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
@@ -42,7 +42,7 @@ export class TableCheck {
   #key = new Uint8Array(256);
   #view = viewOf(this.#key);
   #userLength = 0;
-  /** Where a number is read. */
+  /** The read position of `#varint`. */
   #reading = 0;
 
   constructor(table: Table, separators: readonly string[], visit?: EntryVisitor) {
@@ -56,7 +56,7 @@ export class TableCheck {
     return latin1(this.#key, 0, this.#userLength);
   }
 
-  /** Blocks come in their order. */
+  /** Blocks must be added in order. */
   add(block: DataBlock): void {
     const { ordinal } = block;
     if (ordinal > 0 && ordinal % this.#blocksPerSample === 0) {
@@ -118,7 +118,7 @@ export class TableCheck {
     if (kind === KIND_DELETE || kind === KIND_SINGLE_DELETE) this.deletions++;
     else if (kind !== KIND_BLOB) this.#fail(block, `entry of unknown kind ${kind}`);
     else {
-      const what = `${this.#table.path}: refers to blob files, which a table alone lacks`;
+      const what = `${this.#table.path}: cannot ingest an SST file that refers to blob files`;
       throw new EngineError('KV:Engine:Invalid', what);
     }
   }
@@ -128,7 +128,7 @@ export class TableCheck {
     for (let scale = 1; ; scale *= 0x80) {
       const byte = bytes[this.#reading++] as number;
       value += (byte & 0x7f) * scale;
-      // What is too long, or ends nowhere, is no number: then nothing fits.
+      // An overlong or truncated varint yields a value that fails the caller's bounds check.
       if (!(byte >= 0x80 && scale <= 0x10000000)) return value;
     }
   }

@@ -1,13 +1,14 @@
 /**
- * The last 53 bytes of a table, as we write them and RocksDB does up to format 5:
- *   +---------------+------------------+--------------+----------------+---------+-----------+
- *   | checksum kind | metaindex handle | index handle | zeros up to 41 | version | magic u64 |
- *   | 1 byte        | 2 varints        | 2 varints    |                | u32 LE  | LE        |
- *   +---------------+------------------+--------------+----------------+---------+-----------+
- * In formats 6 and 7 (RocksDB, table/format.cc) the metaindex lies right before the footer and names the index. In place of the handles, u32 LE:
- *   +-------------+---------------------------------------+----------------------+-----------------------+----------------+
- *   | 3e 00 7a 00 | checksum of the footer with this zero | context of checksums | size of the metaindex | zeros up to 41 |
- *   +-------------+---------------------------------------+----------------------+-----------------------+----------------+
+ * The last 53 bytes of an SST file, as written by Tessera and by RocksDB up to format version 5:
+ *    +---------------+------------------+--------------+----------------+---------+-----------+
+ *    | checksum kind | metaindex handle | index handle | zeros up to 41 | version | magic u64 |
+ *    | 1 byte        | 2 varints        | 2 varints    |                | u32 LE  | LE        |
+ *    +---------------+------------------+--------------+----------------+---------+-----------+
+ * In format versions 6 and 7 (RocksDB, table/format.cc), the metaindex directly precedes the footer and contains the
+ * index handle. These u32 LE fields replace the handles:
+ *    +-------------+---------------------------------------+------------------+----------------+----------------+
+ *    | 3e 00 7a 00 | footer checksum (with this field 0)   | checksum context | metaindex size | zeros up to 41 |
+ *    +-------------+---------------------------------------+------------------+----------------+----------------+
  */
 import { ByteReader, type ByteWriter, corruption, readU32 } from './coding.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRAILER_BYTES, Checksum, checksumOf, placeOf } from './sealed-block.ts';
@@ -20,12 +21,12 @@ const MAGIC_HIGH = 0x88e241b7;
 const EXTENDED_MAGIC = 0x007a003e;
 
 export interface Footer {
-  /** Of every block of the file. */
+  /** The checksum type of every block in the file. */
   readonly checksum: Checksum;
   /** See `placeOf`. */
   readonly context: number;
   readonly metaindex: BlockHandle;
-  /** Undefined: the metaindex says where it is. */
+  /** Undefined if the index handle is stored in the metaindex. */
   readonly index: BlockHandle | undefined;
 }
 
@@ -42,13 +43,13 @@ export function writeFooter(target: ByteWriter, checksum: Checksum, metaindex: B
   target.u32(MAGIC_HIGH);
 }
 
-/** `bytes` are the last 53 of the file, from `offset`. */
+/** Parses the last 53 bytes of a file, which start at `offset`. */
 export function readFooter(bytes: Uint8Array, file: string, offset: number): Footer {
   if (readU32(bytes, 45) !== MAGIC_LOW || readU32(bytes, 49) !== MAGIC_HIGH) {
-    throw corruption(file, offset, 'no table footer');
+    throw corruption(file, offset, 'missing SST footer');
   }
   const version = readU32(bytes, 41);
-  if (version < 2 || version > 7) throw corruption(file, offset, `table format version ${version} is not supported`);
+  if (version < 2 || version > 7) throw corruption(file, offset, `SST format version ${version} is not supported`);
   const reader = new ByteReader(bytes.subarray(0, 41), file, offset);
   const checksum = reader.u8();
   if (checksum !== Checksum.crc32c && checksum !== Checksum.xxh3) {
@@ -59,7 +60,7 @@ export function readFooter(bytes: Uint8Array, file: string, offset: number): Foo
   const index = readHandle(reader);
   while (!reader.done) if (reader.u8() !== 0) reader.fail('footer padding is not zero');
   for (const handle of [metaindex, index]) {
-    if (handle.offset + handle.size + BLOCK_TRAILER_BYTES > offset) reader.fail('footer names a block beyond the file');
+    if (handle.offset + handle.size + BLOCK_TRAILER_BYTES > offset) reader.fail('footer points outside the file');
   }
   return { checksum, context: 0, metaindex, index };
 }
@@ -73,7 +74,6 @@ function readCheckedFooter(bytes: Uint8Array, checksum: Checksum, file: string, 
   if (bytes.subarray(17, 41).some((byte) => byte !== 0)) throw corruption(file, offset, 'footer padding is not zero');
   const size = readU32(bytes, 13);
   const metaindex = { offset: offset - BLOCK_TRAILER_BYTES - size, size };
-  if (metaindex.offset < 0 || size > BLOCK_BYTES_MAX)
-    throw corruption(file, offset, 'footer names a block beyond the file');
+  if (metaindex.offset < 0 || size > BLOCK_BYTES_MAX) throw corruption(file, offset, 'footer points outside the file');
   return { checksum, context, metaindex, index: undefined };
 }

@@ -23,7 +23,7 @@ it('separator: between the last key and the next, never longer than the last', (
   }
 });
 
-it('bloom filter: no added key is missed, about one in a hundred others passes', () => {
+it('bloom filter: has no false negatives and about 1% false positives', () => {
   const hash = (text: string): number => hashKey(fromLatin1(text), 0, text.length);
   const hashes = Uint32Array.from({ length: 20_000 }, (_, i) => hash(`key${i}`));
   const filter = buildFilter(hashes, 10);
@@ -33,7 +33,7 @@ it('bloom filter: no added key is missed, about one in a hundred others passes',
   assert.ok(passed < 500, `${passed} of 20000 passed`);
 });
 
-it('numbers: written and read back, overlong ones refused', () => {
+it('numbers: round-trip, and overlong encodings are rejected', () => {
   const writer = new ByteWriter(1);
   const values = [0, 1, 127, 128, 2 ** 31, 2 ** 32, 2 ** 53 - 1];
   for (const value of values) {
@@ -46,7 +46,7 @@ it('numbers: written and read back, overlong ones refused', () => {
   assert.throws(() => new ByteReader(new Uint8Array(8).fill(255), 'file').u64(), EngineError);
 });
 
-it('decoders: random bytes end in an EngineError or in something harmless', () => {
+it('decoders: random bytes cause an EngineError or a harmless result', () => {
   const random = new Prng(8);
   const decoders: ((bytes: Uint8Array) => unknown)[] = [
     (bytes) => eachEntry(bytes, 'file', 0, () => {}),

@@ -1,6 +1,6 @@
 /**
- * RocksDB's block-based table format, version 5, as far as one needs it to write tables and to read those of RocksDB.
- * docs/internals/formats/engine-tables.md draws a whole file.
+ * The parts of RocksDB's block-based SST format, version 5, that are needed to write files and to read RocksDB's. See
+ * docs/internals/formats/engine-tables.md for the file layout.
  *
  * Every block is followed by a trailer (`sealed-block.ts`), and the file ends with a footer (`table-footer.ts`).
  */
@@ -12,7 +12,7 @@ export const INDEX_BLOCK = 'rocksdb.index';
 export const PROPERTIES_BLOCK = 'rocksdb.properties';
 export const RANGE_DELETION_BLOCK = 'rocksdb.range_del';
 
-/** Where a block is: its size does not count the trailer. */
+/** The location of a block. `size` excludes the trailer. */
 export interface BlockHandle {
   readonly offset: number;
   readonly size: number;
@@ -26,18 +26,18 @@ export function writeHandle(target: ByteWriter, handle: BlockHandle): void {
 export function readHandle(reader: ByteReader): BlockHandle {
   const offset = reader.varint();
   const size = reader.varint();
-  if (size > BLOCK_BYTES_MAX) reader.fail(`block of ${size} bytes`);
+  if (size > BLOCK_BYTES_MAX) reader.fail(`block size ${size} is too large`);
   return { offset, size };
 }
 
-/** Offsets of the restart array of `block[0, length)`; checks that it can be one. */
+/** Locates and validates the restart array of `block[0, length)`. */
 export function restartsOf(
   block: Uint8Array,
   length: number,
   file: string,
   offset: number,
 ): { at: number; count: number } {
-  // The top bit says that a hash index follows the restarts; RocksDB writes that only when asked to.
+  // The top bit indicates a hash index, which RocksDB writes only if configured to. Such a block is rejected here.
   const count = length < 4 ? 0 : readU32(block, length - 4);
   const at = length - 4 - count * 4;
   if (count === 0 || at < 0) throw corruption(file, offset, 'block has no valid restart array');
@@ -45,8 +45,8 @@ export function restartsOf(
 }
 
 /**
- * Calls back for each entry of a small block (metaindex, properties, range deletions, index): keys are complete, both
- * arguments borrowed. With `deltaValues` the block is an index whose values carry no length: they are handed as the rest of the block.
+ * Calls `callback` with the complete key and the value of each entry of a meta block (metaindex, properties or range
+ * deletions). Both arguments are borrowed.
  */
 export function eachEntry(
   block: Uint8Array,
@@ -66,15 +66,18 @@ export function eachEntry(
   }
 }
 
-/** Turns `key` into the one that follows it. */
+/** Decodes the next key into `key`, which holds the previous one. */
 function nextKey(reader: ByteReader, key: ByteWriter, shared: number, unshared: number): void {
-  if (shared > key.length) reader.fail('entry shares more than its predecessor has');
+  if (shared > key.length) reader.fail('shared prefix is longer than the previous key');
   const start = reader.pass(unshared);
   key.length = shared;
   key.append(reader.bytes, start, start + unshared);
 }
 
-/** An index block in memory: block `i` holds keys up to `separators[i]` and above `separators[i - 1]` (or equal, between versions of a key). */
+/**
+ * A decoded index block. Block `i` holds the keys in `(separators[i - 1], separators[i]]`. The lower bound is inclusive
+ * if the versions of one key span two blocks.
+ */
 export interface TableIndex {
   readonly separators: readonly string[];
   readonly offsets: Float64Array;
@@ -83,9 +86,9 @@ export interface TableIndex {
 }
 
 export interface IndexShape {
-  /** Separators are user keys; else internal keys. */
+  /** Whether separators are user keys rather than internal keys. */
   readonly userKeys: boolean;
-  /** Values after a restart are the size's difference only, and carry no length. */
+  /** Whether values have no length prefix and, between restart points, store only the difference in block size. */
   readonly deltaValues: boolean;
 }
 
@@ -116,7 +119,7 @@ export function readIndex(block: Uint8Array, shape: IndexShape, file: string, of
     if (separators.length > 0 && separator < (separators[separators.length - 1] as string))
       reader.fail('index keys are out of order');
     if (handle.size < 0 || handle.offset + handle.size + BLOCK_TRAILER_BYTES > end) {
-      reader.fail('index names a block beyond the file');
+      reader.fail('index points past the end of the file');
     }
     separators.push(separator);
     offsets.push(handle.offset);
@@ -126,7 +129,10 @@ export function readIndex(block: Uint8Array, shape: IndexShape, file: string, of
   return { separators, offsets: Float64Array.from(offsets), sizes: Uint32Array.from(sizes), sizeBytes };
 }
 
-/** An index of two levels as one: `top` names the blocks that `open` gives, each an index of its own. They lie in their order, so together they fit the file. */
+/**
+ * Flattens a two-level index. `top` lists the index partitions, and `open` reads one. Partitions must be in order and
+ * must not overlap, which bounds their total size by the file size.
+ */
 export async function joinIndex(
   top: TableIndex,
   open: (handle: BlockHandle) => Promise<TableIndex>,
@@ -137,7 +143,7 @@ export async function joinIndex(
   let last = '';
   for (const [i, offset] of top.offsets.entries()) {
     const size = top.sizes[i] as number;
-    if (offset < end) throw corruption(file, offset, 'parts of the index overlap');
+    if (offset < end) throw corruption(file, offset, 'index partitions overlap');
     end = offset + size + BLOCK_TRAILER_BYTES;
     const part = await open({ offset, size });
     if ((part.separators[0] ?? last) < last) throw corruption(file, offset, 'index keys are out of order');
@@ -156,11 +162,11 @@ export async function joinIndex(
 export class BlockBuilder {
   readonly out: ByteWriter;
   readonly #restartInterval: number;
-  /** Where in {@link out} the block begins; who moves its bytes says so. */
+  /** The offset of the block in {@link out}. A caller that moves the bytes must update it. */
   start: number;
   #restarts: number[] = [0];
   #sinceRestart = 0;
-  /** Of `out.bytes`, as they were last. */
+  /** A cached view of `out.bytes`. */
   #target: DataView = new DataView(new ArrayBuffer(0));
   #targetBytes: Uint8Array | undefined;
   #last = new Uint8Array(64);
@@ -173,14 +179,14 @@ export class BlockBuilder {
     this.#restartInterval = restartInterval;
   }
 
-  /** Bytes the block has now, restart array included. */
+  /** The current size of the block, including its restart array. */
   get sizeBytes(): number {
     return this.out.length - this.start + this.#restarts.length * 4 + 4;
   }
 
   /**
-   * HOT. An entry of a data block; `key[0, keyLength)` is the user key, whose first `common` bytes are those of the entry before. Without `value` the
-   * caller fills the last `valueLength` bytes of {@link out}.
+   * HOT. Adds a data block entry. `key[0, keyLength)` is the user key, which shares `common` bytes with the previous
+   * entry. If `value` is undefined, the caller fills the last `valueLength` bytes of {@link out}.
    */
   addVersion(
     key: DataView,
@@ -229,7 +235,7 @@ export class BlockBuilder {
     this.count++;
   }
 
-  /** `key[0, keyLength)` is the whole key in the block. */
+  /** Adds an entry whose complete stored key is `key[0, keyLength)`. */
   add(key: Uint8Array, keyLength: number, value: Uint8Array, valueStart: number, valueEnd: number): void {
     const out = this.out;
     const last = this.#last;
@@ -255,13 +261,13 @@ export class BlockBuilder {
     this.count++;
   }
 
-  /** Appends the restart array; the block is then what `out` holds from {@link start} on. */
+  /** Appends the restart array. The block then extends from {@link start} to the end of `out`. */
   finish(): void {
     for (const restart of this.#restarts) this.out.u32(restart);
     this.out.u32(this.#restarts.length);
   }
 
-  /** The next block, behind all that is in `out`. */
+  /** Starts a new block at the end of `out`. */
   begin(): void {
     this.start = this.out.length;
     this.#restarts = [0];

@@ -1,10 +1,13 @@
-/** Where the parts of a table are, and what its properties say about how to read them. Tables of RocksDB and pebble have more kinds than ours. */
+/**
+ * The locations of an SST file's parts, and the properties that determine how to read them. RocksDB and pebble write
+ * more variants than Tessera does.
+ */
 import { fromUtf8 } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
 import { ByteReader } from './coding.ts';
 import type { BlockHandle, IndexShape } from './table-format.ts';
 
-/** Everything small, read once and kept. */
+/** Small metadata that is read once and kept in memory. */
 export interface Layout {
   readonly index: BlockHandle;
   readonly filter: BlockHandle | undefined;
@@ -12,7 +15,10 @@ export interface Layout {
   readonly properties: ReadonlyMap<string, Uint8Array>;
 }
 
-/** RocksDB's `IndexType`. The two before it are one block; the one behind it has the first key of each block in its values. */
+/**
+ * RocksDB's `IndexType` for a partitioned index. Lower types use one block, and the next type stores each block's first
+ * key in its values.
+ */
 const TWO_LEVELS = 2;
 
 export function indexShapeOf(layout: Layout): IndexShape {
@@ -26,7 +32,7 @@ export function hasTwoLevels(layout: Layout): boolean {
   return indexKindOf(layout) === TWO_LEVELS;
 }
 
-/** Throws what can not be read of the table at `path`. */
+/** Throws if the SST file at `path` uses an unsupported feature. */
 export function checkSupported(layout: Layout, path: string): void {
   const comparator = layout.properties.get('rocksdb.comparator');
   if (comparator !== undefined && fromUtf8(comparator) !== 'leveldb.BytewiseComparator') {

@@ -1,4 +1,4 @@
-/** What a table says of itself in its properties block, under RocksDB's names. */
+/** The standard properties of an SST file, under RocksDB's names. */
 import { utf8 } from '@tessera/base';
 import { CF_NAMES, type ColumnFamily } from '../../kv-engine.ts';
 import { ByteWriter } from './coding.ts';
@@ -10,7 +10,7 @@ export interface TableFacts {
   readonly cf: ColumnFamily;
   readonly compression: Compression;
   readonly forRocksDb: boolean;
-  /** Range deletions count here and among the deletions. */
+  /** Both `entries` and `deletions` include range deletions. */
   readonly entries: number;
   readonly deletions: number;
   readonly rangeDeletions: number;
@@ -50,7 +50,8 @@ export function tableProperties(facts: TableFacts): Map<string, Uint8Array> {
   };
   const values = new Map<string, Uint8Array>([['rocksdb.block.based.table.index.type', fixed32(0)]]);
   if (facts.forRocksDb) {
-    // What its `SstFileWriter` writes, without which it ingests nothing. The family's number may be another's there, so it is left out.
+    // RocksDB ingests only files with these `SstFileWriter` properties. The column family ID is omitted, because
+    // RocksDB's IDs may differ.
     values.set('rocksdb.external_sst_file.version', fixed32(2));
     values.set('rocksdb.external_sst_file.global_seqno', new Uint8Array(8));
   } else {

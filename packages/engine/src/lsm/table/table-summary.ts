@@ -1,34 +1,34 @@
-/** What is known of a table without reading it. */
+/** The metadata of an SST file that is available without reading the file. */
 
-/** A table's share of a blob file. */
+/** The part of one blob file that an SST file references. */
 export interface BlobUse {
   readonly number: number;
   readonly entries: number;
-  /** Of the records. */
+  /** The total size of the referenced records. */
   readonly bytes: number;
 }
 
-/** Up to `key`, the table holds so much, with what it refers to. Sizes count from the start of the table. */
+/** The cumulative size and entry count of an SST file up to `key`. The size includes referenced blob records. */
 export interface SizeSample {
   readonly key: string;
   readonly sizeBytes: number;
   readonly entries: number;
 }
 
-/** What a finished table holds; goes into the manifest. */
+/** The summary of a finished SST file, as stored in the manifest. */
 export interface TableSummary {
   readonly sizeBytes: number;
   readonly entries: number;
   readonly deletions: number;
   readonly rangeDeletions: number;
-  /** First and last user key, range deletions counted. */
+  /** The first and last user key, including range deletions. */
   readonly smallest: string;
   readonly largest: string;
-  /** `largest` is the end of a range deletion, which does not hold it. */
+  /** Whether `largest` is the exclusive end of a range deletion. */
   readonly largestExclusive: boolean;
   readonly smallestSequence: number;
   readonly largestSequence: number;
   readonly samples: readonly SizeSample[];
-  /** What its entries refer to, by blob file. */
+  /** The file's blob references, grouped by blob file. */
   readonly blobs: readonly BlobUse[];
 }

@@ -1,6 +1,6 @@
 /**
- * Runs a merge job against the disk, in steps: reads inputs far ahead, writes outputs in large chunks, syncs each. The tables exist for nobody
- * until an edit names them; after a failure they are removed.
+ * Performs the I/O of a merge job: it reads ahead in the inputs, writes the outputs in large chunks, and syncs them.
+ * The outputs are invisible until a manifest edit adds them, and are removed after a failure.
  */
 import { must } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
@@ -13,14 +13,14 @@ import { syncFile, tableName } from '../files.ts';
 import { corruption } from './coding.ts';
 import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from './table.ts';
 
-/** Entries between two pauses: about a millisecond. */
+/** Entries processed between two yields, which takes about a millisecond. */
 const STEP_ENTRIES = 512;
-/** One write to the disk. */
+/** The size of one output write. */
 const WRITE_CHUNK_BYTES = 512 * 1024;
-/** One read of an input. */
+/** The size of one input read. */
 const READ_CHUNK_BYTES = 512 * 1024;
 
-/** What a job reads next is not loaded. Like BlockMiss, but nobody's snapshot. */
+/** Thrown when a job's next input is not loaded. It is like BlockMiss, but has no snapshot. */
 class InputMiss {
   readonly missing: MissingBlocks | BlobReference;
 
@@ -29,25 +29,25 @@ class InputMiss {
   }
 }
 
-/** Blocks that lie in `room`; what lies in `spare` was read before them, and the reader has hardly left it. */
+/** Blocks stored in the buffer `buffer`. `spare` holds the previous read, which the reader may still reference. */
 interface Run {
   readonly blocks: readonly DataBlock[];
-  readonly room: Uint8Array;
+  readonly buffer: Uint8Array;
   readonly spare: Uint8Array;
 }
 
-const NO_ROOM = new Uint8Array(0);
+const NO_BUFFER = new Uint8Array(0);
 
-/** The inputs of a job: blocks read in long runs, used once, kept out of the block cache. */
+/** Supplies a job's input blocks. They are read in large chunks, used once, and bypass the block cache. */
 export class JobSource implements BlockSource {
   readonly #metas = new Map<Table, TableMeta>();
-  /** The last run of blocks read of each table. */
+  /** The latest chunk of blocks of each file. */
   readonly #runs = new Map<Table, Run>();
-  /** The table before, of those that are walked one after the other. */
+  /** Maps each file to its predecessor in the same sorted run. */
   readonly #previous = new Map<Table, Table>();
   readonly #runBlocks: number;
   readonly #blobs: ReadonlyMap<number, BlobFile>;
-  /** The last part read of each blob file. */
+  /** The latest chunk of each blob file. */
   readonly #blobRuns = new Map<number, { readonly offset: number; readonly bytes: Uint8Array }>();
 
   constructor(blockBytes: number, blobs: ReadonlyMap<number, BlobFile> = new Map()) {
@@ -55,7 +55,7 @@ export class JobSource implements BlockSource {
     this.#blobs = blobs;
   }
 
-  /** Tables that one reader walks, one after the other. */
+  /** Registers files that one iterator reads in sequence. */
   addRun(tables: readonly Table[]): void {
     for (let i = 1; i < tables.length; i++) this.#previous.set(tables[i] as Table, tables[i - 1] as Table);
   }
@@ -64,7 +64,7 @@ export class JobSource implements BlockSource {
     return must(this.#blobs.get(number), 'a merge knows the blob files it reads');
   }
 
-  /** Owned by the source until the next value. */
+  /** The result is borrowed until the next call. */
   blobValue(reference: BlobReference): Uint8Array {
     const { number, offset, size } = reference;
     const run = this.#blobRuns.get(number);
@@ -87,7 +87,7 @@ export class JobSource implements BlockSource {
     return block;
   }
 
-  /** Runs `step` again until nothing is missing. */
+  /** Runs `step`, loading its input and retrying after each miss. */
   async run<T>(step: () => T): Promise<T> {
     for (;;) {
       try {
@@ -105,30 +105,32 @@ export class JobSource implements BlockSource {
     }
   }
 
-  /** A reader that comes to a table has left the one before it: rooms are handed on, so that a run takes two however long it is. */
+  /**
+   * Loads a chunk of blocks. Each file inherits the buffers of its predecessor, so a run of any length needs only two.
+   */
   async #loadRun(table: Table, first: number, last: number): Promise<void> {
     const previous = this.#previous.get(table);
     const before = this.#runs.get(table) ?? (previous && this.#runs.get(previous));
-    const { blocks, room } = await table.loadRun(first, last, before?.spare ?? NO_ROOM);
-    this.#runs.set(table, { blocks, room, spare: before?.room ?? NO_ROOM });
+    const { blocks, buffer } = await table.loadRun(first, last, before?.spare ?? NO_BUFFER);
+    this.#runs.set(table, { blocks, buffer, spare: before?.buffer ?? NO_BUFFER });
     if (previous === undefined) return;
     this.#runs.delete(previous);
-    // Its end is looked at once more.
+    // Keep the previous file's index, because the iterator checks its end once more.
     const left = this.#previous.get(previous);
     if (left !== undefined) this.#metas.delete(left);
   }
 
   async #loadBlobs({ number, offset, size }: BlobReference): Promise<void> {
-    const room = this.#blobRuns.get(number)?.bytes.buffer;
+    const buffer = this.#blobRuns.get(number)?.bytes.buffer;
     this.#blobRuns.delete(number);
-    const bytes = await this.#blob(number).read(offset, Math.max(size, READ_CHUNK_BYTES), room);
-    // A reference beyond the records would be asked for again and again.
-    if (bytes.length < size) throw corruption(this.#blob(number).path, offset, 'blob record is cut off');
+    const bytes = await this.#blob(number).read(offset, Math.max(size, READ_CHUNK_BYTES), buffer);
+    // A reference past the last record would otherwise miss forever.
+    if (bytes.length < size) throw corruption(this.#blob(number).path, offset, 'truncated blob record');
     this.#blobRuns.set(number, { offset, bytes });
   }
 }
 
-/** Runs the job to its end; the resulting tables and blob files are synced, their directory entries are not. */
+/** Runs the job to completion. The output SST and blob files are synced, but their directory entries are not. */
 export async function writeTables(
   writer: TableWriter,
   job: MergeJob,
@@ -165,7 +167,7 @@ export async function writeTables(
   }
 }
 
-/** Removes tables that no version names. What stays behind is removed at the next start. */
+/** Removes files that no version references. A file that cannot be removed now is removed at the next startup. */
 export async function removeOutputs(disk: Disk, tables: readonly { readonly path: string }[]): Promise<void> {
   for (const { path } of tables) await disk.remove(path).catch(() => {});
 }

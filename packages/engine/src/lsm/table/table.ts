@@ -1,10 +1,11 @@
 /**
- * A table file open for reading. What is in memory of it is found synchronously: `meta` (index and filter) and `blocks`; what is
- * not, a {@link BlockSource} reports as missing and `loadMeta` or `loadBlocks` bring in. Every block's checksum is checked when it is loaded.
+ * An SST file opened for reading. Cached data is available synchronously in `meta` (index and filter) and `blocks`. A
+ * {@link BlockSource} reports anything else as a miss, which `loadMeta` or `loadBlocks` resolves. Every block's
+ * checksum is verified when it is loaded.
  */
 import { lowerBound, TransientMap, viewOf } from '@tessera/base';
 import { EngineError } from '../../kv-engine.ts';
-import { type BlockBufferPool, bytesOf, type RoomFor } from './block-buffer-pool.ts';
+import { type AllocateBuffer, type BlockBufferPool, bytesOf } from './block-buffer-pool.ts';
 import { CacheEntry } from './block-cache.ts';
 import { FILTER_NAME, filteredBytes, mayContain, VERSIONED_FILTER_NAME } from './bloom.ts';
 import { corruption } from './coding.ts';
@@ -26,33 +27,39 @@ import {
 } from './table-format.ts';
 import { checkSupported, hasTwoLevels, indexShapeOf, type Layout } from './table-layout.ts';
 
-/** Read at first: footer, metaindex and properties of nearly any table, and its range deletions. Each further read would take turns of the loop. */
+/**
+ * The size of the first read. It covers the footer, metaindex, properties and range deletions of nearly every file,
+ * which saves event-loop round trips.
+ */
 const TAIL_BYTES = 16 * 1024;
 
-/** What a read must bring in: the table's meta (`first` is -1) or its blocks `[first, last]`. */
+/** The data that a read is missing: the index and filter if `first` is -1, otherwise blocks `[first, last]`. */
 export interface MissingBlocks {
   readonly table: Table;
   readonly first: number;
   readonly last: number;
 }
 
-/** Where readers get blocks from: synchronously, or by throwing a miss. */
+/** Supplies blocks to readers synchronously, or throws a miss. */
 export interface BlockSource {
   meta(table: Table): TableMeta;
-  /** `ahead`: how many blocks in a row the reader took before this one; a guess of how many it will want. */
+  /** `ahead` is the number of consecutive blocks read before this one, and determines the read-ahead. */
   block(table: Table, ordinal: number, ahead: number): DataBlock;
 }
 
-/** A key that filters are asked for. */
+/** A key that is tested against bloom filters. */
 export interface HashedKey {
   readonly length: number;
-  /** `hashKey` of its first `length` bytes. */
+  /** Returns `hashKey` of the first `length` bytes. */
   hash(length: number): number;
 }
 
 interface BlocksLoad {
   readonly blocks: Promise<DataBlock[]>;
-  /** Several wait for it: one may still want a block that the cache has let go, so its memory is not used again. */
+  /**
+   * Whether several reads wait for this load. One of them may use a block after its eviction, so the buffers are not
+   * reused.
+   */
   isShared: boolean;
 }
 
@@ -60,12 +67,12 @@ export class DataBlock extends CacheEntry {
   readonly table: Table;
   readonly ordinal: number;
   readonly bytes: Uint8Array;
-  /** Of the same memory, from the same byte on: readers copy keys in words. */
+  /** A view of the same memory, for copying keys word by word. */
   readonly view: DataView;
   readonly restartsAt: number;
   readonly restarts: number;
-  /** Where its memory goes when the cache lets go of it. */
-  rooms: BlockBufferPool | undefined;
+  /** The pool that receives the buffer when the block is evicted. */
+  pool: BlockBufferPool | undefined;
 
   /** The block is the first `length` bytes. */
   constructor(table: Table, ordinal: number, bytes: Uint8Array, length = bytes.length, view = viewOf(bytes)) {
@@ -79,15 +86,15 @@ export class DataBlock extends CacheEntry {
     this.restarts = shape.count;
   }
 
-  /** In memory of its own. */
+  /** Returns a copy with its own buffer. */
   copy(): DataBlock {
     return new DataBlock(this.table, this.ordinal, this.bytes.slice(0, this.restartsAt + this.restarts * 4 + 4));
   }
 
   drop(): void {
     if (this.table.blocks[this.ordinal] === this) this.table.blocks[this.ordinal] = undefined;
-    this.rooms?.leave(this.view);
-    this.rooms = undefined;
+    this.pool?.leave(this.view);
+    this.pool = undefined;
   }
 }
 
@@ -95,9 +102,9 @@ export class TableMeta extends CacheEntry {
   readonly table: Table;
   readonly index: TableIndex;
   readonly filter: Uint8Array | undefined;
-  /** Of its keys, where they end in one. */
+  /** The newest version suffix in the file, if its keys have one. */
   readonly newest: NewestVersion;
-  /** The filter has keys without their timestamps. */
+  /** Whether the filter hashes keys without their timestamps. */
   readonly isVersioned: boolean;
 
   constructor(table: Table, index: TableIndex, filter: Uint8Array | undefined, { isVersioned, properties }: Layout) {
@@ -109,18 +116,18 @@ export class TableMeta extends CacheEntry {
     this.isVersioned = isVersioned;
   }
 
-  /** False: the table surely lacks the key. */
+  /** Returns false only if the file does not contain the key. */
   mayContain(key: HashedKey): boolean {
     return this.filter === undefined || mayContain(this.filter, key.hash(filteredBytes(key.length, this.isVersioned)));
   }
 
-  /** False: the table surely has no key that begins with `key[0, length)`. */
+  /** Returns false only if the file has no key with the prefix `key[0, length)`. */
   mayHoldBeginning(key: HashedKey, length: number): boolean {
     const isKnown = this.filter !== undefined && this.isVersioned && length === filteredBytes(key.length, true);
     return !isKnown || mayContain(this.filter, key.hash(length));
   }
 
-  /** First block that may hold `key`, the number of blocks when all keys are smaller. */
+  /** Returns the first block that may hold `key`, or the block count if all keys are smaller. */
   find(key: string): number {
     return lowerBound(this.index.separators, key);
   }
@@ -133,24 +140,24 @@ export class TableMeta extends CacheEntry {
 export class Table {
   readonly path: string;
   readonly sizeBytes: number;
-  /** When above 0, the sequence of every entry: an ingested file, which carries none itself. */
+  /** If positive, the sequence number of every entry. It is set for ingested files, which store none of their own. */
   readonly globalSequence: number;
   meta: TableMeta | undefined;
   readonly blocks: (DataBlock | undefined)[] = [];
-  /** Undefined until the table was first read. */
+  /** Undefined until the file is first read. */
   tombstones: RangeTombstones | undefined;
-  /** Its first and last key as bytes, from the first point read on. */
+  /** The first and last key as bytes, cached by the first point read. */
   bounds: { readonly smallest: Uint8Array; readonly largest: Uint8Array } | undefined;
-  /** The block that was read last was packed: so the next one will be, most likely. */
+  /** Whether the last block read was compressed, which predicts that the next one is. */
   packs = false;
   #layout: Layout | undefined;
-  /** Of every block; the footer, which is read first, says which. */
+  /** The checksum type of every block. It is set from the footer, which is read first. */
   #checksum: Checksum = Checksum.crc32c;
   #context = 0;
   #loadingMeta: Promise<TableMeta> | undefined;
   readonly #loadingBlocks = new TransientMap<string, BlocksLoad>();
   readonly #file: LazyFile;
-  /** Of the last loaded index: blocks stay addressable while it is evicted. */
+  /** Block locations from the last loaded index. They keep blocks addressable after the index is evicted. */
   #offsets: Float64Array = new Float64Array(0);
   #sizes: Uint32Array = new Uint32Array(0);
 
@@ -179,12 +186,15 @@ export class Table {
     return this.#offsets[ordinal] ?? 0;
   }
 
-  /** What a block takes in the file, with its trailer. */
+  /** Returns the size of a block in the file, including its trailer. */
   storedBytes(ordinal: number): number {
     return (this.#sizes[ordinal] ?? 0) + BLOCK_TRAILER_BYTES;
   }
 
-  /** The last of blocks `[first, last]` that a read of `bytes` takes in, `first` at least. A block is as large as the values in it. */
+  /**
+   * Returns the last block in `[first, last]` that a read of `bytes` covers, and at least `first`. Large values make
+   * blocks large.
+   */
   lastWithin(first: number, last: number, bytes: number): number {
     const end = this.offsetOf(first) + bytes;
     let found = first;
@@ -192,7 +202,10 @@ export class Table {
     return found;
   }
 
-  /** Reads and checks footer, properties, range deletions (the first time), index and filter. Callers at one time share one read. */
+  /**
+   * Reads and verifies the index and filter and, on the first call, the footer, properties and range deletions.
+   * Concurrent callers share one read.
+   */
   loadMeta(): Promise<TableMeta> {
     this.#loadingMeta ??= this.#loadMeta().finally(() => {
       this.#loadingMeta = undefined;
@@ -201,10 +214,10 @@ export class Table {
   }
 
   /**
-   * Reads blocks `[first, last]` in one go; those beyond the table are left out. The meta was loaded before. Equal reads at one time are one.
-   * The blocks take their memory from `rooms`, and give it back when the cache lets go of them.
+   * Reads blocks `[first, last]` with one read, ignoring any past the end of the file. The index must have been loaded.
+   * Concurrent identical calls share the read. The blocks take their buffers from `pool` and return them on eviction.
    */
-  loadBlocks(first: number, last: number, rooms: BlockBufferPool): Promise<DataBlock[]> {
+  loadBlocks(first: number, last: number, pool: BlockBufferPool): Promise<DataBlock[]> {
     const key = `${first}-${last}`;
     const known = this.#loadingBlocks.get(key);
     if (known !== undefined) {
@@ -212,14 +225,16 @@ export class Table {
       return known.blocks;
     }
     const [offset, length] = this.#extent(first, last);
-    const room = first === last && !this.packs ? rooms.take(length) : undefined;
-    const blocks = this.#read(offset, length, room && bytesOf(room, length))
+    const buffer = first === last && !this.packs ? pool.take(length) : undefined;
+    const blocks = this.#read(offset, length, buffer && bytesOf(buffer, length))
       .finally(() => this.#loadingBlocks.delete(key))
       .then((raw) => {
-        const roomFor = (bytes: number): DataView => rooms.take(bytes);
+        const allocate = (bytes: number): DataView => pool.take(bytes);
         const found =
-          first === last ? [this.#open(raw, first, room, roomFor)] : this.#blocksIn(raw, offset, first, last, roomFor);
-        if (!load.isShared) for (const block of found) block.rooms = rooms;
+          first === last
+            ? [this.#open(raw, first, buffer, allocate)]
+            : this.#blocksIn(raw, offset, first, last, allocate);
+        if (!load.isShared) for (const block of found) block.pool = pool;
         return found;
       });
     const load: BlocksLoad = { blocks, isShared: false };
@@ -228,70 +243,79 @@ export class Table {
   }
 
   /**
-   * The block, if the disk gives it at once. It is read into `room` where that is large enough, and unpacked into what `roomFor` gives.
-   * A damaged one is left to `loadBlocks`, whose failure stops the engine.
+   * Reads a block synchronously if the disk can return it immediately. It is read into `buffer` if that is large
+   * enough, and decompressed into a buffer from `allocate`. For a corrupt block it returns undefined, so that
+   * `loadBlocks` fails and stops the engine.
    */
-  blockNow(ordinal: number, room: DataView, roomFor: RoomFor): DataBlock | undefined {
+  blockNow(ordinal: number, buffer: DataView, allocate: AllocateBuffer): DataBlock | undefined {
     const offset = this.#offsets[ordinal];
     if (offset === undefined || !this.#file.readsNow) return undefined;
     const length = this.storedBytes(ordinal);
-    const fits = room.byteLength >= length;
-    const raw = fits ? bytesOf(room, length) : new Uint8Array(length);
+    const fits = buffer.byteLength >= length;
+    const raw = fits ? bytesOf(buffer, length) : new Uint8Array(length);
     if (!this.#file.readNow(raw, offset)) return undefined;
     try {
-      return this.#open(raw, ordinal, fits ? room : undefined, roomFor);
+      return this.#open(raw, ordinal, fits ? buffer : undefined, allocate);
     } catch {
       return undefined;
     }
   }
 
-  /** The block in `raw`, checked. `room`: what `raw` is the beginning of. Its `view` is the room that it lies in, where it has one. */
-  #open(raw: Uint8Array, ordinal: number, room: DataView | undefined, roomFor: RoomFor | undefined): DataBlock {
+  /**
+   * Verifies and decodes the block in `raw`, which is a prefix of `buffer` if that is given. The `view` of the result
+   * is the pooled buffer that holds it, if any.
+   */
+  #open(
+    raw: Uint8Array,
+    ordinal: number,
+    buffer: DataView | undefined,
+    allocate: AllocateBuffer | undefined,
+  ): DataBlock {
     const offset = this.offsetOf(ordinal);
     this.packs = isPacked(raw);
     if (!this.packs) {
       checkBlock(raw, this.#checksum, this.path, offset, this.#context);
-      return new DataBlock(this, ordinal, raw, raw.length - BLOCK_TRAILER_BYTES, room);
+      return new DataBlock(this, ordinal, raw, raw.length - BLOCK_TRAILER_BYTES, buffer);
     }
     let taken: DataView | undefined;
-    const take = roomFor && ((length: number): DataView => (taken = roomFor(length)));
+    const take = allocate && ((length: number): DataView => (taken = allocate(length)));
     const bytes = openBlock(raw, this.#checksum, this.path, offset, this.#context, take);
     return new DataBlock(this, ordinal, bytes, bytes.length, taken?.buffer === bytes.buffer ? taken : undefined);
   }
 
   /**
-   * As `loadBlocks` for a reader that walks the table once and keeps the blocks for itself: they lie in `room`, or in what replaces it when it
-   * is too small. Hands back where they lie.
+   * Like `loadBlocks`, for a sequential reader that bypasses the cache. The blocks are read into `buffer`, or into a
+   * new buffer if it is too small. Returns the buffer that was used.
    */
-  async loadRun(first: number, last: number, room: Uint8Array): Promise<{ blocks: DataBlock[]; room: Uint8Array }> {
+  async loadRun(first: number, last: number, buffer: Uint8Array): Promise<{ blocks: DataBlock[]; buffer: Uint8Array }> {
     const [offset, length] = this.#extent(first, last);
-    const own = room.length >= length ? room : new Uint8Array(length);
+    const own = buffer.length >= length ? buffer : new Uint8Array(length);
     const raw = await this.#read(offset, length, own.subarray(0, length));
-    return { blocks: this.#blocksIn(raw, offset, first, last), room: own };
+    return { blocks: this.#blocksIn(raw, offset, first, last), buffer: own };
   }
 
   /**
-   * Blocks from `first` on, about `bytes` of them and one at least, in `room` or what replaces it when it is too small; undefined: the disk does not
-   * give them at once. Damage is thrown.
+   * Synchronously reads about `bytes` of blocks starting at `first`, and at least one block, into `buffer` or a larger
+   * buffer. Returns undefined if the disk cannot return them immediately. Throws on corruption.
    */
-  runNow(first: number, bytes: number, room: Uint8Array): { blocks: DataBlock[]; room: Uint8Array } | undefined {
+  runNow(first: number, bytes: number, buffer: Uint8Array): { blocks: DataBlock[]; buffer: Uint8Array } | undefined {
     if (!this.#file.readsNow) return undefined;
     const offset = this.offsetOf(first);
     const last = this.lastWithin(first, this.blockCount, bytes);
     const length = this.#endOf(last) - offset;
-    const own = room.length >= length ? room : new Uint8Array(length);
+    const own = buffer.length >= length ? buffer : new Uint8Array(length);
     const raw = own.subarray(0, length);
     return this.#file.readNow(raw, offset)
-      ? { blocks: this.#blocksIn(raw, offset, first, last), room: own }
+      ? { blocks: this.#blocksIn(raw, offset, first, last), buffer: own }
       : undefined;
   }
 
-  /** Blocks `[first, last]`, checked, as views of the whole file in memory. */
+  /** Verifies blocks `[first, last]` of a file that is entirely in memory, and returns them as views. */
   blocksOf(file: Uint8Array, first: number, last: number): DataBlock[] {
     return this.#blocksIn(file, 0, first, last);
   }
 
-  /** Where a block and its trailer end in the file. */
+  /** Returns the file offset after a block's trailer. */
   #endOf(ordinal: number): number {
     return (this.#offsets[ordinal] as number) + (this.#sizes[ordinal] as number) + BLOCK_TRAILER_BYTES;
   }
@@ -312,7 +336,7 @@ export class Table {
     return new TableMeta(this, index, filter, layout);
   }
 
-  /** Where blocks `[first, last]` are in the file. */
+  /** Returns the byte range of blocks `[first, last]`. */
   #extent(first: number, last: number): readonly [offset: number, length: number] {
     const end = Math.min(last, this.blockCount - 1);
     const from = this.#offsets[first];
@@ -320,20 +344,23 @@ export class Table {
     return [from, this.#endOf(end) - from];
   }
 
-  /** Blocks `[first, last]`, checked, out of `raw`, which was read at `from`. With `roomFor` none of them keeps `raw` alive. */
-  #blocksIn(raw: Uint8Array, from: number, first: number, last: number, roomFor?: RoomFor): DataBlock[] {
+  /**
+   * Verifies and decodes blocks `[first, last]` of `raw`, which was read at offset `from`. With `allocate`, they are
+   * copied so that none keeps `raw` alive.
+   */
+  #blocksIn(raw: Uint8Array, from: number, first: number, last: number, allocate?: AllocateBuffer): DataBlock[] {
     const blocks: DataBlock[] = [];
     const end = Math.min(last, this.blockCount - 1);
     for (let i = first; i <= end; i++) {
       const at = this.offsetOf(i) - from;
       let stored = raw.subarray(at, at + this.storedBytes(i));
-      const room = isPacked(stored) ? undefined : roomFor?.(stored.length);
-      if (room !== undefined) {
-        const copy = bytesOf(room, stored.length);
+      const buffer = isPacked(stored) ? undefined : allocate?.(stored.length);
+      if (buffer !== undefined) {
+        const copy = bytesOf(buffer, stored.length);
         copy.set(stored);
         stored = copy;
       }
-      blocks.push(this.#open(stored, i, room, roomFor));
+      blocks.push(this.#open(stored, i, buffer, allocate));
     }
     return blocks;
   }
@@ -343,7 +370,7 @@ export class Table {
   }
 
   async #loadLayout(): Promise<Layout> {
-    if (this.sizeBytes < FOOTER_BYTES) throw corruption(this.path, 0, 'file is too short for a table');
+    if (this.sizeBytes < FOOTER_BYTES) throw corruption(this.path, 0, 'file is too short to be an SST file');
     const tailStart = Math.max(0, this.sizeBytes - TAIL_BYTES);
     const tail = await this.#read(tailStart, this.sizeBytes - tailStart);
     const footerAt = this.sizeBytes - FOOTER_BYTES;
@@ -357,7 +384,7 @@ export class Table {
     const versioned = handles.get(VERSIONED_FILTER_NAME);
     const filter = versioned ?? handles.get(FILTER_NAME);
     const index = footer.index ?? handles.get(INDEX_BLOCK);
-    if (index === undefined) throw corruption(this.path, footer.metaindex.offset, 'metaindex names no index');
+    if (index === undefined) throw corruption(this.path, footer.metaindex.offset, 'metaindex has no index block');
     const layout = { index, filter, isVersioned: versioned !== undefined, properties };
     checkSupported(layout, this.path);
     this.#layout = layout;
@@ -374,7 +401,7 @@ export class Table {
     return readTombstones(await this.#readBlock(handle, tail), this.path, handle.offset, this.globalSequence);
   }
 
-  /** `tail` is the end of the file; a block that lies in it is a view of it. */
+  /** Reads a block. If it is within `tail`, the end of the file, no I/O is needed. */
   async #readBlock(handle: BlockHandle, tail?: Uint8Array): Promise<Uint8Array> {
     const length = handle.size + BLOCK_TRAILER_BYTES;
     const at = handle.offset - this.sizeBytes + (tail?.length ?? 0);

@@ -7,7 +7,7 @@ import { KEPT_STREAM_BYTES_MAX, packZstd, unpackZstd } from './zstd.ts';
 const textOf = (length: number, seed: number): Uint8Array =>
   new Prng(seed).fill(new Uint8Array(length)).map((byte) => 97 + (byte & 3));
 
-test('zstd: frames are those that Node reads and writes, whatever their size and whether they pack', () => {
+test('zstd: frames are compatible with node:zlib for any size and compressibility', () => {
   for (const length of [0, 1, 65, 16_400, 300_000, KEPT_STREAM_BYTES_MAX, KEPT_STREAM_BYTES_MAX + 1, 70]) {
     for (const contents of [textOf(length, length), new Prng(length).fill(new Uint8Array(length))]) {
       assert.ok(zstdDecompressSync(packZstd(contents, 1)).equals(contents), `packs ${length}`);
@@ -16,13 +16,13 @@ test('zstd: frames are those that Node reads and writes, whatever their size and
   }
 });
 
-test('zstd: a frame is unpacked into the memory that is given', () => {
+test('zstd: a frame is decompressed into the given buffer', () => {
   const target = new Uint8Array(5000);
   assert.equal(unpackZstd(packZstd(textOf(5000, 1)), 5000, target), target);
   assert.deepEqual(target, textOf(5000, 1));
 });
 
-test('zstd: damage is refused and leaves no trace in the next frame', () => {
+test('zstd: a corrupt frame is rejected and does not affect the next one', () => {
   const contents = textOf(200_000, 1);
   const frame = packZstd(contents).slice();
   const damaged = [

@@ -1,14 +1,18 @@
 /**
- * Zstandard for blocks and values. Node's functions make a stream object, a context and several buffers for each call, which with their collection cost
- * more than the packing or unpacking. So each thread keeps its streams and calls their handles, as npm's tar does. The handle is not documented: where
- * it is missing, the input is large or anything fails, Node's functions do the work.
+ * Zstandard compression for blocks and values. Node's functions create a stream, a context and several buffers per
+ * call, which costs more than the compression itself. Each thread therefore keeps its streams and calls their handles
+ * directly, as npm's tar does. The handle is undocumented, so Node's functions are used if it is missing, the input is
+ * large, or anything fails.
  */
 import { constants, createZstdCompress, createZstdDecompress, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { unpackByZlib } from './decompress.ts';
 
-/** A stream keeps memory that grows with its largest input, and a damaged length must not take much. */
+/**
+ * Maximum input size for the shared streams. A stream's memory grows with its largest input, and a corrupt length must
+ * not allocate much.
+ */
 export const KEPT_STREAM_BYTES_MAX = 1024 * 1024;
-/** What does not pack grows by less than a 128th and this. */
+/** Incompressible data grows by less than 1/128 of its size plus this many bytes. */
 const PACKED_EXTRA_BYTES = 512;
 
 interface Handle {
@@ -27,7 +31,7 @@ interface Handle {
 interface Stream {
   /** Null after an error. */
   readonly _handle?: Handle | null;
-  /** What the last call has left of the output, and of the input. */
+  /** The output space and the input bytes that remain after the last call. */
   readonly _writeState?: Uint32Array;
   readonly destroyed: boolean;
   on(event: 'error', listener: () => void): unknown;
@@ -43,7 +47,10 @@ class Coder {
     this.#create = create;
   }
 
-  /** How many bytes of `to` it has filled with all of `from`; -1: it has not. `isAfresh`: nothing of earlier input may play a part. */
+  /**
+   * Processes all of `from` and returns the number of bytes written to `to`, or -1 on failure. `isAfresh` resets the
+   * stream first.
+   */
   run(from: Uint8Array, to: Uint8Array, isAfresh: boolean): number {
     if (this.#stream === undefined) {
       this.#stream = this.#create();
@@ -61,22 +68,22 @@ class Coder {
 }
 
 const unpacker = new Coder(createZstdDecompress);
-/** By level. */
+/** Indexed by compression level. */
 const packers: Coder[] = [];
 
 let packed = new Uint8Array(0);
 
-/** What `frame` unpacks to, or undefined when that is not `length` bytes. It lies in `target`, which has that length, or in new memory. */
+/** Decompresses `frame` into `target` or a new buffer. Returns undefined if the result is not `length` bytes. */
 export function unpackZstd(frame: Uint8Array, length: number, target?: Uint8Array): Uint8Array | undefined {
   if (length <= KEPT_STREAM_BYTES_MAX) {
     const unpacked = target ?? new Uint8Array(length);
-    // A frame that was cut off would take the next one for its rest.
+    // Reset the stream, or an earlier truncated frame would treat this one as its continuation.
     if (unpacker.run(frame, unpacked, true) === length) return unpacked;
   }
   return unpackByZlib(zstdDecompressSync, frame, length);
 }
 
-/** One frame, borrowed until the next call. Level 0 is the library's own choice. */
+/** Compresses `contents` into one frame, which is borrowed until the next call. Level 0 is the library's default. */
 export function packZstd(contents: Uint8Array, level = 0): Uint8Array {
   const { length } = contents;
   const bytesMax = length + (length >>> 7) + PACKED_EXTRA_BYTES;
@@ -86,7 +93,7 @@ export function packZstd(contents: Uint8Array, level = 0): Uint8Array {
     const frameBytes = packers[level].run(contents, packed, false);
     if (frameBytes >= 0) return packed.subarray(0, frameBytes);
   }
-  // Knowing the size, it takes no memory for a long stream.
+  // With a pledged size, zstd does not allocate memory for a long stream.
   return zstdCompressSync(contents, { pledgedSrcSize: length, chunkSize: bytesMax, params: paramsOf(level) });
 }
 

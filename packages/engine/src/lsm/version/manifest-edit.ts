@@ -1,5 +1,6 @@
 /**
- * The payload of a manifest record: an edit of the version before it, and counters (docs/internals/formats/engine-manifest.md).
+ * Encodes and decodes manifest records, each of which is a version edit plus counters. See
+ * docs/internals/formats/engine-manifest.md.
  */
 import { assert, fromLatin1, latin1 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
@@ -21,13 +22,13 @@ export interface EditState extends ManifestState {
   readonly nextFileNumber: number;
 }
 
-/** Where the files of a version are. */
+/** The location of a version's files. */
 export interface FilePlace {
   readonly disk: Disk;
   readonly directory: string;
 }
 
-/** The edit that makes `version` from nothing. */
+/** Returns the edit that builds `version` from an empty version. */
 export function wholeVersion(version: Version): VersionEdit {
   const added: { level: number; file: TableFile }[] = [];
   for (const levels of version.levels) {
@@ -90,18 +91,18 @@ function encodeFile(out: ByteWriter, file: TableFile): void {
 
 function readFamily(reader: ByteReader): ColumnFamily {
   const cf = reader.u8();
-  if (cf > 3) reader.fail(`column family ${cf}`);
+  if (cf > 3) reader.fail(`invalid column family ${cf}`);
   return cf as ColumnFamily;
 }
 
 function readLevel(reader: ByteReader): number {
   const level = reader.u8();
-  if (level >= LEVELS) reader.fail(`level ${level}`);
+  if (level >= LEVELS) reader.fail(`invalid level ${level}`);
   assert(level >= 0, 'levels count from 0');
   return level;
 }
 
-/** An edit of `version`, and what the manifest says beside it. */
+/** Decodes an edit of `version` and the counters stored with it. */
 export function decodeEdit(
   record: Uint8Array,
   path: string,
@@ -122,7 +123,7 @@ export function decodeEdit(
     const level = readLevel(reader);
     const number = reader.varint();
     const file = version.level(cf, level).find((item) => item.number === number);
-    if (file === undefined) throw corruption(path, offset, `edit removes table ${number}, which is not there`);
+    if (file === undefined) throw corruption(path, offset, `edit removes unknown SST file ${number}`);
     removed.push({ level, file });
   }
   const added: { level: number; file: TableFile }[] = [];
@@ -132,7 +133,7 @@ export function decodeEdit(
   }
   const addedBlobs: BlobFile[] = [];
   for (let count = reader.varint(); count > 0; count--) addedBlobs.push(decodeBlob(reader, place));
-  if (!reader.done) reader.fail('edit has a tail');
+  if (!reader.done) reader.fail('edit has trailing bytes');
   checkBlobs(version, added, addedBlobs, reader);
   return { nextFileNumber, lastSequence, flushedSequence, logNumber, edit: { added, removed, addedBlobs } };
 }
@@ -159,7 +160,7 @@ function checkBlobs(
   const known = new Set([...version.blobs.keys(), ...blobs.map((blob) => blob.number)]);
   for (const { file } of added) {
     for (const { number } of file.blobs) {
-      if (!known.has(number)) reader.fail(`table ${file.number} refers to blob file ${number}, which is not there`);
+      if (!known.has(number)) reader.fail(`SST file ${file.number} refers to unknown blob file ${number}`);
     }
   }
 }

@@ -1,10 +1,12 @@
 /**
- * The manifest: which tables the engine has, as a log of version edits that starts with a whole version.
- *   CURRENT          names the manifest: "MANIFEST-000007 1a2b3c4d\n", the number being the crc32c of the name
- *   MANIFEST-NNNNNN  a record log (record-log.ts); each record is one edit (docs/internals/formats/engine-manifest.md)
+ * Maintains the manifest, which lists the engine's live files as a log of version edits that starts with a full
+ * version.
+ *    CURRENT          points to the manifest: "MANIFEST-000007 1a2b3c4d\n", with the CRC-32C of the name
+ *    MANIFEST-NNNNNN  a record log (record-log.ts) with one edit per record
+ * See docs/internals/formats/engine-manifest.md for the format.
  *
- * An edit is synced before the version it makes is used, and edits are written one after the other. A manifest whose write failed is never
- * appended to again: the next edit starts a new one. CURRENT changes by rename and directory sync.
+ * Edits are written one at a time, and each is synced before its version is used. After a failed write, the next edit
+ * starts a new manifest. CURRENT is replaced by a rename followed by a directory sync.
  */
 import { crc32c, fromUtf8, utf8 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
@@ -15,7 +17,10 @@ import { RecordLogWriter, readLog } from '../write/record-log.ts';
 import { decodeEdit, encodeEdit, type ManifestState, wholeVersion } from './manifest-edit.ts';
 import { type OnObsolete, Version, type VersionEdit } from './version.ts';
 
-/** Rewritten when it is this large and three times what a fresh one would be: start-up reads it whole. */
+/**
+ * The manifest is rewritten when it exceeds both this size and three times its first record, because startup reads all
+ * of it.
+ */
 const MANIFEST_ROTATE_BYTES = 1024 * 1024;
 
 export class VersionSet {
@@ -23,16 +28,16 @@ export class VersionSet {
   readonly #directory: string;
   #current: Version;
   #nextFileNumber = 1;
-  /** The highest sequence in any table. */
+  /** The highest sequence number in any SST file. */
   lastSequence = 0;
   flushedSequence = 0;
   logNumber = 0;
   #manifestNumber = 0;
   #writer: RecordLogWriter | undefined;
-  /** Size of the record the manifest starts with. */
+  /** The size of the manifest's first record. */
   #snapshotBytes = 0;
   #queue: Promise<unknown> = Promise.resolve();
-  /** Versions whose edit may or may not be in the manifest that CURRENT names. */
+  /** Versions whose edit failed to write and may or may not be in the current manifest. */
   #doubtful: Version[] = [];
 
   private constructor(disk: Disk, directory: string, onObsolete: OnObsolete) {
@@ -53,18 +58,18 @@ export class VersionSet {
     return this.#nextFileNumber++;
   }
 
-  /** Recovers what CURRENT names; an absent CURRENT is an empty engine. */
+  /** Recovers the manifest that CURRENT points to. Without CURRENT, the engine is empty. */
   static async open(disk: Disk, directory: string, onObsolete: OnObsolete): Promise<VersionSet> {
     const set = new VersionSet(disk, directory, onObsolete);
     const names = await disk.list(directory);
     if (names.includes('CURRENT')) await set.#recover();
     else if (names.some((name) => numberOfName(name)?.kind === 'manifest')) {
-      // A first start that died before CURRENT leaves no tables; anything else lost CURRENT.
+      // A crash during the first startup leaves no SST files. If there are any, CURRENT has been lost.
       if (names.some((name) => numberOfName(name)?.kind === 'table')) {
-        throw new EngineError('KV:Engine:Corruption', `${directory}: tables but no CURRENT file`);
+        throw new EngineError('KV:Engine:Corruption', `${directory}: found SST files but no CURRENT file`);
       }
     }
-    // Files a crash left behind must never be met again under a new number.
+    // Never reuse the number of a file that a crash left behind.
     for (const name of names) {
       set.#nextFileNumber = Math.max(set.#nextFileNumber, (numberOfName(name)?.number ?? 0) + 1);
     }
@@ -72,8 +77,8 @@ export class VersionSet {
   }
 
   /**
-   * Makes the edit durable and its version current. `makeEdit` runs when its turn has come and sees the version it will change;
-   * undefined means there is nothing to do any more.
+   * Makes an edit durable and installs its version. Calls are queued. `makeEdit` receives the version that it will
+   * change, and returns undefined if there is nothing left to do.
    */
   commit(makeEdit: (current: Version) => VersionEdit | undefined, installed: () => void): Promise<void> {
     const run = this.#queue.then(() => this.#commit(makeEdit, installed));
@@ -96,11 +101,12 @@ export class VersionSet {
       else {
         this.#writer.append(encodeEdit(edit, { ...state, nextFileNumber: this.#nextFileNumber }));
         await this.#writer.sync();
-        // The edit is durable now, sealed or not; but nothing may follow a seal that failed half-way.
+        // The edit is durable with or without the seal, but nothing may be appended after a partially written seal.
         await this.#writer.seal().catch(() => this.#dropWriter());
       }
     } catch (cause) {
-      // What reached the file is unknown: never append behind it, and keep its tables until a new manifest says what counts.
+      // It is unknown what reached the file. Never append to it again, and keep the edit's files until a new manifest
+      // is in place.
       await this.#dropWriter();
       this.#doubtful.push(next);
       if (cause instanceof EngineError) throw cause;
@@ -115,7 +121,7 @@ export class VersionSet {
     previous.release();
   }
 
-  /** Writes a manifest that describes the current version alone; the first thing after opening. */
+  /** Starts a new manifest with only the current version. This is the first write after opening. */
   restart(): Promise<void> {
     return this.commit(
       () => ({ added: [], removed: [] }),
@@ -123,7 +129,7 @@ export class VersionSet {
     );
   }
 
-  /** Writes a manifest and CURRENT for `version` into `directory`, which holds its tables. */
+  /** Writes a manifest and CURRENT for `version` into `directory`, which must already hold its files. */
   async writeCopy(directory: string, version: Version, state: ManifestState): Promise<void> {
     const number = this.#nextFileNumber;
     const file = await this.#disk.open(`${directory}/${manifestName(number)}`, 'create');
@@ -143,7 +149,7 @@ export class VersionSet {
   async #dropWriter(): Promise<void> {
     const writer = this.#writer;
     this.#writer = undefined;
-    // The writer's data was synced or is abandoned; a failing close changes neither.
+    // The data is either synced or abandoned, so a failed close does not matter.
     await writer?.file.close().catch(() => {});
   }
 
@@ -167,7 +173,7 @@ export class VersionSet {
     this.#writer = writer;
     this.#manifestNumber = number;
     for (const doubtful of this.#doubtful.splice(0)) doubtful.release();
-    // A manifest that stays behind is removed at the next start.
+    // If this fails, the old manifest is removed at the next startup.
     if (old !== 0) await this.#disk.remove(`${this.#directory}/${manifestName(old)}`).catch(() => {});
   }
 
@@ -183,7 +189,7 @@ export class VersionSet {
     } finally {
       await file.close();
     }
-    // The manifest's own entry must be durable before CURRENT names it.
+    // The manifest's directory entry must be durable before CURRENT points to it.
     await syncDirectory(this.#disk, directory);
     await this.#disk.rename(temporary, `${directory}/CURRENT`);
     await syncDirectory(this.#disk, directory);
@@ -194,13 +200,13 @@ export class VersionSet {
     const text = fromUtf8(await this.#disk.readFile(currentPath));
     const match = /^(MANIFEST-(\d{6,})) ([0-9a-f]{8})\n$/.exec(text);
     if (match === null || Number.parseInt(match[3] as string, 16) !== crc32c(utf8(match[1] as string))) {
-      throw corruption(currentPath, 0, 'CURRENT is damaged');
+      throw corruption(currentPath, 0, 'CURRENT is corrupt');
     }
     this.#manifestNumber = Number(match[2]);
     const path = `${this.#directory}/${match[1]}`;
     const bytes = await this.#readManifest(path);
     const { records } = readLog(bytes, path, this.#manifestNumber);
-    if (records.length === 0) throw corruption(path, 0, 'manifest without a whole record');
+    if (records.length === 0) throw corruption(path, 0, 'manifest has no complete record');
     let version = this.#current;
     for (const record of records) {
       const offset = record.byteOffset - bytes.byteOffset;
@@ -219,7 +225,7 @@ export class VersionSet {
 
   async #readManifest(path: string): Promise<Uint8Array> {
     if ((await this.#disk.stat(path)) === undefined) {
-      throw new EngineError('KV:Engine:Corruption', `${path}: missing, though CURRENT names it`);
+      throw new EngineError('KV:Engine:Corruption', `${path}: the manifest that CURRENT points to is missing`);
     }
     return await this.#disk.readFile(path);
   }

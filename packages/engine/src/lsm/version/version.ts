@@ -1,8 +1,10 @@
 /**
- * A version: which tables hold the data, by family and level. Immutable; an edit makes the next one, which shares what it does not change.
- * Level 0 is newest first and its tables may overlap; deeper levels are disjoint and in the order of their keys.
- * For one user key, what a shallower level (or a newer table of level 0) holds is newer.
- * A table file is deleted when no version that names it is referenced any more.
+ * A version is an immutable list of SST files by column family and level. An edit creates the next version, which
+ * shares the unchanged parts.
+ *
+ * Level 0 is ordered newest first, and its files may overlap. Deeper levels are disjoint and ordered by key. For any
+ * user key, a shallower level or a newer level 0 file holds newer data. A file is deleted when no referenced version
+ * contains it.
  */
 import { assert, EMPTY_BYTES } from '@tessera/base';
 import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
@@ -13,32 +15,32 @@ import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { Table } from '../table/table.ts';
 import type { TableSummary } from '../table/table-summary.ts';
 
-/** Seven, as in RocksDB: at a factor of ten, level 6 holds petabytes over any base. */
+/** Seven levels, as in RocksDB. With a size factor of ten, the last level is 100,000 times as large as level 1. */
 export const LEVELS = 7;
 
-/** One table of a version. */
+/** One SST file of a version. */
 export interface TableFile extends TableSummary {
   readonly number: number;
   readonly cf: ColumnFamily;
-  /** When above 0, the sequence of all its entries (an ingested table). */
+  /** If positive, the sequence number of all entries. It is set for ingested files. */
   readonly globalSequence: number;
   readonly table: Table;
-  /** Versions that name it. */
+  /** The number of versions that contain the file. */
   references: number;
 }
 
 export interface VersionEdit {
   readonly added: readonly { readonly level: number; readonly file: TableFile }[];
   readonly removed: readonly { readonly level: number; readonly file: TableFile }[];
-  /** Blob files that `added` refers to and no version named before. */
+  /** New blob files that `added` references. */
   readonly addedBlobs?: readonly BlobFile[];
-  /** All writes up to this one are in tables. */
+  /** All writes up to this sequence number are in SST files. */
   readonly flushedSequence?: number;
-  /** Write-ahead logs below this number hold nothing that is not in tables. */
+  /** Write-ahead logs with a lower number are fully flushed. */
   readonly logNumber?: number;
 }
 
-/** Called once, when the last version that names the file has gone. */
+/** Called once, when the last version that contains the file is released. */
 export type OnObsolete = (file: TableFile | BlobFile) => void;
 
 /** Whether the file ends before `key`. */
@@ -46,12 +48,12 @@ export function endsBefore(file: KeyBounds, key: string): boolean {
   return file.largest < key || (file.largestExclusive && file.largest === key);
 }
 
-/** Whether the file holds keys of `[start, end)`; an absent `end` is open. */
+/** Whether the file overlaps `[start, end)`. An undefined `end` is unbounded. */
 export function overlaps(file: KeyBounds, start: string, end: string | undefined): boolean {
   return !endsBefore(file, start) && (end === undefined || file.smallest < end);
 }
 
-/** The first of disjoint sorted files that does not end before `key`; their number when none. */
+/** Returns the index of the first of the sorted, disjoint `files` that does not end before `key`, or `files.length`. */
 export function fileAtOrAfter(files: readonly KeyBounds[], key: string): number {
   let low = 0;
   let high = files.length;
@@ -68,7 +70,7 @@ export function filesOverlap(a: KeyBounds, b: KeyBounds): boolean {
   return !endsBefore(a, b.smallest) && !endsBefore(b, a.smallest);
 }
 
-/** The edit that removes the tables of every level that lie wholly in `[start, end)`; undefined: there are none. */
+/** Returns the edit that removes all files entirely within `[start, end)`, or undefined if there are none. */
 export function removalWithin(version: Version, cf: ColumnFamily, start: string, end: string): VersionEdit | undefined {
   const found: { level: number; file: TableFile }[] = [];
   (version.levels[cf] as readonly (readonly TableFile[])[]).forEach((files, level) => {
@@ -80,19 +82,21 @@ export function removalWithin(version: Version, cf: ColumnFamily, start: string,
   return found.length === 0 ? undefined : { added: [], removed: found };
 }
 
-/** A blob file and what the tables of one version refer to in it; the rest is garbage. */
+/** A blob file and the number of its bytes that one version references. The rest is garbage. */
 export interface BlobShare {
   readonly file: BlobFile;
   readonly liveBytes: number;
 }
 
 export class Version {
-  /** By file number: all that the tables refer to. */
+  /** All referenced blob files, by file number. */
   readonly blobs: ReadonlyMap<number, BlobShare>;
-  /** `[family][level]`. */
+  /** Indexed by column family, then level. */
   readonly levels: readonly (readonly (readonly TableFile[])[])[];
   references = 0;
-  /** Over the locks in its tables, empty where they have none; undefined: not known (`transient-filter.ts`). */
+  /**
+   * A bloom filter over all files of `filteredFamily`, or empty if they hold no live key. See `transient-filter.ts`.
+   */
   transientFilter: Uint8Array = EMPTY_BYTES;
   /** The column family that `transientFilter` covers, or `NO_FAMILY` while there is no filter. */
   filteredFamily: number = NO_FAMILY;
@@ -127,7 +131,7 @@ export class Version {
     for (const levels of this.levels) for (const files of levels) yield* files;
   }
 
-  /** At the end of the engine. */
+  /** Called when the engine closes. */
   async closeFiles(): Promise<void> {
     for (const { table } of this.files()) await table.close();
     for (const { file } of this.blobs.values()) await file.close();
@@ -161,7 +165,7 @@ export class Version {
     for (const { level, file } of edit.removed) {
       const files = filesOf(file.cf, level);
       const at = files.indexOf(file);
-      assert(at >= 0, 'an edit removes a table its version has');
+      assert(at >= 0, 'an edit removes only files of its version');
       files.splice(at, 1);
     }
     for (const { level, file } of edit.added) filesOf(file.cf, level).push(file);
@@ -182,7 +186,7 @@ export class Version {
     for (const file of edit.addedBlobs ?? []) blobs.set(file.number, { file, liveBytes: 0 });
     const change = (number: number, bytes: number): void => {
       const share = blobs.get(number);
-      assert(share !== undefined, 'a table refers to a blob file that its version lacks');
+      assert(share !== undefined, 'a version lists every referenced blob file');
       blobs.set(number, { file: share.file, liveBytes: share.liveBytes + bytes });
     };
     for (const { file } of edit.added) for (const use of file.blobs) change(use.number, use.bytes);
@@ -191,7 +195,7 @@ export class Version {
     return blobs;
   }
 
-  /** What of `level` overlaps `[start, end]` widened to whole files. */
+  /** Returns the files of `level` that overlap `[start, end)`. */
   overlapping(cf: ColumnFamily, level: number, start: string, end: string | undefined): TableFile[] {
     return this.level(cf, level).filter((file) => overlaps(file, start, end));
   }
@@ -200,7 +204,7 @@ export class Version {
     return this.level(cf, level).reduce((sum, file) => sum + file.sizeBytes, 0);
   }
 
-  /** Tables with range deletions, which reads must have opened. */
+  /** Returns the files with range deletions. Every read needs their deletions to be loaded. */
   filesWithTombstones(cf: ColumnFamily): TableFile[] {
     const found: TableFile[] = [];
     for (const files of this.levels[cf] as readonly (readonly TableFile[])[]) {
@@ -209,7 +213,7 @@ export class Version {
     return found;
   }
 
-  /** All range deletions of the family's tables, or the tables that must be opened first. */
+  /** Returns the range deletions of all files in the column family, or else the files that must be opened first. */
   tombstones(cf: ColumnFamily): RangeTombstones | readonly TableFile[] {
     const known = this.#tombstones[cf];
     if (known !== undefined) return known;
@@ -222,19 +226,22 @@ export class Version {
     return all;
   }
 
-  /** Level 0 is disjoint by sequence, deeper levels by key: an edit that breaks this must not be written. */
+  /**
+   * Asserts that level 0 is disjoint by sequence number and deeper levels by key. An edit that violates this must not
+   * be written.
+   */
   check(): void {
     for (const ofFamily of this.levels) {
       const newest = ofFamily[0] ?? [];
       for (let i = 1; i < newest.length; i++) {
         const older = (newest[i] as TableFile).largestSequence;
-        assert((newest[i - 1] as TableFile).smallestSequence > older, 'tables of level 0 hold separate sequences');
+        assert((newest[i - 1] as TableFile).smallestSequence > older, 'level 0 files have disjoint sequence ranges');
       }
       for (const files of ofFamily.slice(1)) {
         for (let i = 1; i < files.length; i++) {
           assert(
             endsBefore(files[i - 1] as TableFile, (files[i] as TableFile).smallest),
-            'tables of a level are disjoint',
+            'the files of a level are disjoint',
           );
         }
       }

@@ -60,7 +60,7 @@ for (const [order, keyAt] of [
   ['in order', keyOf],
   ['in no order', (i: number) => keyOf((i * 7919) % 10_007)],
 ] as const) {
-  test(`older locks: few of the locks that came and went ${order} reach a table`, async () => {
+  test(`transient keys: few short-lived locks written ${order} reach an SST file`, async () => {
     await using engine = await open();
     transactions(engine, keyAt);
     assert.ok(engine.approximateStats(CF.lock).keys < 200);
@@ -71,7 +71,7 @@ for (const [order, keyAt] of [
 }
 
 for (const transientFamily of [undefined, CF.write]) {
-  test(`older locks: lock tombstones are kept if the transient column family is ${transientFamily}`, async () => {
+  test(`transient keys: lock tombstones are kept if transientFamily is ${transientFamily}`, async () => {
     await using engine = await open({ transientFamily });
     for (let i = 0; i < 50; i++) {
       const batch = new WriteBatch();
@@ -84,7 +84,7 @@ for (const transientFamily of [undefined, CF.write]) {
   });
 }
 
-test('older locks: beside tables with locks, and after a start, deletions of other keys leave next to nothing', async () => {
+test('transient keys: tombstones are dropped after a restart, even if SST files hold other locks', async () => {
   const disk = new MemoryDisk();
   const first = await open({ disk });
   for (const key of ['a', 'z']) {
@@ -100,7 +100,7 @@ test('older locks: beside tables with locks, and after a start, deletions of oth
   assert.deepEqual(await locksOf(engine), ['a', 'z']);
 });
 
-test('older locks: a lock in a full memtable or in a table stays deleted, also when it was written again', async () => {
+test('transient keys: a lock in an older memtable or SST file stays deleted, even if rewritten', async () => {
   await using engine = await open();
   for (const key of ['a', 'b', 'c', 'd']) lock(engine, key);
   const flushed = engine.flush();
@@ -115,7 +115,7 @@ test('older locks: a lock in a full memtable or in a table stays deleted, also w
   assert.deepEqual(await locksOf(engine), ['a']);
 });
 
-test('older locks: a deletion during an ingestion hides the ingested lock', async () => {
+test('transient keys: a delete during an ingestion hides the ingested lock', async () => {
   const disk = new MemoryDisk();
   await using engine = await open({ disk });
   const builder = new TableBuilder(CF.lock, {
@@ -136,14 +136,14 @@ test('older locks: a deletion during an ingestion hides the ingested lock', asyn
   assert.deepEqual(await locksOf(engine), ['c']);
 });
 
-test('older locks: a memtable in which nothing stayed is flushed', async () => {
+test('transient keys: a memtable with no remaining entries is flushed', async () => {
   await using engine = await open();
   unlock(engine, 'a');
   await engine.flush();
   assert.equal(engine.persistedSequence, 1);
 });
 
-/** Locks come and go between the moves of a walk, on whose way they lie. */
+/** Writes and deletes locks in the path of an iterator, between its moves. */
 async function history(seed: number): Promise<void> {
   const random = new Prng(seed);
   await using engine = await open({ memtablesMax: 1000 });
@@ -178,7 +178,7 @@ async function history(seed: number): Promise<void> {
     else iterator.seekToLast();
     for (let at = isForward ? 0 : expected.length - 1; at >= 0 && at < expected.length; at += isForward ? 1 : -1) {
       assert.equal(iterator.valid && latin1(iterator.key()), expected[at], `seed ${seed}`);
-      // Those beside the walk, on which its cursor in the memtable may stand.
+      // Delete the neighboring keys, where the memtable iterator may be positioned.
       const near = Number(expected[at]?.slice(1));
       for (let i = near - 3; i <= near + 3; i++)
         if (young.includes(keyOf(i)) && held.delete(keyOf(i))) unlock(engine, keyOf(i));
@@ -191,6 +191,6 @@ async function history(seed: number): Promise<void> {
   }
 }
 
-test('older locks: snapshots and their walks see what was there, whatever comes and goes meanwhile', async () => {
+test('transient keys: concurrent writes and deletes do not affect snapshots or their iterators', async () => {
   for (let seed = 1; seed <= 30; seed++) await history(seed);
 });

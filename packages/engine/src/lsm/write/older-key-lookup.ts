@@ -1,7 +1,9 @@
 /**
- * Tells the newest memtable whether older data may hold a lock. Nearly every lock is deleted milliseconds after it was written. Where nothing
- * older has a lock on its key, the deletion has nothing to hide, and the memtable forgets the key. So the lock family holds little more than
- * the locks that are held, and searches, flushes and compactions do not pay for the others.
+ * Lets the active memtable check whether older data may hold a key of the transient column family (see `KeySchema`).
+ *
+ * Nearly every transaction lock is deleted milliseconds after it is written. If no older data holds its key, the
+ * tombstone would hide nothing, so the memtable removes the key instead. The column family then contains little more
+ * than the locks that are currently held, and reads, flushes and compactions do not pay for the rest.
  */
 import type { ColumnFamily } from '../../kv-engine.ts';
 import type { Flusher } from '../compaction/flusher.ts';
@@ -10,7 +12,7 @@ import type { LiveView } from '../read/live-view.ts';
 import { SoughtKey } from '../read/sought-key.ts';
 import { mayHoldKey } from '../read/transient-filter.ts';
 
-// HOT: each deletion of a lock asks it.
+// HOT: called for each delete in the transient column family.
 export class OlderKeyLookup implements OlderKeys {
   readonly #view: LiveView;
   readonly #flusher: Flusher;
@@ -22,7 +24,7 @@ export class OlderKeyLookup implements OlderKeys {
   }
 
   mayHold(cf: ColumnFamily, bytes: Uint8Array, start: number, end: number): boolean {
-    // The tables of an ingestion under way are older than this write, and not in the view yet.
+    // The files of an ingestion in progress are older than this write, but are not in the view yet.
     if (this.#flusher.barrier !== Number.POSITIVE_INFINITY) return true;
     const { memtables, version } = this.#view.current;
     for (let i = 1; i < memtables.length; i++) {

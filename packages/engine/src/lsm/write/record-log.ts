@@ -1,13 +1,13 @@
 /**
- * Files of checksummed records that are appended and synced: the manifest and the write-ahead log.
+ * Append-only files of checksummed records, used for the manifest and the write-ahead log.
  *
- *   file    = header record*
- *   header  = "TSRLOG01" (8 bytes), file number (u64 LE), masked crc32c of these 16 bytes (u32 LE)
- *   record  = masked crc32c of the rest (u32 LE), payload length (u32 LE), type (1 byte), payload
- *   type 1  = data; type 2 = seal, whose payload is its own offset in the file (u64 LE)
+ *    file    = header record*
+ *    header  = "TSRLOG01" (8 bytes), file number (u64 LE), masked crc32c of these 16 bytes (u32 LE)
+ *    record  = masked crc32c of the rest (u32 LE), payload length (u32 LE), type (1 byte), payload
+ *    type 1  = data; type 2 = seal, whose payload is its own offset in the file (u64 LE)
  *
- * A seal is written after a sync and says: all before me was durable. On recovery a bad record with a seal anywhere behind it
- * is damage of durable data, which is an error; without one it is the torn tail of a crash, which is dropped.
+ * A seal is written after a sync, and certifies that everything before it was durable. During recovery, a bad record
+ * that is followed by a seal is corruption and causes an error. Otherwise it is a torn tail and is dropped.
  */
 import { crc32c } from '@tessera/base';
 import type { DiskFile } from '@tessera/env';
@@ -24,7 +24,7 @@ const SEAL_BYTES = RECORD_HEADER_BYTES + 8;
 export class RecordLogWriter {
   readonly file: DiskFile;
   #pending = new ByteWriter(4096);
-  /** Where `#pending` goes. */
+  /** The file offset of `#pending`. */
   #position = 0;
   #sealed = true;
 
@@ -39,20 +39,22 @@ export class RecordLogWriter {
     return this.#position + this.#pending.length;
   }
 
-  /** Adds a record; it is in the file after `sync`. */
+  /** Buffers a record until the next `sync`. */
   append(payload: Uint8Array): void {
     if (!this.#sealed) this.#seal();
     this.#record(TYPE_DATA, payload);
   }
 
-  /** Writes and syncs everything appended before the call. One call at a time; appends may come meanwhile. */
+  /**
+   * Writes and syncs everything appended before the call. Calls must not overlap, but `append` may be called meanwhile.
+   */
   async sync(): Promise<void> {
     await this.#write();
     await syncFile(this.file);
     this.#sealed = false;
   }
 
-  /** Marks all that was synced as durable, in the file but not synced itself. Without it the next `append` does. */
+  /** Writes a seal after the synced data, without syncing it. Otherwise the next `append` adds the seal. */
   async seal(): Promise<void> {
     if (!this.#sealed) this.#seal();
     await this.#write();
@@ -67,7 +69,7 @@ export class RecordLogWriter {
     try {
       await this.file.write(chunk, position);
     } catch (error) {
-      // The next sync writes it to the same place: a hole would end the log for a reader.
+      // Keep the chunk for the next sync, because a reader would treat a hole as the end of the log.
       const later = this.#pending;
       this.#pending = new ByteWriter(chunk.length + later.length);
       this.#pending.append(chunk);
@@ -97,11 +99,11 @@ export class RecordLogWriter {
 
 export interface LogContents {
   readonly records: readonly Uint8Array[];
-  /** Bytes of a torn tail, 0 when the file ends with a whole record. */
+  /** The size of the torn tail, or 0 if the file ends with a complete record. */
   readonly tornBytes: number;
 }
 
-/** Parses a whole log file. Throws a corruption when durable data is damaged. */
+/** Parses a whole log file. Throws if durable data is corrupt. */
 export function readLog(bytes: Uint8Array, file: string, number: number): LogContents {
   const headerBad = checkHeader(bytes, file, number);
   const records: Uint8Array[] = [];
@@ -113,21 +115,21 @@ export function readLog(bytes: Uint8Array, file: string, number: number): LogCon
     else if (!isSeal(bytes, at)) throw corruption(file, at, 'log record of unknown type');
     at = end;
   }
-  if (at < bytes.length && sealAfter(bytes, at)) throw corruption(file, at, 'damaged log record');
+  if (at < bytes.length && sealAfter(bytes, at)) throw corruption(file, at, 'corrupt log record');
   return { records, tornBytes: bytes.length - at };
 }
 
-/** True when the header is torn, that is bad. A header of another file is a corruption at once. */
+/** Returns true if the header is torn. Throws if it is intact but belongs to another file. */
 function checkHeader(bytes: Uint8Array, file: string, number: number): boolean {
   if (bytes.length < HEADER_BYTES) return true;
   if (maskCrc(crc32c(bytes, 0, 16)) !== readU32(bytes, 16)) return true;
-  if (MAGIC.some((byte, i) => bytes[i] !== byte)) throw corruption(file, 0, 'not a log file of ours');
+  if (MAGIC.some((byte, i) => bytes[i] !== byte)) throw corruption(file, 0, 'bad magic number for a log file');
   const found = new ByteReader(bytes.subarray(8, 16), file, 8).u64();
   if (found !== number) throw corruption(file, 8, `log file is number ${found}, not ${number}`);
   return false;
 }
 
-/** The end of the intact record at `at`, undefined when there is none. */
+/** Returns the end offset of the record at `at`, or undefined if it is not intact. */
 function recordEnd(bytes: Uint8Array, at: number): number | undefined {
   if (at + RECORD_HEADER_BYTES > bytes.length) return undefined;
   const end = at + RECORD_HEADER_BYTES + readU32(bytes, at + 4);

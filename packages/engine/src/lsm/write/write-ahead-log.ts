@@ -1,10 +1,12 @@
 /**
- * The write-ahead log: one file a memtable, each a record log (record-log.ts) whose records are
- *   first sequence (varint), operations (varint), encoded write batch
- * With the option `wal` it holds every write. Without it the writes come again from the log of whoever owns the engine, and only deletions that a
- * compaction filter asked for are here: nobody would ask for them again once the tables that named their keys are gone.
- * Appends go to memory; `sync` writes and syncs everything appended so far, one run at a time, later callers share the next run.
- * A log goes when its memtable is in tables.
+ * The write-ahead log has one record log (record-log.ts) per memtable. Each record contains:
+ *    first sequence number (varint), operation count (varint), encoded write batch
+ *
+ * With the `wal` option it holds every write. Otherwise the owner replays writes from its own log, and this log holds
+ * only the deletions issued by compaction filters, which nothing would repeat once the compaction's inputs are gone.
+ *
+ * Appends are buffered in memory. `sync` writes and syncs them, and callers that arrive during a sync share the next
+ * one. A log is deleted when its memtable has been flushed.
  */
 import { assert } from '@tessera/base';
 import type { Disk, DiskFile } from '@tessera/env';
@@ -15,15 +17,15 @@ import { RecordLogWriter, readLog } from './record-log.ts';
 
 interface Segment {
   readonly number: number;
-  /** Records not yet handed to the writer: before the first sync there is no file. */
+  /** Records not yet passed to the writer. The file is created by the first sync. */
   pending: Uint8Array[];
   lastSequence: number;
-  /** Up to here it is in the file for good. */
+  /** Records up to this sequence number are durable. */
   syncedSequence: number;
   writer: RecordLogWriter | undefined;
 }
 
-/** What tables already hold. */
+/** Describes what has already been flushed. */
 export interface LogStart {
   readonly logNumber: number;
   readonly flushedSequence: number;
@@ -44,7 +46,7 @@ export class WriteAheadLog {
   #next: Promise<void> | undefined;
   /** Whether there may be log files in the directory. */
   #hasFiles = false;
-  /** Writes up to this one are durable in the log. */
+  /** Writes up to this sequence number are durable in the log. */
   syncedSequence = 0;
 
   constructor(disk: Disk, directory: string, newFileNumber: () => number) {
@@ -112,11 +114,11 @@ export class WriteAheadLog {
     return new RecordLogWriter(file, number);
   }
 
-  /** Removes logs below `number`: their memtables are in tables. */
+  /** Removes the logs below `number`, whose memtables have been flushed. */
   async removeBelow(number: number): Promise<void> {
     while (this.#running !== undefined) await this.#running.catch(() => {});
     const gone = this.#segments.filter((item) => item.number < number);
-    // First of all, so that no sync that begins now comes to them.
+    // Drop the segments before any await, so that a sync that starts meanwhile does not write to them.
     this.#segments = this.#segments.filter((item) => item.number >= number);
     for (const segment of gone) await segment.writer?.file.close();
     if (!this.#hasFiles) return;
@@ -127,7 +129,10 @@ export class WriteAheadLog {
     }
   }
 
-  /** Batches above `flushedSequence` of all logs from `logNumber` on, in order. Only the newest log may end in a torn record. */
+  /**
+   * Returns the batches after `flushedSequence` in all logs from `logNumber` on, in order. Only the newest log may have
+   * a torn tail.
+   */
   async recover({ logNumber, flushedSequence }: LogStart): Promise<LoggedBatch[]> {
     const numbers: number[] = [];
     for (const name of await this.#disk.list(this.#directory)) {
@@ -143,7 +148,7 @@ export class WriteAheadLog {
       const bytes = await this.#disk.readFile(path);
       const { records, tornBytes } = readLog(bytes, path, number);
       if (tornBytes > 0 && number !== numbers.at(-1)) {
-        throw corruption(path, bytes.length - tornBytes, 'damaged record in a log that is not the newest');
+        throw corruption(path, bytes.length - tornBytes, 'corrupt record in a log that is not the newest');
       }
       for (const record of records) batches.push(decodeBatch(record, path, record.byteOffset - bytes.byteOffset));
     }
@@ -169,6 +174,6 @@ function decodeBatch(record: Uint8Array, path: string, offset: number): LoggedBa
   const firstSequence = reader.varint();
   const operations = reader.varint();
   const encoded = record.subarray(reader.position);
-  if (countOperations(encoded) !== operations) throw corruption(path, offset, 'batch with a wrong count');
+  if (countOperations(encoded) !== operations) throw corruption(path, offset, 'batch operation count mismatch');
   return { firstSequence, operations, encoded };
 }

@@ -1,6 +1,6 @@
 /**
- * The way of a write into memory: it takes its sequences, goes to the log when it must, and to the newest memtable. Also what a start finds in
- * the log, and deletions that compaction filters ask for.
+ * The write path assigns sequence numbers to a batch, logs it if necessary, and applies it to the active memtable. It
+ * also replays the log at startup and applies the deletions issued by compaction filters.
  */
 import { BATCH_DELETE_RANGE, BatchCursor, type WriteBatch } from '../../write-batch.ts';
 import type { Flusher } from '../compaction/flusher.ts';
@@ -17,22 +17,22 @@ export interface WritePathParts {
   readonly snapshots: SnapshotList;
   readonly scanner: TombstoneScanner;
   readonly log: WriteAheadLog;
-  /** Whether the log holds every write, or only what filters delete. */
+  /** Whether the log holds every write, or only the deletions of compaction filters. */
   readonly logsAll: boolean;
 }
 
-/** Keys that a reader passes in less than a millisecond. */
+/** A reader skips this many keys in less than a millisecond. */
 const KEYS_MIN = 1000;
-/** With more memtables that wait for their flush, memory is what matters. */
+/** If more memtables than this are waiting to be flushed, saving memory takes priority. */
 const WAITING_MAX = 2;
 
 // HOT
 export class WritePath {
-  /** Of the last write. */
+  /** The sequence number of the last write. */
   sequence: number;
   readonly #parts: WritePathParts;
   readonly #olderKeys: OlderKeyLookup;
-  /** The last deletion that a filter asked for and that still may be in the newest memtable; 0: none is. */
+  /** The sequence number of the last filter deletion that may still be in the active memtable, or 0. */
   #filteredSequence = 0;
 
   constructor(sequence: number, parts: WritePathParts) {
@@ -45,12 +45,16 @@ export class WritePath {
     return this.#write(batch, this.#parts.logsAll);
   }
 
-  /** What a compaction filter deletes: nobody writes it again after a crash, so it is logged in any case. */
+  /**
+   * Applies a compaction filter's deletions. They are always logged, because nothing would repeat them after a crash.
+   */
   applyFiltered(batch: WriteBatch): void {
     this.#filteredSequence = this.#write(batch, true);
   }
 
-  /** Moves what filters have deleted to tables: compactions free its space there, and the next full memtable may be far. */
+  /**
+   * Flushes pending filter deletions, so that compactions can reclaim their space without waiting for a full memtable.
+   */
   flushFiltered(): void {
     const { view, flusher } = this.#parts;
     const filtered = this.#filteredSequence;
@@ -61,11 +65,11 @@ export class WritePath {
     flusher.inBackground();
   }
 
-  /** What a start found in the log, in order. */
+  /** Applies the batches that were recovered from the log, in order. */
   replay(batches: readonly LoggedBatch[]): void {
     const { snapshots, logsAll } = this.#parts;
     for (const { firstSequence, encoded, operations } of batches) {
-      // Of writes that are not in the log the sequences are free again: their owner repeats them.
+      // The owner will replay unlogged writes, so the original sequence numbers need not be preserved.
       const first = logsAll ? firstSequence : this.sequence + 1;
       this.#memtableFor(encoded.length, operations).apply(encoded, first, snapshots.newestSequence);
       this.sequence = Math.max(this.sequence, first + operations - 1);
@@ -86,8 +90,8 @@ export class WritePath {
   }
 
   /**
-   * Range deletions of many keys in the newest memtable go to the next one: readers leap over a memtable whose keys are all older than the deletion. The
-   * full one waits for the next flush, which writes nothing of what is deleted.
+   * Rotates the memtable before a range deletion that covers many of its keys. Readers can then skip the old memtable,
+   * because all of its keys are older than the deletion, and its flush omits the deleted keys.
    */
   #setApart(encoded: Uint8Array): void {
     const { view, flusher } = this.#parts;
@@ -98,7 +102,7 @@ export class WritePath {
     if (waiting > 0 || view.isShort(newest)) flusher.inBackground();
   }
 
-  /** The memtable that takes a batch of this size. */
+  /** Returns a memtable with space for a batch of this size. */
   #memtableFor(encodedBytes: number, operations: number): Memtable {
     const { view, flusher } = this.#parts;
     if (view.isFullFor(encodedBytes, operations)) {

@@ -5,7 +5,7 @@ import { WriteRate } from './write-rate.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-it('write rate: keeps to the rate, flushes first; a change of the rate counts at once', async () => {
+it('write rate: enforces the limit, prefers flushes, and applies a new limit immediately', async () => {
   const clock = new ManualClock();
   const rate = new WriteRate(clock, 1_000_000);
   const order: string[] = [];
@@ -22,7 +22,7 @@ it('write rate: keeps to the rate, flushes first; a change of the rate counts at
     await turn();
     clock.advance(50);
   }
-  // The tenth of a second before was free.
+  // The first 100 ms are covered by the burst.
   assert.deepEqual(order, ['a 0', 'flush 400', 'b 600', 'c 700']);
   assert.deepEqual([rate.bytes, rate.waits], [900_000, 2]);
   order.length = 0;
@@ -38,7 +38,7 @@ it('write rate: keeps to the rate, flushes first; a change of the rate counts at
   assert.equal(rate.take(1e12, false), undefined);
 });
 
-it('write rate: a flush that requests wait for is not limited, compactions beside it are', async () => {
+it('write rate: a flush that requests wait for is not limited, but concurrent compactions are', async () => {
   const clock = new ManualClock();
   const rate = new WriteRate(clock, 1000);
   const order: string[] = [];

@@ -1,14 +1,14 @@
 /**
- * The rate limit of background writes (rocksdb.rate-bytes-per-sec): flushes and compactions ask for leave before they write. Flushes go first: while
- * they wait, memory fills. A token bucket that holds a tenth of a second.
+ * The rate limiter for background writes (`rocksdb.rate-bytes-per-sec`). It is a token bucket with a burst of 100 ms.
+ * Flushes have priority over compactions, because memory fills up while they wait.
  */
 import { assert } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 
 const BURST_MS = 100;
-/** What a merge leaves unused of its last portion delays the others by so much at most. */
+/** Maximum delay that the unused part of one merge's quota causes for other merges. */
 const PORTION_MS = 1;
-/** So much a merge may still write when the rate is lowered. */
+/** Maximum quota that a merge can still hold after the rate has been lowered. */
 const PORTION_BYTES_MAX = 8 * 1024 * 1024;
 
 interface Waiter {
@@ -19,14 +19,14 @@ interface Waiter {
 export class WriteRate {
   readonly #clock: Clock | undefined;
   #bytesPerSec = Number.POSITIVE_INFINITY;
-  /** When all that was let through is paid for. */
+  /** The time at which all granted bytes will have been paid for. */
   #paidUntilMs = Number.NEGATIVE_INFINITY;
   readonly #urgent: Waiter[] = [];
   readonly #others: Waiter[] = [];
   #timer: Timer | undefined;
-  /** Flushes that somebody waits for. */
+  /** The number of flushes that a request is waiting for. */
   #hurried = 0;
-  /** Bytes asked for since the start, and how many requests had to wait. */
+  /** Total bytes requested, and the number of requests that had to wait. */
   bytes = 0;
   waits = 0;
 
@@ -35,7 +35,7 @@ export class WriteRate {
     this.set(bytesPerSec);
   }
 
-  /** 0 is no limit. */
+  /** Sets the rate. 0 means unlimited. */
   set(bytesPerSec: number): void {
     assert(bytesPerSec === 0 || this.#clock !== undefined, 'a rate needs a clock');
     this.#bytesPerSec = bytesPerSec === 0 ? Number.POSITIVE_INFINITY : bytesPerSec;
@@ -44,19 +44,19 @@ export class WriteRate {
     this.#release();
   }
 
-  /** Worth handing out at once: a question from another thread and its answer take as long as merging 100 KiB. */
+  /** The quota to grant at once. A round trip from a helper thread takes as long as merging 100 KiB. */
   get portionBytes(): number {
     return Math.min(PORTION_BYTES_MAX, Math.floor((this.#bytesPerSec * PORTION_MS) / 1000));
   }
 
-  /** While `work` is under way flushes are not limited: requests wait for it. */
+  /** Exempts flushes from the limit while `work` is in progress, because requests are waiting for it. */
   async hurry<T>(work: Promise<T>): Promise<T> {
     this.#hurried++;
     for (const { resolve } of this.#urgent.splice(0)) resolve();
     return await work.finally(() => this.#hurried--);
   }
 
-  /** Undefined: at once. */
+  /** Requests quota. Returns undefined if the write is not limited. */
   take(bytes: number, urgent: boolean): Promise<void> | undefined {
     this.bytes += bytes;
     if (this.#bytesPerSec === Number.POSITIVE_INFINITY || (urgent && this.#hurried > 0)) return undefined;
@@ -67,12 +67,12 @@ export class WriteRate {
     return promise;
   }
 
-  /** Nobody waits any more, and nobody will. */
+  /** Releases all waiters and disables the limit. */
   close(): void {
     this.set(0);
   }
 
-  /** Lets through what is paid for. */
+  /** Grants the queued requests that the rate allows. */
   #release(): void {
     const nowMs = this.#clock?.monotonicMs() ?? 0;
     for (;;) {
@@ -88,7 +88,7 @@ export class WriteRate {
         return;
       }
       queue.shift();
-      // What was not used lately may be used now, up to the burst.
+      // Recently unused quota may be spent now, up to the burst.
       const from = Math.max(this.#paidUntilMs, nowMs - BURST_MS);
       if (this.#bytesPerSec !== Number.POSITIVE_INFINITY) {
         this.#paidUntilMs = from + (next.bytes * 1000) / this.#bytesPerSec;
