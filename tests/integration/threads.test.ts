@@ -33,7 +33,7 @@ test('store --threads: two stores in one process serve, end together, and come b
   await writeFile(ident, 'not an identity');
   const { code, err } = await new Program([...args, '--data-dir', join(directory, 'stores')]).finished;
   assert.equal(code, 1);
-  assert.match(err, /store-2\/store-ident\.json is not the identity of a store/);
+  assert.match(err, /store-2\/store-ident\.json is corrupt or is not a store identity file/);
   await writeFile(ident, bytes);
   const again = await start();
   assert.deepEqual(again.ids, first.ids);

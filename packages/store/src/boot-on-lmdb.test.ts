@@ -1,4 +1,4 @@
-/** How a store boots, reports and stops, once more on LMDB. */
+/** Runs the startup, heartbeat and shutdown tests on LMDB. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

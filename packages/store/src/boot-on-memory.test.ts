@@ -1,4 +1,4 @@
-/** How a store boots, reports and stops, once more on the engine in memory. */
+/** Runs the startup, heartbeat and shutdown tests on the in-memory engine. */
 import { MemoryEngine } from '@tessera/engine';
 import { runOn } from './testing/test-cluster.ts';
 

@@ -1,4 +1,6 @@
-/** A store: boots against PD, serves raw key-value over gRPC, tells its state over HTTP. */
+/**
+ * A TiKV-compatible store: it registers with PD, serves the key-value API over gRPC, and reports its status over HTTP.
+ */
 export { StoreError } from './boot/store-ident.ts';
 export {
   CONFIG,

@@ -14,7 +14,7 @@ const GRACE_MS = 10_000;
 const CHANGES = { 'server.graceful-shutdown-timeout': GRACE_MS, 'raft-engine.target-file-size': 1 << 20 };
 const RECEIVER = { message: (): void => {}, end: (): void => {} };
 
-/** How long the store takes to stop, on the clock of the cluster. */
+/** Measures how long the store takes to stop, on the cluster's virtual clock. */
 async function stopMs(cluster: TestCluster, store: Store): Promise<number> {
   const { clock } = cluster.env;
   const startMs = clock.monotonicMs();
@@ -31,7 +31,7 @@ const OPEN: readonly (readonly [string, (client: GrpcClient) => void])[] = [
 ];
 
 for (const [who, open] of OPEN) {
-  test(`stop: is not held up by ${who}`, async () => {
+  test(`stop: is not delayed by ${who}`, async () => {
     const cluster = new TestCluster();
     await cluster.startPd();
     const store = await cluster.startStore(CHANGES);
@@ -42,7 +42,7 @@ for (const [who, open] of OPEN) {
   });
 }
 
-test('stop: calls without an answer have until the time-out, in which the rest is done too', async () => {
+test('stop: pending calls get part of the timeout, and the whole shutdown fits within it', async () => {
   const cluster = new TestCluster();
   await cluster.startPd();
   const store = await cluster.startStore(CHANGES);
@@ -53,7 +53,7 @@ test('stop: calls without an answer have until the time-out, in which the rest i
   await cluster.close();
 });
 
-/** Each write and sync takes a while, from when it is told so. */
+/** A disk that delays each write and sync once the test enables the delay. */
 class SlowDisk extends DiskLayer {
   operationMs = 0;
   readonly #clock: ManualClock;
@@ -86,7 +86,7 @@ class SlowDisk extends DiskLayer {
   }
 }
 
-test('stop: a flush that a slow disk does not finish in time is left to the next start', lsmOnly(), async () => {
+test('stop: a flush that times out on a slow disk is left to the next startup', lsmOnly(), async () => {
   const clock = new ManualClock();
   const disk = new SlowDisk(new MemoryDisk({ clock }), clock);
   const cluster = new TestCluster({ clock, disk: disk as unknown as MemoryDisk });

@@ -1,20 +1,20 @@
-/** What a program gives to a store beside its configuration. */
+/** Options that the caller passes to a store in addition to its configuration. */
 import type { Logger } from '@tessera/base';
 import type { KvEngine } from '@tessera/engine';
 import type { PdClient } from '@tessera/pd-client';
 
 export interface StoreOptions {
-  /** Default: the LSM engine in the data directory. A given one is the caller's to close. */
+  /** Defaults to the LSM engine in the data directory. The caller must close an engine that it supplies. */
   readonly engine?: KvEngine;
-  /** Default: a client of its own. A given one is the caller's to close. */
+  /** By default the store creates its own PD client. The caller must close a client that it supplies. */
   readonly pdClient?: PdClient;
-  /** Where POST /config keeps changes. */
+  /** The file to which POST /config persists changes. */
   readonly configPath?: string;
-  /** Obeys `log.level`. Default: that of the logger in `env`, where it has one. */
+  /** Applies `log.level`. Defaults to setting the level of the logger in `env`, if that logger supports it. */
   readonly setLogLevel?: (level: string) => void;
-  /** Show process_* and Node's metrics too. Default true. */
+  /** Whether to export process_* and Node.js metrics. Defaults to true. */
   readonly processMetrics?: boolean;
-  /** Gets a line for each slow request (`slow-log-file`). Default: the log. */
+  /** Receives one line per slow request (`slow-log-file`). Defaults to the main log. */
   readonly slowLog?: Logger;
   /**
    * Present for the store of an embedded database, in which no key belongs to TiDB. `onHiddenV1Data` is called during
@@ -22,8 +22,8 @@ export interface StoreOptions {
    */
   readonly embedded?: { readonly onHiddenV1Data: () => void };
   readonly gitHash?: string;
-  /** Processor time of the store's thread so far; PD is told of it. */
+  /** Returns the cumulative CPU time of the store's thread, which is reported to PD. */
   readonly cpuSeconds?: () => number;
-  /** Aborting gives up a start that waits for PD. */
+  /** Cancels a startup that is waiting for PD. */
   readonly signal?: AbortSignal;
 }

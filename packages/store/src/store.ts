@@ -1,6 +1,6 @@
 /**
- * A store put together: everything it needs comes in as ports and configuration, so that `main`, tests and the simulator build
- * it alike. Starts in TiKV's order, stops in the reverse of it.
+ * Assembles a store. All dependencies are injected as ports and configuration, so that `main`, tests and the simulator
+ * build it in the same way. Components start in TiKV's order and stop in reverse order.
  */
 import { describeError, Prng } from '@tessera/base';
 import type { Env } from '@tessera/env';
@@ -18,7 +18,6 @@ import { writeIdent } from './boot/store-ident.ts';
 import { openTrust } from './boot/trust.ts';
 import { refuseTwin } from './boot/twin.ts';
 import { openBuckets } from './buckets/open.ts';
-import type { Building } from './building.ts';
 import { BusyKeys } from './busy-keys/busy-keys.ts';
 import { checkStoreConfig } from './config/config.ts';
 import type { StoreConfig } from './config/items.ts';
@@ -63,24 +62,28 @@ import { openStorages } from './service/storages.ts';
 import { registerTikvService } from './service/tikv-service.ts';
 import { openSlowLog } from './slow-log/open-slow-log.ts';
 import { StatusServer } from './status/status-server.ts';
+import type { StoreContext } from './store-context.ts';
 import type { StoreOptions } from './store-options.ts';
 import { STORE_VERSION } from './version.ts';
 
 export interface Store {
   readonly id: number;
-  /** What PD tells clients. */
+  /** The advertised address, which clients get from PD. */
   readonly address: string;
-  /** Empty when there is no status port. */
+  /** Empty if there is no status port. */
   readonly statusAddress: string;
-  /** Resolves when the store has stopped by itself: with the fault (a failed sync, a corrupt file, a broken invariant). */
+  /** Resolves with the error if the store stops because of a failed sync, a corrupt file or a violated invariant. */
   readonly stopped: Promise<Error>;
-  /** Lets calls under way end, then stops, all within `server.graceful-shutdown-timeout` unless the disk hangs. Idempotent. */
+  /**
+   * Waits for in-flight calls and then stops the store, within `server.graceful-shutdown-timeout` unless the disk
+   * hangs. Idempotent.
+   */
   close(): Promise<void>;
 }
 
 /**
- * Resolves when the store serves. Rejects with ConfigError, StoreError, EngineError, RaftLogError, PdError, DiskError or
- * NetworkError; then nothing of it is left running.
+ * Resolves when the store is serving. Rejects with ConfigError, StoreError, EngineError, RaftLogError, PdError,
+ * DiskError or NetworkError, in which case nothing is left running.
  */
 export async function createStore(env: Env, given: StoreConfig, options: StoreOptions = {}): Promise<Store> {
   checkStoreConfig(given);
@@ -89,7 +92,9 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
   await using parts = new AsyncDisposableStack();
   const bootOptions: BootOptions = { env, config, log, signal: options.signal ?? new AbortController().signal };
   if (config.ignoredKeys.length > 0) {
-    log.warn?.('configuration keys of TiKV without effect here', { keys: config.ignoredKeys.join(', ') });
+    log.warn?.('ignoring TiKV configuration keys that have no effect in Tessera', {
+      keys: config.ignoredKeys.join(', '),
+    });
   }
   const { encryption, placeholder } = await takeDirectory(env, config, log, parts);
   const background = new BackgroundMetrics();
@@ -101,7 +106,7 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
   const stopped = stopOf(observers);
   const { ident: known, isRecovering } = await establishIdent(bootOptions, pd, env.disk);
   await refuseTwin(bootOptions, trust, known);
-  const building: Building = {
+  const storeContext: StoreContext = {
     ...bootOptions,
     ...trust,
     encryption,
@@ -117,10 +122,10 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
     stopTime,
   };
   const stores = await registeredStores(bootOptions, pd);
-  const replication = await replicate(building, stores);
+  const replication = await replicate(storeContext, stores);
   const ident = { ...(await settleApi(replication, known, config, options)), engineUsed: true };
   if (!known.engineUsed || known.api !== ident.api) await writeIdent(env.disk, config['storage.data-dir'], ident);
-  const service = buildService(building, replication);
+  const service = buildService(storeContext, replication);
 
   const listener = await listenGrpc(env, config, certificates, (socket) => service.server.onSocket(socket));
   const serving = { clock: env.clock, ...service };
@@ -131,7 +136,7 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
   online.chosen['server.advertise-addr'] = address;
   if (budget !== undefined) online.chosen['memory-usage-limit'] = budget.limitBytes;
 
-  const reporting = startReporting(building, replication, service, await takeProfiles(building));
+  const reporting = startReporting(storeContext, replication, service, await takeProfiles(storeContext));
   const statusListener = await listenStatus(env, config, certificates, reporting.status.handle);
   if (statusListener !== undefined) parts.defer(() => statusListener.close());
   const statusAddress = statusAddressOf(config, statusListener);
@@ -149,11 +154,11 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
   await space.start(parts);
   parts.defer(async () => heartbeat.close());
   await heartbeat.start(bootOptions.signal);
-  await untilLeadersKnown(building, replication);
+  await untilLeadersKnown(storeContext, replication);
   bootOptions.signal.throwIfAborted();
   service.context.health.serving = true;
   void stopped.then((error) => {
-    log.error?.('the store stops: nothing is served any more', { error: describeError(error) });
+    log.error?.('the store stops serving because of a fatal error', { error: describeError(error) });
     service.context.health.serving = false;
     reporting.heartbeat.close();
   });
@@ -170,8 +175,8 @@ interface Service {
   readonly feed: ChangeFeed;
 }
 
-function buildService(building: Building, replication: Replicated): Service {
-  const { env, online, ident, log, pd, credentials, users, parts } = building;
+function buildService(storeContext: StoreContext, replication: Replicated): Service {
+  const { env, online, ident, log, pd, credentials, users, parts } = storeContext;
   const { clock, tasks } = env;
   const config = online.current;
   const forwarder = new Forwarder({
@@ -182,18 +187,18 @@ function buildService(building: Building, replication: Replicated): Service {
     storeAddresses: async () => (await pd.getAllStores({ excludeTombstoneStores: true })).map((one) => one.address),
   });
   parts.defer(async () => forwarder.close());
-  const opened = openStorages(building, replication, parts);
-  const storages = { ...opened, ranges: openRangeDeleter(building, replication, opened) };
+  const opened = openStorages(storeContext, replication, parts);
+  const storages = { ...opened, ranges: openRangeDeleter(storeContext, replication, opened) };
   users?.stores.serveLocally(ident.storeId, storages.txn);
   const server = newGrpcServer(env, config, log, users?.grpc);
   const { clientOf } = replication;
-  const resolvedTs = openResolvedTs(building, replication, { server, txn: storages.txn, clientOf }, parts);
+  const resolvedTs = openResolvedTs(storeContext, replication, { server, txn: storages.txn, clientOf }, parts);
   const busyKeys = new BusyKeys(clock, new Prng(env.random.u32()));
   const context: ServiceContext = {
     clusterId: ident.clusterId,
     storeId: ident.storeId,
     ...storages,
-    metrics: new RequestMetrics(clock, openSlowLog(building)),
+    metrics: new RequestMetrics(clock, openSlowLog(storeContext)),
     health: new Health(ident.storeId, clock),
     forwarder,
     gate: users?.grpc,
@@ -203,12 +208,17 @@ function buildService(building: Building, replication: Replicated): Service {
     streams: new Set(),
     safeTsOfRange: (start, end) => resolvedTs.safeTsOfRange(start, end),
     busyKeys,
-    queried: openLoadSplit(building, replication, busyKeys),
+    queried: openLoadSplit(storeContext, replication, busyKeys),
   };
-  context.metrics.buckets = openBuckets(building, replication);
+  context.metrics.buckets = openBuckets(storeContext, replication);
   context.health.register(server);
   registerTikvService(server, context);
-  const feed = openChangeFeed(building, replication, { server, resolvedTs, storages, streams: context.streams }, parts);
+  const feed = openChangeFeed(
+    storeContext,
+    replication,
+    { server, resolvedTs, storages, streams: context.streams },
+    parts,
+  );
   const linkOptions = { ...env, log, credentials, pd, storeId: ident.storeId };
   const peerStreams = new PeerStreams();
   const deadlockLink = connectDeadlockDetection(server, storages.txn.detector, peerStreams, linkOptions);
@@ -217,19 +227,21 @@ function buildService(building: Building, replication: Replicated): Service {
   registerRaftService(server, {
     store: () => replication.store,
     log: log.child({ name: 'raft-server' }),
-    ...{ snapshotsMax, peerStreams, background: building.background },
+    snapshotsMax,
+    peerStreams,
+    background: storeContext.background,
   });
-  if (building.isRecovering) registerRecovery(building, replication, server, peerStreams);
-  const logBackup = openLogBackup(building, replication, { server, resolvedTs, peerStreams, storages });
-  openBulk(building, replication, { server, peerStreams, storages, logBackup });
+  if (storeContext.isRecovering) registerRecovery(storeContext, replication, server, peerStreams);
+  const logBackup = openLogBackup(storeContext, replication, { server, resolvedTs, peerStreams, storages });
+  openBulk(storeContext, replication, { server, peerStreams, storages, logBackup });
   online.obey((changed) => {
     context.feedbackIntervalMs = changed['server.health-feedback-interval'];
   });
   return { server, context, peerStreams, feed };
 }
 
-/** Function names are no secret: the files are in the clear, so that tools open them. */
-async function takeProfiles({ env, log, config, parts }: Building): Promise<Profiling> {
+/** Profiles contain only function names, so they are not encrypted and standard tools can open them. */
+async function takeProfiles({ env, log, config, parts }: StoreContext): Promise<Profiling> {
   const directory = `${config['storage.data-dir']}/profiles`;
   const sizeMax = config['profiling.size-limit'];
   const profiling = await openProfiling(env, log, { directory, sizeMax, drawn: true, secondsDefault: 10 });
@@ -244,12 +256,12 @@ interface Reporting {
 }
 
 function startReporting(
-  building: Building,
+  storeContext: StoreContext,
   replication: Replicated,
   service: Service,
   profiling: Profiling,
 ): Reporting {
-  const { env, encryption, online, options, ident, log, pd, parts, observers, config, background } = building;
+  const { env, encryption, online, options, ident, log, pd, parts, observers, config, background } = storeContext;
   const { store, kv, engine } = replication;
   const { clock, tasks } = env;
   const admin = new RegionAdmin({ store, kv, pd, log: log.child({ name: 'region-admin' }) });
@@ -263,16 +275,24 @@ function startReporting(
   openRangeBalance({ clock, pd, store, log, instruct, isHeard: () => reporter.connected }, parts);
   watchPdIsolation({ clock, pd, store, log, instruct }, parts);
   service.context.health.slowScore = () => store.slowness.value;
-  const space = new DiskGuard({ ...building, ...{ clock, disk: env.disk, engine, store } });
+  const space = new DiskGuard({ ...storeContext, clock, disk: env.disk, engine, store });
   const heartbeat = new StoreHeartbeat({
-    ...{ clock, log, pd, space, background },
-    ...{ storeId: ident.storeId, startSeconds: Math.floor(clock.wallMs() / 1000) },
+    clock,
+    log,
+    pd,
+    space,
+    background,
+    storeId: ident.storeId,
+    startSeconds: Math.floor(clock.wallMs() / 1000),
     written: () => store.written,
     takeReads: () => takeStoreReads(store),
     regions: () => ({ count: store.peers.size, busy: store.busy }),
-    ...{ slowScore: () => store.slowness.round(store.nowMs()), syncMs: () => store.slowness.meanSyncMs },
-    ...{ snapshots: store.snapshots, cpuSeconds: options.cpuSeconds },
-    ...{ recovery: new Recovery(store), replication: new ReplicationModes(store, pd, log) },
+    slowScore: () => store.slowness.round(store.nowMs()),
+    syncMs: () => store.slowness.meanSyncMs,
+    snapshots: store.snapshots,
+    cpuSeconds: options.cpuSeconds,
+    recovery: new Recovery(store),
+    replication: new ReplicationModes(store, pd, log),
     onTombstone: () => {
       log.error?.('PD has removed this store: it stops serving', { store: ident.storeId });
       service.context.health.serving = false;
@@ -281,13 +301,16 @@ function startReporting(
       reporter.close();
     },
   });
-  const memory = guardMemory(env, building.budget, online, replication, log);
+  const memory = guardMemory(env, storeContext.budget, online, replication, log);
   parts.defer(async () => memory?.close());
   const raft = new RaftMetrics();
   observers.add(raft);
   const safeTs = (regionId: number): bigint => service.context.txn.safeTs(regionId);
   const metrics = new StoreMetrics({
-    ...{ memory, background, pd, pushDown: service.context.coprocessor },
+    memory,
+    background,
+    pd,
+    pushDown: service.context.coprocessor,
     requests: service.context.metrics,
     txn: new TxnMetrics(service.context.txn),
     raft,
@@ -295,7 +318,8 @@ function startReporting(
     feed: service.feed,
     safeTs,
     clock,
-    ...{ flow: service.context.flow, resources: service.context.resources },
+    flow: service.context.flow,
+    resources: service.context.resources,
     server: service.server,
     encryption,
     replication,
@@ -308,19 +332,23 @@ function startReporting(
     processMetrics: options.processMetrics ?? true,
   });
   parts.defer(async () => metrics.close());
-  registerInspection(building, replication, service, () => metrics.text());
+  registerInspection(storeContext, replication, service, () => metrics.text());
   obeyLogLevel(online, env.log, options.setLogLevel);
   online.obey((changed) => {
     heartbeat.intervalMs = changed['raftstore.pd-store-heartbeat-tick-interval'];
     reporter.intervalMs = changed['raftstore.pd-heartbeat-tick-interval'];
   });
   const status = new StatusServer({
-    ...{ clock, disk: env.disk, metrics, profiles: profiling.pages },
-    ...{ slowLog: service.context.metrics.slowLog, busyKeys: service.context.busyKeys },
+    clock,
+    disk: env.disk,
+    metrics,
+    profiles: profiling.pages,
+    slowLog: service.context.metrics.slowLog,
+    busyKeys: service.context.busyKeys,
     resources: service.context.resources,
     config: online,
     configPath: options.configPath,
-    gate: building.users?.http,
+    gate: storeContext.users?.http,
     allowedCommonNames: config['security.cert-allowed-cn'],
     peerOf: (regionId) => store.peers.get(regionId),
   });

@@ -1,4 +1,4 @@
-/** The store's own suite once more, on LMDB; boot-on-lmdb.test.ts has the rest of it. */
+/** Runs the store's test suite on LMDB. The remaining tests are in boot-on-lmdb.test.ts. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The store's own suite once more, on the engine in memory; boot-on-memory.test.ts has the rest of it. */
+/** Runs the store's test suite on the in-memory engine. The remaining tests are in boot-on-memory.test.ts. */
 import { MemoryEngine } from '@tessera/engine';
 import { runOn } from './testing/test-cluster.ts';
 

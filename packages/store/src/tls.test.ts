@@ -19,7 +19,7 @@ import { MemoryLog, settle } from './testing/test-cluster.ts';
 import { TestPd } from './testing/test-pd.ts';
 import { Certificates, refuseCommonName } from './tls.ts';
 
-test('common names: any part of the list will do, an empty list lets everybody in', () => {
+test('common names: a substring match with any list entry is accepted, and an empty list allows all names', () => {
   assert.equal(refuseCommonName([], undefined), undefined);
   assert.equal(refuseCommonName(['server'], 'tikv-server-1'), undefined);
   assert.equal(
@@ -29,7 +29,7 @@ test('common names: any part of the list will do, an empty list lets everybody i
   assert.match(refuseCommonName(['server'], undefined) ?? '', /no certificate/);
 });
 
-test('certificates: replaced files are read, broken ones leave the old in force', async () => {
+test('certificates: replaced files are reloaded, and invalid files leave the old certificates in use', async () => {
   const clock = new ManualClock();
   const disk = new MemoryDisk({ clock });
   const log = new MemoryLog();
@@ -37,7 +37,7 @@ test('certificates: replaced files are read, broken ones leave the old in force'
   const write = async (version: string): Promise<void> => {
     for (const path of ['/ca', '/key', '/cert']) {
       const kind = path === '/key' ? 'PRIVATE KEY' : 'CERTIFICATE';
-      // With what editors add: a byte-order mark, other line ends.
+      // The files have what editors may add: a byte-order mark and other line endings.
       await replaceFile(
         disk,
         path,
@@ -59,7 +59,7 @@ test('certificates: replaced files are read, broken ones leave the old in force'
   clock.advance(1000);
   await settle();
   assert.equal(cert(), '/cert2');
-  assert.ok(log.lines.some((line) => line.startsWith('ERROR certificates cannot be reloaded')));
+  assert.ok(log.lines.some((line) => line.startsWith('ERROR failed to reload the certificates')));
   await write('4');
   clock.advance(1000);
   await settle();

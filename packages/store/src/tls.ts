@@ -1,13 +1,13 @@
 /**
- * Certificates of a store: the three PEM files of [security], read again when the certificate's file changes. A set that cannot be
- * read leaves the old one in force. The allow-list of common names is checked once per gRPC
+ * The store's certificates: the three PEM files in [security], reloaded when the certificate file changes. If the new
+ * files cannot be read, the old certificates remain in use. The allow-list of common names is checked once per gRPC
  * connection and for each HTTP request.
  */
 import { decodePemFile, describeError, type Logger } from '@tessera/base';
 import type { Clock, Disk, Timer, TlsMaterial } from '@tessera/env';
 import type { StoreConfig } from './config/items.ts';
 
-/** Soon enough for an operator who looks, rare enough to cost nothing. */
+/** Frequent enough for an operator who is waiting for the reload, and rare enough to cost nothing. */
 const POLL_MS = 1000;
 
 export class Certificates {
@@ -36,7 +36,7 @@ export class Certificates {
     this.#pollLater();
   }
 
-  /** Undefined when the configuration names none. Rejects when a file cannot be read. */
+  /** Returns undefined if no certificate is configured. Rejects if a file cannot be read. */
   static async load(
     env: { readonly disk: Disk; readonly clock: Clock; readonly log: Logger },
     config: StoreConfig,
@@ -64,7 +64,9 @@ export class Certificates {
         this.#log.info?.('certificates reloaded');
       }
     } catch (error) {
-      this.#log.error?.('certificates cannot be reloaded; the old ones stay', { error: describeError(error) });
+      this.#log.error?.('failed to reload the certificates; the previous ones remain in use', {
+        error: describeError(error),
+      });
     }
     this.#pollLater();
   }
@@ -82,7 +84,7 @@ async function readMaterial(disk: Disk, config: StoreConfig): Promise<TlsMateria
   return { ca: await read('ca-path'), cert: await read('cert-path'), key: await read('key-path') };
 }
 
-/** Why a client with this common name may not come in; undefined when it may. */
+/** Returns the reason why a client with this common name is denied, or undefined if it is allowed. */
 export function refuseCommonName(allowed: readonly string[], name: string | undefined): string | undefined {
   if (allowed.length === 0 || (name !== undefined && allowed.some((part) => name.includes(part)))) return undefined;
   const reason = name === undefined ? 'no certificate' : `common name "${name}" is not allowed`;

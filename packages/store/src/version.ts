@@ -1,2 +1,5 @@
-/** The TiKV release whose features clients and PD may expect of us. They switch a feature on by the lowest version in the cluster. */
+/**
+ * The TiKV release whose features clients and PD can expect. They enable features according to the lowest version in
+ * the cluster.
+ */
 export const STORE_VERSION = '8.5.0';

@@ -25,7 +25,7 @@ function filesOf(answers: readonly backup.BackupResponse[]): backup.File[] {
   return answers.flatMap(({ files }) => files);
 }
 
-/** As BR restores: each file to the region, then all of a range together. */
+/** Restores as BR does: downloads each file to the region, then ingests all files of a range together. */
 async function restore(
   client: BulkClient,
   files: readonly backup.File[],
@@ -57,7 +57,7 @@ async function scan(client: BulkClient, version: bigint): Promise<string[]> {
 const pair = (key: string, value: string): sst.PairInit => ({ key: utf8(key), value: utf8(value) });
 const gone = (key: string): sst.PairInit => ({ key: utf8(key), op: sst.Pair_OP.Delete });
 
-/** Versions of a few keys: at 10, 20 and 30. */
+/** Writes versions of a few keys at timestamps 10, 20 and 30. */
 async function fill(client: BulkClient): Promise<void> {
   for (const [ts, ...pairs] of [
     [10n, pair('a', '1'), pair('b', LONG), pair('c', '1'), pair('d', '1')],
@@ -68,7 +68,7 @@ async function fill(client: BulkClient): Promise<void> {
   }
 }
 
-test('backup: a snapshot, encrypted and packed, restores as it was; its sums are those that BR checks', async () => {
+test('backup: an encrypted and compressed snapshot restores unchanged, with the checksums that BR verifies', async () => {
   const disk = new MemoryDisk();
   const client = await BulkClient.open({}, { disk });
   await fill(client);
@@ -106,7 +106,7 @@ test('backup: a snapshot, encrypted and packed, restores as it was; its sums are
   const other = await BulkClient.open({ 'storage.data-dir': '/other' }, { disk });
   await restore(other, files, () => ({ cipherInfo }));
   assert.deepEqual(await scan(other, 25n), ['a=2', 'b=xxxx', 'd=1', 'e=xxxx']);
-  // An incremental one brings deletions too.
+  // An incremental backup also contains deletions.
   const more = filesOf(await backUp(client, { startVersion: 25n, endVersion: 99n }));
   assert.equal(
     more.reduce((sum, { totalKvs }) => sum + totalKvs, 0),
@@ -118,7 +118,7 @@ test('backup: a snapshot, encrypted and packed, restores as it was; its sums are
   for (const one of [client, other]) await one.cluster.close();
 });
 
-test('backup: a lock below the timestamp, another cluster, or a place that is none end it with what to do', async () => {
+test('backup: an older lock, a cluster id mismatch or invalid storage fails with an actionable error', async () => {
   const client = await BulkClient.open();
   await fill(client);
   const mutations = [{ op: Op.Put, key: utf8('a'), value: utf8('4') }];
@@ -144,7 +144,7 @@ test('backup: a lock below the timestamp, another cluster, or a place that is no
   await client.cluster.close();
 });
 
-test('backup: a range is cut into files of the wanted size, whose ranges join', async () => {
+test('backup: a range is split into files of the target size with contiguous ranges', async () => {
   const client = await BulkClient.open({ 'backup.sst-max-size': 64 * 1024 });
   const pairs = Array.from({ length: 3000 }, (_, i) => pair(`k${String(i).padStart(5, '0')}`, 'v'.repeat(300)));
   assert.equal(await client.ingest(await client.write(5n, pairs)), undefined);
@@ -163,7 +163,7 @@ test('backup: a range is cut into files of the wanted size, whose ranges join', 
   await client.cluster.close();
 });
 
-test('backup: raw pairs restore in each API version, and from V1 into V2', async () => {
+test('backup: raw keys restore in each API version, and from V1 into V2', async () => {
   const v1: Partial<StoreConfig> = {};
   const ttl: Partial<StoreConfig> = { 'storage.enable-ttl': true };
   const v2: Partial<StoreConfig> = { 'storage.api-version': 2, 'storage.enable-ttl': true };
@@ -211,7 +211,7 @@ test('backup: raw pairs restore in each API version, and from V1 into V2', async
   }
 });
 
-test('download: keys get another prefix and versions another timestamp, and what lies outside of the range stays away', async () => {
+test('download: key prefixes and timestamps are rewritten, and keys outside the range are omitted', async () => {
   const disk = new MemoryDisk();
   const client = await BulkClient.open({}, { disk });
   await fill(client);

@@ -115,13 +115,11 @@ export class BackupService {
     }
     cipherOf(request.cipherInfo);
     return {
-      ...{
-        storage: openStorage({ disk, clock, asked: background.storageAsked.bind(background) }, request.storageBackend),
-        cipher: request.cipherInfo,
-        random,
-        throttle,
-        raw,
-      },
+      storage: openStorage({ disk, clock, asked: background.storageAsked.bind(background) }, request.storageBackend),
+      cipher: request.cipherInfo,
+      random,
+      throttle,
+      raw,
       // Each block records its compression, so every reader handles zstd, whichever type was requested.
       compression: request.compressionType === CompressionType.UNKNOWN ? 'none' : 'zstd',
       fileBytes: fileBytes(),

@@ -103,9 +103,14 @@ export class BackupTable implements RawSink {
     this.#cf = cf;
     this.#output = output;
     this.#builder = new TableBuilder(cf, {
-      ...{ blockBytes: BLOCK_BYTES, restartInterval: 16, bloomBitsPerKey: 10, forRocksDb: true },
-      ...{ compression, compressionLevel: PACKING_LEVEL },
-      ...{ sampleEveryBytes: Number.MAX_SAFE_INTEGER, collectors: [new RangeIndex()] },
+      blockBytes: BLOCK_BYTES,
+      restartInterval: 16,
+      bloomBitsPerKey: 10,
+      forRocksDb: true,
+      compression,
+      compressionLevel: PACKING_LEVEL,
+      sampleEveryBytes: Number.MAX_SAFE_INTEGER,
+      collectors: [new RangeIndex()],
     });
     this.#cipherIv = cipherIv;
     const method = cipherOf(cipher);

@@ -22,7 +22,7 @@ import {
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import { mvcc } from '@tessera/storage';
 
-/** The size of one page. Reading it takes about a millisecond, after which the event loop gets a turn. */
+/** The size of one page. Reading it takes about a millisecond, after which the backup yields to the event loop. */
 const PAGE_ROWS = 1024;
 const PAGE_BYTES = 128 * 1024;
 /** After skipping this many values, a seek is cheaper than further steps. */

@@ -13,7 +13,7 @@ import { job, type RangeInput } from './range-tables.ts';
 const PAIRS = 5000;
 const RANGE = { lower: utf8('z'), upper: utf8('{') };
 
-test('backup: a thread writes the files itself where it can, the same as those that it hands over, and says when it fails', async () => {
+test('backup: a helper thread writes the same files to storage as it would return, and reports failures', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-range-'));
   const env = createNodeEnv({ log: silentLogger });
   const engine = await LsmEngine.open({ ...env, directory: join(directory, 'db') });
@@ -24,8 +24,15 @@ test('backup: a thread writes the files itself where it can, the same as those t
     using snapshot = engine.snapshot();
     const backUp = async (place: string | undefined) => {
       const input: RangeInput = {
-        ...{ ...RANGE, fileBytes: 2 ** 30, versions: undefined, nowSeconds: 1, compression: 'zstd', cipher: undefined },
-        ...{ raw: { cf: CF.default, from: 'V1', to: 'V1', after: 0n }, memory: [], name: '1/part' },
+        ...RANGE,
+        fileBytes: 2 ** 30,
+        versions: undefined,
+        nowSeconds: 1,
+        compression: 'zstd',
+        cipher: undefined,
+        raw: { cf: CF.default, from: 'V1', to: 'V1', after: 0n },
+        memory: [],
+        name: '1/part',
         cipherIvs: [new Uint8Array(16), new Uint8Array(16)],
         storage: place === undefined ? undefined : openStorage(env, storageOf(join(directory, place))).remote,
       };
@@ -40,7 +47,7 @@ test('backup: a thread writes the files itself where it can, the same as those t
     assert.ok(file.equals(concatBytes(...handed.pieces)));
     assert.equal(toHex(written.sha256), toHex(createHash('sha256').update(file).digest()));
     assert.deepEqual(readdirSync(join(directory, 'there/1')), ['part_default.sst']);
-    // The place is a file: its error gets across, and the engine goes on.
+    // The storage path is a file. The error reaches the caller, and the engine keeps working.
     await assert.rejects(backUp('there/1/part_default.sst'), { code: 'KV:ExternalStorage:Io' });
     assert.equal((await backUp(undefined)).totalKvs, PAIRS);
   } finally {

@@ -17,7 +17,7 @@ import {
 import type { ColumnFamily, EngineSnapshot } from '@tessera/engine';
 import type { StorageApi } from '@tessera/storage';
 
-/** The size of one page. Reading it takes less than a millisecond, after which the event loop gets a turn. */
+/** The size of one page. Reading it takes less than a millisecond, after which the backup yields to the event loop. */
 const PAGE_ROWS = 1024;
 const PAGE_BYTES = 128 * 1024;
 const ZERO = new Uint8Array(1);

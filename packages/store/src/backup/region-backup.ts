@@ -1,6 +1,6 @@
 /**
- * Backs up the part of a range that belongs to one region. A snapshot of the region is written to SST files (`range-
- * tables.ts`), and each file goes to the storage as soon as it is large enough.
+ * Backs up the part of a range that belongs to one region. A snapshot of the region is written to SST files
+ * (`range-tables.ts`), and each file goes to the storage as soon as it is large enough.
  */
 import { createHash } from 'node:crypto';
 import { type PieceMemory, toHex } from '@tessera/base';
@@ -164,10 +164,18 @@ class RegionBackup {
     const { data } = this.#snapshot;
     const iv = (): Uint8Array => random.fill(new Uint8Array(IV_BYTES));
     const input: RangeInput = {
-      ...{ lower, upper, fileBytes, versions, raw, compression, memory: memory.take(), cipherIvs: [iv(), iv()] },
+      lower,
+      upper,
+      fileBytes,
+      versions,
+      raw,
+      compression,
+      memory: memory.take(),
+      cipherIvs: [iv(), iv()],
       cipher: cipher && { cipherType: cipher.cipherType, cipherKey: cipher.cipherKey.slice() },
       nowSeconds: Math.floor(clock.wallMs() / 1000),
-      ...{ name, storage: storage.remote },
+      name,
+      storage: storage.remote,
     };
     if (engine.readBeside !== undefined) {
       const families = versions === undefined ? [raw.cf] : [CF.default, CF.write];

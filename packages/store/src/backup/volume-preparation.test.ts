@@ -50,7 +50,7 @@ async function split(bulk: BulkClient, key: string): Promise<string> {
   return regionError?.message ?? '';
 }
 
-test('volumes: regions stay as they are while a lease holds, and no longer', async () => {
+test('volumes: region changes are suspended only while a lease is valid', async () => {
   const bulk = await BulkClient.open();
   try {
     const region = must(bulk.cluster.pd.region, 'a region');

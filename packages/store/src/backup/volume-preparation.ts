@@ -37,13 +37,16 @@ export interface PreparationWorld {
 export function pauseMetrics({ refused, remainingMs }: RaftStore['pause'], wallMs: number): string {
   const until = remainingMs === 0 ? 0 : Math.ceil((wallMs + remainingMs) / 1000);
   return (
-    family('tikv_raftstore_snap_br_suspend_command_lease_until', 'gauge', 'Until when regions stay as they are', [
-      ['', until],
-    ]) +
+    family(
+      'tikv_raftstore_snap_br_suspend_command_lease_until',
+      'gauge',
+      'Unix time until which region changes are suspended for a volume snapshot, or 0',
+      [['', until]],
+    ) +
     family(
       'tikv_raftstore_snap_br_suspend_command_type',
       'counter',
-      'Changes of regions that were refused meanwhile',
+      'Number of region changes rejected while a volume snapshot was being prepared',
       [...refused].map(([type, count]) => [`type="${type}"`, count]),
     )
   );
@@ -95,7 +98,7 @@ class VolumePreparation implements StreamReceiver {
       this.#send({ ty: UpdateLeaseResult, lastLeaseIsValid: pause.extend(leaseInSeconds * 1000) });
     } else if (ty === WaitApply) {
       for (const region of regions) this.#wait(region);
-      this.#look();
+      this.#poll();
     } else {
       this.#send({ ty: UpdateLeaseResult, lastLeaseIsValid: pause.end() });
       this.#end(Status.OK);
@@ -111,7 +114,7 @@ class VolumePreparation implements StreamReceiver {
   }
 
   abort(): void {
-    this.#end(Status.CANCELLED, 'another client prepares snapshots of volumes');
+    this.#end(Status.CANCELLED, 'another client has started to prepare volume snapshots');
   }
 
   #send(response: pb.PrepareSnapshotBackupResponseInit): void {
@@ -128,7 +131,7 @@ class VolumePreparation implements StreamReceiver {
   #wait(region: Region): void {
     const { store } = this.#world;
     if (!store.pause.active) {
-      this.#end(Status.FAILED_PRECONDITION, 'the lease has expired: to wait has no meaning without one');
+      this.#end(Status.FAILED_PRECONDITION, 'the lease has expired: send UpdateLease before WaitApply');
       return;
     }
     const peer = store.peers.get(region.id);
@@ -141,7 +144,7 @@ class VolumePreparation implements StreamReceiver {
     this.#send({ ty: WaitApplyDone, region, error });
   }
 
-  #look(): void {
+  #poll(): void {
     this.#waiting = this.#waiting.filter(({ region, peer, term, index }) => {
       const isHere = this.#world.store.peers.get(region.id) === peer;
       if (isHere && peer.applied < index && peer.term === term) return true;
@@ -150,6 +153,6 @@ class VolumePreparation implements StreamReceiver {
       return false;
     });
     this.#timer?.cancel();
-    if (this.#waiting.length > 0) this.#timer = this.#world.clock.setTimer(POLL_MS, () => this.#look());
+    if (this.#waiting.length > 0) this.#timer = this.#world.clock.setTimer(POLL_MS, () => this.#poll());
   }
 }

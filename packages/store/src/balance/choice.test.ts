@@ -21,7 +21,7 @@ function draw(prng: Prng, stores: number): Model[] {
 const sharedBy = (self: number, regions: readonly Model[]): SharedRegion[] =>
   regions.filter(({ voters }) => voters.includes(self)).map((region) => ({ ...region, heirs: region.voters }));
 
-test('balance without PD: stores that choose at the same moment come to rest, and no region goes back to a store that it left', () => {
+test('balance without PD: concurrent decisions converge, and no leader returns to a store that it left', () => {
   for (let seed = 1; seed <= 300; seed++) {
     const prng = new Prng(seed);
     const stores = prng.int(3, 8);
@@ -52,7 +52,7 @@ test('balance without PD: stores that choose at the same moment come to rest, an
   }
 });
 
-test('balance without PD: a store that cannot lead gets nothing', () => {
+test('balance without PD: a store that cannot lead receives no leader', () => {
   const region = (id: number): SharedRegion => ({ id, leader: 1, voters: [1, 2, 3], heirs: [3] });
   assert.deepEqual(chooseMove(1, [region(7), region(8)]), { regionId: 7, to: 3 });
   assert.equal(
@@ -65,7 +65,7 @@ test('balance without PD: a store that cannot lead gets nothing', () => {
   assert.equal(chooseMove(2, [region(7), region(8)]), undefined);
 });
 
-test('balance without PD: a grant that makes no sense is refused with its reason', () => {
+test('balance without PD: an invalid grant is rejected with the reason', () => {
   const good = { start_key: '61', end_key: '', moves_per_minute: 6, lease_seconds: 600 };
   const parse = (changes: object) => parseBalanceGrant(utf8(JSON.stringify({ ...good, ...changes })));
   assert.deepEqual(parse({}), { startKey: utf8('a'), endKey: utf8(''), movesPerMinute: 6, leaseMs: 600_000 });

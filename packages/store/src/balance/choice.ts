@@ -1,16 +1,19 @@
 /**
- * Which leader a store gives away so that the stores of a range lead equally much. Nobody is asked: stores that have the same regions all know who leads
- * them, and come to the same answer. Of such stores only the one with most leaders gives, and only to the one with fewest, if that has two less. So the
- * fewest only grow, no store that was given a leader ever has most by two, and no region goes back.
+ * Chooses which leader a store transfers so that the stores of a range have equally many leaders. No coordination is
+ * needed: stores with the same regions all know the leaders, and reach the same decision.
+ *
+ * Among such stores, only the one with the most leaders transfers, and only to the one with the fewest, if the
+ * difference is at least two. The minimum thus only grows, a store that has received a leader never exceeds another by
+ * two, and no leader moves back.
  */
 
 export interface SharedRegion {
   readonly id: number;
-  /** The store that leads it. */
+  /** The store of the region's leader. */
   readonly leader: number;
-  /** Stores with a voter. */
+  /** The stores that have a voter. */
   readonly voters: readonly number[];
-  /** Those that could lead it now; needed of regions that this store leads. */
+  /** The stores that could become the leader now. Required only for regions that this store leads. */
   readonly heirs: readonly number[];
 }
 
@@ -19,7 +22,9 @@ export interface Choice {
   readonly to: number;
 }
 
-/** `regions`: those of the range that store `self` has a voter of. Undefined: it has nothing to give. */
+/**
+ * `regions` are the regions of the range in which store `self` has a voter. Returns undefined if no leader should move.
+ */
 export function chooseMove(self: number, regions: readonly SharedRegion[]): Choice | undefined {
   const groups = new Map<string, SharedRegion[]>();
   for (const region of regions) {
@@ -33,7 +38,7 @@ export function chooseMove(self: number, regions: readonly SharedRegion[]): Choi
   return undefined;
 }
 
-/** `group`: regions of the same stores. */
+/** All regions in `group` have their voters on the same stores. */
 function chooseOf(self: number, group: readonly SharedRegion[]): Choice | undefined {
   const counts = new Map(group[0]?.voters.map((store) => [store, 0]));
   for (const { leader } of group) counts.set(leader, (counts.get(leader) ?? 0) + 1);

@@ -1,6 +1,7 @@
 /**
- * Evens out the leaders of ranges while PD is away, as far as PD has granted it before. PD renews a grant by being there: its lease runs from when this
- * store heard PD last. As soon as PD is heard again nothing more is moved, and PD alone decides; it alone decides on members at any time.
+ * Balances the leaders of key ranges while PD is unavailable, within the grants that PD has issued before. A grant's
+ * lease starts at this store's last contact with PD. Balancing stops as soon as PD is reachable again. Membership
+ * changes are always left to PD.
  */
 import { compareBytes, describeError, fromUtf8, type Logger } from '@tessera/base';
 import { BALANCE_GRANTS, type BalanceGrant, parseBalanceGrant } from '@tessera/codec';
@@ -12,9 +13,12 @@ import { type RaftStore, silentMs } from '@tessera/raftstore';
 import { chooseMove, type SharedRegion } from './choice.ts';
 
 const TICK_MS = 1000;
-/** Longer than PD takes to elect a leader, and than it gives leaders to a store that it does not hear. */
-const AWAY_MS = 30_000;
-/** A member that was silent for so long gets no leader. */
+/**
+ * How long PD must be unavailable. This is longer than a PD election, and longer than PD keeps transferring leaders to
+ * a store that misses heartbeats.
+ */
+const PD_DOWN_MS = 30_000;
+/** A peer that has not responded for this long is not given a leadership. */
 const SILENT_MS = 10_000;
 
 export interface RangeBalanceOptions {
@@ -22,9 +26,9 @@ export interface RangeBalanceOptions {
   readonly pd: PdClient;
   readonly store: RaftStore;
   readonly log: Logger;
-  /** A stream to PD is open. */
+  /** Whether a stream to PD is open. */
   readonly isHeard: () => boolean;
-  readonly instruct: (wish: pdpb.RegionHeartbeatResponse) => void;
+  readonly instruct: (step: pdpb.RegionHeartbeatResponse) => void;
 }
 
 type Peer = RaftStore['peers'] extends ReadonlyMap<number, infer P> ? P : never;
@@ -40,7 +44,7 @@ export function openRangeBalance(options: RangeBalanceOptions, parts: AsyncDispo
       try {
         return [parseBalanceGrant(value)];
       } catch (error) {
-        log.warn?.('a grant of PD makes no sense', { key: fromUtf8(key), error: describeError(error) });
+        log.warn?.('ignored an invalid balance grant from PD', { key: fromUtf8(key), error: describeError(error) });
         return [];
       }
     });
@@ -54,7 +58,7 @@ export function openRangeBalance(options: RangeBalanceOptions, parts: AsyncDispo
       heardMs = nowMs;
       movedMs.clear();
     }
-    for (const grant of nowMs - heardMs < AWAY_MS ? [] : grants) {
+    for (const grant of nowMs - heardMs < PD_DOWN_MS ? [] : grants) {
       const isDue = nowMs - (movedMs.get(grant) ?? 0) >= 60_000 / grant.movesPerMinute;
       if (isDue && nowMs - heardMs < grant.leaseMs && moveOne(options, grant)) movedMs.set(grant, nowMs);
     }
@@ -78,13 +82,16 @@ function moveOne({ store, log, instruct }: RangeBalanceOptions, grant: BalanceGr
   const region = choice === undefined ? undefined : store.peers.get(choice.regionId)?.region;
   const peer = region?.peers.find(({ storeId }) => storeId === choice?.to);
   if (region === undefined || peer === undefined) return false;
-  log.info?.('PD is away: a leader goes to a store with fewer', { region: region.id, store: peer.storeId });
-  const wish = { regionId: region.id, regionEpoch: region.regionEpoch, transferLeader: { peer } };
-  instruct(pdpb.RegionHeartbeatResponse.decode(pdpb.RegionHeartbeatResponse.encode(wish)));
+  log.info?.('PD is unavailable: transferring a leader to a store with fewer leaders', {
+    region: region.id,
+    store: peer.storeId,
+  });
+  const step = { regionId: region.id, regionEpoch: region.regionEpoch, transferLeader: { peer } };
+  instruct(pdpb.RegionHeartbeatResponse.decode(pdpb.RegionHeartbeatResponse.encode(step)));
   return true;
 }
 
-/** Regions whose members change, or whose leader is not known, are left out. */
+/** Skips regions that are in a membership change or whose leader is unknown. */
 function sharedOf(store: RaftStore, peer: Peer, grant: BalanceGrant): SharedRegion[] {
   const { region, leader, raft } = peer;
   const voters = region.peers.filter(({ role }) => role === PeerRole.Voter);

@@ -35,7 +35,7 @@ async function write(cluster: TestCluster, api: StorageApi, data: Data): Promise
   }
 }
 
-/** Starts a store in one mode, writes, and starts it in another. Resolves with the text of the refusal. */
+/** Starts a store in one mode, writes, and restarts it in another. Resolves with the error message, if any. */
 async function change(from: StorageApi, to: StorageApi, data: Data, forget = false): Promise<string | undefined> {
   const cluster = new TestCluster();
   try {
@@ -61,7 +61,7 @@ async function change(from: StorageApi, to: StorageApi, data: Data, forget = fal
   }
 }
 
-test('api version: an empty store may become anything', async () => {
+test('api version: an empty store can switch to any version', async () => {
   for (const [from, to] of [
     ['V1', 'V1ttl'],
     ['V1ttl', 'V1'],
@@ -73,11 +73,11 @@ test('api version: an empty store may become anything', async () => {
   }
 });
 
-test('api version: a store with other data than that of TiDB stays what it is', async () => {
+test('api version: a store with non-TiDB data cannot switch', async () => {
   const found = 'because found data key that is not written by TiDB: ';
   assert.equal(
     await change('V1', 'V2', 'raw'),
-    `unable to switch \`storage.api_version\` from V1 to V2 ${found}6B (family default)`,
+    `unable to switch \`storage.api_version\` from V1 to V2 ${found}6B (column family default)`,
   );
   assert.match(
     (await change('V2', 'V1', 'raw')) ?? '',
@@ -102,12 +102,12 @@ test('api version: tables of the client prevent the switch to V2, which would hi
   assert.equal(await change('V2', 'V1', 'client table'), undefined);
 });
 
-test('api version: a directory of before the choice is taken for V1, with the TTL that it is started with', async () => {
+test('api version: a directory without a recorded version is V1, with the configured TTL setting', async () => {
   assert.equal(await change('V1ttl', 'V1ttl', 'raw', true), undefined);
   assert.match((await change('V1', 'V2', 'raw', true)) ?? '', /from V1 to V2/);
 });
 
-test('api version: writes that are only in the raft log count', async () => {
+test('api version: unapplied writes in the raft log prevent a switch', async () => {
   const cluster = new TestCluster();
   try {
     await cluster.startPd();
@@ -115,12 +115,14 @@ test('api version: writes that are only in the raft log count', async () => {
     await write(cluster, 'V1', 'raw');
     const ident = (await readIdent(cluster.env.disk, '/store')) ?? assert.fail();
     assert.equal(ident.api, 'V1');
-    // The power goes: nothing of it is in tables.
+    // Simulate a power loss before anything has been flushed to SST files.
     const env = { ...cluster.env, disk: cluster.env.disk.afterCrash() };
     await cluster.withTime(store.close(), 1000);
     const config = defaultStoreConfig({
       ...CONFIGS.V2,
-      ...{ 'storage.data-dir': '/store', 'pd.endpoints': [cluster.pd.address], 'server.addr': '127.0.0.1:0' },
+      'storage.data-dir': '/store',
+      'pd.endpoints': [cluster.pd.address],
+      'server.addr': '127.0.0.1:0',
     });
     await assert.rejects(createStore(env, config, { processMetrics: false }), /region \d+ has writes to apply/);
   } finally {

@@ -122,7 +122,7 @@ async function firstKey(engine: KvEngine, ranges: Ranges, families = DATA_FAMILI
         cursor.seekToFirst();
         return cursor.valid ? cursor.key().slice(1) : undefined;
       });
-      if (key !== undefined) return `${toHex(key)} (family ${CF_NAMES[cf]})`;
+      if (key !== undefined) return `${toHex(key)} (column family ${CF_NAMES[cf]})`;
     }
   }
   return undefined;

@@ -17,7 +17,7 @@ import { readIdent, StoreError, type StoreIdent, writeIdent } from './store-iden
 
 const key = utf8;
 
-/** Runs with a cluster of its own and cleans up. */
+/** Runs a test with its own cluster and cleans up. */
 async function withCluster(body: (cluster: TestCluster) => Promise<void>): Promise<void> {
   const cluster = new TestCluster();
   try {
@@ -27,7 +27,7 @@ async function withCluster(body: (cluster: TestCluster) => Promise<void>): Promi
   }
 }
 
-test('boot: the first store bootstraps the cluster and PD knows it whole', () =>
+test('boot: the first store bootstraps the cluster and registers with PD', () =>
   withCluster(async (cluster) => {
     await cluster.startPd();
     const labels = { zone: 'z1', host: 'h1' };
@@ -62,7 +62,7 @@ test('boot: a restarted store keeps id, address, region and data', () =>
   }));
 
 test(
-  'boot: with encryption no file of the store shows keys or values; a wrong master key does not start',
+  'boot: with encryption no file contains plaintext keys or values, and a wrong master key fails the startup',
   lsmOnly(),
   () =>
     withCluster(async (cluster) => {
@@ -135,7 +135,7 @@ test('boot: a copy of the directory does not start while the store it was copied
     const again = await cluster.startStore();
     const elsewhere = { 'storage.data-dir': '/copy', 'server.addr': '127.0.0.1:20199', 'server.status-addr': '' };
     await assert.rejects(cluster.startStore(elsewhere), { code: 'KV:Store:Twin', message: /store 1\d* runs at/ });
-    // A copy of the whole cluster may run beside it.
+    // A copy of the whole cluster may run at the same time.
     const known = cluster.pd.stores.get(first.id) ?? assert.fail();
     known.stats = undefined;
     const other = await cluster.startStore(elsewhere);
@@ -172,7 +172,7 @@ test('boot: large values go to blob files; another run mode keeps them readable'
 
 test('boot: a store on LMDB keeps its data over a restart', () =>
   withCluster(async (cluster) => {
-    // LMDB writes real files, whatever the disk of the rest.
+    // LMDB writes real files, even though the other components use an in-memory disk.
     const dataDir = await mkdtemp(join(tmpdir(), 'tessera-store-lmdb-'));
     try {
       await cluster.startPd();
@@ -232,7 +232,7 @@ test('boot: a second store joins without a region', () =>
     assert.equal(regionError?.regionNotFound?.regionId, context.regionId);
   }));
 
-test('boot: a directory of another cluster is refused, and nothing is left behind', () =>
+test('boot: a directory of another cluster is rejected, and nothing is left running', () =>
   withCluster(async (cluster) => {
     await cluster.startPd();
     await cluster.env.disk.makeDirectory('/store');
@@ -252,7 +252,7 @@ test('boot: a directory of another cluster is refused, and nothing is left behin
     await cluster.startStore();
   }));
 
-test('boot: a file that is no identity is refused by name', () =>
+test('boot: an invalid identity file is rejected with its path', () =>
   withCluster(async (cluster) => {
     await cluster.startPd();
     const { disk } = cluster.env;
@@ -264,7 +264,7 @@ test('boot: a file that is no identity is refused by name', () =>
       await file.close();
       await assert.rejects(
         cluster.startStore(),
-        /^StoreError: \/store\/store-ident.json is not the identity of a store$/,
+        /^StoreError: \/store\/store-ident.json is corrupt or is not a store identity file$/,
       );
     }
   }));
@@ -306,17 +306,17 @@ test('boot: a prepared region is dropped when another store bootstrapped meanwhi
     assert.deepEqual([ident?.storeId, ident?.region, ident?.bootstrapped], [76, undefined, false]);
   }));
 
-test('boot: waits for PD as long as it takes', () =>
+test('boot: the store keeps retrying until PD is available', () =>
   withCluster(async (cluster) => {
     const starting = cluster.startStore();
     await cluster.advance(20_000);
-    assert.ok(cluster.log.lines.some((line) => line.includes('PD does not answer, trying again')));
+    assert.ok(cluster.log.lines.some((line) => line.includes('PD is unreachable, retrying')));
     await cluster.startPd();
     const store = await cluster.withTime(starting);
     assert.ok(store.id > 0);
   }));
 
-test('boot: gives up after the configured attempts, or when told to', () =>
+test('boot: startup fails after the configured attempts, or when it is cancelled', () =>
   withCluster(async (cluster) => {
     await assert.rejects(cluster.withTime(cluster.startStore({ 'pd.retry-max-count': 2 })), /PD/);
     const abort = new AbortController();
@@ -328,7 +328,7 @@ test('boot: gives up after the configured attempts, or when told to', () =>
     await cluster.startStore();
   }));
 
-test('boot: a taken port or directory is an error that names it', () =>
+test('boot: a port or directory that is in use fails with an error that names it', () =>
   withCluster(async (cluster) => {
     await cluster.startPd();
     await cluster.startStore();
@@ -336,7 +336,7 @@ test('boot: a taken port or directory is an error that names it', () =>
     await assert.rejects(cluster.startStore({ 'server.addr': '127.0.0.1:0' }), /lock \/store: held by another/);
   }));
 
-test('heartbeats: PD hears of the store each interval, of the region each minute, with what happened', () =>
+test('heartbeats: PD receives store statistics each interval and region statistics each minute', () =>
   withCluster(async (cluster) => {
     await cluster.startPd();
     const cpuSeconds = (): number => cluster.env.clock.monotonicMs() / 4000;
@@ -378,7 +378,7 @@ test('heartbeats: PD hears of the store each interval, of the region each minute
     );
   }));
 
-test('heartbeats: go on after PD was away, whatever was missed', () =>
+test('heartbeats: heartbeats resume after a PD outage', () =>
   withCluster(async (cluster) => {
     await cluster.startPd();
     const store = await cluster.startStore();
@@ -409,11 +409,11 @@ test('heartbeats: a store that PD has removed stops serving', () =>
     const { regionError } = await client.unary(Tikv.RawGet, { context, key: key('k') });
     assert.equal(regionError?.message, 'TiKV is Closing');
     await cluster.withTime(store.close(), 1000);
-    // By mistake, or by a service manager.
+    // The store is restarted by mistake, or by a service manager.
     await assert.rejects(cluster.startStore(), /was removed from the cluster.*start with an empty directory/);
   }));
 
-test('stop: an idle batch stream ends at once, a busy one after its answer', () =>
+test('stop: an idle batch stream closes immediately, and a busy one after its response', () =>
   withCluster(async (cluster) => {
     await cluster.startPd();
     const store = await cluster.startStore();
@@ -430,7 +430,7 @@ test('stop: an idle batch stream ends at once, a busy one after its answer', () 
     await cluster.withTime(closing);
   }));
 
-test('stop: watchers hear of it, calls end, the port and the directory are free', () =>
+test('stop: watchers are notified, calls end, and the port and the directory are released', () =>
   withCluster(async (cluster) => {
     await cluster.startPd();
     const store = await cluster.startStore();

@@ -1,6 +1,7 @@
 /**
- * A store's first conversation with PD, in TiKV's order: connect, cluster id, snapshot recovery, one timestamp,
- * identity, first region, PutStore. Each step may be repeated after a crash: nothing is told to PD before it is on disk here.
+ * The store's startup handshake with PD, in TiKV's order: connect, check the cluster id, check for snapshot recovery,
+ * fetch one timestamp, establish the identity, bootstrap the first region, PutStore. Each step can be repeated after a
+ * crash, because nothing is reported to PD before it is durable on this store.
  */
 import { EMPTY_BYTES, type Logger } from '@tessera/base';
 import { type Disk, type Env, sleep } from '@tessera/env';
@@ -21,10 +22,10 @@ export interface BootOptions {
 }
 
 /**
- * Repeats `call` while PD cannot be reached: every `pd.retry-interval`, `pd.retry-max-count` times. Anything PD answers is
- * final. An abort of the start ends it at once, also in the middle of a call.
+ * Retries `call` every `pd.retry-interval`, up to `pd.retry-max-count` times, while PD is unreachable. Any response
+ * from PD is final. Aborting the startup cancels the wait immediately, even during a call.
  */
-async function untilPdAnswers<T>(
+async function retryWhilePdIsDown<T>(
   options: BootOptions,
   what: string,
   call: (abortable: { readonly signal: AbortSignal }) => Promise<T>,
@@ -39,7 +40,7 @@ async function untilPdAnswers<T>(
       const mayPass = error instanceof PdError && (error.kind === 'unavailable' || error.kind === 'deadline');
       if (!mayPass || attempt >= attemptsMax) throw error;
       if ((attempt - 1) % config['pd.retry-log-every'] === 0) {
-        log.warn?.(`${what}: PD does not answer, trying again`, { attempt, endpoints: config['pd.endpoints'], error });
+        log.warn?.(`${what}: PD is unreachable, retrying`, { attempt, endpoints: config['pd.endpoints'], error });
       }
       await sleep(env.clock, config['pd.retry-interval'], signal);
     }
@@ -53,21 +54,24 @@ export function connectPd(
 ): Promise<PdClient> {
   const { env, config, log } = options;
   const endpoints = config['pd.endpoints'];
-  // Short, so that the retries above are the ones that count and are logged.
+  // The timeout is short, so that the retries happen in `retryWhilePdIsDown`, which counts and logs them.
   const timeoutMs = 2000;
   const pdEnv = { ...env, log: log.child({ name: 'pd-client' }) };
-  return untilPdAnswers(options, 'connect', (abortable) =>
+  return retryWhilePdIsDown(options, 'connect', (abortable) =>
     PdClient.connect(pdEnv, { endpoints, ...credentials, onCall, callerId: 'tikv-store' }, { ...abortable, timeoutMs }),
   );
 }
 
 export interface Established {
   readonly ident: StoreIdent;
-  /** PD is marked: the data here comes from a snapshot of the volume, and is to be made one with that of the others first. */
+  /**
+   * PD is marked for snapshot recovery: the data comes from a volume snapshot and must first be made consistent with
+   * the other stores.
+   */
   readonly isRecovering: boolean;
 }
 
-/** Steps 3 to 7: this store's identity in PD's cluster, new or old. */
+/** Loads this store's identity and checks it against PD's cluster, or allocates a new identity. */
 export async function establishIdent(options: BootOptions, pd: PdClient, disk: Disk): Promise<Established> {
   const dataDir = options.config['storage.data-dir'];
   const clusterId = pd.clusterId;
@@ -75,15 +79,18 @@ export async function establishIdent(options: BootOptions, pd: PdClient, disk: D
   const known = await readIdent(disk, dataDir);
   if (known !== undefined && known.clusterId !== clusterId) {
     const ids = `local cluster id ${known.clusterId}, PD's ${clusterId}`;
-    throw new StoreError('KV:Store:ClusterMismatch', `cluster ID mismatch: ${ids}: wrong PD, or wrong ${dataDir}`);
+    throw new StoreError(
+      'KV:Store:ClusterMismatch',
+      `cluster ID mismatch: ${ids}: check pd.endpoints and the data directory ${dataDir}`,
+    );
   }
   const isRecovering = await isSnapshotRecovering(options, pd);
   if (isRecovering && known === undefined) {
     throw new StoreError('KV:Store:SnapshotRecovery', `PD is marked for snapshot recovery, and ${dataDir} has no data`);
   }
-  await untilPdAnswers(options, 'timestamp', (abortable) => pd.getTimestamp(abortable));
+  await retryWhilePdIsDown(options, 'timestamp', (abortable) => pd.getTimestamp(abortable));
   if (known !== undefined) return { ident: known, isRecovering };
-  const storeId = await untilPdAnswers(options, 'alloc store id', (abortable) => pd.allocId(1, abortable));
+  const storeId = await retryWhilePdIsDown(options, 'alloc store id', (abortable) => pd.allocId(1, abortable));
   const ident: StoreIdent = { clusterId, storeId, region: undefined, bootstrapped: false, engineUsed: false };
   await writeIdent(disk, dataDir, ident);
   return { ident, isRecovering };
@@ -91,7 +98,7 @@ export async function establishIdent(options: BootOptions, pd: PdClient, disk: D
 
 async function isSnapshotRecovering(options: BootOptions, pd: PdClient): Promise<boolean> {
   try {
-    const { marked } = await untilPdAnswers(options, 'snapshot recovery mark', (abortable) =>
+    const { marked } = await retryWhilePdIsDown(options, 'snapshot recovery mark', (abortable) =>
       pd.call(pdpb.PD.IsSnapshotRecovering, {}, abortable),
     );
     return marked;
@@ -103,13 +110,13 @@ async function isSnapshotRecovering(options: BootOptions, pd: PdClient): Promise
 
 /** Returns the stores that are registered with PD, except tombstones. */
 export async function registeredStores(options: BootOptions, pd: PdClient): Promise<readonly metapb.Store[]> {
-  if (!(await untilPdAnswers(options, 'is bootstrapped', (abortable) => pd.isBootstrapped(abortable)))) return [];
-  return await untilPdAnswers(options, 'all stores', (abortable) =>
+  if (!(await retryWhilePdIsDown(options, 'is bootstrapped', (abortable) => pd.isBootstrapped(abortable)))) return [];
+  return await retryWhilePdIsDown(options, 'all stores', (abortable) =>
     pd.getAllStores({ excludeTombstoneStores: true, ...abortable }),
   );
 }
 
-/** Steps 9 and 10: the first region of an empty cluster is ours; then PD learns this store's address. */
+/** Bootstraps the first region if the cluster is empty, then registers this store's address with PD. */
 export async function joinCluster(
   options: BootOptions,
   pd: PdClient,
@@ -119,11 +126,11 @@ export async function joinCluster(
 ): Promise<StoreIdent> {
   const joined = await bootstrapCluster(options, pd, disk, ident, store);
   try {
-    await untilPdAnswers(options, 'put store', (abortable) => pd.putStore(store, abortable));
+    await retryWhilePdIsDown(options, 'put store', (abortable) => pd.putStore(store, abortable));
   } catch (error) {
     if (!(error instanceof PdError && error.type === pdpb.ErrorType.STORE_TOMBSTONE)) throw error;
     const dataDir = options.config['storage.data-dir'];
-    const text = `store ${ident.storeId} was removed from the cluster, and what ${dataDir} holds is of no use any more: start with an empty directory to add a store`;
+    const text = `store ${ident.storeId} was removed from the cluster, so the data in ${dataDir} can no longer be used: start with an empty directory to add a new store`;
     throw new StoreError('KV:Store:Tombstone', text, { cause: error });
   }
   return joined;
@@ -139,18 +146,18 @@ async function bootstrapCluster(
   const dataDir = options.config['storage.data-dir'];
   if (ident.bootstrapped) return ident;
   let prepared = ident;
-  if (!(await untilPdAnswers(options, 'is bootstrapped', (abortable) => pd.isBootstrapped(abortable)))) {
+  if (!(await retryWhilePdIsDown(options, 'is bootstrapped', (abortable) => pd.isBootstrapped(abortable)))) {
     if (prepared.region === undefined) {
-      const id = await untilPdAnswers(options, 'alloc region id', (abortable) => pd.allocId(1, abortable));
-      const peerId = await untilPdAnswers(options, 'alloc peer id', (abortable) => pd.allocId(1, abortable));
+      const id = await retryWhilePdIsDown(options, 'alloc region id', (abortable) => pd.allocId(1, abortable));
+      const peerId = await retryWhilePdIsDown(options, 'alloc peer id', (abortable) => pd.allocId(1, abortable));
       prepared = { ...prepared, region: { id, peerId, confVer: 1, version: 1 } };
       await writeIdent(disk, dataDir, prepared);
     }
     await bootstrapFirst(options, pd, prepared, store);
   }
   if (prepared.region === undefined) return prepared;
-  // This decides which store's region is the first one: a lost answer of ours, or another store that was faster.
-  const first = await untilPdAnswers(options, 'first region', (abortable) => pd.getRegion(EMPTY_BYTES, abortable));
+  // Check which store bootstrapped the cluster. Our response may have been lost, or another store may have been faster.
+  const first = await retryWhilePdIsDown(options, 'first region', (abortable) => pd.getRegion(EMPTY_BYTES, abortable));
   const ours = first?.region.id === prepared.region.id;
   const settled = { ...prepared, region: ours ? prepared.region : undefined, bootstrapped: ours };
   await writeIdent(disk, dataDir, settled);
@@ -166,7 +173,7 @@ async function bootstrapFirst(
   if (ident.region === undefined) return;
   const region = regionOf(ident.storeId, ident.region);
   try {
-    await untilPdAnswers(options, 'bootstrap', (abortable) => pd.bootstrap(store, region, abortable));
+    await retryWhilePdIsDown(options, 'bootstrap', (abortable) => pd.bootstrap(store, region, abortable));
     options.log.info?.('bootstrapped the cluster', { clusterId: ident.clusterId, region: region.id });
   } catch (error) {
     const lost = error instanceof PdError && error.type === pdpb.ErrorType.ALREADY_BOOTSTRAPPED;
@@ -174,7 +181,7 @@ async function bootstrapFirst(
   }
 }
 
-/** What PD is told about this store. */
+/** Builds the store metadata that is registered with PD. */
 export function describeStore(
   storeId: number,
   config: StoreConfig,

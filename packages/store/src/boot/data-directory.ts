@@ -1,4 +1,4 @@
-/** The data directory: one holder, and encryption at rest as `security.encryption.*` says. */
+/** Locks the data directory and sets up encryption at rest according to `security.encryption.*`. */
 import { formatSize, type Logger } from '@tessera/base';
 import { Encryption, type EncryptionConfig } from '@tessera/encryption';
 import { type Env, makeDurableDirectory, SpacePlaceholder } from '@tessera/env';
@@ -6,8 +6,9 @@ import type { StoreConfig } from '../config/items.ts';
 import { PLACEHOLDER_GIVEN } from '../disk/disk-guard.ts';
 
 /**
- * Takes the directory until `parts` end; `encryption.disk` is for engine and raft log. On a full disk it makes room to start with. Rejects with
- * EncryptionError when a master key is missing or wrong.
+ * Locks the directory until `parts` is disposed. The engine and the raft log must use `encryption.disk`. If the disk is
+ * full, part of the placeholder file is released so that the store can start. Rejects with EncryptionError if a master
+ * key is missing or wrong.
  */
 export async function takeDirectory(
   env: Env,
@@ -16,7 +17,7 @@ export async function takeDirectory(
   parts: AsyncDisposableStack,
 ): Promise<{ readonly encryption: Encryption; readonly placeholder: SpacePlaceholder }> {
   const dataDir = config['storage.data-dir'];
-  // A power cut must not lose the name either: a store without its directory would be another store.
+  // The directory entry must survive a power loss too. Without its directory, the store would restart as a new store.
   await makeDurableDirectory(env.disk, dataDir);
   const lock = await env.disk.lock(dataDir);
   parts.defer(() => lock.release());

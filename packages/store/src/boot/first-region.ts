@@ -1,4 +1,4 @@
-/** The cluster's first region, which this store may have made, and regions that only this store can lead. */
+/** Creates the cluster's first region if this store bootstrapped it, and waits for single-replica leaders. */
 import type { Logger } from '@tessera/base';
 import { type Clock, type Disk, sleep } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
@@ -6,15 +6,15 @@ import type { StoreConfig } from '../config/items.ts';
 import type { Replication } from '../raft/replication.ts';
 import { regionOf, type StoreIdent, writeIdent } from './store-ident.ts';
 
-interface FirstRegionWorld {
+interface FirstRegionContext {
   readonly env: { readonly clock: Clock };
   readonly pd: PdClient;
   readonly log: Logger;
-  /** Aborted when the start is given up. */
+  /** Aborted when the startup is cancelled. */
   readonly signal: AbortSignal;
 }
 
-/** The region that this store bootstrapped the cluster with goes into the engine, once. */
+/** Writes the region with which this store bootstrapped the cluster to the engine, exactly once. */
 export async function beginFirstRegion(
   disk: Disk,
   config: StoreConfig,
@@ -27,23 +27,23 @@ export async function beginFirstRegion(
   await writeIdent(disk, config['storage.data-dir'], { ...joined, region: undefined });
 }
 
-/** An election, and a heartbeat that is under way already. */
+/** Long enough for an election and for a heartbeat that is already in flight. */
 const LEADER_WAIT_MS = 3000;
 const LEADER_POLL_MS = 50;
 
 /**
- * A region without a leader sends clients into their backoff: so a store is not ready before PD knows the leader of what only this
- * store can lead.
+ * Waits until PD knows the leader of a region whose only replica is on this store. Clients back off from a region
+ * without a leader, so the store does not report ready before then.
  */
 export async function untilLeadersKnown(
-  { env, pd, log, signal }: FirstRegionWorld,
+  { env, pd, log, signal }: FirstRegionContext,
   { store }: Replication,
 ): Promise<void> {
   const own = [...store.peers.values()].find(({ region }) => region.peers.length === 1);
   if (own === undefined) return;
   const endMs = env.clock.monotonicMs() + LEADER_WAIT_MS;
   for (let leftMs = LEADER_WAIT_MS; leftMs > 0; leftMs = endMs - env.clock.monotonicMs()) {
-    // PD may have gone meanwhile.
+    // PD may have become unreachable in the meantime.
     const known = await pd.getRegionById(own.region.id, { signal, timeoutMs: leftMs }).catch(() => undefined);
     if (known?.leader !== undefined || store.stopped || own.destroyed) return;
     await sleep(env.clock, LEADER_POLL_MS, signal);

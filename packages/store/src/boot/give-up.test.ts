@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import type { Store } from '../store.ts';
 import { settle, TestCluster } from '../testing/test-cluster.ts';
 
-/** More than a first start asks of PD, as the last round shows. */
+/** More than the number of PD calls in a first startup, as the last round verifies. */
 const REQUESTS_MAX = 20;
 
 for (const [fate, lose] of [
   ['stops answering', async () => {}],
   ['is gone', (cluster: TestCluster) => cluster.pd.stop()],
 ] as const) {
-  test(`boot: a start is given up at once when PD ${fate}, whatever it has been asked until then`, async () => {
+  test(`boot: a startup can be cancelled immediately at any step when PD ${fate}`, async () => {
     let outcome: unknown;
     for (let answers = 0; outcome === undefined || outcome instanceof Error; answers++) {
       assert.ok(answers < REQUESTS_MAX, 'PD is asked without end');
@@ -19,12 +19,14 @@ for (const [fate, lose] of [
   });
 }
 
-/** Set by callbacks, which the compiler does not see. */
+/** Set by callbacks, which the compiler does not track. */
 function isError(outcome: unknown): boolean {
   return outcome instanceof Error;
 }
 
-/** How a start ends that is given up 4 s after PD has answered so often; undefined when it goes on. */
+/**
+ * Cancels a startup 4 s after PD has sent this many responses, and returns the outcome, or undefined if it continues.
+ */
 async function startWith(
   answers: number,
   lose: (cluster: TestCluster) => Promise<void>,
@@ -43,19 +45,19 @@ async function startWith(
       outcome = error;
     },
   );
-  // As far as PD's answers lead.
+  // Let the startup proceed as far as PD's responses allow.
   for (let i = 0; i < 10 && outcome === undefined; i++) await settle();
   if (outcome === undefined) {
     await lose(cluster);
     await cluster.advance(4000);
   }
-  // The last wait, for PD to know the leader, ends by itself.
+  // The last wait, for PD to learn the leader, times out on its own.
   if (outcome === undefined) {
     stop.abort(new Error('given up'));
-    // No time passes: what is open has only to be closed.
+    // No time passes, because the open components only have to be closed.
     for (let i = 0; i < 10 && outcome === undefined; i++) await settle();
     assert.ok(isError(outcome), `after ${answers} answers`);
-    // Nothing of it is left: the directory can be taken again.
+    // Nothing is left running, so the directory can be locked again.
     await (await cluster.env.disk.lock('/store')).release();
   }
   await cluster.withTime(ended);

@@ -1,11 +1,14 @@
-/** The two ports of a store: gRPC for clients and other stores, HTTP for operators. TLS on both when certificates are there. */
+/**
+ * The two ports of a store: gRPC for clients and other stores, and HTTP for operators. Both use TLS if certificates are
+ * configured.
+ */
 import type { Env, HttpHandler, Listener, Socket, TlsOptions } from '@tessera/env';
 import { parseAddress } from '../config/config.ts';
 import type { StoreConfig } from '../config/items.ts';
 import type { Certificates } from '../tls.ts';
 import { StoreError } from './store-ident.ts';
 
-/** Clients must show a certificate when there is TLS. */
+/** With TLS, clients must present a certificate (mutual TLS). */
 export function listenGrpc(
   env: Env,
   config: StoreConfig,
@@ -16,7 +19,10 @@ export function listenGrpc(
   return listen(env, 'server.addr', config['server.addr'], tls, { onSocket });
 }
 
-/** Undefined when `server.status-addr` is empty. Certificates of clients are asked for only where their names matter. */
+/**
+ * Returns undefined if `server.status-addr` is empty. Client certificates are required only if their common names are
+ * checked.
+ */
 export async function listenStatus(
   env: Env,
   config: StoreConfig,
@@ -39,17 +45,17 @@ async function listen(
   handlers: { readonly onSocket: (socket: Socket) => void } | { readonly onHttpRequest: HttpHandler },
 ): Promise<Listener> {
   const address = parseAddress(text);
-  if (address === undefined) throw new StoreError('KV:Config:Invalid', `${key}: must be host:port`);
+  if (address === undefined) throw new StoreError('KV:Config:Invalid', `${key}: must be host:port, got "${text}"`);
   return await env.network.listen({ ...address, ...handlers, ...(tls === undefined ? {} : { tls }) });
 }
 
-/** Empty when there is no status port. */
+/** Returns an empty string if there is no status port. */
 export function statusAddressOf(config: StoreConfig, listener: Listener | undefined): string {
   if (listener === undefined) return '';
   return config['server.advertise-status-addr'] || withPort(config['server.status-addr'], listener.port);
 }
 
-/** The address with the port that was picked, where it asked for any. */
+/** Replaces port 0 in `address` with the port that the operating system assigned. */
 export function withPort(address: string, port: number): string {
   return address.replace(/:0$/, `:${port}`);
 }

@@ -1,6 +1,6 @@
 /**
- * What PD hears of the store itself, every 10 s. PD may be away for as long as it likes; nothing is queued meanwhile, the next
- * heartbeat tells the present.
+ * Sends the store heartbeat to PD, every 10 s by default. Nothing is queued while PD is down, because the next
+ * heartbeat reports the current state.
  */
 import { describeError, type Logger } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
@@ -19,12 +19,12 @@ export interface StoreHeartbeatOptions {
   readonly space: Pick<DiskGuard, 'capacityBytes' | 'availableBytes' | 'usedBytes'>;
   readonly storeId: number;
   readonly startSeconds: number;
-  /** Processor time so far; absent where nobody measures it. */
+  /** Cumulative CPU time, or undefined if it is not measured. */
   readonly cpuSeconds: (() => number) | undefined;
   readonly background: BackgroundMetrics;
-  /** Since the start. */
+  /** Returns the totals since startup. */
   written(): { readonly bytes: number; readonly keys: number };
-  /** Since the last call. */
+  /** Returns the read statistics since the last call. */
   takeReads(): StoreReads;
   regions(): { readonly count: number; readonly busy: boolean };
   readonly snapshots: {
@@ -33,30 +33,33 @@ export interface StoreHeartbeatOptions {
     readonly applyingCount: number;
     takeSent(): readonly SentSnapshot[];
   };
-  /** 1 (well) to 100, of the time since the last call. */
+  /** Returns the slow score since the last call, from 1 (healthy) to 100. */
   slowScore(): number;
-  /** How long a sync took in the time that {@link slowScore} judged last. */
+  /** Returns the mean sync latency in the period that {@link slowScore} last evaluated. */
   syncMs(): number | undefined;
-  /** Carries out PD's plans for regions that lost their quorum. */
+  /** Executes PD's recovery plans for regions that have lost their quorum. */
   readonly recovery: Pick<Recovery, 'start'>;
   readonly replication: Pick<ReplicationModes, 'status' | 'obey' | 'isAwaited'>;
-  /** PD has removed this store for good. */
+  /** Called when PD has permanently removed this store. */
   onTombstone(): void;
 }
 
-interface Told {
+interface Counters {
   readonly bytes: number;
   readonly keys: number;
   readonly cpuSeconds: number;
   readonly atSeconds: number;
 }
 
-/** Each step of a recovery, or of a change of the replication mode, waits for a heartbeat of every store: while PD is at it, they come so often. */
+/**
+ * The heartbeat interval during an unsafe recovery or a replication mode change. Each step of those waits for a
+ * heartbeat from every store.
+ */
 const URGENT_INTERVAL_MS = 1000;
-/** After the last plan. */
+/** How long the short interval stays in effect after the last recovery plan. */
 const RECOVERY_MS = 60_000;
 
-/** The one event loop, where TiKV names its pools. */
+/** The name under which the event loop's CPU usage is reported. TiKV reports its thread pools here. */
 const CPU_KEY = 'store-loop';
 
 export class StoreHeartbeat {
@@ -65,26 +68,26 @@ export class StoreHeartbeat {
   readonly #options: StoreHeartbeatOptions;
   #intervalMs = 10_000;
   #timer: Timer | undefined;
-  /** At the last heartbeat, of which the next one tells the difference. */
-  #told: Told;
+  /** The counters at the last heartbeat. The next heartbeat reports the difference. */
+  #reported: Counters;
   #closed = false;
   readonly #trend = new SlowTrend();
-  /** As PD was told last. */
+  /** The slow trend that was last reported to PD. */
   trend: pdpb.SlowTrendInit | undefined;
-  /** What PD asked for with its last plan. */
+  /** The report that PD requested with its last recovery plan. */
   #report: pdpb.StoreReportInit | undefined;
   #plannedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: StoreHeartbeatOptions) {
     this.#options = options;
-    this.#told = this.#written();
+    this.#reported = this.#written();
   }
 
   get intervalMs(): number {
     return this.#intervalMs;
   }
 
-  /** Counts from now on: the heartbeat that waits for the old interval comes after the new one. */
+  /** Takes effect immediately: a pending heartbeat is rescheduled with the new interval. */
   set intervalMs(intervalMs: number) {
     if (intervalMs === this.#intervalMs) return;
     this.#intervalMs = intervalMs;
@@ -93,7 +96,10 @@ export class StoreHeartbeat {
     this.#arm();
   }
 
-  /** Resolves when PD has heard of the store once, or did not answer, or `signal` aborts. Goes on by itself. */
+  /**
+   * Resolves when the first heartbeat has succeeded or failed, or `signal` aborts. Later heartbeats are sent
+   * automatically.
+   */
   async start(signal?: AbortSignal): Promise<void> {
     this.#timer = undefined;
     try {
@@ -103,7 +109,7 @@ export class StoreHeartbeat {
       const { recoveryPlan, replicationStatus } = await this.#options.pd.storeHeartbeat(this.#stats(), options);
       this.sent++;
       if (this.#report === storeReport) this.#report = undefined;
-      if (recoveryPlan !== undefined) this.#obey(recoveryPlan);
+      if (recoveryPlan !== undefined) this.#executePlan(recoveryPlan);
       await replication.obey(replicationStatus);
     } catch (error) {
       this.failed++;
@@ -119,7 +125,7 @@ export class StoreHeartbeat {
     this.#timer = clock.setTimer(delayMs, () => void this.start());
   }
 
-  #obey(plan: pdpb.RecoveryPlan): void {
+  #executePlan(plan: pdpb.RecoveryPlan): void {
     this.#plannedMs = this.#options.clock.monotonicMs();
     this.#options.recovery.start(pdpb.RecoveryPlan.decode(pdpb.RecoveryPlan.encode(plan)), (report) => {
       this.#report = report;
@@ -131,7 +137,7 @@ export class StoreHeartbeat {
     this.#timer?.cancel();
   }
 
-  #written(): Told {
+  #written(): Counters {
     const { cpuSeconds, written } = this.#options;
     return {
       ...written(),
@@ -149,9 +155,9 @@ export class StoreHeartbeat {
 
   #stats(): pdpb.StoreStatsInit {
     const { storeId, startSeconds, regions, snapshots, takeReads, space } = this.#options;
-    const last = this.#told;
+    const last = this.#reported;
     const now = this.#written();
-    this.#told = now;
+    this.#reported = now;
     const reads = takeReads();
     const sent = snapshots.takeSent();
     this.#options.background.snapshotsSent(sent);
@@ -171,7 +177,7 @@ export class StoreHeartbeat {
       applyingSnapCount: snapshots.applyingCount,
       snapshotStats: sent.map(snapshotStat),
       isBusy: busy,
-      // Both are one loop here.
+      // Raft and apply run on the same event loop.
       isApplyBusy: busy,
       startTime: startSeconds,
       slowScore,
@@ -190,15 +196,16 @@ export class StoreHeartbeat {
 
 function snapshotStat({ regionId, generateMs, sendMs, sizeBytes }: SentSnapshot): pdpb.SnapshotStatInit {
   return {
-    ...{ regionId, transportSize: sizeBytes },
+    regionId,
+    transportSize: sizeBytes,
     generateDurationSec: Math.round(generateMs / 1000),
     sendDurationSec: Math.round(sendMs / 1000),
     totalDurationSec: Math.round((generateMs + sendMs) / 1000),
   };
 }
 
-/** Per cent of a core. */
-function cpuUsages(last: Told, now: Told): pdpb.RecordPairInit[] {
+/** Returns the CPU usage in percent of one core. */
+function cpuUsages(last: Counters, now: Counters): pdpb.RecordPairInit[] {
   const seconds = now.atSeconds - last.atSeconds;
   if (now.cpuSeconds === 0 || seconds <= 0) return [];
   return [{ key: CPU_KEY, value: Math.round((100 * (now.cpuSeconds - last.cpuSeconds)) / seconds) }];

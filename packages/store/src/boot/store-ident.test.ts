@@ -7,7 +7,11 @@ import { readIdent, type StoreIdent, writeIdent } from './store-ident.ts';
 
 const PATH = '/data/store-ident.json';
 const IDENT: StoreIdent = {
-  ...{ clusterId: 7_123_456_789_012_345_678n, storeId: 5, bootstrapped: true, engineUsed: true, api: 'V2' },
+  clusterId: 7_123_456_789_012_345_678n,
+  storeId: 5,
+  bootstrapped: true,
+  engineUsed: true,
+  api: 'V2',
   region: { id: 2, peerId: 3, confVer: 1, version: 1 },
 };
 
@@ -18,7 +22,7 @@ async function replace(disk: Disk, bytes: Uint8Array): Promise<void> {
   await file.close();
 }
 
-test('store identity: a flipped bit anywhere is refused by the name of the file, or was between the values', async () => {
+test('store identity: any flipped bit is rejected with the file name, unless it only affects whitespace', async () => {
   const disk = new MemoryDisk();
   await disk.makeDirectory('/data');
   for (const ident of [IDENT, { ...IDENT, region: undefined }]) {
@@ -43,7 +47,7 @@ test('store identity: a flipped bit anywhere is refused by the name of the file,
   }
 });
 
-test('store identity: one from before there was a checksum is read', async () => {
+test('store identity: the older format without a checksum can be read', async () => {
   const disk = new MemoryDisk();
   await disk.makeDirectory('/data');
   await replace(disk, utf8('{"format":2,"clusterId":"9","storeId":4,"bootstrapped":false,"engineUsed":true}'));

@@ -1,10 +1,11 @@
 /**
- * The identity of this store, kept in `{data-dir}/store-ident.json`: cluster, store id, API version of its data, and the cluster's first
- * region while it is being made. The engine holds cluster and store id too, so that a foreign or lost engine is noticed (`raft/replication.ts`).
+ * The identity of this store, kept in `{data-dir}/store-ident.json`: the cluster id, the store id, the API version of
+ * its data, and the cluster's first region during bootstrap. The engine also stores the cluster id and the store id, so
+ * that a foreign or lost engine is detected (`raft/replication.ts`).
  *
- *   region prepared here -> Bootstrap at PD -> `bootstrapped` here -> region written to the engine -> `region` forgotten here
+ *   prepare `region` -> Bootstrap at PD -> set `bootstrapped` -> write the region to the engine -> clear `region`
  *
- * Each step is durable before the next, and each may be repeated after a crash.
+ * Each step is durable before the next one begins, and each can be repeated after a crash.
  */
 import { crc32c, fromUtf8, TesseraError, utf8 } from '@tessera/base';
 import { type Disk, DiskError } from '@tessera/env';
@@ -14,11 +15,11 @@ import { replaceFile } from '../config/config-file.ts';
 
 const FILE = 'store-ident.json';
 const FORMAT = 3;
-/** As 3 without a checksum; still read. */
+/** Format 3 without a checksum. It can still be read. */
 const FORMAT_UNCHECKED = 2;
 const APIS: ReadonlySet<StorageApi> = new Set(['V1', 'V1ttl', 'V2']);
 
-/** A fault that keeps a store from starting, or ends it. */
+/** An error that prevents a store from starting, or that stops it. */
 export class StoreError extends TesseraError {
   override name = 'StoreError';
 }
@@ -33,13 +34,13 @@ export interface IdentRegion {
 export interface StoreIdent {
   readonly clusterId: bigint;
   readonly storeId: number;
-  /** The first region of the cluster, while it is not in the engine yet. */
+  /** The first region of the cluster, until it has been written to the engine. */
   readonly region: IdentRegion | undefined;
-  /** PD knows about `region`: it is not merely prepared. */
+  /** PD has accepted `region`; it is no longer only prepared. */
   readonly bootstrapped: boolean;
-  /** The engine has been opened once, and says whose it is. */
+  /** The engine has been opened at least once and contains this store's identity. */
   readonly engineUsed: boolean;
-  /** In which the data is written; absent in directories that are older than the choice. */
+  /** The API version of the data. Absent in directories that predate API V2. */
   readonly api?: StorageApi;
 }
 
@@ -55,7 +56,7 @@ export async function writeIdent(disk: Disk, dataDir: string, ident: StoreIdent)
   await replaceFile(disk, `${dataDir}/${FILE}`, utf8(`${text}\n`));
 }
 
-/** Undefined when there is none; throws {@link StoreError} when it is not one of ours. */
+/** Returns undefined if the file does not exist. Throws {@link StoreError} if it is invalid. */
 export async function readIdent(disk: Disk, dataDir: string): Promise<StoreIdent | undefined> {
   const path = `${dataDir}/${FILE}`;
   let bytes: Uint8Array;
@@ -66,11 +67,11 @@ export async function readIdent(disk: Disk, dataDir: string): Promise<StoreIdent
     throw error;
   }
   const ident = parseIdent(fromUtf8(bytes));
-  if (ident === undefined) throw new StoreError('KV:Store:Ident', `${path} is not the identity of a store`);
+  if (ident === undefined) throw new StoreError('KV:Store:Ident', `${path} is corrupt or is not a store identity file`);
   return ident;
 }
 
-/** Over the values: spaces between them say nothing. */
+/** The checksum covers the values only, so whitespace in the file does not affect it. */
 function checksumOf(content: object): number {
   return crc32c(utf8(JSON.stringify(content)));
 }

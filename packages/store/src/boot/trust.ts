@@ -1,4 +1,7 @@
-/** How a store and the others know each other: certificates, the token of the cluster, users, and the placement driver that has them. */
+/**
+ * Sets up authentication between this store and other servers: certificates, the cluster token, users, and the
+ * connection to PD, which stores the users.
+ */
 import { readClusterToken } from '@tessera/access/cluster';
 import type { Credentials } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
@@ -9,14 +12,14 @@ import { type BootOptions, connectPd } from './boot.ts';
 
 export interface Trust {
   readonly certificates: Certificates | undefined;
-  /** For connections to other servers. */
+  /** The credentials for connections to other servers. */
   readonly credentials: Credentials;
   readonly pd: PdClient;
   /** Undefined when `security.users` is off. */
   readonly users: Users | undefined;
 }
 
-/** `given`: a client of the placement driver that is the caller's to close. */
+/** `given` is an existing PD client, which the caller must close. */
 export async function openTrust(
   options: BootOptions,
   given: PdClient | undefined,

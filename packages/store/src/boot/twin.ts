@@ -1,7 +1,10 @@
 /**
- * Two processes with one identity would vote twice in each region, and what a majority acknowledged could be lost. So a store whose
- * directory was copied does not start while the one it was copied from answers where the placement driver knows it. Who copied the placement
- * driver, too, has two clusters: that one has not heard of the store since it began.
+ * Detects a copied data directory. Two processes with the same identity would vote twice in each region, and writes
+ * acknowledged by a quorum could be lost. A store therefore does not start while a store with its identity responds at
+ * the address registered in PD.
+ *
+ * If PD was copied too, there are two separate clusters. The copied PD has received no heartbeat from the store since
+ * it started, so the check passes.
  */
 import { GrpcClient } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
@@ -11,10 +14,10 @@ import type { BootOptions } from './boot.ts';
 import { StoreError, type StoreIdent } from './store-ident.ts';
 import type { Trust } from './trust.ts';
 
-/** An old address may be that of a machine that is gone. */
-const PATIENCE_MS = 1000;
+/** A stale address may belong to a machine that no longer exists. */
+const TIMEOUT_MS = 1000;
 
-/** Before this store listens, so that it is never its own twin. */
+/** Must be called before this store listens, so that it cannot detect itself. */
 export async function refuseTwin(
   { env, config, log, signal }: BootOptions,
   { pd, credentials }: Pick<Trust, 'pd' | 'credentials'>,
@@ -22,11 +25,11 @@ export async function refuseTwin(
 ): Promise<void> {
   const text = await knownAddress(pd, ident.storeId, signal);
   const address = parseAddress(text);
-  // Whoever listens at our own address keeps us from listening there.
+  // If another process listens on our own address, binding the port fails anyway.
   if (address === undefined || text === (config['server.advertise-addr'] || config['server.addr'])) return;
   const { network, clock, tasks } = env;
   const client = new GrpcClient({ network, clock, tasks, log, ...address, ...credentials });
-  const options = { timeoutMs: PATIENCE_MS, signal };
+  const options = { timeoutMs: TIMEOUT_MS, signal };
   const found = await Promise.all([
     client.unary(Debug.GetClusterInfo, {}, options),
     client.unary(Debug.GetStoreInfo, {}, options),
@@ -36,13 +39,13 @@ export async function refuseTwin(
   throw new StoreError(
     'KV:Store:Twin',
     `store ${ident.storeId} runs at ${text}, and ${config['storage.data-dir']} is a copy of its directory: ` +
-      'stop that one first, or start this one with an empty directory',
+      'stop that store first, or start this store with an empty directory',
   );
 }
 
-/** Empty when the placement driver does not know the store, or has not heard of it. */
+/** Returns an empty string if PD does not know the store or has received no heartbeat from it. */
 async function knownAddress(pd: PdClient, storeId: number, signal: AbortSignal): Promise<string> {
-  const known = await pd.getStore(storeId, { signal, timeoutMs: PATIENCE_MS }).catch(() => undefined);
-  // Without a heartbeat PD tells nothing, and TiKV's empty numbers.
+  const known = await pd.getStore(storeId, { signal, timeoutMs: TIMEOUT_MS }).catch(() => undefined);
+  // Before the first heartbeat, Tessera's PD returns no statistics, and TiKV's PD returns empty ones.
   return known?.stats?.storeId === storeId ? known.store.address : '';
 }

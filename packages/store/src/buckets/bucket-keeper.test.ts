@@ -8,7 +8,7 @@ import { lsmOnly, TestCluster } from '../testing/test-cluster.ts';
 const CHECKSUM = 105;
 
 test(
-  'buckets: PD hears what happens in which part of a region, and clients when the parts have changed',
+  'buckets: PD receives the traffic of each bucket, and clients learn when buckets have changed',
   lsmOnly(),
   async () => {
     const cluster = new TestCluster();

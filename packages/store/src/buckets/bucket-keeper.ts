@@ -1,14 +1,13 @@
 /**
- * Buckets of all regions that are led here. Every `raftstore.report-region-buckets-tick-interval` PD hears what happened in them, and then
- * those that have grown are cut.
+ * Maintains the buckets of all regions that this store leads. Every `raftstore.report-region-buckets-tick-interval`, it
+ * reports their traffic to PD and then splits the buckets that have grown.
  *
- * ```
- *  entry applied --> writes of its keys --+
- *  answer leaves --> what it has read ----+--> RegionBuckets --tick--> PD: ReportBuckets
- *                                                   |                  followers: MsgRefreshBuckets
- *                                                   +--> Peer.buckets: answers to coprocessor requests
- * ```
- * A region that has become quiet goes on telling so until PD holds none of its buckets for hot any more.
+ *  entry applied --> written keys --+
+ *  response sent --> read range ----+--> RegionBuckets --tick--> PD: ReportBuckets
+ *                                             |                  followers: MsgRefreshBuckets
+ *                                             +--> Peer.buckets: for coprocessor responses
+ *
+ * An idle region keeps reporting until PD no longer considers any of its buckets hot.
  */
 import { type Logger, toHex } from '@tessera/base';
 import { BatchCursor } from '@tessera/engine';
@@ -22,9 +21,9 @@ import { RegionBuckets } from './region-buckets.ts';
 
 type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
 
-/** PD cools a bucket by one degree with each quiet report, from 20 at most. */
+/** PD lowers a bucket's hot degree by one for each idle report, from a maximum of 20. */
 const QUIET_REPORTS = 20;
-/** Buckets of a later term are newer whatever their number. */
+/** The bucket versions of a later term are always higher than those of an earlier term. */
 const VERSIONS_OF_TERM = 2 ** 32;
 const NO_BYTES = new Uint8Array(0);
 
@@ -33,19 +32,19 @@ export interface BucketKeeperOptions {
   readonly log: Logger;
   readonly store: RaftStore;
   readonly config: () => StoreConfig;
-  /** To PD; may be lost. */
+  /** Sends a report to PD. Delivery is not guaranteed. */
   report(buckets: BucketsInit, regionEpoch: RegionEpoch | undefined): void;
 }
 
-/** Of one region that is led here. */
+/** The bucket state of one region that this store leads. */
 class Led implements ChangeListener {
   readonly peer: Peer;
-  /** As it was when its buckets were begun. */
+  /** The region at the time its buckets were created. */
   readonly region: Peer['region'];
   readonly buckets: RegionBuckets;
   version = 0;
   quietReports = 0;
-  /** Of `peer.stats`, when the last answer left. */
+  /** The values of `peer.stats` at the last response. */
   #bytesRead: number;
   #keysRead: number;
 
@@ -57,17 +56,17 @@ class Led implements ChangeListener {
     this.#keysRead = peer.stats.keysRead;
   }
 
-  // HOT: every entry that is applied.
+  // HOT: called for every applied entry.
   applied(_index: number, operations: Uint8Array): void {
     const cursor = new BatchCursor(operations);
     while (cursor.next()) {
       const { bytes, keyStart, keyEnd, valueEnd } = cursor;
-      // Keys of the engine have a prefix.
+      // Skip the data prefix of the engine key.
       this.buckets.wrote(bytes.subarray(keyStart + 1, keyEnd), valueEnd - keyStart);
     }
   }
 
-  /** What was read from the region since the last answer is taken for this one's: most reads are answered in one go. */
+  /** Attributes all reads of the region since the last response to this one. Most reads complete without yielding. */
   answered({ start, end }: ReadRange): void {
     const { bytesRead, keysRead } = this.peer.stats;
     this.buckets.read(start, end, bytesRead - this.#bytesRead, keysRead - this.#keysRead);
@@ -102,12 +101,12 @@ export class BucketKeeper implements Observer {
     );
   }
 
-  // HOT: every read.
+  // HOT: called for every read.
   counts(regionId: number): boolean {
     return this.#led.size > 0 && this.#led.has(regionId);
   }
 
-  /** A read of the region was answered. */
+  /** Called when a read of the region has completed. */
   answered(regionId: number, range: ReadRange): void {
     this.#led.get(regionId)?.answered(range);
   }
@@ -165,7 +164,7 @@ export class BucketKeeper implements Observer {
     this.#report(led, periodInMs);
   }
 
-  /** New borders, for all who ask. */
+  /** Publishes new bucket boundaries under a new version. */
   #renew(led: Led): void {
     const { store, log } = this.#options;
     const { peer, buckets } = led;
@@ -174,7 +173,7 @@ export class BucketKeeper implements Observer {
     peer.buckets = { version: led.version, keys };
     store.outbox.tellBuckets(peer);
     store.schedule();
-    log.debug?.('buckets of a region', { region: peer.region.id, keys: keys.map(toHex).join(', ') });
+    log.debug?.('region buckets changed', { region: peer.region.id, keys: keys.map(toHex).join(', ') });
   }
 
   #report({ peer, buckets, version }: Led, periodInMs: number): void {
@@ -183,7 +182,10 @@ export class BucketKeeper implements Observer {
     this.#options.report({ regionId: region.id, version, keys: buckets.keys, stats, periodInMs }, region.regionEpoch);
   }
 
-  /** It leads the region no more, or buckets are not wanted any more: then others hear that the region is one piece. */
+  /**
+   * Stops tracking a region whose leadership was lost. If buckets were disabled instead, it also publishes a single
+   * bucket for the whole region.
+   */
   #leave(id: number, led: Led, periodInMs: number): void {
     this.#led.delete(id);
     const { peer } = led;

@@ -1,18 +1,19 @@
-/** Buckets of a store that is being put together. */
+/** Sets up region buckets for a starting store. */
 import { Prng } from '@tessera/base';
-import type { Building } from '../building.ts';
 import { apiOf } from '../config/storage-api.ts';
 import { readRangeOf } from '../load-split/read-range.ts';
 import type { ReadListener } from '../metrics/request-metrics.ts';
 import type { Replication } from '../raft/replication.ts';
+import type { StoreContext } from '../store-context.ts';
 import { BucketKeeper } from './bucket-keeper.ts';
 
-/** What replies tell of reads. */
-export function openBuckets(building: Building, { store }: Replication): ReadListener {
-  const { env, log, online, observers, parts, pd } = building;
+/** Returns the listener to which replies report their reads. */
+export function openBuckets(storeContext: StoreContext, { store }: Replication): ReadListener {
+  const { env, log, online, observers, parts, pd } = storeContext;
   const random = new Prng(env.random.u32());
   const keeper = new BucketKeeper({
-    ...{ clock: env.clock, store },
+    clock: env.clock,
+    store,
     log: log.child({ name: 'buckets' }),
     config: () => online.current,
     report: (buckets, regionEpoch) => pd.reportBuckets(buckets, regionEpoch),
@@ -27,7 +28,7 @@ export function openBuckets(building: Building, { store }: Replication): ReadLis
       const range = request === undefined ? undefined : readRangeOf(command, request, rawEncoded, pick);
       if (range === undefined) return;
       const { limit = 0, reverse = false } = request as { readonly limit?: number; readonly reverse?: boolean };
-      // A scan with a limit ends soon after where it begins, in the same bucket but for few.
+      // A scan with a limit usually ends in the bucket in which it starts.
       const begin = reverse ? range.end : range.start;
       keeper.answered(regionId, limit > 0 && begin.length > 0 ? { start: begin, end: begin } : range);
     },

@@ -6,7 +6,7 @@ import { type Measure, RegionBuckets } from './region-buckets.ts';
 const SIZES = { bytes: 100, mergeRatio: 0.33 };
 const NO_KEYS = { sizeBytes: 0, keys: [] };
 
-/** Rows of ten bytes: `rows` are their keys. */
+/** `rows` are the keys of rows of ten bytes each. */
 function measured(rows: readonly string[]): Measure {
   return ({ startKey, endKey }, pieceBytes) => {
     const [start, end] = [fromUtf8(startKey), fromUtf8(endKey)];
@@ -20,7 +20,7 @@ function measured(rows: readonly string[]): Measure {
 const bordersOf = (buckets: RegionBuckets): string[] => buckets.keys.map(fromUtf8);
 const row = (i: number): string => String(i).padStart(4, '0');
 
-test('buckets: a region is cut into pieces of one size, and only pieces that have grown are cut again', () => {
+test('buckets: a region is split into equal buckets, and only buckets that have grown are split again', () => {
   const buckets = new RegionBuckets({ startKey: utf8('0000'), endKey: utf8('9') });
   const rows = Array.from({ length: 40 }, (_, i) => row(i * 10));
   assert.equal(buckets.refine(measured(rows), SIZES), true);
@@ -43,7 +43,7 @@ test('buckets: a region is cut into pieces of one size, and only pieces that hav
   assert.deepEqual(bordersOf(buckets), ['0000', '0100', '0119', '0129', '0200', '0300', '9']);
 });
 
-test('buckets: what was written and has gone is joined to its neighbour', () => {
+test('buckets: a bucket whose data was deleted is merged into its neighbor', () => {
   const buckets = new RegionBuckets({ startKey: utf8(''), endKey: utf8('') });
   const rows = Array.from({ length: 40 }, (_, i) => row(i));
   buckets.refine(measured(rows), SIZES);
@@ -58,7 +58,7 @@ test('buckets: what was written and has gone is joined to its neighbour', () => 
   );
 });
 
-test('buckets: amounts lie where the keys are; of a read through several buckets each has its share', () => {
+test('buckets: traffic is counted in the bucket of its key, and a range read is shared among its buckets', () => {
   const buckets = new RegionBuckets({ startKey: utf8(''), endKey: utf8('') });
   buckets.refine(() => ({ sizeBytes: 300, keys: [utf8('b'), utf8('c')] }), SIZES);
   buckets.wrote(utf8('a'), 7);
@@ -77,7 +77,7 @@ test('buckets: amounts lie where the keys are; of a read through several buckets
   assert.deepEqual(buckets.take().readBytes, [0, 0, 0]);
 });
 
-test('buckets: whatever is written and measured, borders ascend within the region and nothing is counted twice', () => {
+test('buckets: boundaries always ascend within the region, and nothing is counted twice', () => {
   for (let seed = 1; seed <= 50; seed++) {
     const random = new Prng(seed);
     const buckets = new RegionBuckets({ startKey: utf8('0100'), endKey: utf8('0900') });

@@ -1,25 +1,26 @@
 /**
- * One region in pieces of about one size, its *buckets*, and what happens in each: so that clients can read a large region in parts and PD
- * knows where in it the load is. A pure state machine; who owns it says when to measure.
+ * Divides a region into *buckets* of roughly equal size, and counts the traffic of each. Clients use buckets to read a
+ * large region in parts, and PD uses them to locate the load within a region. This is a pure state machine; its owner
+ * decides when to measure.
  *
- * ```
  *  keys      start ---- k1 ---- k2 ---- end       one more than there are buckets
  *  sizes           s0       s1      s2            as last measured
- * ```
- * A bucket is cut when it may hold twice what it should, and joined to its left neighbour when it holds little (TiKV's `BucketStatsInfo`).
+ *
+ * A bucket is split when it may have reached twice the target size, and is merged into its left neighbor when it is
+ * small (see TiKV's `BucketStatsInfo`).
  */
 import { compareBytes } from '@tessera/base';
 import type { BucketStats } from '@tessera/proto/metapb';
 import type { KeySpan } from '@tessera/raftstore';
 
 export interface BucketSizes {
-  /** What a bucket should hold. */
+  /** The target size of a bucket. */
   readonly bytes: number;
-  /** One with less than this share of it is joined to its neighbour. */
+  /** A bucket below this fraction of the target size is merged into its neighbor. */
   readonly mergeRatio: number;
 }
 
-/** How large a part of the region is, and the keys that cut it into pieces of `pieceBytes`. */
+/** Returns the size of a part of the region, and the keys that split it into chunks of `pieceBytes`. */
 export type Measure = (
   part: KeySpan,
   pieceBytes: number,
@@ -28,7 +29,7 @@ export type Measure = (
 interface Bucket {
   startKey: Uint8Array;
   sizeBytes: number;
-  /** Since it was measured. */
+  /** The bytes written since the bucket was last measured. */
   grownBytes: number;
   readBytes: number;
   readKeys: number;
@@ -50,17 +51,17 @@ export class RegionBuckets {
     this.#buckets = [emptyBucket(startKey, Number.POSITIVE_INFINITY)];
   }
 
-  /** Borders, those of the region first and last. */
+  /** The bucket boundaries, including the region's start and end keys. */
   get keys(): Uint8Array[] {
     return [...this.#buckets.map(({ startKey }) => startKey), this.#endKey];
   }
 
-  /** Something was read or written since {@link take}. */
+  /** Whether there were reads or writes since the last {@link take}. */
   get isBusy(): boolean {
     return this.#buckets.some(({ reads, writeKeys }) => reads > 0 || writeKeys > 0);
   }
 
-  // HOT: every key that is written.
+  // HOT: called for every written key.
   wrote(key: Uint8Array, bytes: number): void {
     const bucket = this.#buckets[this.#indexOf(key)] as Bucket;
     bucket.writeBytes += bytes;
@@ -68,7 +69,10 @@ export class RegionBuckets {
     bucket.grownBytes += bytes;
   }
 
-  /** Of a read of `[start, end)`, or of one key when both are equal. What it found is spread over the buckets that it went through. */
+  /**
+   * Records a read of `[start, end)`, or of one key if both are equal. The amounts are spread evenly over the buckets
+   * of the range.
+   */
   read(start: Uint8Array, end: Uint8Array, bytes: number, keys: number): void {
     const first = this.#indexOf(start);
     const last = this.#endOf(first, start, end);
@@ -81,14 +85,14 @@ export class RegionBuckets {
     }
   }
 
-  /** Tables came into the range: their data may be anywhere in it. */
+  /** Records an SST ingestion. Its data may be anywhere in the range. */
   ingested(start: Uint8Array, end: Uint8Array, bytes: number): void {
     const first = this.#indexOf(start);
     const last = this.#endOf(first, start, end);
     for (let i = first; i <= last; i++) (this.#buckets[i] as Bucket).grownBytes += bytes / (last - first + 1);
   }
 
-  /** Amounts since the last call, by bucket. */
+  /** Returns the traffic of each bucket since the last call. */
   take(): Pick<BucketStats, 'readBytes' | 'readKeys' | 'readQps' | 'writeBytes' | 'writeKeys' | 'writeQps'> {
     const list = (of: (bucket: Bucket) => number): number[] => this.#buckets.map((each) => Math.round(of(each)));
     const stats = {
@@ -105,7 +109,10 @@ export class RegionBuckets {
     return stats;
   }
 
-  /** Cuts what has grown too large and joins what is small. True when borders have changed. Right after {@link take}: no amounts are divided. */
+  /**
+   * Splits large buckets and merges small ones, and returns whether any boundary changed. Call it right after {@link
+   * take}, because traffic counters are not redistributed.
+   */
   refine(measure: Measure, { bytes, mergeRatio }: BucketSizes): boolean {
     const refined: Bucket[] = [];
     let hasChanged = false;
@@ -132,7 +139,7 @@ export class RegionBuckets {
     return hasChanged;
   }
 
-  /** Of the bucket in which the key lies. */
+  /** Returns the index of the bucket that contains the key. */
   #indexOf(key: Uint8Array): number {
     let low = 0;
     let high = this.#buckets.length - 1;
@@ -144,12 +151,12 @@ export class RegionBuckets {
     return low;
   }
 
-  /** Of the last bucket before `end`. */
+  /** Returns the index of the last bucket before `end`. */
   #endOf(first: number, start: Uint8Array, end: Uint8Array): number {
     if (end.length === 0) return this.#buckets.length - 1;
     if (compareBytes(end, start) <= 0) return first;
     const last = this.#indexOf(end);
-    const isAtBorder = compareBytes((this.#buckets[last] as Bucket).startKey, end) === 0;
-    return Math.max(first, isAtBorder ? last - 1 : last);
+    const isAtBoundary = compareBytes((this.#buckets[last] as Bucket).startKey, end) === 0;
+    return Math.max(first, isAtBoundary ? last - 1 : last);
   }
 }

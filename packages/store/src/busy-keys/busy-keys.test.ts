@@ -1,4 +1,4 @@
-/** One request in some is remembered, for a minute. */
+/** A sample of the requests is kept for one minute. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng, toHex, utf8 } from '@tessera/base';
@@ -8,7 +8,7 @@ import { BusyKeys } from './busy-keys.ts';
 
 const command = (reads: boolean): Command => ({ reads }) as Command;
 
-test('busy keys: samples stand for what was asked, for a minute, however much that is', () => {
+test('busy keys: samples represent the requests of the last minute at any request rate', () => {
   const { clock } = createMemoryEnv();
   const keys = new BusyKeys(clock, new Prng(1));
   const ask = (count: number, perSecond: number): void => {

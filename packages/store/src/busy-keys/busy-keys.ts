@@ -1,17 +1,18 @@
 /**
- * Which keys are asked for most: one request in some leaves its first key here, for a minute. Regions tell only how busy they are as a whole; the console
- * adds up what all stores know of the keys in them (`packages/pd/src/console/busy-ranges.ts`).
+ * Samples hot keys. The first key of each sampled request is kept for one minute. Region statistics only show the load
+ * of a whole region, so the console combines the samples of all stores to find the hot keys within it
+ * (`packages/pd/src/console/busy-ranges.ts`).
  */
 import { type Prng, toHex } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { Command } from '../service/command.ts';
 import { namesOf } from '../slow-log/slow-log.ts';
 
-/** On average. */
+/** The average sampling period. */
 const REQUESTS_PER_SAMPLE = 64;
 const SAMPLES_MAX = 1024;
 const AGE_MAX_MS = 60_000;
-/** The rest of a long key is left out. */
+/** Longer keys are truncated. */
 const KEY_BYTES_MAX = 128;
 
 interface Sample {
@@ -22,7 +23,7 @@ interface Sample {
 }
 
 export interface BusyKeysAnswer {
-  /** What one sample stands for. */
+  /** The request rate that one sample represents. */
   readonly requestsPerSecond: number;
   readonly samples: readonly Omit<Sample, 'timeMs'>[];
 }
@@ -31,9 +32,9 @@ export class BusyKeys {
   readonly #clock: Clock;
   readonly #random: Prng;
   readonly #samples: Sample[] = [];
-  /** Where the next sample goes. */
+  /** The slot of the next sample. */
   #next = 0;
-  /** Requests until then. */
+  /** The number of requests until the next sample. */
   #left = 1;
   readonly #startMs: number;
 
@@ -43,7 +44,7 @@ export class BusyKeys {
     this.#startMs = clock.monotonicMs();
   }
 
-  // HOT: every request.
+  // HOT: called for every request.
   seen(command: Command, request: object, regionId: number): void {
     if (--this.#left > 0) return;
     this.#left = this.#random.int(1, 2 * REQUESTS_PER_SAMPLE);

@@ -7,7 +7,7 @@ import { defaultStoreConfig, parseStoreConfig, sampleStoreConfig } from './confi
 import { replaceFile, updateConfigFile, withConfigValue } from './config-file.ts';
 import { CONFIG_KEYS } from './items.ts';
 
-test('config file: the line of a key is changed, wherever and however it stands', () => {
+test('config file: the line of a key is updated, regardless of its position and style', () => {
   for (const [before, after] of [
     ['', '[log]\nlevel = "debug"\n'],
     ['[log]\nlevel = "info"\n', '[log]\nlevel = "debug"\n'],
@@ -40,7 +40,7 @@ test('config file: changes in the sample file read back and leave the rest', asy
   );
 });
 
-test('config file: the line ends of Windows stay', async () => {
+test('config file: Windows line endings are preserved', async () => {
   const disk = new MemoryDisk();
   await replaceFile(disk, '/c.toml', utf8('# mine\r\n[log]\r\nlevel = "info"\r\n'));
   await updateConfigFile(disk, '/c.toml', new Map([['log.level', 'debug']]));
@@ -55,7 +55,7 @@ test('config file: a style that cannot be edited is left alone', async () => {
   assert.equal(fromUtf8(await disk.readFile('/c.toml')), text);
 });
 
-test('config file: a replaced file survives a power cut whole', async () => {
+test('config file: a replaced file survives a power loss intact', async () => {
   const disk = new MemoryDisk();
   await replaceFile(disk, '/f', utf8('old'));
   await replaceFile(disk, '/f', utf8('new, longer'));

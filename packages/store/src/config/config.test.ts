@@ -52,7 +52,7 @@ test('config: values in their units, sections and dotted keys, underscores too',
   assert.deepEqual(config['pd.endpoints'], ['a:1', 'b:2']);
 });
 
-test('config: the file of the Rust client is taken, which has every growth of a region measured', () => {
+test('config: the configuration file of the Rust client is accepted, with its minimal split check threshold', () => {
   const config = parseStoreConfig(`
     [coprocessor]
     region-max-keys = 10
@@ -71,7 +71,7 @@ test('config: the command line wins over the file', () => {
   assert.deepEqual(config['pd.endpoints'], ['x:1', 'y:2']);
 });
 
-test('config: a wrong value is refused with its path', () => {
+test('config: an invalid value is rejected with its path', () => {
   for (const [toml, text] of [
     ['[storage]\nmax-key-size = "big"', 'storage.max-key-size: must be a size such as "64MiB", got "big"'],
     ['[storage]\nmax-key-size = 0', 'storage.max-key-size: must be at least 1B, got 0'],
@@ -104,7 +104,7 @@ test('config: a wrong value is refused with its path', () => {
   assert.match(problem('server = ['), /^the configuration is not TOML: /);
 });
 
-test('config: an unknown key is refused, with what it may have meant', () => {
+test('config: an unknown key is rejected with a suggestion', () => {
   for (const [path, near] of [
     ['server.adr', 'server.addr'],
     ['server.status-address', 'server.status-addr'],
@@ -120,7 +120,7 @@ test('config: an unknown key is refused, with what it may have meant', () => {
   assert.match(problem('', { 'server.adr': 'x' }), /did you mean server.addr/);
 });
 
-test('config: keys of TiKV without effect here are accepted and listed', () => {
+test('config: TiKV keys that have no effect are accepted and listed', () => {
   const { ignoredKeys } = parseStoreConfig(`
     [rocksdb.writecf]
     block-size = "64KB"
@@ -186,7 +186,7 @@ test('config: shown as JSON with TOML spellings, short and full', () => {
   assert.ok(full.security);
 });
 
-test('config: waits before elections that raft would refuse are refused by the name of the key', () => {
+test('config: invalid election timeouts are rejected with the name of the key', () => {
   const problem = (values: string): string => {
     try {
       parseStoreConfig(`[raftstore]\n${values}`);
@@ -215,7 +215,7 @@ test('config: addresses', () => {
   assert.equal(checkStoreConfig(defaultStoreConfig({ 'server.addr': '127.0.0.1:0' }))['server.addr'], '127.0.0.1:0');
 });
 
-test('config: keys are no longer than the engine takes', () => {
+test('config: the maximum key size is capped at the limit of the engine', () => {
   assert.equal(maxKeyBytes(defaultStoreConfig()), 8192);
   assert.equal(maxKeyBytes(defaultStoreConfig({ 'storage.kv-engine': 'lmdb' })), 1743);
   assert.equal(maxKeyBytes(defaultStoreConfig({ 'storage.kv-engine': 'lmdb', 'storage.max-key-size': 100 })), 100);
@@ -224,7 +224,7 @@ test('config: keys are no longer than the engine takes', () => {
   assert.ok(versionedKey(txnDataKey(new Uint8Array(1744)), 1n).length > 1977);
 });
 
-test('config: a fault in a file is one line with file and line; of a flag it is not blamed on the file', () => {
+test('config: an error in a file names the file and line, and an error in a flag does not', () => {
   const file = 'x.toml';
   const told = (toml: string, changes = {}): string => {
     try {
@@ -247,7 +247,7 @@ test('config: a fault in a file is one line with file and line; of a flag it is 
   assert.match(told('[log]\nlevel = "info"', { 'log.level': 'loud' }), /^log\.level: must be/);
 });
 
-test('config: values as TiKV takes them: case and older words of levels, shares of the memory, older names', () => {
+test('config: TiKV spellings are accepted: log level aliases, memory percentages and older key names', () => {
   const read = (toml: string) => parseStoreConfig(toml, {}, { memoryBytes: 1000 });
   for (const [level, as] of [
     ['WARN', 'warn'],

@@ -1,7 +1,9 @@
 /**
- * Keys of TiKV's configuration, of any release since 3.0, that this store does not act on: a TiKV user's file loads, with a warning that
- * lists them.
- * Names are relative to their section. `*cf` stands for the four families, `*.titan` for rocksdb.titan and raftdb.titan.
+ * The configuration keys of any TiKV release since 3.0 that have no effect on this store. A TiKV configuration file
+ * that uses them loads, with a warning that lists them.
+ *
+ * Names are relative to their section. `*cf` stands for the four column families, and `*.titan` for rocksdb.titan and
+ * raftdb.titan.
  */
 export const KNOWN_TIKV_KEYS: Readonly<Record<string, string>> = {
   '': `

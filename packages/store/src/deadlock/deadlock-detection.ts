@@ -1,4 +1,7 @@
-/** Tells the store that holds the wait-for graph of the waits at this one. When this store holds it, the others tell it theirs. */
+/**
+ * Reports this store's lock waits to the deadlock detector leader, which holds the wait-for graph. If this store is the
+ * leader, it receives the waits of the other stores.
+ */
 import type { GrpcServerFace } from '@tessera/grpc';
 import type { DeadlockDetector } from '@tessera/storage';
 import type { PeerStreams } from '../service/peer-streams.ts';

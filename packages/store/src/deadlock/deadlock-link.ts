@@ -1,6 +1,6 @@
 /**
- * The way to the store that holds the wait-for graph: one stream, opened when somebody waits. A message that cannot go is dropped:
- * its waiter times out and asks again.
+ * The connection to the deadlock detector leader: one stream, opened when the first request waits for a lock. A message
+ * that cannot be sent is dropped, and its waiter times out and retries.
  */
 import { describeError, EMPTY_BYTES, type Logger } from '@tessera/base';
 import type { Clock, Network, Tasks } from '@tessera/env';
@@ -10,11 +10,13 @@ import { Deadlock, type DeadlockRequestInit, type DeadlockResponse } from '@tess
 import type { DetectorLink } from '@tessera/storage';
 import { parseAddress } from '../config/config.ts';
 
-/** Requests that wait for the address. */
+/** The maximum number of requests that wait for the leader's address. */
 const WAITING_MAX = 4096;
-/** A leader that does not read: what it is told is of no use by then. */
+/**
+ * Messages are dropped above this many unsent bytes, because they would be obsolete by the time the leader reads them.
+ */
 const BUFFER_BYTES_MAX = 4 * 1024 * 1024;
-/** After a failure nothing is asked of PD for so long: half of a usual wait. */
+/** After a failure, PD is not queried for this long. It is half of a typical lock wait. */
 const RETRY_MS = 500;
 
 export interface DeadlockLinkOptions {
@@ -72,7 +74,7 @@ export class DeadlockLink implements DetectorLink {
       this.#stream = client.stream(Deadlock.Detect, { message: found, end: (error) => this.#ended(client, error) });
       for (const request of this.#waiting) this.#stream.send(request);
     } catch (error) {
-      log.warn?.('the leader of deadlock detection is not known', { error: describeError(error) });
+      log.warn?.('failed to find the deadlock detector leader', { error: describeError(error) });
     } finally {
       this.#opening = false;
       this.#waiting = [];
@@ -80,7 +82,10 @@ export class DeadlockLink implements DetectorLink {
     }
   }
 
-  /** Of the store that leads the region of the smallest key; undefined while that is nobody else. */
+  /**
+   * Returns the address of the store that leads the first region, or undefined if that is this store or there is no
+   * leader.
+   */
   async #leaderAddress(): Promise<{ host: string; port: number } | undefined> {
     const { pd, storeId } = this.#options;
     const first = await pd.getRegion(EMPTY_BYTES, { timeoutMs: 2000 });
@@ -97,7 +102,7 @@ export class DeadlockLink implements DetectorLink {
     this.#stream = undefined;
     this.#retryAtMs = this.#options.clock.monotonicMs() + RETRY_MS;
     if (!this.#closed && error !== undefined) {
-      this.#options.log.warn?.('lost the leader of deadlock detection', { error: describeError(error) });
+      this.#options.log.warn?.('lost the connection to the deadlock detector leader', { error: describeError(error) });
     }
   }
 

@@ -1,4 +1,4 @@
-/** deadlock.Deadlock: the wait-for graph of the cluster, for the other stores, at the store that holds it. */
+/** Serves deadlock.Deadlock, through which other stores update the cluster's wait-for graph on the detector leader. */
 import { type GrpcServerFace, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { Deadlock, DeadlockRequest, DeadlockResponse, WaitForEntriesResponse } from '@tessera/proto/deadlock';
 import type { DeadlockDetector } from '@tessera/storage';
@@ -15,9 +15,9 @@ export function registerDeadlockService(
   };
   const receive = (call: ServerCall): StreamReceiver => ({
     message(bytes: Uint8Array): void {
-      // Its sender asks PD again who leads.
+      // The sender then looks up the leader in PD again.
       if (!detector.leads) {
-        end(call, Status.FAILED_PRECONDITION, 'this store does not lead deadlock detection');
+        end(call, Status.FAILED_PRECONDITION, 'this store is not the deadlock detector leader');
         return;
       }
       const response = detector.handle(DeadlockRequest.decode(bytes));

@@ -1,4 +1,4 @@
-/** What `tikv-ctl --host` asks, beside what is known to be there. */
+/** Compares the responses to the requests of `tikv-ctl --host` with known data. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { utf8 } from '@tessera/base';

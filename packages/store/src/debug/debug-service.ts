@@ -1,7 +1,8 @@
 /**
- * debugpb.Debug: what `tikv-ctl --host` asks of a running store. Everything is read as it is here, whether this store leads the region or not.
+ * Serves debugpb.Debug, which `tikv-ctl --host` uses to inspect a running store. All reads use the local replica,
+ * whether or not it is the leader.
  *
- * Not served, because the thing does not exist here: fail points, and turning back a store by itself to a version (`ResetToVersion`).
+ * Fail points and `ResetToVersion` are not implemented, because Tessera has neither feature.
  */
 import { concatBytes, copyBytes, describeError, EMPTY_BYTES, toHex } from '@tessera/base';
 import { applyStateKey, dataEndKey, dataKey, regionStateKey } from '@tessera/codec';
@@ -22,7 +23,7 @@ export interface DebugParts {
   readonly clusterId: bigint;
   readonly online: OnlineConfig;
   readonly txn: TxnStorage;
-  /** What GET /metrics answers. */
+  /** Returns the response body of GET /metrics. */
   readonly metrics: () => Promise<string>;
 }
 
@@ -31,7 +32,7 @@ type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
 const notFound = (what: string): GrpcError => new GrpcError(Status.NOT_FOUND, `not found ${what}`);
 const invalid = (why: string): GrpcError => new GrpcError(Status.INVALID_ARGUMENT, `invalid argument: ${why}`);
 
-/** The default one has no name in some requests. */
+/** An empty name means the default column family. */
 function familyOf(name: string): ColumnFamily {
   const cf = COLUMN_FAMILIES.find((one) => CF_NAMES[one] === (name || 'default'));
   if (cf === undefined) throw invalid(`there is no column family "${name}"`);
@@ -47,27 +48,31 @@ export class DebugService {
 
   register(server: GrpcServerFace): void {
     const { Debug } = debugpb;
-    answer(server, Debug.Get, debugpb.GetRequest, debugpb.GetResponse, (request) => this.#get(request));
-    answer(server, Debug.RaftLog, debugpb.RaftLogRequest, debugpb.RaftLogResponse, (request) => this.#raftLog(request));
-    answer(server, Debug.RegionInfo, debugpb.RegionInfoRequest, debugpb.RegionInfoResponse, (request) =>
+    registerUnary(server, Debug.Get, debugpb.GetRequest, debugpb.GetResponse, (request) => this.#get(request));
+    registerUnary(server, Debug.RaftLog, debugpb.RaftLogRequest, debugpb.RaftLogResponse, (request) =>
+      this.#raftLog(request),
+    );
+    registerUnary(server, Debug.RegionInfo, debugpb.RegionInfoRequest, debugpb.RegionInfoResponse, (request) =>
       this.#regionInfo(request.regionId),
     );
-    answer(server, Debug.RegionSize, debugpb.RegionSizeRequest, debugpb.RegionSizeResponse, (request) =>
+    registerUnary(server, Debug.RegionSize, debugpb.RegionSizeRequest, debugpb.RegionSizeResponse, (request) =>
       this.#regionSize(request),
     );
-    answer(server, Debug.Compact, debugpb.CompactRequest, debugpb.CompactResponse, (request) => this.#compact(request));
-    answer(server, Debug.GetMetrics, debugpb.GetMetricsRequest, debugpb.GetMetricsResponse, async () => ({
+    registerUnary(server, Debug.Compact, debugpb.CompactRequest, debugpb.CompactResponse, (request) =>
+      this.#compact(request),
+    );
+    registerUnary(server, Debug.GetMetrics, debugpb.GetMetricsRequest, debugpb.GetMetricsResponse, async () => ({
       prometheus: await this.#parts.metrics(),
       storeId: this.#parts.store.storeId,
     }));
-    answer(
+    registerUnary(
       server,
       Debug.ModifyTikvConfig,
       debugpb.ModifyTikvConfigRequest,
       debugpb.ModifyTikvConfigResponse,
       (request) => this.#configure(request),
     );
-    answer(
+    registerUnary(
       server,
       Debug.GetRegionProperties,
       debugpb.GetRegionPropertiesRequest,
@@ -76,7 +81,7 @@ export class DebugService {
         props: this.#properties(request.regionId),
       }),
     );
-    answer(
+    registerUnary(
       server,
       Debug.GetRangeProperties,
       debugpb.GetRangePropertiesRequest,
@@ -92,15 +97,15 @@ export class DebugService {
   #registerStore(server: GrpcServerFace): void {
     const { Debug } = debugpb;
     const { store, clusterId, online, txn } = this.#parts;
-    answer(server, Debug.GetStoreInfo, debugpb.GetStoreInfoRequest, debugpb.GetStoreInfoResponse, () => {
+    registerUnary(server, Debug.GetStoreInfo, debugpb.GetStoreInfoRequest, debugpb.GetStoreInfoResponse, () => {
       const { current } = online;
       const v1 = current['storage.enable-ttl'] ? APIVersion.V1TTL : APIVersion.V1;
       return { storeId: store.storeId, apiVersion: current['storage.api-version'] === 2 ? APIVersion.V2 : v1 };
     });
-    answer(server, Debug.GetClusterInfo, debugpb.GetClusterInfoRequest, debugpb.GetClusterInfoResponse, () => ({
+    registerUnary(server, Debug.GetClusterInfo, debugpb.GetClusterInfoRequest, debugpb.GetClusterInfoResponse, () => ({
       clusterId,
     }));
-    answer(
+    registerUnary(
       server,
       Debug.GetAllRegionsInStore,
       debugpb.GetAllRegionsInStoreRequest,
@@ -109,19 +114,19 @@ export class DebugService {
         regions: [...store.peers.keys()].sort((a, b) => a - b),
       }),
     );
-    answer(
+    registerUnary(
       server,
       Debug.GetRegionReadProgress,
       debugpb.GetRegionReadProgressRequest,
       debugpb.GetRegionReadProgressResponse,
       ({ regionId }) => {
         const peer = store.peers.get(regionId);
-        if (peer === undefined) return { error: `region ${regionId} is not here` };
+        if (peer === undefined) return { error: `region ${regionId} is not on this store` };
         const ts = txn.safeTs(regionId);
         return { safeTs: ts, resolvedTs: ts, appliedIndex: peer.applied, regionReadProgressExist: ts > 0n };
       },
     );
-    answer(
+    registerUnary(
       server,
       Debug.FlashbackToVersion,
       debugpb.FlashbackToVersionRequest,
@@ -137,7 +142,7 @@ export class DebugService {
     );
   }
 
-  /** Rows as they are in the engine: keys of data begin with `z`. */
+  /** Keys are in the engine's format, in which data keys begin with `z`. */
   #registerScan(server: GrpcServerFace): void {
     const { engine } = this.#parts.store;
     server.stream(debugpb.Debug.ScanMvcc, (call) => {
@@ -145,7 +150,7 @@ export class DebugService {
         try {
           const { fromKey, toKey, limit } = debugpb.ScanMvccRequest.decode(bytes);
           if (fromKey.length === 0 || (toKey.length === 0 && limit === 0)) {
-            throw invalid('a scan has a begin, and an end or a limit');
+            throw invalid('ScanMvcc requires from_key, and either to_key or limit');
           }
           for await (const found of scanMvcc(engine, fromKey, toKey, limit)) {
             call.send(debugpb.ScanMvccResponse, found);
@@ -175,7 +180,7 @@ export class DebugService {
   }
 
   async #get({ db, cf, key }: debugpb.GetRequest): Promise<debugpb.GetResponseInit> {
-    if (db !== debugpb.DB.KV) throw invalid('only the engine of data has keys: the raft log has entries');
+    if (db !== debugpb.DB.KV) throw invalid('Get supports only the KV database; use RaftLog to read raft entries');
     if (key.length === 0) throw invalid('the key is empty');
     const value = await this.#read(familyOf(cf), key);
     if (value === undefined) throw notFound(`value for key in db KV`);
@@ -216,11 +221,12 @@ export class DebugService {
     return { entries };
   }
 
-  /** Ends when it is done. Empty bounds are open. */
+  /** Resolves when the compaction has finished. An empty bound is unbounded. */
   async #compact({ db, cf, fromKey, toKey }: debugpb.CompactRequest): Promise<debugpb.CompactResponseInit> {
     const { engine } = this.#parts.store;
     if (db !== debugpb.DB.KV) throw invalid('the raft log needs no compaction');
-    if (!(engine instanceof LsmEngine)) throw new GrpcError(Status.UNIMPLEMENTED, 'this engine has no tables');
+    if (!(engine instanceof LsmEngine))
+      throw new GrpcError(Status.UNIMPLEMENTED, 'this storage engine does not support compaction');
     const bound = (key: Uint8Array): Uint8Array | undefined => (key.length === 0 ? undefined : key);
     await engine.compactRange(familyOf(cf), bound(fromKey), bound(toKey));
     return {};
@@ -264,8 +270,8 @@ function end(call: ServerCall, error: unknown): void {
   else call.finish(Status.UNKNOWN, describeError(error));
 }
 
-/** Registers a unary method whose answer may take a while. */
-function answer<Q, R>(
+/** Registers a unary method with an asynchronous handler. */
+function registerUnary<Q, R>(
   server: GrpcServerFace,
   method: Parameters<GrpcServerFace['unary']>[0],
   request: { decode(bytes: Uint8Array): Q },

@@ -1,4 +1,4 @@
-/** The log, searched by others; and what the machine says of itself. */
+/** Remote log search, and the server information of the machine. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { utf8 } from '@tessera/base';
@@ -68,7 +68,7 @@ test('log search: by time, level and pattern', async () => {
   assert.equal((await search({ patterns: ['('] })).status, Status.INVALID_ARGUMENT);
 });
 
-test('machine: tells what dashboards show', async () => {
+test('machine: reports the information that dashboards show', async () => {
   const items = [...(await nodeMachine.hardware()), ...(await nodeMachine.system())];
   const cpu = items.find(({ kind }) => kind === 'cpu');
   assert.ok(Number(cpu?.values['cpu-logical-cores']) > 0);

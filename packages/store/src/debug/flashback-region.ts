@@ -1,6 +1,7 @@
 /**
- * debugpb.Debug.FlashbackToVersion: `tikv-ctl flashback` takes regions back one by one, through the store that leads each. Called twice: without a commit
- * timestamp the region is prepared, with one it goes back. Keys are region keys (`async_key_range_flashback_to_version` of TiKV).
+ * Serves debugpb.Debug.FlashbackToVersion. `tikv-ctl flashback` reverts regions one by one, through the leader of each.
+ * It calls the method twice: without a commit timestamp to prepare the region, and with one to execute the flashback.
+ * Keys are encoded region keys (see `async_key_range_flashback_to_version` in TiKV).
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import { CodecError, decodeBytes } from '@tessera/codec';
@@ -39,7 +40,7 @@ function owned<T, I>(type: { encode(init: I): Uint8Array; decode(bytes: Uint8Arr
   return type.decode(type.encode(init));
 }
 
-/** As TiKV, which takes a bound that is no region key for an open one. */
+/** As in TiKV, a bound that is not a valid encoded key is treated as unbounded. */
 function userKey(regionKey: Uint8Array): Uint8Array {
   try {
     return regionKey.length === 0 ? EMPTY_BYTES : decodeBytes(regionKey);

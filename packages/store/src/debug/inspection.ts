@@ -1,14 +1,14 @@
-/** The services by which people look into a running store. */
+/** Registers the debug and diagnostics services, with which operators inspect a running store. */
 
 import type { GrpcServerFace } from '@tessera/grpc';
 import { registerDiagnostics } from '@tessera/profiling/diagnostics';
-import type { Building } from '../building.ts';
 import type { Replicated } from '../raft/replicate.ts';
 import type { ServiceContext } from '../service/service-context.ts';
+import type { StoreContext } from '../store-context.ts';
 import { DebugService } from './debug-service.ts';
 
 export function registerInspection(
-  { env, config, ident, online }: Building,
+  { env, config, ident, online }: StoreContext,
   { store }: Replicated,
   { server, context }: { readonly server: GrpcServerFace; readonly context: ServiceContext },
   metrics: () => Promise<string>,

@@ -1,11 +1,14 @@
-/** Everything there is about each transactional key of a range: locks, records and values, as the engine holds them. */
+/**
+ * Scans the MVCC state of each transactional key in a range: its lock, write records and values, as stored in the
+ * engine.
+ */
 import { compareBytes, copyBytes } from '@tessera/base';
 import { isTxnKey, TIMESTAMP_BYTES } from '@tessera/codec';
 import { CF, type ColumnFamily, type EngineSnapshot, type KvEngine, runRead } from '@tessera/engine';
 import type { MvccInfoInit } from '@tessera/proto/kvrpcpb';
 import { mvcc } from '@tessera/storage';
 
-/** One key may have thousands of versions. */
+/** The page is small, because one key may have thousands of versions. */
 const KEYS_A_STEP = 16;
 
 interface Found {
@@ -13,7 +16,7 @@ interface Found {
   readonly info: MvccInfoInit;
 }
 
-/** Engine keys; an empty `to` and a `limit` of 0 are none. */
+/** `from` and `to` are engine keys. An empty `to` and a `limit` of 0 mean no bound and no limit. */
 export async function* scanMvcc(
   engine: KvEngine,
   from: Uint8Array,
@@ -45,7 +48,7 @@ function step(snapshot: EngineSnapshot, from: Uint8Array, to: Uint8Array, wanted
   return found;
 }
 
-/** The least key at or after `from` with a lock, a record or a value. */
+/** Returns the first key at or after `from` that has a lock, a write record or a value. */
 function nextKey(snapshot: EngineSnapshot, from: Uint8Array, to: Uint8Array): Uint8Array | undefined {
   const candidates = [CF.lock, CF.write, CF.default].map((cf) => firstOf(snapshot, cf, from, to));
   let least: Uint8Array | undefined;
@@ -65,7 +68,7 @@ function firstOf(snapshot: EngineSnapshot, cf: ColumnFamily, from: Uint8Array, t
   return undefined;
 }
 
-/** Behind all versions of `key`: encoded keys are no prefixes of one another. */
+/** Returns a key that sorts after all versions of `key`. No encoded key is a prefix of another. */
 function after(key: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(key.length + TIMESTAMP_BYTES + 1).fill(0xff);
   bytes.set(key);

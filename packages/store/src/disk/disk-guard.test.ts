@@ -22,7 +22,7 @@ const bytesOf = (i: number): Uint8Array => new Prng(i).fill(new Uint8Array(VALUE
 class SmallDisk {
   readonly quota: DiskQuota = { totalBytes: 16 * MIB };
   readonly cluster: TestCluster;
-  /** To the store of the last start. */
+  /** Uses the most recently started store. */
   #client: GrpcClient | undefined;
 
   constructor() {
@@ -53,7 +53,7 @@ class SmallDisk {
     return this.cluster.withTime(this.ask(i, DiskFullOpt.NotAllowedOnFull));
   }
 
-  /** Puts until one is refused; their number. */
+  /** Puts keys until one is rejected, and returns their number. */
   async fill(from = 0): Promise<{ count: number; error: errorpb.Error }> {
     for (let i = from; i < 10_000; i++) {
       const error = await this.put(i);
@@ -76,7 +76,7 @@ class SmallDisk {
       const { value, regionError, error } = await this.cluster.withTime(
         this.client.unary(Tikv.RawGet, { context, key: nameOf(i) }),
       );
-      // No difference of large values is worked out when they differ.
+      // This avoids computing a diff of large values if they differ.
       assert.deepEqual([regionError?.message, error, equalBytes(value, bytesOf(i))], [undefined, '', true], `key ${i}`);
     }
   }
@@ -92,30 +92,33 @@ async function withDisk(body: (disk: SmallDisk) => Promise<void>): Promise<void>
   }
 }
 
-test('full disk: writes are refused while reads go on, PD hears of it, and space makes them go again', lsmOnly(), () =>
-  withDisk(async (disk) => {
-    const { cluster, quota } = disk;
-    const store = await disk.start();
-    const { count, error } = await disk.fill();
-    assert.ok(count > 10, `${count} fit`);
-    assert.deepEqual(error.diskFull?.storeId, [store.id]);
-    await disk.expectAll(count);
-    await cluster.advance(10_000);
-    const { stats } = cluster.pd.stores.get(store.id) ?? assert.fail();
-    assert.equal(stats?.capacity, quota.totalBytes);
-    assert.ok((stats?.available ?? quota.totalBytes) < quota.totalBytes / 4);
-    const { body } = await cluster.env.network.request(`http://${store.statusAddress}/metrics`);
-    assert.match(fromUtf8(body), /^tessera_disk_usage 2$/m);
-    assert.match(fromUtf8(body), /^tessera_disk_full_writes_refused_total [1-9]/m);
+test(
+  'full disk: writes are rejected while reads continue, PD is notified, and free space allows writes again',
+  lsmOnly(),
+  () =>
+    withDisk(async (disk) => {
+      const { cluster, quota } = disk;
+      const store = await disk.start();
+      const { count, error } = await disk.fill();
+      assert.ok(count > 10, `${count} fit`);
+      assert.deepEqual(error.diskFull?.storeId, [store.id]);
+      await disk.expectAll(count);
+      await cluster.advance(10_000);
+      const { stats } = cluster.pd.stores.get(store.id) ?? assert.fail();
+      assert.equal(stats?.capacity, quota.totalBytes);
+      assert.ok((stats?.available ?? quota.totalBytes) < quota.totalBytes / 4);
+      const { body } = await cluster.env.network.request(`http://${store.statusAddress}/metrics`);
+      assert.match(fromUtf8(body), /^tessera_disk_usage 2$/m);
+      assert.match(fromUtf8(body), /^tessera_disk_full_writes_refused_total [1-9]/m);
 
-    quota.totalBytes *= 4;
-    await cluster.advance(2000);
-    assert.equal(await disk.put(count), undefined);
-    await disk.expectAll(count + 1);
-  }),
+      quota.totalBytes *= 4;
+      await cluster.advance(2000);
+      assert.equal(await disk.put(count), undefined);
+      await disk.expectAll(count + 1);
+    }),
 );
 
-test('full disk: a burst between two looks at the disk stops at the reserve, too', lsmOnly(), () =>
+test('full disk: a burst of writes between two disk checks also stops at the reserve', lsmOnly(), () =>
   withDisk(async (disk) => {
     const store = await disk.start();
     await disk.cluster.advance(2000);
@@ -136,7 +139,7 @@ test('full disk: a burst between two looks at the disk stops at the reserve, too
   }),
 );
 
-test('full disk: deleting a range brings its space back', lsmOnly(), () =>
+test('full disk: deleting a range reclaims its space', lsmOnly(), () =>
   withDisk(async (disk) => {
     const { cluster } = disk;
     await disk.start();
@@ -151,7 +154,7 @@ test('full disk: deleting a range brings its space back', lsmOnly(), () =>
   }),
 );
 
-test('full disk: deleting one by one does, too', lsmOnly(), () =>
+test('full disk: deleting individual keys reclaims their space', lsmOnly(), () =>
   withDisk(async (disk) => {
     const { cluster } = disk;
     await disk.start();
@@ -167,7 +170,7 @@ test('full disk: deleting one by one does, too', lsmOnly(), () =>
   }),
 );
 
-/** Somebody else takes the rest of the disk, and writes come that say they may use the reserve. Gives their answers to come. */
+/** Another process fills the disk, and writes arrive that may use the reserve. Returns their pending responses. */
 async function overfill(
   disk: SmallDisk,
   from: number,
@@ -178,11 +181,11 @@ async function overfill(
   for (const answer of answers) answer.catch(() => {});
   await cluster.advance(5000);
   assert.ok(cluster.log.lines.some((line) => line.startsWith('ERROR raft log: writes wait for room')));
-  assert.ok(cluster.log.lines.some((line) => line.startsWith('WARN the disk is full: a part')));
+  assert.ok(cluster.log.lines.some((line) => line.startsWith('WARN the disk is full: released part')));
   return { answers };
 }
 
-test('full disk: writes that no room is left for wait for it, while reads go on', lsmOnly(), () =>
+test('full disk: writes wait for free space while reads continue', lsmOnly(), () =>
   withDisk(async (disk) => {
     const { cluster, quota } = disk;
     await disk.start();
@@ -199,28 +202,25 @@ test('full disk: writes that no room is left for wait for it, while reads go on'
   }),
 );
 
-test(
-  'full disk: a store that ends there starts again with all that was acknowledged, and deletions make room',
-  lsmOnly(),
-  () =>
-    withDisk(async (disk) => {
-      const { cluster, quota } = disk;
-      let store = await disk.start();
-      await disk.load(20);
-      await cluster.advance(20_000);
-      await overfill(disk, 20);
-      await cluster.withTime(store.close(), 1000);
+test('full disk: a store restarts with all acknowledged writes, and deletions free space', lsmOnly(), () =>
+  withDisk(async (disk) => {
+    const { cluster, quota } = disk;
+    let store = await disk.start();
+    await disk.load(20);
+    await cluster.advance(20_000);
+    await overfill(disk, 20);
+    await cluster.withTime(store.close(), 1000);
 
-      quota.totalBytes = await disk.usedBytes();
-      store = await disk.start();
-      // It elects itself again.
-      await cluster.advance(3000);
-      await disk.expectAll(20);
-      assert.deepEqual((await disk.put(50))?.diskFull?.storeId, [store.id]);
-      const range = { startKey: nameOf(0), endKey: nameOf(19) };
-      const request = { context: cluster.context(), ...range };
-      assert.equal((await cluster.withTime(disk.client.unary(Tikv.RawDeleteRange, request))).regionError, undefined);
-      await cluster.advance(30_000);
-      assert.equal(await disk.put(50), undefined);
-    }),
+    quota.totalBytes = await disk.usedBytes();
+    store = await disk.start();
+    // The peer is elected again.
+    await cluster.advance(3000);
+    await disk.expectAll(20);
+    assert.deepEqual((await disk.put(50))?.diskFull?.storeId, [store.id]);
+    const range = { startKey: nameOf(0), endKey: nameOf(19) };
+    const request = { context: cluster.context(), ...range };
+    assert.equal((await cluster.withTime(disk.client.unary(Tikv.RawDeleteRange, request))).regionError, undefined);
+    await cluster.advance(30_000);
+    assert.equal(await disk.put(50), undefined);
+  }),
 );

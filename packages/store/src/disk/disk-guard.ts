@@ -1,7 +1,8 @@
 /**
- * Watches the disks of a store, so that it refuses writes before there is no room to go on with, as TiKV does
- * (`init_storage_stats_task`). What follows from a full disk is decided by raftstore (`disk-space.ts`) and PD; here it is measured, and room is
- * made: memtables are flushed, the raft log cut, tables full of garbage rewritten.
+ * Monitors free disk space, so that the store rejects writes before the disk is completely full, as TiKV does
+ * (`init_storage_stats_task`). Raftstore (`disk-space.ts`) and PD decide how to react to a full disk. This file
+ * measures the space and reclaims some: it flushes memtables, which lets the raft log be truncated, and compacts SST
+ * files that contain much garbage.
  */
 import { describeError, formatSize, type Logger } from '@tessera/base';
 import { CF, type KvEngine, LsmEngine } from '@tessera/engine';
@@ -20,19 +21,22 @@ import type { RaftStore } from '@tessera/raftstore';
 import type { ConfigKey, StoreConfig } from '../config/items.ts';
 
 const DATA_FAMILIES = [CF.default, CF.lock, CF.write] as const;
-/** TiKV's. */
-const LOOK_MS = 1000;
-/** The same near the reserve: a fast disk takes some 20 MB meanwhile. */
-const LOOK_NEAR_MS = 100;
+/** The interval between two checks, as in TiKV. */
+const CHECK_MS = 1000;
+/** The interval when free space is close to the reserve. A fast disk writes about 20 MB in this time. */
+const CHECK_NEAR_MS = 100;
 const NEAR_RESERVES = 4;
-/** Of the reserve: compactions, which make room in the end, may use the rest for a while. */
+/**
+ * The share of the reserve that compactions must leave free. They may use the rest temporarily, because they eventually
+ * free space.
+ */
 const COMPACTION_LEAVES = 0.25;
-/** A flush and a look at all tables. */
+/** The minimum interval between two attempts to reclaim space. Each one flushes and inspects all SST files. */
 const RECLAIM_MS = 10_000;
-/** Segments of the raft log that the reserve holds at least, where the disk is large enough: one is written in one go. */
+/** The minimum reserve in raft log segments, if the disk is large enough. A segment is allocated all at once. */
 const RESERVED_SEGMENTS = 4;
-/** For the log. */
-export const PLACEHOLDER_GIVEN = 'the disk is full: a part of what was kept for this is given up';
+/** The log message for releasing part of the placeholder file. */
+export const PLACEHOLDER_GIVEN = 'the disk is full: released part of the space placeholder file';
 const USAGE_NAMES = ['normal', 'almost full', 'already full'] as const;
 
 export interface DiskGuardOptions {
@@ -48,19 +52,19 @@ export interface DiskGuardOptions {
 export class DiskGuard {
   capacityBytes = 0;
   availableBytes = 0;
-  /** Kept free on the disk of the data. */
+  /** The space that is kept free on the data disk. */
   reserveBytes = 0;
   readonly #options: DiskGuardOptions;
-  /** Where the engine's files are, and those of the raft log: they may be mounted apart. */
+  /** The directories of the engine and of the raft log, which may be on different file systems. */
   #paths = { data: '', raft: '' };
   #timer: Timer | undefined;
   #running: Promise<void> = Promise.resolve();
   #reclaimedMs = Number.NEGATIVE_INFINITY;
-  /** Of the placeholder: what this process leaves to the next one. */
+  /** The part of the placeholder that this process leaves for the next startup. */
   #keptBytes: number;
-  /** What the log says of the disk. */
-  #told: SpaceUsage = 0;
-  /** No room for a flush. */
+  /** The usage state that was last logged. */
+  #loggedUsage: SpaceUsage = 0;
+  /** The last flush failed for lack of disk space. */
   #flushWaits = false;
   #closed = false;
 
@@ -77,12 +81,12 @@ export class DiskGuard {
     return this.#options.placeholder.sizeBytes;
   }
 
-  /** Of the data, in tables and in memory. */
+  /** Returns the size of the data in SST files and memtables. */
   usedBytes(): number {
     return usedBytes(this.#options.engine);
   }
 
-  /** Resolves when the disks were looked at once; goes on by itself until `parts` end. */
+  /** Resolves after the first check. Checks then continue until `parts` is disposed. */
   async start(parts: AsyncDisposableStack): Promise<void> {
     parts.defer(() => this.#close());
     const { disk, config } = this.#options;
@@ -90,37 +94,37 @@ export class DiskGuard {
     const existing = async (path: string): Promise<string> => ((await disk.stat(path)) === undefined ? dataDir : path);
     const data = await existing(`${dataDir}/db`);
     this.#paths = { data, raft: await existing(config['raft-engine.dir'] || `${dataDir}/raft-engine`) };
-    await this.#look();
+    await this.#check();
     this.#arm();
   }
 
-  /** Resolves when it does nothing on the disk any more. */
+  /** Resolves when the running check has finished. */
   async #close(): Promise<void> {
     this.#closed = true;
     this.#timer?.cancel();
     await this.#running;
   }
 
-  /** A second of writes, or a compaction, may get to the reserve. */
+  /** Whether one second of writes, or a compaction, could reach the reserve. */
   get #isNear(): boolean {
     return this.availableBytes < NEAR_RESERVES * this.reserveBytes;
   }
 
   #arm(): void {
     if (this.#closed) return;
-    this.#timer = this.#options.clock.setTimer(this.#isNear ? LOOK_NEAR_MS : LOOK_MS, () => {
-      this.#running = this.#look().then(() => this.#arm());
+    this.#timer = this.#options.clock.setTimer(this.#isNear ? CHECK_NEAR_MS : CHECK_MS, () => {
+      this.#running = this.#check().then(() => this.#arm());
     });
   }
 
-  /** Never rejects: a disk that cannot be asked is taken for what it was. */
-  async #look(): Promise<void> {
+  /** Never rejects. If the check fails, the previous state remains in effect. */
+  async #check(): Promise<void> {
     const { log, store } = this.#options;
     if (store.stopped) return;
     try {
       const usage = await this.#measure();
       if (this.#closed || store.stopped) return;
-      if (usage !== this.#told) this.#tell(usage);
+      if (usage !== this.#loggedUsage) this.#logUsage(usage);
       const { engine } = this.#options;
       store.space.measured(usage, this.availableBytes - unflushedBytes(engine), this.reserveBytes);
       if (engine instanceof LsmEngine) {
@@ -130,7 +134,7 @@ export class DiskGuard {
       else this.#reclaim();
       if (store.raftLog.waitsForRoom || this.#flushWaits) await this.#givePlaceholder();
     } catch (error) {
-      log.warn?.('the disk cannot be looked at', { error: describeError(error) });
+      log.warn?.('disk space check failed', { error: describeError(error) });
     }
   }
 
@@ -155,22 +159,25 @@ export class DiskGuard {
       wantedBytes: config[key],
       isConfigured: config.configuredKeys.includes(key),
       leastBytes: RESERVED_SEGMENTS * config['raft-engine.target-file-size'],
-      ...{ capacityBytes, roomBytes },
+      capacityBytes,
+      roomBytes,
     });
   }
 
-  #tell(usage: SpaceUsage): void {
+  #logUsage(usage: SpaceUsage): void {
     const { log, engine } = this.#options;
     const fields = {
-      // Of what is available, this much is spoken for.
+      // This part of the available space is already needed for the next flush.
       unflushed: formatSize(unflushedBytes(engine)),
-      ...{ available: formatSize(this.availableBytes), reserve: formatSize(this.reserveBytes) },
-      ...{ capacity: formatSize(this.capacityBytes), directory: this.#paths.data },
+      available: formatSize(this.availableBytes),
+      reserve: formatSize(this.reserveBytes),
+      capacity: formatSize(this.capacityBytes),
+      directory: this.#paths.data,
     };
-    const text = `disk usage ${USAGE_NAMES[this.#told]} -> ${USAGE_NAMES[usage]}`;
-    const isFuller = usage > this.#told;
-    this.#told = usage;
-    if (isFuller) log.warn?.(`${text}: writes are refused with DiskFull`, fields);
+    const text = `disk usage ${USAGE_NAMES[this.#loggedUsage]} -> ${USAGE_NAMES[usage]}`;
+    const isFuller = usage > this.#loggedUsage;
+    this.#loggedUsage = usage;
+    if (isFuller) log.warn?.(`${text}: writes are rejected with DiskFull`, fields);
     else log.info?.(text, fields);
   }
 
@@ -183,19 +190,20 @@ export class DiskGuard {
   }
 
   /**
-   * The reserve is used up, by others or by what may always be written: deletions need room, too, before they free any. Half of the placeholder is for them,
-   * the rest for the next start.
+   * Releases part of the placeholder when the reserve has been used up, either by other processes or by writes that are
+   * always allowed. Deletions also need space before they free any. Half of the placeholder is for them, and the rest
+   * is for the next startup.
    */
   async #givePlaceholder(): Promise<void> {
     const { log, placeholder } = this.#options;
     if (placeholder.sizeBytes <= this.#keptBytes) return;
     const gaveBytes = await placeholder.give();
-    // At once, with the room that there is now.
+    // Retry the flush immediately, while the released space is still free.
     if (this.#flushWaits) this.#reclaimedMs = Number.NEGATIVE_INFINITY;
     log.warn?.(PLACEHOLDER_GIVEN, { size: formatSize(gaveBytes), left: formatSize(placeholder.sizeBytes) });
   }
 
-  /** In the background: a full disk makes some of it fail, and the next time it may not. */
+  /** Reclaims space in the background. This may fail on a full disk and succeed on a later attempt. */
   #reclaim(): void {
     const { clock, engine, log } = this.#options;
     const nowMs = clock.monotonicMs();
@@ -208,7 +216,7 @@ export class DiskGuard {
     this.#flushWaits = false;
     work().catch((error) => {
       this.#flushWaits = isNoSpace(error);
-      if (!this.#closed) log.warn?.('no room could be made on the disk', { error: describeError(error) });
+      if (!this.#closed) log.warn?.('failed to reclaim disk space', { error: describeError(error) });
     });
   }
 }
@@ -219,7 +227,7 @@ function usedBytes(engine: KvEngine): number {
   return bytes;
 }
 
-/** What is in memory only has its place on the disk already. */
+/** Data that is only in memtables already counts as used disk space. */
 function unflushedBytes(engine: KvEngine): number {
   return Math.min(usedBytes(engine), engine.signals().memtableBytes);
 }

@@ -111,7 +111,12 @@ export class ChangeFeed implements Observer, Isolated {
     for (const stream of this.#streams) bufferedBytes += stream.bufferedBytes;
     const { running: scans, waiting: waitingScans } = this.#scans;
     return {
-      ...{ regions: this.#feeds.size, streams: this.#streams.size, scans, waitingScans, pendingBytes, bufferedBytes },
+      regions: this.#feeds.size,
+      streams: this.#streams.size,
+      scans,
+      waitingScans,
+      pendingBytes,
+      bufferedBytes,
     };
   }
 
@@ -173,8 +178,16 @@ export class ChangeFeed implements Observer, Isolated {
     const { api, clusterId, config, store } = this.#options;
     const kind = kindOf(kvApi, api, stream);
     const subscription = new Subscription({
-      ...{ output: stream, regionId, requestId, kind: kind ?? 'txn', checkpointTs, startKey, endKey, filterLoop },
-      ...{ oldValues: extraOp === ExtraOp.ReadOldValue, regionVersion: regionEpoch?.version ?? 0 },
+      output: stream,
+      regionId,
+      requestId,
+      kind: kind ?? 'txn',
+      checkpointTs,
+      startKey,
+      endKey,
+      filterLoop,
+      oldValues: extraOp === ExtraOp.ReadOldValue,
+      regionVersion: regionEpoch?.version ?? 0,
       hearsOfGaps: request.header?.ticdcVersion.endsWith(OWN_CLIENT) === true,
     });
     const refuse = (error: cdcpb.ErrorInit): void => stream.error(subscription, error);
@@ -236,7 +249,9 @@ export class ChangeFeed implements Observer, Isolated {
     const { store, kv, api, config } = this.#options;
     const regionId = region.id;
     return new RegionFeed({
-      ...{ region, api, queueBytesMax: config.bufferBytesMax / 4 },
+      region,
+      api,
+      queueBytesMax: config.bufferBytesMax / 4,
       defer: this.#requests.defer,
       told: this.#rounds.told,
       failed: (error) => this.#failures.report(regionId, 'the change feed of a region failed', error),

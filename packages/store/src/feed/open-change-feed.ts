@@ -36,7 +36,11 @@ export function openChangeFeed(
   parts: AsyncDisposableStack,
 ): ChangeFeed {
   const config: ChangeFeedConfig = {
-    ...{ minTsIntervalMs: 0, scansMax: 0, pendingScansMax: 0, scanBytesPerSecond: 0, bufferBytesMax: 0 },
+    minTsIntervalMs: 0,
+    scansMax: 0,
+    pendingScansMax: 0,
+    scanBytesPerSecond: 0,
+    bufferBytesMax: 0,
   };
   online.obey((changed) => {
     config.minTsIntervalMs = changed['cdc.min-ts-interval'];
@@ -49,8 +53,18 @@ export function openChangeFeed(
   const log = parent.child({ name: 'change-feed' });
   const loadedFile = new LoadedFile(encryption.disk, `${online.current['storage.data-dir']}/loaded-ranges.json`, log);
   const feed = new ChangeFeed({
-    ...{ clock: env.clock, log, clusterId: ident.clusterId, loadedFile },
-    ...{ api: apiOf(online.current), store, kv, txn, resolvedTs, timestamp, config, streams },
+    clock: env.clock,
+    log,
+    clusterId: ident.clusterId,
+    loadedFile,
+    api: apiOf(online.current),
+    store,
+    kv,
+    txn,
+    resolvedTs,
+    timestamp,
+    config,
+    streams,
     ranges,
     heldBytes: () => flow.waitingBytes,
     defer: (task) => env.tasks.defer(task),

@@ -126,7 +126,7 @@ export class ScanQueue {
         }
       };
       const grant = kv.read(context);
-      // Raftstore calls back in its own turn.
+      // Raftstore calls back while it is processing its own events.
       if (grant.kind === 'wait') grant.onReady((ready) => isolate({ abort: reject }, () => granted(ready)));
       else granted(grant);
     });

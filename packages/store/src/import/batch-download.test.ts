@@ -49,14 +49,15 @@ async function requestFor(bulk: BulkClient, files: readonly (readonly [ColumnFam
   }
   const request = new DownloadRequest();
   Object.assign(request, {
-    ...{ ssts, sst: bulk.meta({ cfName: 'write', range: { start: utf8(''), end: utf8('') } }) },
+    ssts,
+    sst: bulk.meta({ cfName: 'write', range: { start: utf8(''), end: utf8('') } }),
     requestType: sst.DownloadRequestType.Keyspace,
     storageBackend: { backend: { kind: 'local', value: { path: place } } },
   });
   return request;
 }
 
-test('import: several tables of a backup become one, and of each key only the newest version, when that is asked for', async () => {
+test('import: several SST files of a backup are merged, optionally keeping only the newest version of each key', async () => {
   const bulk = await BulkClient.open();
   try {
     const first = [put('a', 10n, 11n, 'old'), put('a', 20n, 21n, 'new'), put('b', 10n, 12n)];

@@ -9,7 +9,7 @@ import { type DownloadWorld, fetchTable } from './download.ts';
 const MIB = 1024 * 1024;
 const [KEY, IV] = [Buffer.alloc(32, 7), Buffer.alloc(16, 9)];
 
-/** What the store has of an encrypted file that is said to have `length` bytes. */
+/** Returns what the store downloads of an encrypted file whose declared size is `length`. */
 async function fetched(bytes: Uint8Array, length: number): Promise<Uint8Array> {
   const disk = new MemoryDisk();
   await disk.makeDirectory('/place');
@@ -32,15 +32,18 @@ async function fetched(bytes: Uint8Array, length: number): Promise<Uint8Array> {
   return await disk.readFile('/here');
 }
 
-test('download: a large table comes whole and decrypted, wherever its last piece ends', async () => {
+test('download: a large SST file arrives complete and decrypted, wherever its last chunk ends', async () => {
   for (const length of [4 * MIB, 4 * MIB + 1, 8 * MIB, 9 * MIB + 5]) {
     const bytes = randomBytes(length);
     assert.ok(bytes.equals(await fetched(bytes, length)), `${length} bytes`);
   }
 });
 
-test('download: a large table that is shorter or longer than its backup says is refused', async () => {
+test('download: a large SST file whose length differs from its metadata is rejected', async () => {
   for (const size of [4 * MIB, 8 * MIB - 1, 8 * MIB + 1]) {
-    await assert.rejects(fetched(new Uint8Array(size), 8 * MIB), new RegExp(`it has ${size} bytes, expect ${8 * MIB}`));
+    await assert.rejects(
+      fetched(new Uint8Array(size), 8 * MIB),
+      new RegExp(`the file has ${size} bytes, expect ${8 * MIB}`),
+    );
   }
 });

@@ -125,7 +125,8 @@ export async function fetchTable(
       size += piece.length;
       memory?.received?.(piece.length);
     }
-    if (meta.length > 0 && meta.length !== size) throw new ImportError(`it has ${size} bytes, expect ${meta.length}`);
+    if (meta.length > 0 && meta.length !== size)
+      throw new ImportError(`the file has ${size} bytes, expect ${meta.length}`);
     await file.sync();
   } finally {
     await file.close();

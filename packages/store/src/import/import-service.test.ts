@@ -13,7 +13,7 @@ import { lsmOnly } from '../testing/test-cluster.ts';
 
 const { ImportSST } = sst;
 
-/** A table as a client builds it. */
+/** Builds an SST file as a client does. */
 async function tableOf(cf: ColumnFamily, rows: readonly (readonly [Uint8Array, string])[]): Promise<Uint8Array> {
   const disk = new MemoryDisk();
   const writer = await ExternalTableWriter.create(disk, '/t', cf, { forRocksDb: true });
@@ -24,7 +24,7 @@ async function tableOf(cf: ColumnFamily, rows: readonly (readonly [Uint8Array, s
 
 const LONG = 'x'.repeat(1000);
 
-test('import: pairs that were written and ingested are read at their timestamp, long values and deletions too', async () => {
+test('import: written and ingested keys are visible at their timestamp, including long values and deletions', async () => {
   const importing = await BulkClient.open();
   const pairs = [
     { key: utf8('a'), value: utf8('1') },
@@ -43,13 +43,13 @@ test('import: pairs that were written and ingested are read at their timestamp, 
   assert.equal(await importing.ingest(metas), undefined);
   assert.deepEqual([await importing.get('a', 200n), await importing.get('b', 200n)], ['1', LONG]);
   assert.deepEqual([await importing.get('c', 200n), await importing.get('a', 99n)], [undefined, undefined]);
-  // Done already, as its client may not know.
+  // The file has already been ingested, which the client may not know.
   await importing.cluster.advance(20_000);
   assert.notEqual((await importing.ingest(metas))?.staleCommand, undefined);
   await importing.cluster.close();
 });
 
-test('import: an uploaded table is checked, kept once, and ingested', async () => {
+test('import: an uploaded SST file is validated, stored once, and ingested', async () => {
   const importing = await BulkClient.open();
   const bytes = await tableOf(CF.default, [
     [dataKey(utf8('k1')), 'v1'],
@@ -79,14 +79,14 @@ test('import: an uploaded table is checked, kept once, and ingested', async () =
     pairs.map(({ value }) => fromUtf8(value)),
     ['v1', 'v2'],
   );
-  // Nothing is left of what was refused, nor of what is data now.
+  // Neither rejected nor ingested files remain.
   await importing.cluster.advance(30_000);
   const { disk } = importing.cluster.env;
   assert.deepEqual([await disk.list('/store/import'), await disk.list('/store/import/.temp')], [['.temp'], []]);
   await importing.cluster.close();
 });
 
-test('import: a table that its client damaged is refused at once; a good one is ingested by the next process, too', async () => {
+test('import: a corrupt SST file is rejected immediately, and a valid one can be ingested after a restart', async () => {
   const importing = await BulkClient.open();
   const bytes = await tableOf(CF.default, [[dataKey(utf8('k1')), LONG]]);
   const upload = async (table: Uint8Array): Promise<sst.SSTMeta> => {
@@ -120,7 +120,7 @@ test('import: a table that its client damaged is refused at once; a good one is 
   await importing.cluster.close();
 });
 
-test('import: raw pairs are written in the form of the store: with expiry, and with versions', async () => {
+test('import: raw keys are written in the encoding of the store, with TTL and with versions', async () => {
   for (const config of [{ 'storage.enable-ttl': true }, { 'storage.api-version': 2, 'storage.enable-ttl': true }]) {
     const importing = await BulkClient.open(config);
     const isV2 = 'storage.api-version' in config;
@@ -149,7 +149,7 @@ test('import: raw pairs are written in the form of the store: with expiry, and w
   }
 });
 
-test('import: what a client must do about a refusal is in its text', async () => {
+test('import: the message of a rejection indicates what the client must do', async () => {
   const importing = await BulkClient.open();
   const region = must(importing.cluster.pd.region, 'a region');
   const pairs = [{ key: utf8('a'), value: utf8('1') }];
@@ -173,7 +173,7 @@ test('import: what a client must do about a refusal is in its text', async () =>
   await importing.cluster.close();
 });
 
-test('import: a key that was imported twice, or over another, is found with its versions', async () => {
+test('import: duplicate keys are detected and returned with their versions', async () => {
   const importing = await BulkClient.open();
   const pair = (key: string, value: string): sst.PairInit => ({ key: utf8(key), value: utf8(value) });
   for (const [ts, ...pairs] of [
@@ -195,7 +195,7 @@ test('import: a key that was imported twice, or over another, is found with its 
   await importing.cluster.close();
 });
 
-test('import: import mode ends by itself, and leftovers go when nobody can want them', lsmOnly(), async () => {
+test('import: import mode expires automatically, and stale files are removed', lsmOnly(), async () => {
   const importing = await BulkClient.open({
     'raftstore.cleanup-import-sst-interval': 5000,
     'import.import-mode-timeout': 10_000,

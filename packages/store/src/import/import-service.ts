@@ -126,7 +126,11 @@ export class ImportService {
     server.unary(ImportSST.SuspendImportRPC, (call, bytes) => {
       const { shouldSuspendImports, durationInSecs, caller } = sst.SuspendImportRPCRequest.decode(bytes);
       this.#answer(call, async () => {
-        this.#options.log.info?.('imports are suspended or resumed', { shouldSuspendImports, durationInSecs, caller });
+        this.#options.log.info?.('received a request to suspend or resume imports', {
+          shouldSuspendImports,
+          durationInSecs,
+          caller,
+        });
         const alreadySuspended = shouldSuspendImports
           ? this.suspension.suspend(durationInSecs)
           : this.suspension.resume();

@@ -5,13 +5,13 @@ import { family } from '@tessera/profiling/metrics';
 import { DiskUsage } from '@tessera/proto/disk_usage';
 import { BackupService, type LocalPeer } from '../backup/backup-service.ts';
 import { pauseMetrics, registerVolumePreparation } from '../backup/volume-preparation.ts';
-import type { Building } from '../building.ts';
 import { engineKeyBytesMax } from '../config/engine-options.ts';
 import { apiOf } from '../config/storage-api.ts';
 import type { LogBackup } from '../log-backup/log-backup.ts';
 import type { Replicated } from '../raft/replicate.ts';
 import type { PeerStreams } from '../service/peer-streams.ts';
 import type { OpenedStorages } from '../service/storages.ts';
+import type { StoreContext } from '../store-context.ts';
 import { CleanUp } from './clean-up.ts';
 import { DiskSpaceNotEnough } from './import-error.ts';
 import { ImportService } from './import-service.ts';
@@ -26,13 +26,13 @@ export interface BulkParts {
   readonly logBackup: LogBackup | undefined;
 }
 
-export function openBulk(building: Building, replicated: Replicated, parts: BulkParts): void {
-  openImports(building, replicated, parts);
-  openBackups(building, replicated, parts);
+export function openBulk(storeContext: StoreContext, replicated: Replicated, parts: BulkParts): void {
+  openImports(storeContext, replicated, parts);
+  openBackups(storeContext, replicated, parts);
 }
 
 function openImports(
-  { env, encryption, online, log: parent, parts, background }: Building,
+  { env, encryption, online, log: parent, parts, background }: StoreContext,
   { store, kv, engine, imports }: Replicated,
   { server, peerStreams, storages, logBackup }: BulkParts,
 ): void {
@@ -103,7 +103,7 @@ function openImports(
 }
 
 function openBackups(
-  { env, online, ident, log, background }: Building,
+  { env, online, ident, log, background }: StoreContext,
   { store, kv, engine }: Replicated,
   { server, peerStreams, storages }: BulkParts,
 ): void {
@@ -115,8 +115,19 @@ function openBackups(
       return peer === undefined ? [] : [{ region, peer, isLeader }];
     });
   new BackupService({
-    ...{ clock: env.clock, tasks: env.tasks, random: env.random, disk: env.disk },
-    ...{ background, resources, kv, engine, txn, api, peers, storeId: ident.storeId, clusterId: ident.clusterId },
+    clock: env.clock,
+    tasks: env.tasks,
+    random: env.random,
+    disk: env.disk,
+    background,
+    resources,
+    kv,
+    engine,
+    txn,
+    api,
+    peers,
+    storeId: ident.storeId,
+    clusterId: ident.clusterId,
     log: log.child({ name: 'backup' }),
     fileBytes: () => online.current['backup.sst-max-size'],
     flushCausalTs: async () => (api === 'V2' ? await timestamp() : undefined),

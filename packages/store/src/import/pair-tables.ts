@@ -55,7 +55,7 @@ class FamilyTable {
     }
   }
 
-  /** `key` is kept, `value` borrowed. */
+  /** The writer retains `key`. `value` is only borrowed for the call. */
   put(key: Uint8Array, value: Uint8Array): void {
     this.#follow(key);
     this.#writer?.add(key, value);

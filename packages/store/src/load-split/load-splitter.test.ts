@@ -12,7 +12,7 @@ import type { ReadRange } from './split-key.ts';
 const GET = QUERY_KINDS.indexOf('get');
 const CONFIG = defaultStoreConfig();
 
-/** Reads one region for some seconds; answers where and when it was cut. */
+/** Reads one region for some seconds, and returns where and when it was split. */
 function cuts(options: {
   readonly seconds: number;
   readonly perSecond: (second: number) => number;
@@ -28,7 +28,10 @@ function cuts(options: {
   let second = 0;
   const splitter = new LoadSplitter({
     background: new BackgroundMetrics(),
-    ...{ clock, random, log: silentLogger, store: { peers } },
+    clock,
+    random,
+    log: silentLogger,
+    store: { peers },
     config: () => CONFIG,
     split: (_, keys) => found.push(`${Buffer.from(keys[0] as Uint8Array)} after ${second} s`),
   });
@@ -53,16 +56,16 @@ const point = (random: Prng): [string, string] => {
   return [key, key];
 };
 
-test('load split: a region with 7,850 gets a second is cut in the middle of them after ten seconds of evidence', () => {
+test('load split: a region with 7,850 gets per second is split at their median after ten seconds', () => {
   const found = cuts({ seconds: 14, perSecond: () => 7850, read: point });
   assert.equal(found.length, 1);
   const [, key = '', second = ''] = /^k(\d+) after (\d+) s$/.exec(found[0] ?? '') ?? [];
-  // The first seconds show that it is busy.
+  // The first seconds detect that the region is hot.
   assert.equal(Number(second), 12);
   assert.ok(Number(key) > 400 && Number(key) < 700, found[0]);
 });
 
-test('load split: a region is left whole whose reads are few, short, of one key, or of all keys', () => {
+test('load split: a region is not split if its reads are few, brief, for one key, or for all keys', () => {
   const all = { seconds: 30, perSecond: () => 5000, read: point };
   assert.deepEqual(cuts({ ...all, perSecond: () => 2999 }), []);
   assert.deepEqual(cuts({ ...all, perSecond: (second) => (second % 9 === 0 ? 10 : 5000) }), []);
@@ -70,6 +73,6 @@ test('load split: a region is left whole whose reads are few, short, of one key,
   assert.deepEqual(cuts({ ...all, read: () => ['k1', 'k9'] }), []);
 });
 
-test('load split: few reads of much data count, too', () => {
+test('load split: a few large reads also trigger a split', () => {
   assert.equal(cuts({ seconds: 14, perSecond: () => 100, bytes: 400_000, read: point }).length, 1);
 });

@@ -1,12 +1,11 @@
 /**
- * Splits regions that are read more than one store's event loop should bear for them: so that PD can move a part of the reads to another store. Once a second it looks at
- * what was read from each region that is led here. Of one above a threshold it samples reads; when that has lasted for `split.detect-times` seconds, the
- * region is cut between them.
+ * Load-based splitting. A region with more reads than one event loop should serve is split, so that PD can move part of
+ * the load to another store. Once per second, the splitter checks the read load of each region that this store leads,
+ * and samples the reads of regions above a threshold. If the load lasts for `split.detect-times` seconds, the region is
+ * split at a key that balances the samples.
  *
- * ```
- *  request --> read(): counts nothing, takes a sample where the region is busy
- *  second  --> tick(): busy? one round of samples more; enough rounds: the key to cut at --> split()
- * ```
+ *  each request --> read(): takes a sample if the region is hot
+ *  each second  --> tick(): closes a round of samples; after enough rounds, chooses a key --> split()
  */
 import { type Logger, type Prng, toHex } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
@@ -18,13 +17,13 @@ import { chooseSplitKey, type ReadRange } from './split-key.ts';
 
 const TICK_MS = 1000;
 
-/** What was read of a busy region. */
+/** The sampled reads of a hot region. */
 interface Evidence {
-  /** One entry a second. */
+  /** One entry per second. */
   readonly rounds: ReadRange[][];
-  /** Of the second that has begun. */
+  /** The samples of the current second. */
   samples: ReadRange[];
-  /** In this second; not all of them are kept. */
+  /** The number of reads in the current second, including those that were not sampled. */
   seen: number;
 }
 
@@ -46,7 +45,7 @@ export interface LoadSplitterOptions {
 export class LoadSplitter {
   readonly #options: LoadSplitterOptions;
   readonly #busy = new Map<number, Evidence>();
-  /** Of each region at the last tick. */
+  /** The read counters of each region at the last tick. */
   #totals = new Map<number, Totals>();
   #timer: Timer | undefined;
 
@@ -66,13 +65,13 @@ export class LoadSplitter {
     });
   }
 
-  // HOT: every read; nearly always false.
-  /** True when reads of the region are sampled now. */
+  // HOT: called for every read, and nearly always returns false.
+  /** Whether reads of the region are currently sampled. */
   samples(regionId: number): boolean {
     return this.#busy.size > 0 && this.#busy.has(regionId);
   }
 
-  /** A read of a sampled region. Each of a second has the same chance to be kept; `range` is asked for only then. */
+  /** Offers a read for reservoir sampling within the current second. `range` is called only if the read is kept. */
   read(regionId: number, range: () => ReadRange | undefined): void {
     const evidence = this.#busy.get(regionId);
     if (evidence === undefined) return;
@@ -128,7 +127,7 @@ export class LoadSplitter {
       return;
     }
     background.loadSplits.split++;
-    log.info?.('a region is read much and is split', { region: region.id, key: toHex(key) });
+    log.info?.('splitting a region because of its read load', { region: region.id, key: toHex(key) });
     split(region, [key]);
   }
 }

@@ -1,24 +1,27 @@
-/** Load-based splits of a store that is being put together. */
+/** Sets up load-based splitting for a starting store. */
 import { Prng } from '@tessera/base';
 import { countQuery } from '@tessera/raftstore';
-import type { Building } from '../building.ts';
 import type { BusyKeys } from '../busy-keys/busy-keys.ts';
 import { apiOf } from '../config/storage-api.ts';
 import type { Replication } from '../raft/replication.ts';
 import type { ServiceContext } from '../service/service-context.ts';
+import type { StoreContext } from '../store-context.ts';
 import { LoadSplitter } from './load-splitter.ts';
 import { readRangeOf } from './read-range.ts';
 
-/** What the service tells of each request: it is counted, and now and then looked at. */
+/** Returns the function that the service calls for each request, which counts the request and may sample it. */
 export function openLoadSplit(
-  building: Building,
+  storeContext: StoreContext,
   { store }: Replication,
   busyKeys: BusyKeys,
 ): ServiceContext['queried'] {
-  const { env, log, online, observers, parts, background } = building;
+  const { env, log, online, observers, parts, background } = storeContext;
   const random = new Prng(env.random.u32());
   const splitter = new LoadSplitter({
-    ...{ clock: env.clock, random, store, background },
+    clock: env.clock,
+    random,
+    store,
+    background,
     log: log.child({ name: 'load-split' }),
     config: () => online.current,
     split: (region, keys) => observers.splitWanted(region, keys),

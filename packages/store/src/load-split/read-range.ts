@@ -1,9 +1,9 @@
-/** Which keys a request reads, in the form that regions have them. */
+/** Determines the key range that a request reads, in the encoding of region boundaries. */
 import { copyBytes } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import type { ReadRange } from './split-key.ts';
 
-/** What requests that read have of these; one of them each. */
+/** The fields in which read requests specify their keys. Each request type uses one of these forms. */
 interface ReadRequest {
   readonly key?: Uint8Array;
   readonly keys?: readonly Uint8Array[];
@@ -21,8 +21,8 @@ interface ReadRequest {
 const NONE = new Uint8Array(0);
 
 /**
- * Owned by the caller. Of a request for several keys or ranges it is `pick` of them. `rawEncoded`: raw keys are memcomparable, as those of
- * transactions (API V2).
+ * Returns a range that the caller owns. For a request with several keys or ranges, `pick` selects one. `rawEncoded`
+ * means that raw keys are memcomparable like transactional keys, as in API V2.
  */
 export function readRangeOf(
   { isRaw }: { readonly isRaw: boolean },

@@ -1,25 +1,28 @@
 /**
- * Where to cut a region that is read much: the key that leaves about as many of the sampled reads on either side and lies inside of few of them
- * (TiKV's `split_controller.rs`). Reads of one single key have no such place.
+ * Chooses the split key of a read-hot region: a key that has about equally many sampled reads on each side, and that
+ * few of the read ranges contain (see TiKV's `split_controller.rs`). There is no such key if all reads are for a single
+ * key.
  */
 import { compareBytes, type Prng } from '@tessera/base';
 
-/** Of one read, as regions have keys; an empty end is the end of all keys. For a point both are the key. */
+/**
+ * The range of one read, in region key encoding. An empty end is unbounded. For a point read, both bounds are the key.
+ */
 export interface ReadRange {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
 }
 
 export interface SplitScores {
-  /** From here on the sides differ too much: 0 is even, 1 all on one side. */
+  /** The imbalance at which a key is rejected. 0 means an even split, and 1 means that all reads are on one side. */
   readonly balanceMax: number;
-  /** From this share of reads on, too many would have to ask both parts. */
+  /** A key is rejected if at least this share of the reads would span both new regions. */
   readonly containedMax: number;
-  /** Reads whose ends are tried as the key. */
+  /** The number of reads whose bounds are tried as the split key. */
   readonly tried: number;
 }
 
-/** Undefined when no key is good enough. */
+/** Returns undefined if no key is good enough. */
 export function chooseSplitKey(reads: readonly ReadRange[], scores: SplitScores, random: Prng): Uint8Array | undefined {
   let best: Uint8Array | undefined;
   let bestScore = Number.POSITIVE_INFINITY;
@@ -32,7 +35,7 @@ export function chooseSplitKey(reads: readonly ReadRange[], scores: SplitScores,
   return best;
 }
 
-/** The ends of some reads, each key once. */
+/** Returns the distinct bounds of `count` randomly chosen reads. */
 function candidates(reads: readonly ReadRange[], count: number, random: Prng): Uint8Array[] {
   const left = [...reads];
   const keys: Uint8Array[] = [];

@@ -28,7 +28,10 @@ test('log backup: the checkpoint advances although every round has a new region 
   const journal: { readonly value: Uint8Array }[] = [];
   const copied: bigint[] = [];
   const parts = {
-    ...{ clock, disk, log: silentLogger, config: { checkpointIntervalMs: INTERVAL_MS } },
+    clock,
+    disk,
+    log: silentLogger,
+    config: { checkpointIntervalMs: INTERVAL_MS },
     store: { storeId: HERE, peers: new Map([[1, { region: regions[0], isLeader: true }]]) },
     backup: Object.assign(backup, {
       checkpointOf: (id: number) => checkpoints.get(id),

@@ -4,7 +4,9 @@ import { latin1, Prng, utf8 } from '@tessera/base';
 import { evenSteps, leastStep, risen, type Step, stepsOf } from './covered.ts';
 
 const region = (start: string, end: string, checkpoint: bigint) => ({
-  ...{ startKey: utf8(start), endKey: utf8(end), checkpoint },
+  startKey: utf8(start),
+  endKey: utf8(end),
+  checkpoint,
 });
 const shown = (steps: readonly Step[]): string =>
   steps.map(({ startKey, checkpoint }) => `${latin1(startKey)}:${checkpoint}`).join(' ');

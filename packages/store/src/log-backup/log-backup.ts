@@ -182,7 +182,7 @@ export class LogBackup implements Observer, Isolated {
   abort(error: unknown): void {
     this.#dropAll();
     this.#tryAgain();
-    void this.#tellError(error);
+    void this.#reportError(error);
   }
 
   /** Applies the current state of the task in PD. */
@@ -199,10 +199,10 @@ export class LogBackup implements Observer, Isolated {
     try {
       this.#files = openLogFiles(this.#options, task.info);
     } catch (error) {
-      void this.#tellError(error);
+      void this.#reportError(error);
       return;
     }
-    this.#options.log.info?.('a log backup begins on this store', { task: task.name, since: task.checkpoint });
+    this.#options.log.info?.('log backup started on this store', { task: task.name, since: task.checkpoint });
     this.#followAll();
     this.#arm();
   }
@@ -264,7 +264,7 @@ export class LogBackup implements Observer, Isolated {
   #abortRegion(regionId: number, error: unknown): void {
     this.#drop(regionId);
     this.#tryAgain();
-    if (!this.#closed) void this.#tellError(error, regionId);
+    if (!this.#closed) void this.#reportError(error, regionId);
   }
 
   async #begin(peer: Peer, task: LogTask): Promise<void> {
@@ -279,11 +279,9 @@ export class LogBackup implements Observer, Isolated {
       failed: (error) => this.#abortRegion(region.id, error),
     });
     const context = Object.assign(new Context(), {
-      ...{
-        regionId: region.id,
-        regionEpoch: region.regionEpoch,
-        peer: region.peers.find(({ id }) => id === peer.peerId),
-      },
+      regionId: region.id,
+      regionEpoch: region.regionEpoch,
+      peer: region.peers.find(({ id }) => id === peer.peerId),
     });
     // The listener is attached together with the snapshot, so that no entry is missed.
     const joined = (): void => {
@@ -394,13 +392,13 @@ export class LogBackup implements Observer, Isolated {
       // The buffers that were taken are lost, but a new scan finds their changes in the regions.
       this.#dropAll();
       this.#tryAgain();
-      await this.#tellError(error);
+      await this.#reportError(error);
       return describeError(error);
     }
   }
 
   /** Logs the error once, and stores it in PD for `backup log status`. Region id 0 stands for the whole task. */
-  async #tellError(error: unknown, regionId = 0): Promise<void> {
+  async #reportError(error: unknown, regionId = 0): Promise<void> {
     const { pd, clock, store, metrics } = this.#options;
     const message = `${regionId === 0 ? '' : `region ${regionId}: `}${describeError(error)}`;
     metrics.failed();

@@ -176,13 +176,28 @@ export class LogFiles {
         random.fill(new Uint8Array(IV_BYTES)),
       );
       infos.push({
-        ...{ sha256, fileEncryptionInfo, compressionType, cf: part.cf, type: FileType.Put, isMeta: part.isMeta },
-        ...{ numberOfEntries: part.sum.pairs, crc64xor: part.sum.checksum, length: events.length },
-        ...{ minTs: part.minTs, maxTs: part.maxTs, minBeginTsInDefaultCf: part.minStartTs, resolvedTs },
-        ...{ startKey: part.startKey, endKey: part.endKey, tableId: part.tableId },
-        ...{ regionId: part.region.id, regionStartKey: part.region.startKey, regionEndKey: part.region.endKey },
+        sha256,
+        fileEncryptionInfo,
+        compressionType,
+        cf: part.cf,
+        type: FileType.Put,
+        isMeta: part.isMeta,
+        numberOfEntries: part.sum.pairs,
+        crc64xor: part.sum.checksum,
+        length: events.length,
+        minTs: part.minTs,
+        maxTs: part.maxTs,
+        minBeginTsInDefaultCf: part.minStartTs,
+        resolvedTs,
+        startKey: part.startKey,
+        endKey: part.endKey,
+        tableId: part.tableId,
+        regionId: part.region.id,
+        regionStartKey: part.region.startKey,
+        regionEndKey: part.region.endKey,
         regionEpoch: part.region.regionEpoch === undefined ? [] : [part.region.regionEpoch],
-        ...{ rangeOffset: length, rangeLength: bytes.length },
+        rangeOffset: length,
+        rangeLength: bytes.length,
       });
       packed.push(bytes);
       length += bytes.length;
@@ -244,8 +259,17 @@ function newPart(
 ): Part {
   const [startKey, endKey] = [key.slice(), key.slice()];
   return {
-    ...{ region, cf, tableId, isMeta, events: new LogEvents(), sum: new Crc64Xor() },
-    ...{ minTs: ts, maxTs: ts, minStartTs: startTs, startKey, endKey },
+    region,
+    cf,
+    tableId,
+    isMeta,
+    events: new LogEvents(),
+    sum: new Crc64Xor(),
+    minTs: ts,
+    maxTs: ts,
+    minStartTs: startTs,
+    startKey,
+    endKey,
   };
 }
 

@@ -46,7 +46,10 @@ export function tasksOf(pairs: readonly Pair[]): LogTask[] {
     const known = byKey.get(`checkpoint/${name}/central_global`);
     const checkpoint = known?.length === 8 ? new DataView(known.slice().buffer).getBigUint64(0) : 0n;
     tasks.push({
-      ...{ name, info, ranges, paused: byKey.has(`pause/${name}`) },
+      name,
+      info,
+      ranges,
+      paused: byKey.has(`pause/${name}`),
       checkpoint: checkpoint > info.startTs ? checkpoint : info.startTs,
     });
   }

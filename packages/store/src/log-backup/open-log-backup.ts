@@ -1,6 +1,5 @@
 /** Assembles the log backup of a store. */
 import type { GrpcServerFace } from '@tessera/grpc';
-import type { Building } from '../building.ts';
 import { LogBackupMetrics } from '../metrics/log-backup-metrics.ts';
 import { isolate } from '../raft/isolation.ts';
 import type { Replicated } from '../raft/replicate.ts';
@@ -8,6 +7,7 @@ import type { RangeDeleter } from '../range-deletion/range-deleter.ts';
 import type { ResolvedTs } from '../resolved-ts/resolved-ts.ts';
 import type { PeerStreams } from '../service/peer-streams.ts';
 import type { OpenedStorages } from '../service/storages.ts';
+import type { StoreContext } from '../store-context.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { LogBackup, type LogBackupConfig } from './log-backup.ts';
 import { LogBackupService } from './log-backup-service.ts';
@@ -22,13 +22,17 @@ export interface LogBackupParts {
 
 /** Returns undefined if `log-backup.enable` is off. The log backup is closed with the store's parts. */
 export function openLogBackup(
-  { env, online, log: parent, pd, observers, parts, background }: Building,
+  { env, online, log: parent, pd, observers, parts, background }: StoreContext,
   { store, kv, clientOf }: Replicated,
   { server, resolvedTs, peerStreams, storages }: LogBackupParts,
 ): LogBackup | undefined {
   if (!online.current['log-backup.enable']) return undefined;
   const config: LogBackupConfig = {
-    ...{ enable: true, flushIntervalMs: 0, checkpointIntervalMs: 0, bufferBytes: 0, scanBytesPerSecond: 1 },
+    enable: true,
+    flushIntervalMs: 0,
+    checkpointIntervalMs: 0,
+    bufferBytes: 0,
+    scanBytesPerSecond: 1,
   };
   online.obey((changed) => {
     config.flushIntervalMs = changed['log-backup.max-flush-interval'];

@@ -15,7 +15,7 @@ function sum(parts: MemoryParts): number {
   return Object.values(parts).reduce((total, bytes) => total + bytes, 0);
 }
 
-test('memory budget: without a limit three quarters of the machine, and the usual sizes', () => {
+test('memory budget: the default limit is three quarters of the machine, with the default sizes', () => {
   const { config, budget, warnings } = divide('');
   const usual = defaultStoreConfig();
   assert.equal(budget.limitBytes, 18 * GIB);
@@ -31,7 +31,7 @@ test('memory budget: without a limit three quarters of the machine, and the usua
 });
 
 const TABLE: readonly (readonly [limit: string, memtable: number, raft: number, cache: number])[] = [
-  // In MiB. Of 288 some 40 are left for data.
+  // The limits are in MiB. Of 288 MiB, about 40 remain for data.
   ['288MB', 1, 4, 15],
   ['320MB', 2, 7, 30],
   ['512MB', 8, 26, 100],
@@ -54,7 +54,7 @@ test('memory budget: parts follow from the limit and fit it; the cache is at mos
   }
 });
 
-test('memory budget: at any limit that is not refused the parts fit, more is never less, and refusals name the parts', () => {
+test('memory budget: the parts fit any accepted limit and grow with it, and a rejection lists the parts', () => {
   let refused = 0;
   let before = 0;
   for (let mib = 128; mib < 6000; mib += 7) {
@@ -66,7 +66,10 @@ test('memory budget: at any limit that is not refused the parts fit, more is nev
       before = data;
     } catch (error) {
       assert.ok(error instanceof ConfigError);
-      assert.match(error.message, /^memory-usage-limit: .* is less than the .* of its parts: program 88MiB, heap/);
+      assert.match(
+        error.message,
+        /^memory-usage-limit: .* is less than the .* required for binary and modules 88MiB, heap/,
+      );
       assert.ok(before === 0 && mib < 288, `${mib} was refused`);
       refused++;
     }
@@ -74,7 +77,7 @@ test('memory budget: at any limit that is not refused the parts fit, more is nev
   assert.ok(refused > 5);
 });
 
-test('memory budget: what was configured stays; what was not gives way to it', () => {
+test('memory budget: configured sizes are kept, and the other sizes shrink to fit', () => {
   const cache = divide('memory-usage-limit = "1GB"\n[storage.block-cache]\ncapacity = "500MB"\n');
   assert.equal(cache.config['storage.block-cache.capacity'], 500 * MIB);
   const memtables = divide('memory-usage-limit = "2GB"\n[rocksdb.defaultcf]\nwrite-buffer-size = "100MB"\n');
@@ -83,7 +86,7 @@ test('memory budget: what was configured stays; what was not gives way to it', (
   assert.ok(sum(memtables.budget.parts) <= 2 * GIB);
 });
 
-test('memory budget: what was configured and cannot fit is refused by name with a limit, warned of without', () => {
+test('memory budget: sizes that do not fit are an error with a configured limit, and a warning without one', () => {
   assert.throws(
     () => divide('memory-usage-limit = "1GB"\n[storage.block-cache]\ncapacity = "900MB"\n'),
     /^ConfigError: memory-usage-limit: 1GiB is less than .* storage.block-cache.capacity 900MiB$/,
@@ -94,7 +97,7 @@ test('memory budget: what was configured and cannot fit is refused by name with 
   assert.match(warnings.join(), /768MiB is less than/);
 });
 
-test('memory budget: a small machine gets small parts, more than the machine has is warned of, threads count', () => {
+test('memory budget: a small machine gets small parts, an excessive limit causes a warning, and threads are counted', () => {
   const small = divide('', { totalBytes: 512 * MIB, helperThreads: 2 });
   assert.ok(small.config['storage.block-cache.capacity'] < 100 * MIB);
   assert.ok(small.config['rocksdb.defaultcf.write-buffer-size'] <= 4 * MIB);

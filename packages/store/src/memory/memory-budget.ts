@@ -1,8 +1,10 @@
 /**
- * `memory-usage-limit` divided: what the process may take of memory, less what it takes in any case, is shared out among memtables, raft's entries, writes
- * under way and the block cache. A part that the operator set is taken as it is; the others are made to fit. Pure.
+ * Divides `memory-usage-limit`. The memory that remains after the fixed overhead of the process is shared among
+ * memtables, raft entries, in-flight writes and the block cache. Sizes that the operator has set are kept, and the
+ * other sizes are adjusted to fit. The functions are pure.
  *
- * Without a limit in the configuration it is three quarters of the machine or of its cgroup, as TiKV's, and the parts have their usual sizes where they fit.
+ * If no limit is configured, it is 75% of the memory of the machine or cgroup, as in TiKV, and each part has its
+ * default size if that fits.
  */
 import { formatSize } from '@tessera/base';
 import { ConfigError } from '../config/config.ts';
@@ -10,29 +12,32 @@ import type { ConfigKey, StoreConfig } from '../config/items.ts';
 
 const MIB = 1024 * 1024;
 
-/** Of Node's binary 50 MiB are resident, of modules and heap 35 once a store serves. */
+/** The Node.js binary has 50 MiB resident. Modules and the heap add 35 MiB once the store is serving. */
 const PROGRAM_BYTES = 88 * MIB;
-/** What the heap grows by under load, garbage on it and outside of it that V8 has not collected yet, and what malloc keeps in pieces. */
+/** Heap growth under load, uncollected garbage on and off the V8 heap, and malloc fragmentation. */
 const RUNTIME_BYTES = 88 * MIB;
-/** A thread with nothing to do takes 18 MiB; merging, its heap, half a megabyte twice for each input and the index of a table. */
+/** An idle thread uses 18 MiB. A compaction adds heap, two 0.5 MB buffers per input, and the index of an SST file. */
 const HELPER_BYTES = 36 * MIB;
-/** An arena holds the order of its keys, too. */
+/** A memtable's arena also holds the index of its keys. */
 const ARENA_SHARE = 9 / 8;
-/** Flow control refuses all writes at twice as many memtables as where it begins to slow them down; one more takes writes. */
+/**
+ * Flow control rejects all writes at twice the number of memtables at which it starts throttling. One more memtable is
+ * active.
+ */
 const MEMTABLES_REFUSED = 2;
-/** Of what is left for data: a memtable's worth is written once, a cached block read many times. */
+/** Shares of the memory that remains for data. A memtable is written once, but a cached block is read many times. */
 const MEMTABLES_SHARE = 0.4;
 const RAFT_SHARE = 0.1;
 const WRITES_SHARE = 0.15;
-/** TiKV: 45 % of the machine where the limit is 75 %. */
+/** TiKV's block cache gets 45% of the machine when the limit is 75%. */
 const CACHE_SHARE_MAX = 0.6;
 const MEMTABLE_BYTES_MIN = MIB;
-/** Below this a store spends its time on misses. */
+/** With a smaller cache, the store spends most of its time on cache misses. */
 const CACHE_BYTES_MIN = 8 * MIB;
 const WRITES_BYTES_MIN = 8 * MIB;
 const WRITES_BYTES_MAX = 1024 * MIB;
 const RAFT_BYTES_MIN = 4 * MIB;
-/** TiKV's default of the limit. */
+/** TiKV's default limit, as a share of the machine's memory. */
 const MACHINE_SHARE = 0.75;
 
 export interface MemoryParts {
@@ -47,7 +52,7 @@ export interface MemoryParts {
 
 export interface MemoryBudget {
   readonly limitBytes: number;
-  /** From here on caches give way and work is refused. */
+  /** Above this usage, caches shrink and work is rejected. */
   readonly highWaterBytes: number;
   readonly parts: MemoryParts;
 }
@@ -58,20 +63,20 @@ export interface MemoryMachine {
 }
 
 export interface DividedMemory {
-  /** With the sizes that follow from the limit. */
+  /** The configuration with the sizes derived from the limit. */
   readonly config: StoreConfig;
   readonly budget: MemoryBudget;
-  /** What the operator should know. */
+  /** Warnings for the operator. */
   readonly warnings: readonly string[];
 }
 
-/** `memory-usage-limit` as it is in force. */
+/** Returns the effective `memory-usage-limit`. */
 export function memoryLimit(config: StoreConfig, machineBytes: number): number {
   const wanted = config['memory-usage-limit'];
   return wanted > 0 ? Math.min(wanted, machineBytes) : Math.floor(machineBytes * MACHINE_SHARE);
 }
 
-/** What the engine takes at worst when so many memtables wait for their flush. */
+/** Returns the worst-case memory use of the engine when `memtablesWaiting` memtables are waiting to be flushed. */
 export function engineMemory(of: {
   readonly helperThreads: number;
   readonly memtableBytes: number;
@@ -89,14 +94,14 @@ const CACHE = 'storage.block-cache.capacity';
 const MEMTABLE = 'rocksdb.defaultcf.write-buffer-size';
 const RAFT_CACHE = 'raft-engine.memory-limit';
 
-/** Throws {@link ConfigError} when what was configured does not fit the limit that was configured. */
+/** Throws {@link ConfigError} if the configured sizes exceed the configured limit. */
 export function divideMemory(config: StoreConfig, machine: MemoryMachine): DividedMemory {
   const { helperThreads, totalBytes } = machine;
   const wanted = config['memory-usage-limit'];
   const warnings: string[] = [];
   if (wanted > totalBytes) {
     warnings.push(
-      `memory-usage-limit: ${formatSize(wanted)} is more than the ${formatSize(totalBytes)} that this process may take`,
+      `memory-usage-limit: ${formatSize(wanted)} is more than the ${formatSize(totalBytes)} available to this process`,
     );
   }
   const limitBytes = memoryLimit(config, totalBytes);
@@ -116,7 +121,7 @@ export function divideMemory(config: StoreConfig, machine: MemoryMachine): Divid
   const memtableBytes = chosen(MEMTABLE, memtableShare, MEMTABLE_BYTES_MIN, config[MEMTABLE]);
   const raftEntries = chosen(RAFT_CACHE, free * RAFT_SHARE, RAFT_BYTES_MIN, config[RAFT_CACHE]);
   const writes = whole(free * WRITES_SHARE, WRITES_BYTES_MIN, WRITES_BYTES_MAX);
-  // Without a limit of his own the operator gets the usual size; with one, what it allows.
+  // Without a configured limit, the cache has at most its default size. With one, it grows to use that limit.
   const cacheMax = wanted > 0 ? limitBytes * CACHE_SHARE_MAX : config[CACHE];
   const left = limitBytes - fixed - memtablesOf(memtableBytes) - raftEntries - writes;
   const blockCache = chosen(CACHE, left, CACHE_BYTES_MIN, cacheMax);
@@ -125,7 +130,7 @@ export function divideMemory(config: StoreConfig, machine: MemoryMachine): Divid
   const parts = { program: PROGRAM_BYTES, runtime: RUNTIME_BYTES, ...engine, raftEntries, writes };
   const needed = Object.values(parts).reduce((sum, bytes) => sum + bytes, 0);
   if (needed > limitBytes) {
-    const text = `memory-usage-limit: ${formatSize(limitBytes)} is less than the ${formatSize(needed)} of its parts: ${described(parts)}`;
+    const text = `memory-usage-limit: ${formatSize(limitBytes)} is less than the ${formatSize(needed)} required for ${described(parts)}`;
     if (wanted > 0) throw new ConfigError(text);
     warnings.push(text);
   }
@@ -137,18 +142,18 @@ export function divideMemory(config: StoreConfig, machine: MemoryMachine): Divid
   };
 }
 
-/** In whole MiB, since people read it. */
+/** Rounds down to whole MiB for readability, and clamps the result. */
 function whole(bytes: number, min: number, max: number): number {
   return Math.min(max, Math.max(min, Math.floor(bytes / MIB) * MIB));
 }
 
 const PART_NAMES: Readonly<Record<keyof MemoryParts, string>> = {
-  program: 'program',
+  program: 'binary and modules',
   runtime: 'heap and garbage',
   helpers: 'helper threads',
   memtables: `memtables (${MEMTABLE})`,
   raftEntries: RAFT_CACHE,
-  writes: 'writes under way',
+  writes: 'in-flight writes',
   blockCache: CACHE,
 };
 

@@ -16,7 +16,7 @@ const HIGH = budget.highWaterBytes;
 class World {
   readonly clock = new ManualClock();
   used = 100 * MIB;
-  /** Of it, what a collection frees. */
+  /** The part of the used memory that a garbage collection frees. */
   garbage = 0;
   raftCache = 0;
   raftProposed = 0;
@@ -27,7 +27,11 @@ class World {
 
   constructor(rejectRatio = 0.2) {
     this.guard = new MemoryGuard({
-      ...{ clock: this.clock, log: silentLogger, budget, evictRatio: 0.1, rejectRatio },
+      clock: this.clock,
+      log: silentLogger,
+      budget,
+      evictRatio: 0.1,
+      rejectRatio,
       memory: {
         totalBytes: 1024 * MIB,
         usedBytes: () => this.used,
@@ -85,7 +89,7 @@ test('memory guard: near the mark a large entry cache is emptied, a small one is
   assert.deepEqual(world.held, [false, false]);
 });
 
-test('memory guard: above the mark the block cache gives way step by step, garbage is collected now and then, and all comes back', () => {
+test('memory guard: above the mark the block cache shrinks gradually and GC runs periodically, and both revert afterwards', () => {
   const world = new World();
   const full = world.cacheBytes;
   world.used = HIGH + MIB;
@@ -109,7 +113,7 @@ test('memory guard: above the mark the block cache gives way step by step, garba
   assert.ok(world.guard.peakBytes > HIGH);
 });
 
-test('memory guard: entries that fill memory are held back until it drains', () => {
+test('memory guard: backpressure applies while raft entries fill the memory', () => {
   const world = new World();
   world.raftProposed = HIGH * 0.15;
   world.used = HIGH + MIB;
@@ -128,7 +132,7 @@ test('memory guard: entries that fill memory are held back until it drains', () 
   assert.deepEqual(world.held, [false, false]);
 });
 
-test('memory guard: a ratio of 0 rejects no append; a closed one looks no more; a changed capacity is what comes back', () => {
+test('memory guard: a ratio of 0 rejects no append, a closed guard stops sampling, and a changed capacity is restored', () => {
   const world = new World(0);
   world.used = HIGH + MIB;
   world.raftProposed = HIGH;

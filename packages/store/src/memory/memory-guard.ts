@@ -1,36 +1,39 @@
 /**
- * Keeps a process within its memory: looks at what is resident, and near the high-water mark makes room and holds back what would take more. As in
- * TiKV, entries leave raft's cache, appends of leaders are rejected, writes refused; here also the block cache gives way, free arenas go and garbage
- * is collected, because the runtime gives nothing back by itself. Refused is only while that which would be refused is what fills the memory:
- * where something else does, refusing would not help and never end.
+ * Keeps the process within its memory limit. The guard samples resident memory, and near the high-water mark it frees
+ * memory and applies backpressure. As in TiKV, it evicts the raft entry cache and rejects appends from leaders and new
+ * writes. It also shrinks the block cache, drops free arenas and forces a garbage collection, because the runtime does
+ * not release memory on its own.
+ *
+ * Work is rejected only while that kind of work is what fills the memory. Otherwise rejecting it would not help, and
+ * would never stop.
  */
 import { formatSize, type Logger } from '@tessera/base';
 import type { Clock, Memory, Timer } from '@tessera/env';
 import type { MemoryBudget } from './memory-budget.ts';
 
-/** 10 us each. At 100 MB/s of writes 20 MB come in between. */
-const LOOK_MS = 200;
-/** TiKV: caches give way at nine tenths of the high-water mark, within a gigabyte below it. */
+/** The sampling interval. A sample takes 10 us. At 100 MB/s of writes, 20 MB arrive between two samples. */
+const SAMPLE_MS = 200;
+/** As in TiKV, cache eviction starts at 90% of the high-water mark, but no more than 1 GiB below it. */
 const NEAR = 0.9;
 const NEAR_BYTES_MAX = 1024 ** 3;
-/** A collection takes tens of milliseconds: a hundredth of this. */
+/** The minimum interval between forced garbage collections. One takes tens of milliseconds, about 1% of this. */
 const COLLECT_MS = 5000;
-/** The block cache gives up so much at a look, down to an eighth. */
+/** Each sample shrinks the block cache by this factor, down to an eighth of its configured size. */
 const CACHE_STEP = 0.75;
 const CACHE_SHARE_MIN = 1 / 8;
-/** One line while it lasts. */
+/** The minimum interval between two warnings. */
 const LINE_MS = 60_000;
 
 export interface MemoryUsers {
-  /** In raft's entry cache. */
+  /** Returns the size of the raft entry cache. */
   raftCacheBytes(): number;
-  /** Entries and proposals in memory. */
+  /** Returns the size of the raft entries and proposals in memory. */
   raftBytes(): number;
-  /** Gives what left the cache. */
+  /** Returns the number of bytes that were evicted. */
   evictRaftCache(): number;
   setBlockCacheBytes(bytes: number): void;
   dropFreeMemtables(): void;
-  /** From now on. */
+  /** Sets the backpressure that applies until the next call. */
   hold(rejectAppends: boolean, refuseWrites: boolean): void;
 }
 
@@ -40,9 +43,12 @@ export interface MemoryGuardOptions {
   readonly log: Logger;
   readonly budget: MemoryBudget;
   readonly users: MemoryUsers;
-  /** `raftstore.evict-cache-on-memory-ratio`: a smaller cache is left alone; 0: always. */
+  /**
+   * `raftstore.evict-cache-on-memory-ratio`: a cache below this share of the used memory is not evicted. With 0, it is
+   * always evicted.
+   */
   readonly evictRatio: number;
-  /** `server.reject-messages-on-memory-ratio`: of what is used; 0: appends are never rejected. */
+  /** `server.reject-messages-on-memory-ratio`, as a share of the used memory. With 0, appends are never rejected. */
   readonly rejectRatio: number;
 }
 
@@ -52,11 +58,11 @@ export class MemoryGuard {
   readonly #nearBytes: number;
   #timer: Timer | undefined;
   #collectedMs = Number.NEGATIVE_INFINITY;
-  #toldMs = Number.NEGATIVE_INFINITY;
-  /** As configured, and as it is for now. */
+  #warnedMs = Number.NEGATIVE_INFINITY;
+  /** The configured and the current size of the block cache. */
   #cacheBytes: number;
   #cacheNow: number;
-  /** At the last look. */
+  /** The resident memory at the last sample. */
   usedBytes = 0;
   peakBytes = 0;
   evictedBytes = 0;
@@ -81,7 +87,7 @@ export class MemoryGuard {
     this.#timer = undefined;
   }
 
-  /** `storage.block-cache.capacity` was changed. */
+  /** Called when `storage.block-cache.capacity` changes. */
   setCacheBytes(bytes: number): void {
     if (bytes === this.#cacheBytes) return;
     this.#cacheBytes = bytes;
@@ -89,7 +95,7 @@ export class MemoryGuard {
   }
 
   #arm(): void {
-    this.#timer = this.#options.clock.setTimer(LOOK_MS, () => {
+    this.#timer = this.#options.clock.setTimer(SAMPLE_MS, () => {
       this.look();
       if (this.#timer !== undefined) this.#arm();
     });
@@ -110,7 +116,7 @@ export class MemoryGuard {
       users.hold(false, false);
       return;
     }
-    this.#makeRoom();
+    this.#freeMemory();
     const over = this.usedBytes >= budget.highWaterBytes;
     const raftBytes = users.raftBytes();
     const { rejectRatio } = this.#options;
@@ -125,15 +131,16 @@ export class MemoryGuard {
     this.peakBytes = Math.max(this.peakBytes, bytes);
   }
 
-  #makeRoom(): void {
+  #freeMemory(): void {
     const { memory, users, clock, log, budget } = this.#options;
     users.dropFreeMemtables();
     this.#setCache(Math.max(this.#cacheBytes * CACHE_SHARE_MIN, this.#cacheNow * CACHE_STEP));
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#toldMs >= LINE_MS) {
-      this.#toldMs = nowMs;
-      log.warn?.('memory usage is above its high water mark: caches give way', {
-        ...{ used: formatSize(this.usedBytes), limit: formatSize(budget.limitBytes) },
+    if (nowMs - this.#warnedMs >= LINE_MS) {
+      this.#warnedMs = nowMs;
+      log.warn?.('memory usage is above the high-water mark: shrinking caches', {
+        used: formatSize(this.usedBytes),
+        limit: formatSize(budget.limitBytes),
         raftEntries: formatSize(users.raftBytes()),
       });
     }

@@ -33,9 +33,9 @@ async function open(
   return { cluster, store: await cluster.startStore(changes) };
 }
 
-test('memory: pressure empties the entry cache and refuses writes; clients retry, and nothing that was acknowledged is lost', async () => {
+test('memory: pressure evicts the entry cache and rejects writes; clients retry, and no acknowledged write is lost', async () => {
   const memory = new FakeMemory();
-  // Any entry is too much, and stays in the cache: so that writes are refused with little data.
+  // Any entry exceeds the threshold and stays in the cache, so that a little data is enough to reject writes.
   const { cluster } = await open(memory, {
     'memory-usage-limit': 512 * MIB,
     'raftstore.evict-cache-on-memory-ratio': 1,
@@ -52,11 +52,11 @@ test('memory: pressure empties the entry cache and refuses writes; clients retry
   await settle();
   const refused = await put('b');
   assert.equal(refused?.serverIsBusy?.reason, 'raftstore is busy');
-  assert.ok(cluster.log.lines.some((line) => /WARN memory usage is above its high water mark/.test(line)));
+  assert.ok(cluster.log.lines.some((line) => /WARN memory usage is above the high-water mark/.test(line)));
   assert.ok(memory.collections >= 1);
   const read = await client.unary(Tikv.RawGet, { context: cluster.context(), key: utf8('a') });
   assert.deepEqual(Buffer.from(read.value), Buffer.from('a'), 'reads go on');
-  // The client asks again and again; memory is there after a while.
+  // The client keeps retrying, and memory becomes available after a while.
   let tries = 0;
   for (let error: typeof refused | undefined = refused; error !== undefined; tries++) {
     if (tries === 5) memory.used = 200 * MIB;
@@ -71,7 +71,7 @@ test('memory: pressure empties the entry cache and refuses writes; clients retry
   await cluster.close();
 });
 
-test('memory: what is evicted is not refused: with an empty cache writes go on above the mark', async () => {
+test('memory: writes continue above the mark once the entry cache has been evicted', async () => {
   const memory = new FakeMemory();
   const { cluster } = await open(memory, {
     'memory-usage-limit': 512 * MIB,
@@ -87,7 +87,7 @@ test('memory: what is evicted is not refused: with an empty cache writes go on a
   await cluster.close();
 });
 
-test('memory: a limit that its parts do not fit is refused at the start, in one line', async () => {
+test('memory: a limit that is too small is rejected at startup with a one-line error', async () => {
   const memory = new FakeMemory();
   await assert.rejects(
     open(memory, { 'memory-usage-limit': 512 * MIB, 'storage.block-cache.capacity': 400 * MIB }),

@@ -1,4 +1,4 @@
-/** The store's memory: its limit divided at the start, watched while it runs, shown in /metrics. */
+/** Divides the store's memory limit at startup, monitors the usage at runtime, and exports it as metrics. */
 
 import { formatSize, type Logger } from '@tessera/base';
 import { LsmEngine } from '@tessera/engine';
@@ -12,13 +12,13 @@ import { described, divideMemory, type MemoryBudget, type MemoryParts } from './
 import { MemoryGuard } from './memory-guard.ts';
 
 export interface SettledMemory {
-  /** With the sizes that follow from the limit. */
+  /** The configuration with the sizes derived from the limit. */
   readonly config: StoreConfig;
-  /** Undefined: there is no limit. */
+  /** Undefined if there is no limit. */
   readonly budget: MemoryBudget | undefined;
 }
 
-/** Throws ConfigError when what was configured does not fit the limit that was configured. */
+/** Throws ConfigError if the configured sizes exceed the configured limit. */
 export function settleMemory({ memory, helpers }: Env, config: StoreConfig, log: Logger): SettledMemory {
   if (memory === undefined && config['memory-usage-limit'] === 0) return { config, budget: undefined };
   const machine = { totalBytes: memory?.totalBytes ?? Number.POSITIVE_INFINITY, helperThreads: helpers.threads ?? 0 };
@@ -29,7 +29,7 @@ export function settleMemory({ memory, helpers }: Env, config: StoreConfig, log:
   return divided;
 }
 
-/** Watches memory from now on, where somebody can say how much is used. */
+/** Starts monitoring memory, if the environment can report its usage. */
 export function guardMemory(
   { memory, clock }: Env,
   budget: MemoryBudget | undefined,
@@ -43,7 +43,10 @@ export function guardMemory(
   let guard: MemoryGuard | undefined;
   if (memory !== undefined && budget !== undefined) {
     guard = new MemoryGuard({
-      ...{ clock, memory, log, budget },
+      clock,
+      memory,
+      log,
+      budget,
       evictRatio: online.current['raftstore.evict-cache-on-memory-ratio'],
       rejectRatio: online.current['server.reject-messages-on-memory-ratio'],
       users: {
@@ -70,13 +73,11 @@ export function guardMemory(
 export function memoryMetrics(guard: MemoryGuard | undefined, { store, raftLog }: Replication): string {
   const { pressure } = store;
   const always = [
-    family('tikv_raft_entries_caches', 'gauge', 'Memory of entries in the cache of the raft log', [
-      ['', raftLog.cache.bytes],
-    ]),
-    family('tikv_server_raft_append_rejects', 'counter', 'Appends of leaders rejected for want of memory', [
+    family('tikv_raft_entries_caches', 'gauge', 'Size of the raft entry cache in bytes', [['', raftLog.cache.bytes]]),
+    family('tikv_server_raft_append_rejects', 'counter', 'Number of raft appends rejected because of memory pressure', [
       ['', pressure.appendsRejected],
     ]),
-    family('tessera_memory_writes_refused_total', 'counter', 'Writes refused for want of memory', [
+    family('tessera_memory_writes_refused_total', 'counter', 'Number of writes rejected because of memory pressure', [
       ['', pressure.writesRefused],
     ]),
   ];
@@ -86,19 +87,26 @@ export function memoryMetrics(guard: MemoryGuard | undefined, { store, raftLog }
   return [
     ...always,
     family('tikv_server_memory_usage', 'gauge', 'Resident memory of the process', [['', guard.usedBytes]]),
-    family('tikv_server_memory_quota_bytes', 'gauge', 'memory-usage-limit in force', [['', limitBytes]]),
-    family('tikv_raft_entries_evict_bytes', 'counter', 'Entries that left the cache for want of memory', [
-      ['', guard.evictedBytes],
+    family('tikv_server_memory_quota_bytes', 'gauge', 'Effective value of memory-usage-limit', [['', limitBytes]]),
+    family(
+      'tikv_raft_entries_evict_bytes',
+      'counter',
+      'Bytes evicted from the raft entry cache because of memory pressure',
+      [['', guard.evictedBytes]],
+    ),
+    family('tessera_memory_high_water_bytes', 'gauge', 'Memory usage above which work may be rejected', [
+      ['', highWaterBytes],
     ]),
-    family('tessera_memory_high_water_bytes', 'gauge', 'Memory from which on work is refused', [['', highWaterBytes]]),
-    family('tessera_memory_peak_bytes', 'gauge', 'Most memory at any look', [['', guard.peakBytes]]),
-    family('tessera_memory_collections_total', 'counter', 'Collections of garbage for want of memory', [
+    family('tessera_memory_peak_bytes', 'gauge', 'Peak sampled resident memory of the process', [
+      ['', guard.peakBytes],
+    ]),
+    family('tessera_memory_collections_total', 'counter', 'Number of garbage collections forced by memory pressure', [
       ['', guard.collections],
     ]),
     family(
       'tessera_memory_part_bytes',
       'gauge',
-      'How memory-usage-limit is divided',
+      'Share of memory-usage-limit assigned to each component, in bytes',
       names.map((name): Sample => [`part="${name}"`, parts[name]]),
     ),
   ].join('');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BackgroundMetrics } from './background-metrics.ts';
 
-test('background metrics: series come up as they are needed, under one heading', () => {
+test('background metrics: series are created on demand, under one header', () => {
   const metrics = new BackgroundMetrics();
   metrics.pdCall('/pdpb.PD/GetRegionByID', 2);
   metrics.pdCall('/pdpb.PD/GetRegionByID', 1000);
@@ -19,7 +19,7 @@ test('background metrics: series come up as they are needed, under one heading',
   assert.match(text, /tikv_snapshot_limit_transport_bytes\{type="send"\} 4096/);
   assert.match(text, /tikv_import_rpc_count\{type="ingest"\} 0/);
   assert.match(text, /tikv_snapshot_kv_count_sum 7/);
-  // Each name once: Prometheus refuses a scrape that says something twice.
+  // Each name appears once, because Prometheus rejects a scrape with duplicates.
   const names = [...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name);
   assert.equal(new Set(names).size, names.length);
 });

@@ -1,11 +1,14 @@
-/** What push-down costs, under the names of TiKV's board. One observation a request, which is long beside it. */
+/**
+ * Coprocessor metrics, under the names that TiKV's dashboard uses. One observation per request is negligible compared
+ * with the cost of the request.
+ */
 import { exponentialBuckets, family, HistogramFamily, type Sample } from '@tessera/profiling/metrics';
 import type { RequestWork } from '@tessera/storage';
 import { snakeCase } from './import-metrics.ts';
 
 const SECONDS = exponentialBuckets(0.0005, 2, 20);
 const KEYS = exponentialBuckets(1, 2, 20);
-/** TiKV tells kinds of plans apart; here all are one. */
+/** TiKV distinguishes request types here; Tessera reports all of them as `select`. */
 const REQ = 'req="select"';
 
 interface Failures {
@@ -17,17 +20,28 @@ interface Failures {
 export class CoprocessorMetrics {
   readonly #duration = new HistogramFamily(
     'tikv_coprocessor_request_duration_seconds',
-    'From the arrival of a request to its answer',
+    'Latency of coprocessor requests, from arrival to response',
     SECONDS,
     [REQ],
   );
-  readonly #handle = new HistogramFamily('tikv_coprocessor_request_handle_seconds', 'Time of work', SECONDS, [REQ]);
-  readonly #wait = new HistogramFamily('tikv_coprocessor_request_wait_seconds', 'Time of waits', SECONDS, [
-    `${REQ},type="all"`,
-  ]);
-  readonly #keys = new HistogramFamily('tikv_coprocessor_scan_keys', 'Rows that were results of reads', KEYS, [
-    `${REQ},kind="processed_keys"`,
-  ]);
+  readonly #handle = new HistogramFamily(
+    'tikv_coprocessor_request_handle_seconds',
+    'Processing time of coprocessor requests',
+    SECONDS,
+    [REQ],
+  );
+  readonly #wait = new HistogramFamily(
+    'tikv_coprocessor_request_wait_seconds',
+    'Wait time of coprocessor requests',
+    SECONDS,
+    [`${REQ},type="all"`],
+  );
+  readonly #keys = new HistogramFamily(
+    'tikv_coprocessor_scan_keys',
+    'Number of keys processed by a coprocessor request',
+    KEYS,
+    [`${REQ},kind="processed_keys"`],
+  );
   readonly #errors = new Map<string, number>();
   #answerBytes = 0;
   #total = 0;
@@ -43,7 +57,7 @@ export class CoprocessorMetrics {
     this.#processed += processedVersions;
   }
 
-  /** An answer of so many bytes is on its way. */
+  /** Records a response of `bytes` bytes that is being sent. */
   told({ regionError, locked, otherError }: Failures, bytes: number): void {
     this.#answerBytes += bytes;
     const reason =
@@ -57,14 +71,19 @@ export class CoprocessorMetrics {
     if (reason !== undefined) this.#errors.set(reason, (this.#errors.get(reason) ?? 0) + 1);
   }
 
-  /** `steps`: of plans, by name. */
+  /** `steps` has the number of executors that were run, by name. */
   text(steps: ReadonlyMap<string, number>): string {
     const histograms = [this.#duration, this.#handle, this.#wait, this.#keys].map((one) => one.text());
-    const details = family('tikv_coprocessor_scan_details', 'counter', 'Versions that push-down looked at', [
-      [`${REQ},cf="write",tag="total_keys"`, this.#total],
-      [`${REQ},cf="write",tag="processed_keys"`, this.#processed],
-    ]);
-    const plans = family('tikv_coprocessor_dag_request_count', 'counter', 'Plans that were run', [
+    const details = family(
+      'tikv_coprocessor_scan_details',
+      'counter',
+      'Number of MVCC versions scanned by coprocessor requests',
+      [
+        [`${REQ},cf="write",tag="total_keys"`, this.#total],
+        [`${REQ},cf="write",tag="processed_keys"`, this.#processed],
+      ],
+    );
+    const plans = family('tikv_coprocessor_dag_request_count', 'counter', 'Number of DAG requests executed', [
       ['vec_type="batch"', this.#duration.count(0)],
     ]);
     const run = [...steps].map(
@@ -75,9 +94,9 @@ export class CoprocessorMetrics {
       ...histograms,
       details,
       plans,
-      family('tikv_coprocessor_executor_count', 'counter', 'Steps of these plans', run),
-      family('tikv_coprocessor_request_error', 'counter', 'Requests that failed', failed),
-      family('tikv_coprocessor_response_bytes', 'counter', 'Bytes of answers', [['', this.#answerBytes]]),
+      family('tikv_coprocessor_executor_count', 'counter', 'Number of executors in DAG requests, by type', run),
+      family('tikv_coprocessor_request_error', 'counter', 'Number of failed coprocessor requests, by reason', failed),
+      family('tikv_coprocessor_response_bytes', 'counter', 'Bytes of coprocessor responses', [['', this.#answerBytes]]),
     ].join('');
   }
 }

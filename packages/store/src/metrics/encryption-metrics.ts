@@ -1,4 +1,4 @@
-/** Metrics of encryption at rest, under TiKV's names. Read when somebody scrapes. */
+/** Metrics of encryption at rest, under TiKV's names. They are collected at scrape time. */
 
 import type { Encryption } from '@tessera/encryption';
 import { exponentialBuckets, family, HistogramFamily } from '@tessera/profiling/metrics';
@@ -9,7 +9,7 @@ export class EncryptionMetrics {
   readonly #dictionaryTimes = new HistogramFamily(
     'tikv_encryption_write_read_file_duration_seconds',
     'Histogram of writing or reading the key dictionary',
-    // Up to half a minute.
+    // The buckets reach about 30 seconds.
     exponentialBuckets(0.001, 2, 16),
     OPERATIONS.map((operation) => `type="key.dict",operation="${operation}"`),
   );
@@ -19,17 +19,22 @@ export class EncryptionMetrics {
     for (const { operation, ms } of encryption.takeDictionaryTimes()) {
       this.#dictionaryTimes.observe(OPERATIONS.indexOf(operation), ms / 1000);
     }
-    // A disk that fails just now must not hide all other metrics.
+    // A disk error must not hide all other metrics.
     const files = await encryption.countFiles().catch(() => undefined);
     return [
       family('tikv_encryption_is_initialized', 'gauge', 'Whether new files are encrypted', [['', enabled ? 1 : 0]]),
       family('tikv_encryption_data_key_storage_total', 'gauge', 'Data keys in the dictionary', [['', dataKeys]]),
-      family('tikv_encryption_file_num', 'gauge', 'Encrypted files', files === undefined ? [] : [['', files]]),
+      family(
+        'tikv_encryption_file_num',
+        'gauge',
+        'Number of encrypted files',
+        files === undefined ? [] : [['', files]],
+      ),
       family('tikv_encryption_meta_file_size_bytes', 'gauge', 'Size of the key dictionary', [
         ['name="key.dict"', dictionaryBytes],
       ]),
       this.#dictionaryTimes.text(),
-      family('tessera_encryption_rotation_failures_total', 'counter', 'New data keys that could not be stored', [
+      family('tessera_encryption_rotation_failures_total', 'counter', 'Number of failed data key rotations', [
         ['', rotationFailures],
       ]),
     ].join('');

@@ -1,4 +1,7 @@
-/** Metrics of the LSM engine, of garbage collection in it, and of flow control in front of it, under TiKV's names. Read when somebody scrapes. */
+/**
+ * Metrics of the LSM engine, its garbage collection and flow control, under TiKV's names. They are collected at scrape
+ * time.
+ */
 
 import {
   CF,
@@ -13,7 +16,7 @@ import {
 import { family, type Sample } from '@tessera/profiling/metrics';
 import type { FlowControlledKv } from '@tessera/storage';
 
-/** RocksDB's names, as TiKV shows them; the last has none there. */
+/** RocksDB's names for compaction reasons, as TiKV reports them. The last one has no RocksDB equivalent. */
 const REASONS = [
   ['size', 'LevelMaxLevelSize'],
   ['garbage', 'FilesMarkedForCompaction'],
@@ -44,7 +47,7 @@ export function engineMetrics(engine: KvEngine): string {
     family(
       'tikv_engine_compaction_reason',
       'counter',
-      'Number of compactions by why they ran',
+      'Number of compactions, by reason',
       stats.compactionReasons.flatMap((counts, cf) =>
         REASONS.map(
           ([reason, name]): Sample => [`db="kv",cf="${CF_NAMES[cf as ColumnFamily]}",reason="${name}"`, counts[reason]],
@@ -62,44 +65,58 @@ export function engineMetrics(engine: KvEngine): string {
       ['db="kv",cf="all",type="failure"', stats.failures],
     ]),
     garbageMetrics(stats),
-    family('tessera_engine_busy_seconds', 'counter', 'Time of flushes and compactions', [
+    family('tessera_engine_busy_seconds', 'counter', 'Total time spent in flushes and compactions', [
       ['type="flush"', stats.flushMs / 1000],
       ['type="compaction"', stats.compactionMs / 1000],
     ]),
-    family('tessera_engine_writes_refused_total', 'counter', 'Writes refused because memtables waited', [
-      ['', stats.writesRefused],
-    ]),
-    family('tessera_engine_rate_limit_waits_total', 'counter', 'Background writes that waited for the rate limit', [
-      ['', stats.rateWaits],
-    ]),
-    family('tessera_engine_block_loads_total', 'counter', 'Reads that had to wait for the disk', [
+    family(
+      'tessera_engine_writes_refused_total',
+      'counter',
+      'Number of writes rejected because too many memtables were waiting to be flushed',
+      [['', stats.writesRefused]],
+    ),
+    family(
+      'tessera_engine_rate_limit_waits_total',
+      'counter',
+      'Number of background writes delayed by the rate limiter',
+      [['', stats.rateWaits]],
+    ),
+    family('tessera_engine_block_loads_total', 'counter', 'Number of reads that had to load a block from disk', [
       ['', stats.blockLoads],
     ]),
   ].join('');
 }
 
-/** What compactions removed for transactions and for pairs whose time was over. */
+/** The MVCC versions and expired keys that compactions have removed. */
 function garbageMetrics(stats: EngineStats): string {
   const removed = (name: string): number => stats.filterCounts.get(name) ?? 0;
   return [
-    family('tikv_gc_compaction_filtered', 'counter', 'Compaction filter: versions removed', [
+    family('tikv_gc_compaction_filtered', 'counter', 'Number of MVCC versions removed by the compaction filter', [
       ['key_mode="txn"', removed('versions')],
     ]),
-    family('tikv_gc_compaction_mvcc_rollback', 'counter', 'Compaction filter: rollbacks and locks removed', [
-      ['key_mode="txn"', removed('rollbacksAndLocks')],
-    ]),
-    family('tikv_gc_compaction_filter_perform', 'counter', 'Compactions that collected garbage', [
+    family(
+      'tikv_gc_compaction_mvcc_rollback',
+      'counter',
+      'Number of rollback and lock records removed by the compaction filter',
+      [['key_mode="txn"', removed('rollbacksAndLocks')]],
+    ),
+    family('tikv_gc_compaction_filter_perform', 'counter', 'Number of compactions that ran the GC compaction filter', [
       ['key_mode="txn"', removed('mvccRuns')],
       ['key_mode="raw"', removed('rawRuns')],
     ]),
-    family('tikv_gc_compaction_filter_skip', 'counter', 'Compactions of versions that did not', [
-      ['key_mode="txn"', Math.max(0, compactionsOf(stats, CF.write) - removed('mvccRuns'))],
-    ]),
-    family('tikv_ttl_expire_kv_count_total', 'counter', 'Pairs that compactions removed, because their time was over', [
+    family(
+      'tikv_gc_compaction_filter_skip',
+      'counter',
+      'Number of write CF compactions that skipped the GC compaction filter',
+      [['key_mode="txn"', Math.max(0, compactionsOf(stats, CF.write) - removed('mvccRuns'))]],
+    ),
+    family('tikv_ttl_expire_kv_count_total', 'counter', 'Number of expired keys removed by compactions', [
       ['', removed('expiredPairs')],
     ]),
-    family('tikv_ttl_expire_kv_size_total', 'counter', 'Their bytes', [['', removed('expiredBytes')]]),
-    family('tikv_gc_compaction_failure', 'counter', 'Compaction filter: records it could not read', [
+    family('tikv_ttl_expire_kv_size_total', 'counter', 'Bytes of expired keys and values removed by compactions', [
+      ['', removed('expiredBytes')],
+    ]),
+    family('tikv_gc_compaction_failure', 'counter', 'Number of records that the compaction filter could not parse', [
       ['key_mode="txn",type="filter"', removed('errors')],
     ]),
   ].join('');
@@ -118,7 +135,7 @@ function flowMetrics(stats: EngineStats): string {
     family('tikv_engine_flow_bytes', 'counter', 'Bytes and keys of read/written', [
       ['db="kv",type="flush_write_bytes"', stats.flushedBytes],
     ]),
-    family('tikv_io_bytes', 'counter', 'Bytes of background work on the disk', [
+    family('tikv_io_bytes', 'counter', 'Bytes of disk I/O by flushes and compactions', [
       ['type="flush",op="write"', stats.flushedBytes],
       ['type="compaction",op="read"', stats.compactionReadBytes],
       ['type="compaction",op="write"', stats.compactionWrittenBytes],
@@ -126,7 +143,7 @@ function flowMetrics(stats: EngineStats): string {
   ].join('');
 }
 
-/** What is where: by family and level. */
+/** SST file statistics by column family and level. */
 function tableMetrics(stats: EngineStats): string {
   const counts: Sample[] = [];
   const levelBytes: Sample[] = [];
@@ -144,8 +161,8 @@ function tableMetrics(stats: EngineStats): string {
   }
   return [
     family('tikv_engine_num_files_at_level', 'gauge', 'Number of files at each level', counts),
-    family('tessera_engine_level_bytes', 'gauge', 'Size of the tables of each level', levelBytes),
-    family('tessera_engine_table_entries', 'gauge', 'Entries of all tables, and how many of them delete', entries),
+    family('tessera_engine_level_bytes', 'gauge', 'Total size of the SST files at each level', levelBytes),
+    family('tessera_engine_table_entries', 'gauge', 'Number of entries and tombstones in all SST files', entries),
   ].join('');
 }
 
@@ -166,34 +183,51 @@ function memoryMetrics(stats: EngineStats): string {
     family('tikv_engine_file_status', 'counter', 'Number of different status of files', [
       ['db="kv",type="no_file_opens"', stats.fileOpens],
     ]),
-    family('tessera_engine_open_files', 'gauge', 'Tables and blob files open for reading', [['', stats.openFiles]]),
+    family('tessera_engine_open_files', 'gauge', 'Number of SST files and blob files open for reading', [
+      ['', stats.openFiles],
+    ]),
   ].join('');
 }
 
-/** Titan's names; its `cf` is always the one whose values are separated. */
+/** Uses Titan's metric names. The `cf` label is always the column family whose values are stored in blob files. */
 function blobMetrics({ blobs, ...stats }: EngineStats): string {
   const one = (value: number): Sample[] => [['db="kv",cf="default"', value]];
   return [
     family('tikv_engine_titandb_num_live_blob_file', 'gauge', 'Number of live blob files', one(blobs.files)),
     family('tikv_engine_titandb_live_blob_file_size', 'gauge', 'Size of live blob files', one(blobs.sizeBytes)),
-    family('tikv_engine_titandb_num_obsolete_blob_file', 'gauge', 'Blob files to be removed', one(blobs.obsoleteFiles)),
-    family('tikv_engine_titandb_obsolete_blob_file_size', 'gauge', 'Their size', one(blobs.obsoleteBytes)),
-    family('tessera_engine_live_blob_bytes', 'gauge', 'What tables refer to in blob files', one(blobs.liveBytes)),
+    family(
+      'tikv_engine_titandb_num_obsolete_blob_file',
+      'gauge',
+      'Number of obsolete blob files',
+      one(blobs.obsoleteFiles),
+    ),
+    family(
+      'tikv_engine_titandb_obsolete_blob_file_size',
+      'gauge',
+      'Size of obsolete blob files',
+      one(blobs.obsoleteBytes),
+    ),
+    family(
+      'tessera_engine_live_blob_bytes',
+      'gauge',
+      'Bytes in blob files that SST files still reference',
+      one(blobs.liveBytes),
+    ),
     family(
       'tikv_engine_titandb_blob_file_discardable_ratio',
       'gauge',
-      'Blob files by their share of garbage, at most so many of a hundred',
+      'Number of blob files, bucketed by their percentage of garbage',
       blobs.byGarbage.map((files, i): Sample => [`db="kv",cf="default",ratio="le${GARBAGE_BOUNDS[i]}"`, files]),
     ),
     family('tikv_engine_blob_flow_bytes', 'counter', 'Bytes and keys of values written to blob files', [
       ['db="kv",type="keys_written"', stats.blobValues],
       ['db="kv",type="bytes_written"', stats.blobValueBytes],
     ]),
-    family('tikv_engine_blob_gc_flow_bytes', 'counter', 'Values that left a blob file for another place', [
+    family('tikv_engine_blob_gc_flow_bytes', 'counter', 'Bytes and keys of values relocated by blob GC', [
       ['db="kv",type="keys_relocated"', stats.blobValuesMoved],
       ['db="kv",type="bytes_relocated"', stats.blobBytesMoved],
     ]),
-    family('tikv_engine_blob_gc_action_count', 'counter', 'Compactions for the sake of blob files', [
+    family('tikv_engine_blob_gc_action_count', 'counter', 'Number of compactions triggered by blob GC', [
       ['db="kv",type="gc_success"', stats.blobGcs],
       ['db="kv",type="gc_failure"', stats.blobGcFailures],
     ]),
@@ -203,13 +237,20 @@ function blobMetrics({ blobs, ...stats }: EngineStats): string {
 export function flowControlMetrics(kv: FlowControlledKv): string {
   const { rate, discardRatio, flow, delayed, refused } = kv.controller;
   return [
-    family('tikv_scheduler_throttle_flow', 'gauge', 'Limit of foreground writes, bytes a second; 0: none', [
+    family('tikv_scheduler_throttle_flow', 'gauge', 'Foreground write limit in bytes per second, or 0 if unlimited', [
       ['', Number.isFinite(rate) ? Math.round(rate) : 0],
     ]),
-    family('tikv_scheduler_write_flow', 'gauge', 'Recent foreground writes, bytes a second', [['', Math.round(flow)]]),
-    // TiKV's unit: hundredths of a percent.
-    family('tikv_scheduler_discard_ratio', 'gauge', 'Share of refused writes', [['', Math.round(discardRatio * 1e4)]]),
-    family('tikv_scheduler_throttle_action_total', 'counter', 'Writes that flow control made wait or refused', [
+    family('tikv_scheduler_write_flow', 'gauge', 'Recent foreground write throughput in bytes per second', [
+      ['', Math.round(flow)],
+    ]),
+    // TiKV reports this in hundredths of a percent.
+    family(
+      'tikv_scheduler_discard_ratio',
+      'gauge',
+      'Share of writes rejected by flow control, in hundredths of a percent',
+      [['', Math.round(discardRatio * 1e4)]],
+    ),
+    family('tikv_scheduler_throttle_action_total', 'counter', 'Number of writes delayed or rejected by flow control', [
       ['cf="all",type="delay"', delayed],
       ['cf="all",type="refuse"', refused],
     ]),

@@ -5,7 +5,7 @@ import { ManualClock } from '@tessera/env/memory';
 import { collectDefaultMetrics, Registry } from 'prom-client';
 import { EventLoopLag } from './event-loop-lag.ts';
 
-test('event loop lag: an idle loop has none, and a busy one what it was busy for', async () => {
+test('event loop lag: an idle loop has no lag, and a blocked loop reports how long it was blocked', async () => {
   const time = new ManualClock();
   let stalledMs = 0;
   const clock: Clock = {

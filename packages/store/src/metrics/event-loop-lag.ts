@@ -1,13 +1,14 @@
 /**
- * How late the event loop runs what is due, under the names of prom-client's own metrics. Those report the time between two samples of a
- * timer, so an idle loop shows the whole interval as lag, and nonsense when two scrapes have no sample between them.
+ * Measures event loop lag, under the names of prom-client's default metrics. prom-client reports the time between two
+ * timer samples, so an idle loop shows the whole interval as lag, and the values are meaningless if no sample falls
+ * between two scrapes.
  */
 import type { Clock, Timer } from '@tessera/env';
 import { Gauge, type Registry } from 'prom-client';
 
-/** Ten times a second costs an idle store a few hundredths of a per cent of a core. A shorter stall may go unseen. */
+/** Ten samples per second cost an idle store a few hundredths of a percent of a core. A shorter stall may be missed. */
 const SAMPLE_MS = 100;
-/** A minute: when nobody scrapes, the latest count. */
+/** One minute of samples. If there is no scrape, only the latest samples are kept. */
 const SAMPLES_MAX = 600;
 const PREFIX = 'nodejs_eventloop_lag';
 const HELP: readonly (readonly [string, string])[] = [
@@ -23,7 +24,7 @@ const HELP: readonly (readonly [string, string])[] = [
 
 export class EventLoopLag {
   readonly #clock: Clock;
-  /** Seconds, since the last scrape. */
+  /** The lag samples since the last scrape, in seconds. */
   #samples: number[] = [];
   #latest = 0;
   #timer: Timer;
@@ -43,7 +44,7 @@ export class EventLoopLag {
     });
   }
 
-  /** Takes the place of prom-client's metrics in `registry`. */
+  /** Replaces prom-client's event loop metrics in `registry`. */
   register(registry: Registry): void {
     const gauges = new Map<string, Gauge>();
     const show = (): void => {
@@ -52,13 +53,13 @@ export class EventLoopLag {
     for (const [suffix, help] of HELP) {
       const name = `${PREFIX}${suffix}_seconds`;
       registry.removeSingleMetric(name);
-      // The first is asked first, and sets all.
+      // The first gauge is collected first, and sets all of them.
       const collect = suffix === '' ? show : undefined;
       gauges.set(suffix, new Gauge({ name, help, registers: [registry], ...(collect && { collect }) }));
     }
   }
 
-  /** By suffix; what was seen since the last time. */
+  /** Returns the statistics since the last call, by metric name suffix. */
   #take(): Readonly<Record<string, number>> {
     const sorted = this.#samples.sort((a, b) => a - b);
     this.#samples = [];

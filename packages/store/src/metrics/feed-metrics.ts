@@ -1,4 +1,4 @@
-/** Change feeds under TiKV's names. */
+/** Change feed (CDC) metrics, under TiKV's names. */
 
 import { physicalMsOf } from '@tessera/codec';
 import { family } from '@tessera/profiling/metrics';
@@ -10,14 +10,21 @@ export function feedMetrics({ stats, resolvedTs }: ChangeFeed, bufferBytesMax: n
   return [
     family('tikv_cdc_captured_region_total', 'gauge', 'Total number of CDC captured regions', [['', regions]]),
     family('tikv_cdc_grpc_connection_count', 'gauge', 'The number of event feed calls', [['', streams]]),
-    family('tikv_cdc_scan_tasks', 'gauge', 'Incremental scans', [
+    family('tikv_cdc_scan_tasks', 'gauge', 'Number of running and waiting incremental scans', [
       ['type="ongoing"', scans],
       ['type="waiting"', waitingScans],
     ]),
-    family('tikv_cdc_pending_bytes', 'gauge', 'Bytes of entries that wait and of known locks', [['', pendingBytes]]),
-    family('tikv_cdc_sink_memory_bytes', 'gauge', 'Bytes that subscribers have not taken', [['', bufferedBytes]]),
-    family('tikv_cdc_sink_memory_capacity', 'gauge', 'cdc.sink-memory-quota', [['', bufferBytesMax]]),
-    family('tikv_cdc_min_resolved_ts', 'gauge', 'Timestamp of the last round that settled regions', [['', resolvedTs]]),
-    family('tikv_cdc_min_resolved_ts_lag', 'gauge', 'How many seconds ago that was', [['', lagSeconds]]),
+    family('tikv_cdc_pending_bytes', 'gauge', 'Bytes of pending entries and tracked locks in change feeds', [
+      ['', pendingBytes],
+    ]),
+    family('tikv_cdc_sink_memory_bytes', 'gauge', 'Bytes of events buffered for subscribers', [['', bufferedBytes]]),
+    family('tikv_cdc_sink_memory_capacity', 'gauge', 'Value of cdc.sink-memory-quota in bytes', [['', bufferBytesMax]]),
+    family(
+      'tikv_cdc_min_resolved_ts',
+      'gauge',
+      'Timestamp of the last round that advanced the resolved timestamps of change feeds',
+      [['', resolvedTs]],
+    ),
+    family('tikv_cdc_min_resolved_ts_lag', 'gauge', 'Age of tikv_cdc_min_resolved_ts in seconds', [['', lagSeconds]]),
   ].join('');
 }

@@ -1,4 +1,6 @@
-/** Bulk loads and restores under TiKV's names: what came, how long each part took, what failed. Cold: a few observations for each table. */
+/**
+ * Metrics of bulk loads and restores, under TiKV's names. This is a cold path, with a few observations per SST file.
+ */
 import { exponentialBuckets, family, GrowingHistogram, type Sample } from '@tessera/profiling/metrics';
 
 const SECONDS = exponentialBuckets(0.001, 2, 20);
@@ -7,30 +9,38 @@ const BYTES = exponentialBuckets(1024, 2, 24);
 export class ImportMetrics {
   readonly #rpcs = new GrowingHistogram(
     'tikv_import_rpc_duration',
-    'Calls that load tables',
+    'Duration of ImportSST calls in seconds',
     exponentialBuckets(0.01, 2, 20),
   );
   readonly #download = new GrowingHistogram(
     'tikv_import_download_duration',
-    'Parts of fetching a table of a backup',
+    'Time in each stage of downloading an SST file from a backup',
     SECONDS,
   );
-  readonly #downloadBytes = new GrowingHistogram('tikv_import_download_bytes', 'Its bytes', BYTES);
+  readonly #downloadBytes = new GrowingHistogram(
+    'tikv_import_download_bytes',
+    'Size of an SST file downloaded from a backup',
+    BYTES,
+  );
   readonly #apply = new GrowingHistogram(
     'tikv_import_apply_duration',
-    'Parts of applying a file of a log backup',
+    'Time in each stage of applying a log backup file',
     SECONDS,
   );
-  readonly #applyBytes = new GrowingHistogram('tikv_import_apply_bytes', 'Bytes of one write of it', BYTES);
+  readonly #applyBytes = new GrowingHistogram(
+    'tikv_import_apply_bytes',
+    'Size of each write when a log backup file is applied',
+    BYTES,
+  );
   readonly #ingest = new GrowingHistogram(
     'tikv_import_ingest_duration',
-    'Until tables were data of their region',
+    'Time to ingest SST files into a region',
     SECONDS,
   );
-  readonly #ingestBytes = new GrowingHistogram('tikv_import_ingest_byte', 'Bytes of such a table', BYTES);
+  readonly #ingestBytes = new GrowingHistogram('tikv_import_ingest_byte', 'Size of an ingested SST file', BYTES);
   readonly #running = new Map<string, number>();
   readonly #errors = new Map<string, number>();
-  /** Tables made of pairs that clients sent, by what they are. */
+  /** Totals of the SST files built from key-value pairs that clients sent, by type. */
   readonly #written = new Map<string, { keys: number; bytes: number }>();
 
   began(path: string): void {
@@ -45,7 +55,7 @@ export class ImportMetrics {
     if (!isOk) this.#errors.set(type, (this.#errors.get(type) ?? 0) + 1);
   }
 
-  /** `queueMs`: held back by the speed limit. */
+  /** `queueMs` is the delay imposed by the download speed limit. */
   downloaded(bytes: number, queueMs: number, readMs: number): void {
     this.#downloadBytes.observe('', bytes);
     this.#download.observe('type="queue"', queueMs / 1000);
@@ -91,30 +101,30 @@ export class ImportMetrics {
     const written = [...this.#written];
     return [
       ...histograms.map((one) => one.text()),
-      family('tikv_import_rpc_count', 'gauge', 'Such calls under way', typed(this.#running)),
+      family('tikv_import_rpc_count', 'gauge', 'Number of ImportSST calls in progress', typed(this.#running)),
       family(
         'tikv_import_error_counter',
         'counter',
-        'Such calls that failed; the log says why',
+        'Number of failed ImportSST calls; see the log for the cause',
         typed(this.#errors, ',error="all"'),
       ),
       family(
         'tikv_import_local_write_keys',
         'counter',
-        'Pairs that became tables here',
+        'Number of keys written to SST files by Write and RawWrite calls',
         typed(written.map(([type, { keys }]) => [type, keys])),
       ),
       family(
         'tikv_import_local_write_bytes',
         'counter',
-        'Their bytes',
+        'Bytes written to SST files by Write and RawWrite calls',
         typed(written.map(([type, { bytes }]) => [type, bytes])),
       ),
     ].join('');
   }
 }
 
-/** `/pdpb.PD/GetRegion` is `get_region`, as TiKV has it. */
+/** Converts `/pdpb.PD/GetRegion` to `get_region`, the label that TiKV uses. */
 export function snakeCase(path: string): string {
   const name = path.slice(path.lastIndexOf('/') + 1);
   return name.replace(/(?<=[a-z0-9])(?=[A-Z])/g, '_').toLowerCase();

@@ -67,7 +67,7 @@ test('request metrics: the load is the share of the last second spent on request
   assert.equal(metrics.loadPercent(clock.monotonicMs()), 0);
 });
 
-test('resolved ts metrics: the leader and the follower that lag most, by how much; who knows nothing yet does not count', () => {
+test('resolved ts metrics: report the leader and the follower that lag most, and ignore regions without a safe timestamp', () => {
   const at = new Map([9000, 7000, 8000, 6000].map((ms, i) => [i + 1, composeTimestamp(ms, 0)]));
   const member = (id: number, isLeader: boolean) => ({ region: Object.assign(new Region(), { id }), isLeader });
   const members = [member(1, true), member(2, true), member(3, false), member(4, false), member(5, true)];
@@ -91,7 +91,7 @@ test('resolved ts metrics: the leader and the follower that lag most, by how muc
   );
 });
 
-test('request sources: one in 61 is looked at and counts for all; their number has a limit', () => {
+test('request sources: one request in 61 is sampled and weighted, and the number of sources is bounded', () => {
   const sources = new RequestSources();
   let looked = 0;
   for (let i = 0; i < 610; i++) {
@@ -106,7 +106,7 @@ test('request sources: one in 61 is looked at and counts for all; their number h
   assert.ok(sources.text().split('\n').length < 500);
 });
 
-test('push-down metrics: why requests failed, and the steps of plans', () => {
+test('coprocessor metrics: errors are counted by reason, and executors by type', () => {
   const metrics = new CoprocessorMetrics();
   metrics.told({ regionError: { message: 'no', notLeader: {} } }, 10);
   metrics.told({ locked: {} }, 10);

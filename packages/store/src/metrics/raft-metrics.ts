@@ -1,6 +1,6 @@
 /**
- * How long each part of a write's way takes, and what the store says to others, under TiKV's names. One observation for each raft entry, which
- * carries the writes of a turn.
+ * Metrics of the stages of the write path and of messages to other stores, under TiKV's names. There is one observation
+ * per raft entry, which carries the writes of one event-loop iteration.
  */
 
 import { readCounts } from '@tessera/engine';
@@ -17,27 +17,38 @@ type EndedProposal = Parameters<NonNullable<Observer['proposalApplied']>>[0];
 export class RaftMetrics implements Observer {
   readonly #append = new HistogramFamily(
     'tikv_raftstore_append_log_duration_seconds',
-    'Until an entry is on the disk of its leader',
+    'Time from proposing a raft entry until the leader has persisted it',
     SECONDS,
   );
   readonly #commit = new HistogramFamily(
     'tikv_raftstore_commit_log_duration_seconds',
-    'Until a majority has it',
+    'Time from proposing a raft entry until it is committed',
     SECONDS,
   );
   readonly #apply = new HistogramFamily(
     'tikv_raftstore_apply_log_duration_seconds',
-    'From then until it is applied',
+    'Time from committing a raft entry until it is applied',
     SECONDS,
   );
-  readonly #request = new HistogramFamily('tikv_storage_engine_async_request_duration_seconds', 'All of it', SECONDS, [
-    'type="write"',
-  ]);
-  readonly #size = new HistogramFamily('tikv_raftstore_propose_log_size', 'Bytes of a proposed entry', BYTES);
-  readonly #writes = new HistogramFamily('tikv_raftstore_apply_proposal', 'Writes that share an entry', COUNTS);
+  readonly #request = new HistogramFamily(
+    'tikv_storage_engine_async_request_duration_seconds',
+    'Time from proposing a raft entry until it is applied',
+    SECONDS,
+    ['type="write"'],
+  );
+  readonly #size = new HistogramFamily(
+    'tikv_raftstore_propose_log_size',
+    'Size of a proposed raft entry in bytes',
+    BYTES,
+  );
+  readonly #writes = new HistogramFamily(
+    'tikv_raftstore_apply_proposal',
+    'Number of writes batched into a raft entry',
+    COUNTS,
+  );
   readonly #splitChecks = new HistogramFamily(
     'tikv_raftstore_check_split_duration_seconds',
-    'Looking at a region that has taken much',
+    'Duration of region split checks',
     SECONDS,
   );
   #splitsWanted = 0;
@@ -80,64 +91,91 @@ export class RaftMetrics implements Observer {
     const awake = store.hibernation.awake.size;
     const { immutableMemtables, level0Files, pendingCompactionBytes } = store.engine.signals();
     const hits = readCounts.blocksUsed - readCounts.blockReads;
+    const histograms = [
+      this.#append,
+      this.#commit,
+      this.#apply,
+      this.#request,
+      this.#size,
+      this.#writes,
+      this.#splitChecks,
+      sent.batches,
+      sent.lookUps,
+    ];
     return [
-      ...[this.#append, this.#commit, this.#apply, this.#request, this.#size, this.#writes].map((one) => one.text()),
-      ...[this.#splitChecks, sent.batches, sent.lookUps].map((one) => one.text()),
-      family('tikv_raftstore_check_split_total', 'counter', 'Such looks, and those that led to a split', [
+      ...histograms.map((one) => one.text()),
+      family('tikv_raftstore_check_split_total', 'counter', 'Number of region split checks, by result', [
         ['type="all"', this.#splitChecks.count(0)],
         ['type="success"', this.#splitsWanted],
         ['type="ignore"', this.#splitChecks.count(0) - this.#splitsWanted],
       ]),
-      family('tikv_raftstore_clean_region_count', 'counter', 'Peers that were removed with their data', [
+      family('tikv_raftstore_clean_region_count', 'counter', 'Number of peers destroyed together with their data', [
         ['type="destroy"', this.#destroyed],
       ]),
-      family('tikv_server_raft_message_flush_total', 'counter', 'Writes of raft messages to other stores', [
+      family('tikv_server_raft_message_flush_total', 'counter', 'Number of raft message batches sent to other stores', [
         ['reason="eof"', sent.batches.count(0)],
       ]),
-      family('tikv_raftstore_leader_missing', 'gauge', 'Regions whose leader is not known here', [['', leaderless]]),
-      family('tikv_raftstore_peer_in_flashback_state', 'gauge', 'Peers of regions in flashback', [['', inFlashback]]),
-      family('tikv_raftstore_proposal_total', 'counter', 'Entries that were proposed here and applied', [
+      family('tikv_raftstore_leader_missing', 'gauge', 'Number of regions whose leader is unknown to this store', [
+        ['', leaderless],
+      ]),
+      family(
+        'tikv_raftstore_peer_in_flashback_state',
+        'gauge',
+        'Number of peers whose region is in the flashback state',
+        [['', inFlashback]],
+      ),
+      family('tikv_raftstore_proposal_total', 'counter', 'Number of raft entries proposed by this store and applied', [
         ['type="normal"', this.#entries],
       ]),
-      family('tikv_raftstore_hibernated_peer_state', 'gauge', 'Peers that tick, and that sleep', [
+      family('tikv_raftstore_hibernated_peer_state', 'gauge', 'Number of awake and hibernated peers', [
         ['state="awaken"', awake],
         ['state="hibernated"', store.peers.size - awake],
       ]),
-      family('tikv_raftstore_snapshot_pending_applies', 'gauge', 'Snapshots that are being installed', [
+      family('tikv_raftstore_snapshot_pending_applies', 'gauge', 'Number of raft snapshots being applied', [
         ['', store.snapshots.applyingCount],
       ]),
-      family('tikv_raftstore_slow_score', 'gauge', 'Slowness of the disk, 1 to 100', [['', store.slowness.value]]),
-      family('tikv_raftstore_raft_sent_message_total', 'counter', 'Messages to other stores', [
+      family('tikv_raftstore_slow_score', 'gauge', 'Slow score of the disk, from 1 (healthy) to 100', [
+        ['', store.slowness.value],
+      ]),
+      family('tikv_raftstore_raft_sent_message_total', 'counter', 'Number of outgoing raft messages, sent or dropped', [
         ['type="all",status="accept"', sent.sent],
         ['type="all",status="drop"', sent.dropped],
       ]),
-      family('tikv_server_report_failure_msg_total', 'counter', 'Messages that did not reach another store', [
-        ['type="unreachable",store_id="all"', sent.dropped],
-      ]),
-      family('tikv_server_snapshot_task_total', 'counter', 'Snapshots for other stores', [
+      family(
+        'tikv_server_report_failure_msg_total',
+        'counter',
+        'Number of outgoing raft messages dropped because the target store was unreachable or too slow',
+        [['type="unreachable",store_id="all"', sent.dropped]],
+      ),
+      family('tikv_server_snapshot_task_total', 'counter', 'Number of outgoing raft snapshots, sent or failed', [
         ['type="sent"', sent.snapshotsSent],
         ['type="failed"', sent.snapshotsFailed],
       ]),
-      family('tikv_storage_engine_async_request_total', 'counter', 'Writes that were applied', [
+      family('tikv_storage_engine_async_request_total', 'counter', 'Number of applied write requests', [
         ['type="write",status="success"', this.#applied],
       ]),
-      family('tikv_critical_error_total', 'counter', 'Faults that end the store', [['type="store"', this.#faults]]),
-      family('tikv_engine_cache_efficiency', 'counter', 'Blocks that reads found in memory, or on the disk', [
+      family('tikv_critical_error_total', 'counter', 'Number of fatal errors that stopped the store', [
+        ['type="store"', this.#faults],
+      ]),
+      family('tikv_engine_cache_efficiency', 'counter', 'Number of block cache hits and misses', [
         ['db="kv",type="block_cache_hit"', hits],
         ['db="kv",type="block_cache_miss"', readCounts.blockReads],
       ]),
-      family('tikv_scheduler_memtable', 'gauge', 'Full memtables, as flow control sees them', [
+      family('tikv_scheduler_memtable', 'gauge', 'Number of immutable memtables, as seen by flow control', [
         ['cf="all"', immutableMemtables],
       ]),
-      family('tikv_scheduler_l0', 'gauge', 'Tables of level 0 in the family with most', [
+      family('tikv_scheduler_l0', 'gauge', 'Maximum number of L0 files in any column family', [
         ['cf="all"', Math.max(0, ...level0Files)],
       ]),
-      family('tikv_scheduler_pending_compaction_bytes', 'gauge', 'Of the family with most', [
-        ['cf="all"', Math.max(0, ...pendingCompactionBytes)],
-      ]),
+      family(
+        'tikv_scheduler_pending_compaction_bytes',
+        'gauge',
+        'Maximum pending compaction bytes in any column family',
+        [['cf="all"', Math.max(0, ...pendingCompactionBytes)]],
+      ),
       cpuSeconds === undefined
         ? ''
-        : family('tikv_thread_cpu_seconds_total', 'counter', 'Processor time of the event loop', [
+        : family('tikv_thread_cpu_seconds_total', 'counter', 'CPU time of the event loop', [
             ['name="event-loop"', cpuSeconds],
           ]),
     ].join('');

@@ -1,24 +1,29 @@
-/** How regions answered reads, under TiKV's names. */
+/** Metrics of local reads in regions, under TiKV's names. */
 import { family } from '@tessera/profiling/metrics';
 import type { ReadCounts } from '@tessera/raftstore';
 
-/** `early`: stale reads of a time that is not settled here yet. */
+/** `early` is the number of stale reads whose timestamp was above the region's safe timestamp. */
 export function readMetrics(reads: ReadCounts, early: number): string {
   const { all, leased, stale, follower, followerServed, leaseExpired, behind, refused } = reads;
   const one = (name: string, help: string, count: number): string =>
     family(`tikv_raftstore_local_read_${name}`, 'counter', help, [['', count]]);
   return [
-    one('received_requests', 'Reads that came to a region here', all + stale + early),
-    one('executed_requests', 'Reads that were answered at once', leased + stale),
-    one('received_stale_read_requests', 'Of them stale reads', stale + early),
-    one('executed_stale_read_requests', 'Stale reads that were answered', stale),
-    one('received_follower_read_requests', 'Of them reads of followers', follower),
-    one('executed_follower_read_requests', 'Reads that a follower answered', followerServed),
-    family('tikv_raftstore_local_read_reject_total', 'counter', 'Reads that were refused, or had to wait first', [
-      ['reason="lease_expire"', leaseExpired],
-      ['reason="applied_term"', behind],
-      ['reason="safe_ts"', early],
-      ...Object.entries(refused).map(([reason, count]) => [`reason="${reason}"`, count] as const),
-    ]),
+    one('received_requests', 'Number of read requests received by regions on this store', all + stale + early),
+    one('executed_requests', 'Number of lease reads and stale reads served immediately', leased + stale),
+    one('received_stale_read_requests', 'Number of stale read requests received', stale + early),
+    one('executed_stale_read_requests', 'Number of stale read requests served', stale),
+    one('received_follower_read_requests', 'Number of follower read requests received', follower),
+    one('executed_follower_read_requests', 'Number of follower read requests served', followerServed),
+    family(
+      'tikv_raftstore_local_read_reject_total',
+      'counter',
+      'Number of reads that were rejected or could not be served immediately, by reason',
+      [
+        ['reason="lease_expire"', leaseExpired],
+        ['reason="applied_term"', behind],
+        ['reason="safe_ts"', early],
+        ...Object.entries(refused).map(([reason, count]) => [`reason="${reason}"`, count] as const),
+      ],
+    ),
   ].join('');
 }

@@ -1,8 +1,9 @@
 /**
- * Counts and times of served requests, under TiKV's names, so that its dashboards work.
+ * Request counts and latencies, under TiKV's names so that its dashboards work.
  *
- * Requests that are answered within the read event that brought them are only counted; at the end of the event one look at the
- * clock times them all. That is also when their answers leave, so the time is the one the client sees.
+ * A request that completes within the socket read event that delivered it is only counted at first. At the end of the
+ * event, one clock reading times all such requests. Their responses are sent at that point, so this is the latency that
+ * the client sees.
  */
 
 import type { Clock } from '@tessera/env';
@@ -12,7 +13,7 @@ import { Traces } from '../trace/traces.ts';
 import { CoprocessorMetrics } from './coprocessor-metrics.ts';
 import { RequestSources } from './request-sources.ts';
 
-/** Label `type` of tikv_grpc_msg_duration_seconds; a request is counted under its index. */
+/** The values of the `type` label of tikv_grpc_msg_duration_seconds. A request is counted under its index. */
 export const REQUEST_TYPES = [
   'raw_get',
   'raw_batch_get',
@@ -59,7 +60,7 @@ export type RequestType = (typeof REQUEST_TYPES)[number];
 
 export const COPROCESSOR = REQUEST_TYPES.indexOf('coprocessor');
 
-/** Time over which the load is averaged: long enough not to jump, short enough to follow. */
+/** The window over which the load is averaged: long enough to be stable, and short enough to follow changes. */
 const LOAD_WINDOW_MS = 1000;
 
 export interface ReadListener {
@@ -69,29 +70,29 @@ export interface ReadListener {
 
 // HOT
 export class RequestMetrics {
-  /** Replies report to it. */
+  /** Replies report slow requests to this log. */
   readonly slowLog: SlowLog;
   readonly traces: Traces;
   readonly coprocessor = new CoprocessorMetrics();
-  /** Who wants to know what reads of a region were about. */
+  /** Receives the reads of each region, for bucket statistics. */
   buckets: ReadListener | undefined;
   readonly sources = new RequestSources();
-  /** Requests that ended with a status instead of an answer, by type. */
+  /** The number of requests that failed with a gRPC status, by type. */
   readonly #failed = new Uint32Array(REQUEST_TYPES.length);
   readonly #clock: Clock;
   readonly #durations: HistogramFamily;
   readonly #requestBatches: HistogramFamily;
   readonly #responseBatches: HistogramFamily;
   readonly #pending = new Uint32Array(REQUEST_TYPES.length);
-  /** When the read event that is being served began; -1 between events. */
+  /** The start time of the current read event, or -1 between events. */
   #eventMs = -1;
-  /** When the last answer that tells of its time was made. */
+  /** The time at which the last response with time details was built. */
   markMs = 0;
-  /** Nanoseconds of the read event that its answers have told of so far. */
+  /** The nanoseconds of the current read event that its responses have already accounted for. */
   toldNs = 0;
-  /** What a point get tells without a look at the clock, and how many have since the last look. */
+  /** The estimated duration of a point get, and the number of gets that have used it since the last clock reading. */
   #usualNs = 0;
-  #unlooked = 0;
+  #estimatedGets = 0;
   #windowStartMs: number;
   #busyMs = 0;
   #loadPercent = 0;
@@ -113,32 +114,34 @@ export class RequestMetrics {
     this.#responseBatches = new HistogramFamily(name('resp'), 'grpc batch size of gRPC responses', sizes);
   }
 
-  /** A request of the read event that began at `eventMs` is being served. */
+  /** Called when a request of the read event that began at `eventMs` is being served. */
   begin(eventMs: number): void {
     if (this.#eventMs >= 0) return;
     this.#eventMs = eventMs;
     this.markMs = eventMs;
     this.toldNs = 0;
-    this.#unlooked = 0;
+    this.#estimatedGets = 0;
   }
 
   /**
-   * How long a request that is answered now was worked on, lately: since `startedMs`, on which nobody worked at -1; else since the answer before
-   * it, when it came with this read event.
+   * Returns the latest stretch of processing time of a request that completes now. It begins at `startedMs`, where -1
+   * means that no processing took place. Without `startedMs`, it begins at the previous response if the request arrived
+   * in the current read event.
    */
   workedMs(receivedMs: number, startedMs: number | undefined): number {
     const nowMs = this.#clock.monotonicMs();
     const isOfEvent = this.#eventMs >= 0 && receivedMs >= this.#eventMs;
     const fromMs = startedMs ?? (isOfEvent ? this.#eventMs + this.toldNs / 1e6 : nowMs);
     this.markMs = nowMs;
-    this.#unlooked = 0;
+    this.#estimatedGets = 0;
     if (this.#eventMs >= 0) this.toldNs = Math.round((nowMs - this.#eventMs) * 1e6);
     return fromMs < 0 ? 0 : Math.max(0, nowMs - fromMs);
   }
 
   /**
-   * The same for point gets from memory, which are short and alike: adds the time of this one to `toldNs`. The first of a read event is measured. Those
-   * behind it tell what such gets took at the mean in the event before, but no more than the first one. False: it did not come with this event.
+   * Like {@link workedMs}, for point gets served from memory, which are short and uniform. Adds the duration of this
+   * get to `toldNs`. The first get of a read event is measured. Later ones report the mean of such gets in the previous
+   * event, but no more than the first one. Returns false if the request did not arrive in the current event.
    */
   quickGet(receivedMs: number): boolean {
     if (this.#eventMs < 0 || receivedMs < this.#eventMs) return false;
@@ -147,14 +150,15 @@ export class RequestMetrics {
       if (this.#usualNs === 0 || this.toldNs < this.#usualNs) this.#usualNs = this.toldNs;
     } else {
       this.toldNs += this.#usualNs;
-      this.#unlooked++;
+      this.#estimatedGets++;
     }
     return true;
   }
 
   /**
-   * A request that arrived at `receivedMs` has been answered. Returns after how long; within its read event that is what answers have told of.
-   * `isTold`: its answer has just told of its time, so the clock needs no second look.
+   * Records the completion of a request that arrived at `receivedMs`, and returns its latency. Within its read event,
+   * that is the time that responses have accounted for so far. `isTold` means that the response has just read the clock
+   * for its time details, so a second reading is not needed.
    */
   done(type: number, receivedMs: number, isTold = false): number {
     if (this.#eventMs >= 0 && receivedMs >= this.#eventMs) {
@@ -166,12 +170,12 @@ export class RequestMetrics {
     return elapsedMs;
   }
 
-  /** The answers of this read event leave now. */
+  /** Called when the responses of the current read event are sent. */
   endEvent(): void {
     if (this.#eventMs < 0) return;
     const nowMs = this.#clock.monotonicMs();
     const elapsedMs = Math.max(0, nowMs - this.#eventMs);
-    if (this.#unlooked > 0) this.#usualNs = Math.round(((nowMs - this.markMs) * 1e6) / this.#unlooked);
+    if (this.#estimatedGets > 0) this.#usualNs = Math.round(((nowMs - this.markMs) * 1e6) / this.#estimatedGets);
     this.#eventMs = -1;
     this.#busyMs += elapsedMs;
     const pending = this.#pending;
@@ -191,7 +195,7 @@ export class RequestMetrics {
     this.#responseBatches.observe(0, size);
   }
 
-  /** Share of the last second spent on requests, 0 to 100: what clients adapt their batches to. */
+  /** Returns the percentage of the last second that was spent on requests. Clients adapt their batch size to it. */
   loadPercent(nowMs: number): number {
     const elapsedMs = nowMs - this.#windowStartMs;
     if (elapsedMs >= LOAD_WINDOW_MS) {
@@ -202,7 +206,7 @@ export class RequestMetrics {
     return this.#loadPercent;
   }
 
-  /** Requests of a type answered so far. */
+  /** Returns the number of completed requests of a type. */
   count(type: RequestType): number {
     return this.#durations.count(REQUEST_TYPES.indexOf(type));
   }
@@ -211,7 +215,7 @@ export class RequestMetrics {
     this.#failed[type] = (this.#failed[type] as number) + 1;
   }
 
-  /** `steps`: of plans that were pushed down, by name. */
+  /** `steps` has the number of coprocessor executors that were run, by name. */
   text(steps: ReadonlyMap<string, number> = new Map()): string {
     const own = [this.#durations, this.#requestBatches, this.#responseBatches, this.sources];
     const failed = REQUEST_TYPES.map((type, i): Sample => [`type="${type}"`, this.#failed[i] as number]);
@@ -221,7 +225,7 @@ export class RequestMetrics {
       family(
         'tikv_grpc_msg_fail_total',
         'counter',
-        'Requests that ended with a status instead of an answer',
+        'Number of requests that failed with a gRPC status',
         failed.filter(([, count]) => count !== 0),
       ),
     ].join('');

@@ -1,11 +1,12 @@
 /**
- * Who asks (`request_source`), under TiKV's names. Looking at it in each request would cost a twentieth of a raw get in a batch, so one in 61 is looked at
- * and counts for all of them: a prime, so that the same place in each batch is not always taken.
+ * Metrics by `request_source`, under TiKV's names. Reading the field of every request would add 5% to a batched raw
+ * get, so one request in 61 is sampled and weighted accordingly. The period is prime, so that the sample does not
+ * always fall on the same position in a batch.
  */
 import { family, type Sample } from '@tessera/profiling/metrics';
 
 const EACH = 61;
-/** Clients choose the names. */
+/** Clients choose the source names, so their number must be bounded. */
 const SOURCES_MAX = 200;
 const OTHERS = 'others';
 
@@ -35,13 +36,13 @@ export class RequestSources {
       family(
         'tikv_grpc_request_source_counter_vec',
         'counter',
-        'Requests by who asks; one in 61 is looked at',
+        'Number of requests by request source, estimated from one request in 61',
         samples(({ count }) => count),
       ),
       family(
         'tikv_grpc_request_source_duration_vec',
         'counter',
-        'Microseconds until their answers',
+        'Total request latency in microseconds by request source, estimated from one request in 61',
         samples(({ ms }) => Math.round(ms * 1000)),
       ),
     ].join('');

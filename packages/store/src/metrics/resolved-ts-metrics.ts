@@ -1,4 +1,4 @@
-/** Up to when stale reads may go on this store, under TiKV's names: the region that lags most says where to look. */
+/** Metrics of the safe timestamps for stale reads, under TiKV's names. They identify the region that lags most. */
 
 import { physicalMsOf } from '@tessera/codec';
 import { family } from '@tessera/profiling/metrics';
@@ -16,7 +16,7 @@ interface Member {
   readonly isLeader: boolean;
 }
 
-/** `safeTs` of a region: 0 where nothing is known yet, which does not count. */
+/** `safeTs` returns 0 for a region whose safe timestamp is not known yet. Such regions do not affect the minimum. */
 export function resolvedTsMetrics(
   peers: Iterable<Member>,
   safeTs: (regionId: number) => bigint,
@@ -40,10 +40,15 @@ export function resolvedTsMetrics(
     gauges('tikv_resolved_ts_min_resolved_ts', 'resolved ts', leader, wallMs) +
     gauges('tikv_resolved_ts_min_leader_resolved_ts', 'resolved ts of leaders', leader, wallMs) +
     gauges('tikv_resolved_ts_min_follower_safe_ts', 'safe ts of followers', follower, wallMs) +
-    family('tikv_resolved_ts_region_resolve_status', 'gauge', 'Regions with a known safe ts, and without', [
-      ['type="resolved"', resolved],
-      ['type="unresolved"', unresolved],
-    ])
+    family(
+      'tikv_resolved_ts_region_resolve_status',
+      'gauge',
+      'Number of regions with and without a known safe timestamp',
+      [
+        ['type="resolved"', resolved],
+        ['type="unresolved"', unresolved],
+      ],
+    )
   );
 }
 

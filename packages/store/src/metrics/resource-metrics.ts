@@ -1,4 +1,4 @@
-/** What resource groups have used, under TiKV's names where it has the same. */
+/** Resource group consumption, under TiKV's names where it has equivalent metrics. */
 import { family } from '@tessera/profiling/metrics';
 import type { ResourceControl } from '@tessera/storage';
 
@@ -9,26 +9,31 @@ export function resourceMetrics({ groups, background, waiting }: ResourceControl
     family(
       'tessera_resource_group_request_units',
       'counter',
-      'Request units that this store has spent on a group',
+      'Request units consumed by each resource group on this store',
       all.map(({ name, units }) => [labels(name), units]),
     ),
     family(
       'tessera_resource_group_delayed_requests',
       'counter',
-      'Requests of a group that had to wait for others',
+      'Number of requests queued by resource control, by resource group',
       all.map(({ name, waited }) => [labels(name), waited]),
     ),
-    family('tessera_resource_group_waiting_requests', 'gauge', 'Requests that wait now', [['', waiting]]),
+    family(
+      'tessera_resource_group_waiting_requests',
+      'gauge',
+      'Number of requests currently queued by resource control',
+      [['', waiting]],
+    ),
     family(
       'tikv_resource_control_background_resource_consumption',
       'counter',
-      'Microseconds of the event loop that background work has had',
+      'Event loop time consumed by background work, in microseconds',
       [['type="cpu"', Math.round(background.usedMs * 1000)]],
     ),
     family(
       'tikv_resource_control_background_quota_limiter',
       'gauge',
-      'Microseconds of each second that background work may have',
+      'Event loop quota of background work, in microseconds per second',
       [['type="cpu"', Math.round(background.share * 1e6)]],
     ),
   ].join('');

@@ -1,6 +1,4 @@
-/**
- * GET /metrics: a registry of its own for each store, under TiKV's names. Gauges are read when somebody scrapes.
- */
+/** Serves GET /metrics under TiKV's names. Each store has its own registry. Gauges are collected at scrape time. */
 
 import type { Encryption } from '@tessera/encryption';
 import { CF_NAMES } from '@tessera/engine';
@@ -32,7 +30,7 @@ import { resourceMetrics } from './resource-metrics.ts';
 import type { TxnMetrics } from './txn-metrics.ts';
 
 const DATA_FAMILIES = [0, 1, 2] as const;
-/** Routes of the status port, and one for all that are not. */
+/** The routes of the status port. Any other path is counted as `other`. */
 export const STATUS_PATHS = [
   '/metrics',
   '/status',
@@ -55,7 +53,7 @@ export interface StoreMetricsParts {
   readonly raft: RaftMetrics;
   readonly cpuSeconds: (() => number) | undefined;
   readonly feed: ChangeFeed;
-  /** Up to when stale reads of a region may go here. */
+  /** Returns the latest timestamp at which this store can serve stale reads of a region. */
   readonly safeTs: (regionId: number) => bigint;
   readonly clock: Clock;
   readonly flow: FlowControlledKv;
@@ -72,7 +70,7 @@ export interface StoreMetricsParts {
   readonly pushDown: PushDown;
   readonly version: string;
   readonly gitHash: string;
-  /** process_* and Node's own; off where several stores of one process would repeat them. */
+  /** Whether to export process_* and Node.js metrics. Disable it if several stores share a process. */
   readonly processMetrics: boolean;
 }
 
@@ -102,19 +100,31 @@ export class StoreMetrics {
       set({ type: 'kv_size' }, space.usedBytes());
       set({ type: 'raft_size' }, raftLog.totalBytes);
     });
-    this.#gauge('tessera_disk_usage', '0: normal, 1: almost full, 2: already full', [], (set) => set({}, space.usage));
-    this.#gauge('tessera_disk_reserve_bytes', 'Kept free on the disk, and in the placeholder', ['type'], (set) => {
-      set({ type: 'reserve' }, space.reserveBytes);
-      set({ type: 'placeholder' }, space.placeholderBytes);
-    });
-    this.#counter('tessera_disk_full_writes_refused_total', 'Writes answered with DiskFull', [], (set) => {
+    this.#gauge('tessera_disk_usage', 'Disk usage state: 0 is normal, 1 is almost full, 2 is already full', [], (set) =>
+      set({}, space.usage),
+    );
+    this.#gauge(
+      'tessera_disk_reserve_bytes',
+      'Size of the reserved disk space and of the placeholder file',
+      ['type'],
+      (set) => {
+        set({ type: 'reserve' }, space.reserveBytes);
+        set({ type: 'placeholder' }, space.placeholderBytes);
+      },
+    );
+    this.#counter('tessera_disk_full_writes_refused_total', 'Number of writes rejected with DiskFull', [], (set) => {
       set({}, store.space.writesRefused);
     });
     this.#counter(
       'tikv_raftstore_raft_dropped_message_total',
-      'Total number of raft dropped messages.',
+      'Number of incoming raft messages dropped: undecodable (malformed), addressed to another store (mismatch_store_id), or leader transfers to a full disk (disk_full)',
       ['type'],
-      (set) => set({ type: 'disk_full' }, store.space.timeoutsDropped),
+      (set) => {
+        const { malformed, forOtherStore } = parts.background.rejectedRaftMessages;
+        set({ type: 'disk_full' }, store.space.timeoutsDropped);
+        set({ type: 'malformed' }, malformed);
+        set({ type: 'mismatch_store_id' }, forOtherStore);
+      },
     );
     this.#gauge('tikv_engine_size_bytes', 'Sizes of each column families', ['db', 'type'], (set) => {
       for (const cf of DATA_FAMILIES) set({ db: 'kv', type: CF_NAMES[cf] }, engine.approximateStats(cf).sizeBytes);
@@ -137,14 +147,19 @@ export class StoreMetrics {
       set({ type: 'leader' }, leaders);
       set({ type: 'buckets' }, buckets);
     });
-    this.#counter('tessera_elections_won_total', 'Regions that began to be led by this store', [], (set) => {
+    this.#counter('tessera_elections_won_total', 'Number of leader elections won by peers on this store', [], (set) => {
       set({}, store.electionsWon);
     });
-    this.#gauge('tikv_raftstore_snapshot_traffic_total', 'Snapshots on their way', ['type'], (set) => {
-      set({ type: 'sending' }, store.snapshots.sendingCount);
-      set({ type: 'receiving' }, store.snapshots.receivingCount);
-      set({ type: 'applying' }, store.snapshots.applyingCount);
-    });
+    this.#gauge(
+      'tikv_raftstore_snapshot_traffic_total',
+      'Number of raft snapshots being sent, received or applied',
+      ['type'],
+      (set) => {
+        set({ type: 'sending' }, store.snapshots.sendingCount);
+        set({ type: 'receiving' }, store.snapshots.receivingCount);
+        set({ type: 'applying' }, store.snapshots.applyingCount);
+      },
+    );
     this.#counter(
       'tikv_raftstore_admin_cmd_total',
       'Total number of admin cmd processed.',
@@ -165,10 +180,14 @@ export class StoreMetrics {
       set({ type: 'region' }, reporter.sent);
       set({ type: 'failed' }, heartbeat.failed);
     });
-    this.#gauge('tessera_grpc_connections', 'Client connections', [], (set) => set({}, server.stats().connections));
-    this.#gauge('tessera_grpc_open_calls', 'Calls under way', [], (set) => set({}, server.stats().openCalls));
+    this.#gauge('tessera_grpc_connections', 'Number of open gRPC connections', [], (set) =>
+      set({}, server.stats().connections),
+    );
+    this.#gauge('tessera_grpc_open_calls', 'Number of gRPC calls in progress', [], (set) =>
+      set({}, server.stats().openCalls),
+    );
     if (parts.processMetrics) {
-      // Of the samples of prom-client's own nothing is shown.
+      // Its event loop samples are replaced by `EventLoopLag`, so prom-client only needs to sample rarely.
       collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: 60_000 });
       this.#lag = new EventLoopLag(parts.clock);
       this.#lag.register(this.#registry);
@@ -176,10 +195,10 @@ export class StoreMetrics {
   }
 
   #registerPd({ pd }: StoreMetricsParts): void {
-    this.#gauge('tikv_pd_pending_tso_request_total', 'Callers that wait for timestamps', [], (set) => {
+    this.#gauge('tikv_pd_pending_tso_request_total', 'Number of pending timestamp (TSO) requests', [], (set) => {
       set({}, pd.tsoStats.waiting);
     });
-    this.#counter('tikv_pd_reconnect_total', 'Searches for the leading placement driver', ['type'], (set) => {
+    this.#counter('tikv_pd_reconnect_total', 'Number of attempts to find the PD leader', ['type'], (set) => {
       for (const [type, count] of Object.entries(pd.leaderSearches)) set({ type }, count);
     });
   }
@@ -187,7 +206,7 @@ export class StoreMetrics {
   #registerCpu({ clock, cpuSeconds }: StoreMetricsParts): void {
     if (cpuSeconds === undefined) return;
     let last = { seconds: cpuSeconds(), atMs: clock.monotonicMs() };
-    const help = 'Percent of a core since the last time that somebody asked';
+    const help = 'CPU usage since the previous scrape, in percent of one core';
     this.#gauge('tikv_storage_process_stat_cpu_usage', help, [], (set) => {
       const now = { seconds: cpuSeconds(), atMs: clock.monotonicMs() };
       const passedMs = now.atMs - last.atMs;
@@ -197,15 +216,30 @@ export class StoreMetrics {
   }
 
   #registerTrend(heartbeat: StoreHeartbeat): void {
-    this.#gauge('tikv_raftstore_slow_trend', 'Whether the disk becomes slower, as PD is told', [], (set) => {
-      set({}, heartbeat.trend?.causeRate ?? 0);
-    });
-    this.#gauge('tikv_raftstore_slow_trend_result', 'Whether less is served meanwhile', [], (set) => {
-      set({}, heartbeat.trend?.resultRate ?? 0);
-    });
-    this.#gauge('tikv_raftstore_slow_trend_result_value', 'Requests a second by it', [], (set) => {
-      set({}, heartbeat.trend?.resultValue ?? 0);
-    });
+    this.#gauge(
+      'tikv_raftstore_slow_trend',
+      'Rate of change of the disk sync latency, as reported to PD',
+      [],
+      (set) => {
+        set({}, heartbeat.trend?.causeRate ?? 0);
+      },
+    );
+    this.#gauge(
+      'tikv_raftstore_slow_trend_result',
+      'Rate of change of the request throughput, as reported to PD',
+      [],
+      (set) => {
+        set({}, heartbeat.trend?.resultRate ?? 0);
+      },
+    );
+    this.#gauge(
+      'tikv_raftstore_slow_trend_result_value',
+      'Requests per second in the slow trend reported to PD',
+      [],
+      (set) => {
+        set({}, heartbeat.trend?.resultValue ?? 0);
+      },
+    );
   }
 
   #registerConfig(config: OnlineConfig): void {

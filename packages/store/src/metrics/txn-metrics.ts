@@ -1,8 +1,11 @@
-/** Metrics of transactional commands, locks, deadlock detection and GC, under TiKV's names. Read when somebody scrapes. */
+/**
+ * Metrics of transactional commands, locks, deadlock detection and GC, under TiKV's names. They are collected at scrape
+ * time.
+ */
 import { exponentialBuckets, family, GrowingHistogram, HistogramFamily, type Sample } from '@tessera/profiling/metrics';
 import { TXN_COMMANDS, type TxnStorage, type WorkDone } from '@tessera/storage';
 
-/** By command; those that never came are left out. */
+/** Returns one sample per command, omitting commands with a count of zero. */
 function byKind(counts: Float64Array): Sample[] {
   return TXN_COMMANDS.map((kind, i): Sample => [`type="${kind}"`, counts[i] as number]).filter(([, n]) => n !== 0);
 }
@@ -27,17 +30,45 @@ export class TxnMetrics {
     SECONDS,
     KINDS,
   );
-  readonly #work = ofKind('scheduler_processing_read_duration_seconds', 'Work before the write of a command', SECONDS);
-  readonly #blockWaits = ofKind('scheduler_block_read_duration_seconds', 'Of it waits for the disk', SECONDS);
-  readonly #keysRead = ofKind('scheduler_kv_command_key_read', 'Versions that a command looked at', COUNTS);
-  readonly #keysWritten = ofKind('scheduler_kv_command_key_write', 'Keys that it wrote', COUNTS);
+  readonly #work = ofKind(
+    'scheduler_processing_read_duration_seconds',
+    'Processing time of a command before its write',
+    SECONDS,
+  );
+  readonly #blockWaits = ofKind(
+    'scheduler_block_read_duration_seconds',
+    'Time that a command waited for block reads from disk',
+    SECONDS,
+  );
+  readonly #keysRead = ofKind('scheduler_kv_command_key_read', 'Number of MVCC versions read by a command', COUNTS);
+  readonly #keysWritten = ofKind('scheduler_kv_command_key_write', 'Number of keys written by a command', COUNTS);
   readonly #processed = new Float64Array(KINDS.length);
   readonly #total = new Float64Array(KINDS.length);
-  readonly #throttled = new HistogramFamily('tikv_scheduler_throttle_duration_seconds', 'Of held back writes', SECONDS);
-  readonly #gcTasks = new GrowingHistogram('tikv_gcworker_gc_task_duration_vec', 'Of a region or a range', SECONDS);
-  readonly #deleted = new GrowingHistogram('tikv_storage_mvcc_gc_delete_versions', 'Versions of a region', COUNTS);
-  readonly #searches = new HistogramFamily('tikv_lock_manager_detect_duration', 'Looking for a deadlock', SECONDS);
-  readonly #queues = new HistogramFamily('tikv_lock_wait_queue_length', 'Requests that wait for a key', COUNTS);
+  readonly #throttled = new HistogramFamily(
+    'tikv_scheduler_throttle_duration_seconds',
+    'Time for which writes were throttled',
+    SECONDS,
+  );
+  readonly #gcTasks = new GrowingHistogram(
+    'tikv_gcworker_gc_task_duration_vec',
+    'Duration of a GC task for a region or a range',
+    SECONDS,
+  );
+  readonly #deleted = new GrowingHistogram(
+    'tikv_storage_mvcc_gc_delete_versions',
+    'Number of MVCC versions deleted by the GC of a region',
+    COUNTS,
+  );
+  readonly #searches = new HistogramFamily(
+    'tikv_lock_manager_detect_duration',
+    'Duration of deadlock detection',
+    SECONDS,
+  );
+  readonly #queues = new HistogramFamily(
+    'tikv_lock_wait_queue_length',
+    'Number of requests in the lock wait queue of a key',
+    COUNTS,
+  );
   readonly #lockWaits = new HistogramFamily(
     'tikv_lock_manager_waiter_lifetime_duration',
     "Duration of waiters' lifetime in seconds",
@@ -62,7 +93,7 @@ export class TxnMetrics {
     };
   }
 
-  // HOT: each command that writes.
+  // HOT: called for each command that writes.
   #worked(kind: number, seconds: number, { totalVersions, processedVersions, keysWritten }: WorkDone): void {
     this.#work.observe(kind, seconds);
     this.#keysRead.observe(kind, totalVersions);
@@ -83,15 +114,25 @@ export class TxnMetrics {
     return family(
       'tikv_scheduler_kv_scan_details',
       'counter',
-      'Versions that commands looked at, and those that were results',
+      'Number of MVCC versions scanned and processed by commands',
       samples.filter(([, count]) => count !== 0),
     );
   }
 
   text(): string {
     const histograms = [
-      ...[this.#durations, this.#latchWaits, this.#lockWaits, this.#work, this.#blockWaits, this.#keysRead],
-      ...[this.#keysWritten, this.#throttled, this.#gcTasks, this.#deleted, this.#searches, this.#queues],
+      this.#durations,
+      this.#latchWaits,
+      this.#lockWaits,
+      this.#work,
+      this.#blockWaits,
+      this.#keysRead,
+      this.#keysWritten,
+      this.#throttled,
+      this.#gcTasks,
+      this.#deleted,
+      this.#searches,
+      this.#queues,
     ];
     return (
       this.#scheduler() +
@@ -152,17 +193,25 @@ export class TxnMetrics {
       ]),
       family('tikv_lock_wait_queue_entries_gauge_vec', 'gauge', 'Statistics of the lock wait queue', entries),
       family('tikv_lock_manager_task_counter', 'counter', 'Total number of tasks lock_manager received', tasks),
-      family('tikv_lock_manager_error_counter', 'counter', 'Waits that ended in an error', [
-        ['type="deadlock"', waits.counts.deadlock],
-        ['type="timeout"', waits.counts.timeout],
-      ]),
+      family(
+        'tikv_lock_manager_error_counter',
+        'counter',
+        'Number of lock waits that ended in a deadlock or a timeout',
+        [
+          ['type="deadlock"', waits.counts.deadlock],
+          ['type="timeout"', waits.counts.timeout],
+        ],
+      ),
       family('tikv_lock_manager_wait_table_status', 'gauge', 'Status of the wait table', [
         ['type="txns"', waits.waiting],
         ['type="locks"', detector.size],
       ]),
-      family('tikv_lock_manager_detector_leader_heartbeat', 'gauge', 'Whether the deadlock detector is here', [
-        ['', detector.leads ? 1 : 0],
-      ]),
+      family(
+        'tikv_lock_manager_detector_leader_heartbeat',
+        'gauge',
+        'Whether this store is the deadlock detector leader',
+        [['', detector.leads ? 1 : 0]],
+      ),
     ].join('');
   }
 
@@ -180,9 +229,12 @@ export class TxnMetrics {
         ['task="gc"', stats.regions],
         ['task="unsafe_destroy_range"', stats.destroyedRanges],
       ]),
-      family('tikv_gc_worker_too_busy', 'counter', 'Ranges that were not destroyed, because too many waited', [
-        ['', this.#txn.stats.gcBusy],
-      ]),
+      family(
+        'tikv_gc_worker_too_busy',
+        'counter',
+        'Number of UnsafeDestroyRange requests rejected because too many were queued',
+        [['', this.#txn.stats.gcBusy]],
+      ),
       family('tikv_gcworker_gc_task_fail_vec', 'counter', 'Counter of gc tasks that is failed', [
         ['task="gc"', stats.failedRegions],
       ]),

@@ -9,7 +9,7 @@ import { EngineFlush } from './engine-flush.ts';
 
 const INTERVAL_MS = 60_000;
 
-test('flush by time: a write is in a table after the interval at the latest, again after a full disk; nothing happens without writes', async () => {
+test('periodic flush: a write is flushed within the interval, a full disk is retried, and an idle store does not flush', async () => {
   let full = false;
   const disk = new MemoryDisk({
     before: (operation, path) => {
@@ -46,7 +46,7 @@ test('flush by time: a write is in a table after the interval at the latest, aga
   put('b');
   await pass(INTERVAL_MS);
   assert.equal(engine.persistedSequence, 1);
-  assert.ok(log.lines.some((line) => line.startsWith('WARN no flush by time') && line.includes('no space left')));
+  assert.ok(log.lines.some((line) => line.startsWith('WARN periodic flush failed') && line.includes('no space left')));
   full = false;
   await pass(INTERVAL_MS);
   assert.equal(engine.persistedSequence, 2);

@@ -1,6 +1,7 @@
 /**
- * Flushes by time: what has been in memory for `storage.flush-interval` goes to tables, so that a store that hardly writes replays little at
- * its next start and lets go of its raft log. Memory and the size of the raft log flush earlier (the engine, `LogGc` of raftstore).
+ * Flushes data that has been in a memtable for `storage.flush-interval`. A store with few writes thus replays little at
+ * its next startup, and can truncate its raft log. Full memtables and a large raft log trigger flushes earlier (see the
+ * engine, and `LogGc` in raftstore).
  */
 import { describeError, type Logger } from '@tessera/base';
 import type { KvEngine } from '@tessera/engine';
@@ -12,7 +13,7 @@ export class EngineFlush {
   readonly #engine: KvEngine;
   #intervalMs = 0;
   #timer: Timer | undefined;
-  /** The last write, as of the last look. */
+  /** The sequence number of the latest write at the previous check. */
   #seen: number;
 
   constructor({ clock }: { readonly clock: Clock }, log: Logger, engine: KvEngine) {
@@ -22,7 +23,7 @@ export class EngineFlush {
     this.#seen = engine.sequence;
   }
 
-  /** From now on; 0: never. */
+  /** Sets the flush interval. 0 disables periodic flushes. */
   every(intervalMs: number): void {
     if (intervalMs === this.#intervalMs) return;
     this.#intervalMs = intervalMs;
@@ -35,20 +36,20 @@ export class EngineFlush {
     this.every(0);
   }
 
-  /** Twice an interval: a write waits for no longer than one. */
+  /** Checks twice per interval, so that no write stays unflushed for longer than one interval. */
   #arm(): void {
     this.#timer = this.#clock.setTimer(this.#intervalMs / 2, () => {
-      this.#look();
+      this.#check();
       this.#arm();
     });
   }
 
-  #look(): void {
+  #check(): void {
     const { persistedSequence, sequence } = this.#engine;
     if (persistedSequence < this.#seen) {
       this.#engine.flush({ inBackground: true }).catch((error) => {
-        // Of an engine that has stopped its owner hears otherwise; a full disk may have room the next time.
-        if (this.#timer !== undefined) this.#log.warn?.('no flush by time', { error: describeError(error) });
+        // If the engine has stopped, its owner is notified separately. A full disk may have space at the next attempt.
+        if (this.#timer !== undefined) this.#log.warn?.('periodic flush failed', { error: describeError(error) });
       });
     }
     this.#seen = sequence;

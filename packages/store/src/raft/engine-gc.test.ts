@@ -7,7 +7,7 @@ import { createMemoryEnv } from '@tessera/env/memory';
 import { defaultStoreConfig } from '../config/config.ts';
 import { EngineGc } from './engine-gc.ts';
 
-test('engine gc: a new safe point makes the engine drop old versions, a lower one nothing; switched off it drops nothing', async () => {
+test('engine gc: a new safe point drops old versions, unless it is lower or GC is disabled', async () => {
   const env = createMemoryEnv();
   const config = defaultStoreConfig({ 'raftstore.region-compact-min-redundant-rows': 100 });
   const gc = new EngineGc(env, silentLogger, config);
@@ -40,7 +40,7 @@ test('engine gc: a new safe point makes the engine drop old versions, a lower on
   await engine.close();
 });
 
-test('engine gc: a new safe point does not wait for the flush of versions in memory; it flushes once a minute at most', async () => {
+test('engine gc: a new safe point triggers a flush of the memtables, at most once per minute', async () => {
   const env = createMemoryEnv();
   const gc = new EngineGc(
     env,

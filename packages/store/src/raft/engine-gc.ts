@@ -1,6 +1,6 @@
 /**
- * Garbage collection inside the engine: compactions drop MVCC versions below the GC safe point, and tables full of garbage are rewritten. The code that learns a new
- * safe point calls `advance`; besides, tables are looked at once in a while.
+ * Garbage collection inside the engine. Compactions drop MVCC versions below the GC safe point, and SST files with much
+ * garbage are compacted. `advance` is called for each new safe point, and SST files are also checked periodically.
  */
 import { describeError, type Logger } from '@tessera/base';
 import type { LsmEngine, LsmOptions } from '@tessera/engine';
@@ -9,11 +9,14 @@ import { type MvccPolicySettings, mvccPolicy } from '@tessera/storage';
 import type { StoreConfig } from '../config/items.ts';
 import { apiOf } from '../config/storage-api.ts';
 
-/** TiKV's limits are for regions, about ten tables of ours. */
+/** TiKV's thresholds apply to a region, which corresponds to about ten of our SST files. */
 const TABLES_PER_REGION = 10;
 
 const INTERVAL = 'raftstore.region-compact-check-interval';
-/** Versions in memory are not looked at, nor those that they hide in tables. So a new safe point flushes them, unless they are few or the last one has just done that. */
+/**
+ * The check does not see versions in memtables, nor the older versions that they shadow in SST files. A new safe point
+ * therefore triggers a flush, unless the memtables are small or the previous safe point has just triggered one.
+ */
 const FLUSHED_BYTES_MIN = 1024 * 1024;
 const FLUSH_PAUSE_MS = 60_000;
 
@@ -24,7 +27,7 @@ export class EngineGc {
   #safePoint = 0n;
   #engine: LsmEngine | undefined;
   #timer: Timer | undefined;
-  #looking = false;
+  #checking = false;
   #again = false;
   /** Set while `gc.ratio-threshold` is negative, and afterwards until the memtables have been flushed. */
   #isPaused: boolean;
@@ -41,7 +44,7 @@ export class EngineGc {
     return this.#safePoint;
   }
 
-  /** For `LsmEngine.open`. */
+  /** The options to pass to `LsmEngine.open`. */
   get engineOptions(): Pick<LsmOptions, 'policy' | 'garbage'> {
     const config = this.#config;
     return {
@@ -55,7 +58,7 @@ export class EngineGc {
     };
   }
 
-  /** The engine opened with {@link engineOptions}. */
+  /** `engine` must have been opened with {@link engineOptions}. */
   start(engine: LsmEngine): void {
     this.#engine = engine;
     this.#arm();
@@ -87,7 +90,7 @@ export class EngineGc {
     );
   }
 
-  /** Reads below `safePoint` are over for good. Never goes back. */
+  /** Advances the safe point, below which no read will ever happen. A lower value is ignored. */
   advance(safePoint: bigint): void {
     if (safePoint <= this.#safePoint) return;
     this.#safePoint = safePoint;
@@ -95,13 +98,13 @@ export class EngineGc {
     const engine = this.#engine;
     const isFlushDue = nowMs - this.#flushedMs >= FLUSH_PAUSE_MS && this.#config['gc.enable-compaction-filter'];
     if (!isFlushDue || engine === undefined || engine.signals().memtableBytes < FLUSHED_BYTES_MIN) {
-      this.#look();
+      this.#check();
       return;
     }
     this.#flushedMs = nowMs;
-    // The engine tells of a flush that fails. Tables are worth a look all the same.
-    const look = (): void => this.#look();
-    engine.flush({ inBackground: true }).then(look, look);
+    // The engine logs a failed flush. The SST files are worth checking either way.
+    const check = (): void => this.#check();
+    engine.flush({ inBackground: true }).then(check, check);
   }
 
   close(): void {
@@ -121,28 +124,29 @@ export class EngineGc {
   #arm(): void {
     this.#timer = this.#clock.setTimer(this.#config[INTERVAL], () => {
       if (this.#config['gc.ratio-threshold'] >= 0) this.#resume();
-      this.#look();
+      this.#check();
       if (this.#engine !== undefined) this.#arm();
     });
   }
 
-  /** One look at a time. */
-  #look(): void {
-    if (this.#looking || this.#engine === undefined) {
-      this.#again = this.#looking;
+  /** Runs at most one check at a time. */
+  #check(): void {
+    if (this.#checking || this.#engine === undefined) {
+      this.#again = this.#checking;
       return;
     }
-    this.#looking = true;
+    this.#checking = true;
     this.#engine
       .collectGarbage()
       .catch((error) => {
-        if (this.#engine !== undefined) this.#log.warn?.('cannot look for garbage', { error: describeError(error) });
+        if (this.#engine !== undefined)
+          this.#log.warn?.('failed to check SST files for garbage', { error: describeError(error) });
       })
       .finally(() => {
-        this.#looking = false;
+        this.#checking = false;
         if (!this.#again) return;
         this.#again = false;
-        this.#look();
+        this.#check();
       });
   }
 }

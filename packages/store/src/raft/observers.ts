@@ -1,4 +1,7 @@
-/** Passes the events of raftstore to the parts of the store that want them. In order of `add`; nobody may call back into raftstore at once. */
+/**
+ * Dispatches raftstore events to the store's components, in the order in which they were added. An observer must not
+ * call back into raftstore synchronously.
+ */
 import { describeError, TesseraError } from '@tessera/base';
 import type { WriteBatch } from '@tessera/engine';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
@@ -75,7 +78,7 @@ export class Observers implements Observer {
     for (const one of this.#all) one.leaderMissing?.(region, peerId);
   }
 
-  /** One of them at most knows of locks. */
+  /** At most one observer tracks locks. */
   readIndex(regionId: number, request: ReadIndexRequest): LockInfo | undefined {
     for (const one of this.#all) {
       const lock = one.readIndex?.(regionId, request);
@@ -84,7 +87,7 @@ export class Observers implements Observer {
     return undefined;
   }
 
-  /** One of them at most knows of such data. */
+  /** At most one observer has data to write before a leader transfer. */
   beforeTransfer(regionId: number): WriteBatch | undefined {
     for (const one of this.#all) {
       const batch = one.beforeTransfer?.(regionId);
@@ -93,7 +96,7 @@ export class Observers implements Observer {
     return undefined;
   }
 
-  /** As `beforeTransfer`. */
+  /** At most one observer has data to write before a merge. */
   beforeMerge(regionId: number): WriteBatch | undefined {
     for (const one of this.#all) {
       const batch = one.beforeMerge?.(regionId);
@@ -111,7 +114,7 @@ export class Observers implements Observer {
   }
 }
 
-/** Resolves when the store stops by itself, with the fault. */
+/** Resolves with the error when the store stops because of a fatal error. */
 export function stopOf(observers: Observers): Promise<Error> {
   const { promise, resolve } = Promise.withResolvers<Error>();
   const asError = (error: unknown): Error =>

@@ -1,6 +1,6 @@
 /**
- * What other stores send: raft messages (BatchRaft, Raft) and snapshots (Snapshot). Bytes of messages are views of received
- * chunks; raft keeps entries until the raft log has copied them.
+ * Receives raft messages (BatchRaft, Raft) and snapshots (Snapshot) from other stores. The byte fields of a message are
+ * views of received chunks, and raft retains entries until the raft log has copied them.
  */
 import type { Logger } from '@tessera/base';
 import { type GrpcServerFace, type ServerCall, Status } from '@tessera/grpc';
@@ -12,7 +12,7 @@ import type { PeerStreams } from '../service/peer-streams.ts';
 import { SnapshotCall } from './snapshot-call.ts';
 
 export interface RaftServiceOptions {
-  /** Undefined until the store has one: calls are UNAVAILABLE then. */
+  /** Returns undefined until raftstore is open. Until then, calls fail with UNAVAILABLE. */
   store(): RaftStore | undefined;
   readonly log: Logger;
   /** `server.concurrent-recv-snap-limit`. */
@@ -22,25 +22,36 @@ export interface RaftServiceOptions {
 }
 
 export function registerRaftService(server: GrpcServerFace, options: RaftServiceOptions): void {
-  const { peerStreams: streams } = options;
+  const { peerStreams: streams, background } = options;
+  const rejected = background.rejectedRaftMessages;
   const messages = (decode: (bytes: Uint8Array) => readonly RaftMessage[]) => (call: ServerCall) => {
     streams.add(call);
+    const close = (status: Status, message: string): void => {
+      streams.delete(call);
+      call.finish(status, message);
+    };
     return {
       message(bytes: Uint8Array): void {
         const store = options.store();
-        if (store !== undefined && !store.stopped) {
-          const received = decode(bytes);
-          options.background.raftMessages += received.length;
-          receiveMessages(store, received);
-          const addressee = received[0]?.toPeer?.storeId ?? store.storeId;
-          if (addressee === store.storeId) return;
-          // The sender has an outdated address. Closing the stream makes it look up the address again.
-          streams.delete(call);
-          call.finish(Status.FAILED_PRECONDITION, `this is store ${store.storeId}, not store ${addressee}`);
+        if (store === undefined || store.stopped) {
+          close(Status.UNAVAILABLE, 'raftstore is not running on this store');
           return;
         }
-        streams.delete(call);
-        call.finish(Status.UNAVAILABLE, 'the store does not serve raft');
+        let received: readonly RaftMessage[];
+        try {
+          received = decode(bytes);
+        } catch (error) {
+          // The gRPC server logs the error with the sender's address, and fails the stream.
+          rejected.malformed++;
+          throw error;
+        }
+        background.raftMessages += received.length;
+        receiveMessages(store, received);
+        const addressee = received[0]?.toPeer?.storeId ?? store.storeId;
+        if (addressee === store.storeId) return;
+        // The sender has an outdated address. Closing the stream makes it look up the address again.
+        rejected.forOtherStore += received.filter(({ toPeer }) => toPeer?.storeId !== store.storeId).length;
+        close(Status.FAILED_PRECONDITION, `this is store ${store.storeId}, not store ${addressee}`);
       },
       halfClosed(): void {
         streams.delete(call);

@@ -1,9 +1,10 @@
 /**
- * Messages and snapshots to other stores over gRPC: one BatchRaft stream a store, which carries everything that a turn has for
- * it, and one Snapshot call a snapshot. Raft repeats what is lost, so nothing is kept for a store that cannot be reached.
+ * Sends raft messages and snapshots to other stores over gRPC. There is one BatchRaft stream per store, which carries
+ * the messages of each event-loop iteration as a batch, and one Snapshot call per snapshot. Raft retransmits lost
+ * messages, so nothing is buffered for an unreachable store.
  *
- *   address unknown -> asked of PD, messages of the meantime wait (bounded)
- *   stream ends     -> the next message looks up the address again, because the store may have moved
+ *   address unknown       -> look it up in PD; messages wait in a bounded queue
+ *   stream closed         -> the next message looks up the address again, because the store may have moved
  *   peer reads too slowly -> messages are dropped until it has caught up
  */
 import { describeError, type Logger, TesseraError } from '@tessera/base';
@@ -16,11 +17,14 @@ import type { Transport } from '@tessera/raftstore';
 import { parseAddress } from '../config/config.ts';
 import { STORE_IS_STOPPING } from '../service/peer-streams.ts';
 
-/** Messages that wait for an address: a few turns' worth. */
+/** The maximum number of messages that wait for an address: those of a few event-loop iterations. */
 const WAITING_MAX = 4096;
-/** Unsent bytes to one store beyond which its messages are dropped: more is older than an election timeout on any network. */
+/**
+ * Messages to a store are dropped above this many unsent bytes. On any network, they would arrive after an election
+ * timeout.
+ */
 const BUFFER_BYTES_MAX = 64 * 1024 * 1024;
-/** After a failure nothing is asked of PD or connected for so long. */
+/** After a failure, there is no address lookup or connection attempt for this long. */
 const RETRY_MS = 200;
 
 export interface RaftTransportOptions {
@@ -29,11 +33,11 @@ export interface RaftTransportOptions {
   readonly tasks: Tasks;
   readonly log: Logger;
   readonly credentials: Credentials;
-  /** Of a store, as PD knows it. Rejects when PD does not answer or the store is gone. */
+  /** Returns the address of a store as registered in PD. Rejects if PD does not respond or the store was removed. */
   addressOf(storeId: number): Promise<string>;
 }
 
-/** Since the start. */
+/** Totals since startup. */
 export interface RaftTransportStats {
   sent: number;
   dropped: number;
@@ -45,15 +49,18 @@ export interface RaftTransportStats {
 
 export class RaftTransport implements Transport {
   readonly stats: RaftTransportStats = {
-    ...{ sent: 0, dropped: 0, snapshotsSent: 0, snapshotsFailed: 0 },
+    sent: 0,
+    dropped: 0,
+    snapshotsSent: 0,
+    snapshotsFailed: 0,
     batches: new HistogramFamily(
       'tikv_server_raft_message_batch_size',
-      'Messages that leave for a store together, at the end of a turn',
+      'Number of raft messages in a batch sent to another store',
       exponentialBuckets(1, 2, 10),
     ),
     lookUps: new HistogramFamily(
       'tikv_server_address_resolve_duration_secs',
-      'Asking the placement driver for the address of a store',
+      'Time to look up the address of a store in PD',
       exponentialBuckets(0.0005, 2, 20),
     ),
   };
@@ -85,7 +92,8 @@ export class RaftTransport implements Transport {
       },
       (error) => {
         this.stats.snapshotsFailed++;
-        if (!this.#closed) log.warn?.('a snapshot was not taken', { region, to: storeId, error: describeError(error) });
+        if (!this.#closed)
+          log.warn?.('failed to send a snapshot', { region, to: storeId, error: describeError(error) });
         tasks.defer(() => done(false));
       },
     );
@@ -100,7 +108,7 @@ export class RaftTransport implements Transport {
       for await (const data of chunks) {
         if (upload.ended) break;
         stream.send({ data });
-        if (!stream.writable) await upload.room();
+        if (!stream.writable) await upload.writable();
       }
       stream.halfClose();
       await upload.end;
@@ -109,7 +117,7 @@ export class RaftTransport implements Transport {
     }
   }
 
-  /** A client of the store, for calls beside raft. Rejects when its address is not known. */
+  /** Returns a client of the store for calls other than raft. Rejects if its address is unknown. */
   clientOf(storeId: number): Promise<GrpcClient> {
     return this.#link(storeId).connect();
   }
@@ -129,7 +137,7 @@ export class RaftTransport implements Transport {
   }
 }
 
-/** One snapshot call: when there is room in its window again, and how it ended. */
+/** Tracks the flow-control window and the outcome of one Snapshot call. */
 class Upload {
   ended = false;
   readonly end: Promise<void>;
@@ -139,7 +147,7 @@ class Upload {
   constructor() {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     this.end = promise;
-    // A sender that failed by itself does not wait for it.
+    // A sender that fails locally never awaits this promise.
     promise.catch(() => {});
     this.receiver = {
       message: () => {},
@@ -153,7 +161,7 @@ class Upload {
     };
   }
 
-  async room(): Promise<void> {
+  async writable(): Promise<void> {
     if (this.ended) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#wake = resolve;
@@ -166,7 +174,7 @@ class Upload {
   }
 }
 
-/** The way to one store. */
+/** The connection to one store. */
 class Link {
   readonly #storeId: number;
   readonly #options: RaftTransportOptions;
@@ -221,7 +229,7 @@ class Link {
     }
   }
 
-  /** A client of the store at the address PD knows now; one look-up for all callers that ask meanwhile. */
+  /** Returns a client for the store's current address in PD. Concurrent callers share one lookup. */
   connect(): Promise<GrpcClient> {
     if (this.#client !== undefined) return Promise.resolve(this.#client);
     this.#connecting ??= this.#lookUp().finally(() => {
@@ -237,10 +245,10 @@ class Link {
     this.#stats.lookUps.observe(0, (clock.monotonicMs() - beganMs) / 1000);
     const address = parseAddress(text);
     if (address === undefined)
-      throw new TesseraError('KV:Server:Address', `store ${this.#storeId} has no address: "${text}"`);
+      throw new TesseraError('KV:Server:Address', `store ${this.#storeId} has an invalid address in PD: "${text}"`);
     if (this.#closed) throw new TesseraError('KV:Server:Closing', 'the store is closing');
     this.#address = text;
-    // Raft beats several times a second: a silent peer is noticed by its term, not by keepalive.
+    // Keepalive is not needed: raft sends frequent heartbeats and detects an unresponsive peer itself.
     const backoff = { backoffMinMs: RETRY_MS, backoffMaxMs: 1000, connectTimeoutMs: 2000 };
     this.#client = new GrpcClient({
       network,
@@ -265,11 +273,11 @@ class Link {
     client?.close();
     if (this.#closed) return;
     const facts = { store: this.#storeId, address: this.#address, error: describeError(error) };
-    // The other store was stopped on purpose: that is no fault.
+    // A graceful shutdown of the other store is not a failure.
     const isStopping = error instanceof GrpcError && error.message === STORE_IS_STOPPING;
-    if (wasUp && isStopping) this.#options.log.info?.('a store stops', facts);
-    else if (wasUp) this.#options.log.warn?.('lost the way to a store', facts);
-    else this.#options.log.debug?.('a store cannot be reached', facts);
+    if (wasUp && isStopping) this.#options.log.info?.('another store is shutting down', facts);
+    else if (wasUp) this.#options.log.warn?.('lost the connection to a store', facts);
+    else this.#options.log.debug?.('failed to connect to a store', facts);
   }
 
   close(): void {

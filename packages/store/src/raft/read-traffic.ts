@@ -1,19 +1,19 @@
-/** What heartbeats of stores and regions say of requests and reads. */
+/** Builds the request and read statistics of store and region heartbeats. */
 import type * as pdpb from '@tessera/proto/pdpb';
 import { QUERY_KINDS, type ReadTraffic, readQueriesOf, type StoreReads } from '@tessera/raftstore';
 
-/** Peers that PD may call hot: read at least so much a second (TiKV's), at most so many. */
+/** TiKV's thresholds for reporting a peer as hot to PD, and the maximum number of reported peers. */
 const HOT_BYTES_PER_SECOND = 8192;
 const HOT_KEYS_PER_SECOND = 128;
 const HOT_QUERIES_PER_SECOND = 128;
 const HOT_PEERS_MAX = 1000;
 
-/** Requests by kind as PD's messages have them. */
+/** Returns the request counts by kind, in PD's format. */
 export function queryStats({ queries }: ReadTraffic): pdpb.QueryStatsInit {
   return Object.fromEntries(QUERY_KINDS.map((kind, index) => [kind, queries[index] as number]));
 }
 
-/** Those that are read much; a store has too many peers to tell of all. */
+/** Returns only the read-hot peers, because a store has too many peers to report all of them. */
 export function hotPeers({ peers }: StoreReads, seconds: number): pdpb.PeerStatInit[] {
   const duration = Math.max(1, seconds);
   const hot = peers.filter(
@@ -27,7 +27,9 @@ export function hotPeers({ peers }: StoreReads, seconds: number): pdpb.PeerStatI
     hot.length = HOT_PEERS_MAX;
   }
   return hot.map((peer) => ({
-    ...{ regionId: peer.regionId, readBytes: peer.bytesRead, readKeys: peer.keysRead },
+    regionId: peer.regionId,
+    readBytes: peer.bytesRead,
+    readKeys: peer.keysRead,
     queryStats: queryStats(peer),
   }));
 }

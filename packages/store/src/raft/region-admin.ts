@@ -1,7 +1,7 @@
 /**
- * Changes of regions that were asked for: by PD over the heartbeat stream, by clients with SplitRegion, by the split check. Each
- * becomes one admin command at the region's leader. If the region has changed by then, its epoch does not fit and the command is
- * refused; PD and clients ask again.
+ * Executes region changes that are requested by PD on the heartbeat stream, by clients with SplitRegion, or by the
+ * split check. Each becomes one admin command at the region's leader. If the region has changed in the meantime, the
+ * command is rejected because of its stale epoch, and PD or the client retries.
  */
 import { compareBytes, describeError, type Logger, must } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
@@ -19,14 +19,14 @@ export interface RegionAdminOptions {
   readonly log: Logger;
 }
 
-/** The regions a split left, in key order; or why there are none. */
+/** The regions that result from a split, in key order, or the error. */
 export type SplitOutcome = { readonly regions: readonly Region[] } | { readonly error: RegionError };
 
-/** Splits under way at once: each waits for ids of PD. */
+/** The maximum number of concurrent splits. Each one waits for ids from PD. */
 const SPLITS_MAX = 64;
-/** A flush of so much is over in a fraction of a second. */
+/** This much data can be flushed in a fraction of a second. */
 const UNFLUSHED_BYTES_MAX = 8 * 1024 * 1024;
-/** Before a split; where writes are as fast as flushes, more would not help. */
+/** The maximum number of flushes before a split. More would not help if writes are as fast as flushes. */
 const FLUSHES_MAX = 4;
 
 export class RegionAdmin {
@@ -37,54 +37,54 @@ export class RegionAdmin {
     this.#options = options;
   }
 
-  /** PD's wish for a region. Its bytes are views of a received chunk. */
-  instruct(wish: pdpb.RegionHeartbeatResponse): void {
-    const { regionId } = wish;
-    const context = this.#contextOf(wish);
+  /** Executes an operator step from PD. Its byte fields are views of a received chunk. */
+  instruct(step: pdpb.RegionHeartbeatResponse): void {
+    const { regionId } = step;
+    const context = this.#contextOf(step);
     if (context === undefined) return;
-    if (wish.changePeerV2 !== undefined) {
-      const changes = wish.changePeerV2.changes.map(({ changeType, peer }) => ({ changeType, peer }));
-      this.#order(context, { cmdType: AdminCmdType.ChangePeerV2, changePeerV2: { changes } });
-    } else if (wish.changePeer !== undefined) {
-      const { changeType, peer } = wish.changePeer;
-      this.#order(context, { cmdType: AdminCmdType.ChangePeerV2, changePeerV2: { changes: [{ changeType, peer }] } });
-    } else if (wish.transferLeader !== undefined) {
-      const { peer, peers } = wish.transferLeader;
-      this.#order(context, { cmdType: AdminCmdType.TransferLeader, transferLeader: { peer, peers } });
-    } else if (wish.merge !== undefined) {
-      // How far the log must be kept is the leader's to say.
-      this.#order(context, { cmdType: AdminCmdType.PrepareMerge, prepareMerge: { target: wish.merge.target } });
-    } else if (wish.splitRegion !== undefined) {
-      const { policy, keys } = wish.splitRegion;
+    if (step.changePeerV2 !== undefined) {
+      const changes = step.changePeerV2.changes.map(({ changeType, peer }) => ({ changeType, peer }));
+      this.#propose(context, { cmdType: AdminCmdType.ChangePeerV2, changePeerV2: { changes } });
+    } else if (step.changePeer !== undefined) {
+      const { changeType, peer } = step.changePeer;
+      this.#propose(context, { cmdType: AdminCmdType.ChangePeerV2, changePeerV2: { changes: [{ changeType, peer }] } });
+    } else if (step.transferLeader !== undefined) {
+      const { peer, peers } = step.transferLeader;
+      this.#propose(context, { cmdType: AdminCmdType.TransferLeader, transferLeader: { peer, peers } });
+    } else if (step.merge !== undefined) {
+      // The leader determines how much of the log must be retained.
+      this.#propose(context, { cmdType: AdminCmdType.PrepareMerge, prepareMerge: { target: step.merge.target } });
+    } else if (step.splitRegion !== undefined) {
+      const { policy, keys } = step.splitRegion;
       const given = policy === pdpb.CheckPolicy.USEKEY ? keys.map((key) => key.slice()) : undefined;
       void this.#splitForPd(context, given);
     } else {
-      this.#options.log.warn?.('PD wants of a region what this store cannot do', { region: regionId });
+      this.#options.log.warn?.('ignored an unsupported operator from PD', { region: regionId });
     }
   }
 
   #contextOf({ regionId, regionEpoch, targetPeer }: pdpb.RegionHeartbeatResponse): Context | undefined {
     const peer = this.#options.store.peers.get(regionId);
-    // Another leader has been elected meanwhile: PD will hear of it and ask there.
+    // Another leader has been elected in the meantime. PD will learn of it and send the operator there.
     if (peer === undefined || !peer.isLeader || (targetPeer !== undefined && targetPeer.id !== peer.peerId)) return;
     return contextOf({ regionId, regionEpoch, peer: { id: peer.peerId, storeId: this.#options.store.storeId } });
   }
 
-  #order(context: Context, init: AdminRequestInit): void {
+  #propose(context: Context, init: AdminRequestInit): void {
     const { kv, log } = this.#options;
     const request = AdminRequest.decode(AdminRequest.encode(init));
     const command = Object.entries(AdminCmdType).find(([, value]) => value === request.cmdType)?.[0];
-    log.info?.('a region is to change', { region: context.regionId, command });
+    log.info?.('proposing an admin command', { region: context.regionId, command });
     kv.admin(context, request, {
       written: (error) => {
         if (error !== undefined) {
-          log.info?.('a change of a region was refused', { region: context.regionId, error: error.message });
+          log.info?.('admin command rejected', { region: context.regionId, error: error.message });
         }
       },
     });
   }
 
-  /** Without keys: in the middle. */
+  /** Splits the region in the middle if `keys` is undefined. */
   async #splitForPd(context: Context, keys: readonly Uint8Array[] | undefined): Promise<void> {
     const { store, log } = this.#options;
     const peer = store.peers.get(context.regionId);
@@ -94,18 +94,18 @@ export class RegionAdmin {
       const wanted = keys ?? (middle === undefined ? [] : [middle]);
       await this.#splitQuietly(context, wanted);
     } catch (error) {
-      log.warn?.('no place to split a region at', { region: context.regionId, error: describeError(error) });
+      log.warn?.('failed to find a split key', { region: context.regionId, error: describeError(error) });
     }
   }
 
   async #splitQuietly(context: Context, keys: readonly Uint8Array[], reason?: pdpb.SplitReason): Promise<void> {
     const outcome = await this.split(context, keys, reason);
     if ('error' in outcome) {
-      this.#options.log.info?.('no split', { region: context.regionId, error: outcome.error.message });
+      this.#options.log.info?.('region split failed', { region: context.regionId, error: outcome.error.message });
     }
   }
 
-  /** The split check found a region too large. */
+  /** Called when the split check finds that a region is too large. */
   splitWanted(region: Region, keys: readonly Uint8Array[]): void {
     const { store } = this.#options;
     const peer = store.peers.get(region.id);
@@ -119,7 +119,8 @@ export class RegionAdmin {
   }
 
   /**
-   * Splits the region of `context` at `keys` (any order, owned; those outside or at its start are left out). Never rejects.
+   * Splits the region of `context` at `keys`, which may be in any order and must not be views of a reused buffer. Keys
+   * outside the region or equal to its start key are ignored. Never rejects.
    */
   async split(
     context: Context,
@@ -135,7 +136,7 @@ export class RegionAdmin {
       return { error: { message: `[region ${regionId}] ${peer.peerId} ${flaw}` } };
     const { region } = peer;
     const splitKeys = fittingSplitKeys(region, withoutParting(region, fittingSplitKeys(region, keys)));
-    if (splitKeys.length === 0) return { error: { message: `no key to split region ${regionId} at` } };
+    if (splitKeys.length === 0) return { error: { message: `no valid split key in region ${regionId}` } };
     if (this.#splitting.has(regionId) || this.#splitting.size >= SPLITS_MAX) {
       return { error: { message: `region ${regionId} is being split`, serverIsBusy: { reason: 'split' } } };
     }
@@ -143,7 +144,8 @@ export class RegionAdmin {
     try {
       return await this.#split(context, region, splitKeys, reason);
     } catch (error) {
-      // PD refuses while the region is being merged, or cannot be reached. With a text alone clients would ask again at once, and all replicas.
+      // PD rejects the split during a merge, or is unreachable. ServerIsBusy makes clients back off; with only a
+      // message, they would immediately retry on every replica.
       const reason = `split of region ${regionId}: ${describeError(error)}`;
       return { error: { message: reason, serverIsBusy: { reason } } };
     } finally {
@@ -160,9 +162,10 @@ export class RegionAdmin {
     const { kv, pd, store, log } = this.#options;
     const ids = await pd.askBatchSplit(region, keys.length, reason);
     if (ids.length !== keys.length)
-      return { error: { message: `PD gave ${ids.length} ids for ${keys.length} splits` } };
+      return { error: { message: `PD returned ${ids.length} ids for ${keys.length} splits` } };
     const command = batchSplit(keys, ids, true);
-    // The new regions take no write until the split is on disk, and all that was written before it. Each flush leaves what was written meanwhile.
+    // The new regions accept no writes until the split and all earlier writes are on disk, so flush first. Writes that
+    // arrive during a flush remain for the next one.
     for (let i = 0; i < FLUSHES_MAX && store.engine.signals().memtableBytes > UNFLUSHED_BYTES_MAX; i++) {
       await store.engine.flush();
     }

@@ -1,6 +1,10 @@
 /**
- * What PD hears of the regions this store leads: all on a new stream; one at once when its leader or members change; each
- * once an interval, spread over it; every second while replicas lag, are down, or are not in both data centres yet, because PD waits for their progress.
+ * Sends PD the heartbeats of the regions that this store leads:
+ * - for all regions when a new stream is established;
+ * - for one region immediately when its leader or membership changes;
+ * - for each region once per interval, spread evenly over the interval;
+ * - every second while replicas lag, are down, or are not yet in both data centers, because PD waits for their
+ *   progress.
  */
 import type { Clock, Tasks, Timer } from '@tessera/env';
 import type { PdClient, RegionHeartbeats } from '@tessera/pd-client';
@@ -17,7 +21,7 @@ export interface RegionReporterOptions {
   readonly pd: PdClient;
   readonly store: RaftStore;
   readonly background: BackgroundMetrics;
-  /** PD wants a region changed. */
+  /** Called with each operator step from PD. */
   instruct(instruction: pdpb.RegionHeartbeatResponse): void;
 }
 
@@ -27,14 +31,16 @@ export class RegionReporter implements Observer {
   sent = 0;
   readonly #options: RegionReporterOptions;
   readonly #stream: RegionHeartbeats;
-  /** To be told in this turn. */
+  /** The regions to report in this event-loop iteration. */
   readonly #due = new Set<number>();
-  /** Of the present round, not told yet. */
+  /** The regions of the current round that have not been reported yet. */
   #round: number[] = [];
-  /** Region-milliseconds since the last one of a round: one is due for each `intervalMs`. */
+  /**
+   * Accumulates elapsed milliseconds times the number of regions. One heartbeat is due for each `intervalMs` of credit.
+   */
   #credit = 0;
-  /** Those with replicas that lag or are down. */
-  readonly #unwell = new Set<number>();
+  /** The regions with replicas that lag or are down. */
+  readonly #unhealthy = new Set<number>();
   #timer: Timer | undefined;
   #deferred = false;
 
@@ -50,7 +56,7 @@ export class RegionReporter implements Observer {
     this.#arm();
   }
 
-  /** PD takes what it is told. */
+  /** Whether the heartbeat stream to PD is connected. */
   get connected(): boolean {
     return this.#stream.connected;
   }
@@ -66,7 +72,7 @@ export class RegionReporter implements Observer {
   }
 
   destroyed(regionId: number): void {
-    this.#unwell.delete(regionId);
+    this.#unhealthy.delete(regionId);
   }
 
   #later(): void {
@@ -88,7 +94,7 @@ export class RegionReporter implements Observer {
 
   #tick(): void {
     const { peers } = this.#options.store;
-    for (const id of this.#unwell) this.#due.add(id);
+    for (const id of this.#unhealthy) this.#due.add(id);
     this.#credit += Math.min(TICK_MS, this.intervalMs) * peers.size;
     const share = Math.floor(this.#credit / this.intervalMs);
     this.#credit -= share * this.intervalMs;
@@ -102,14 +108,14 @@ export class RegionReporter implements Observer {
 
   #send(regionId: number): void {
     const peer = this.#options.store.peers.get(regionId);
-    this.#unwell.delete(regionId);
+    this.#unhealthy.delete(regionId);
     if (peer === undefined || !this.#stream.connected) return;
     const facts = takeRegionFacts(this.#options.store, peer);
     if (facts === undefined) return;
-    if (facts.pendingPeers.length > 0 || facts.downPeers.length > 0) this.#unwell.add(regionId);
-    if (this.#options.store.replicating.isCatchingUp(regionId)) this.#unwell.add(regionId);
+    if (facts.pendingPeers.length > 0 || facts.downPeers.length > 0) this.#unhealthy.add(regionId);
+    if (this.#options.store.replicating.isCatchingUp(regionId)) this.#unhealthy.add(regionId);
     const { approximateSizeBytes, reads, ...same } = facts;
-    // 0 would be a size that is not known.
+    // PD treats 0 as an unknown size.
     const approximateSize = Math.max(1, approximateSizeBytes);
     const { bytesRead, keysRead } = reads;
     const traffic = { bytesRead, keysRead, queryStats: queryStats(reads) };

@@ -1,4 +1,4 @@
-/** tikvpb.Tikv/SplitRegion: clients split regions before they load much. */
+/** Serves tikvpb.Tikv/SplitRegion, with which clients pre-split regions before a bulk load. */
 import { encodeBytes } from '@tessera/codec';
 import type { GrpcServerFace } from '@tessera/grpc';
 import { SplitRegionRequest, SplitRegionResponse } from '@tessera/proto/kvrpcpb';
@@ -17,7 +17,8 @@ export function registerRegionService(
     if (forwarder.unary(call, bytes)) return;
     const { context, splitKeys, splitKey, isRawKv } = SplitRegionRequest.decode(bytes.slice());
     const given = splitKey.length > 0 ? [splitKey] : splitKeys;
-    // Only V1 has raw keys in regions as they are. An empty key stays one, which is refused: encoded it would cut off an empty region.
+    // Region boundaries are unencoded only for raw keys in API V1. An empty key stays empty so that it is rejected;
+    // encoded, it would split off an empty region.
     const keys = isRawKv && api !== 'V2' ? given : given.map((key) => (key.length === 0 ? key : encodeBytes(key)));
     void admin.split(context ?? contextOf({}), keys).then((outcome) => {
       if ('error' in outcome) {
@@ -25,7 +26,7 @@ export function registerRegionService(
         return;
       }
       const { regions } = outcome;
-      // The old fields serve clients that asked with the old one.
+      // The deprecated fields are for clients that use the deprecated `split_key`.
       const pair = regions.length === 2 ? { left: regions[0], right: regions[1] } : {};
       call.reply(SplitRegionResponse, { regions, ...pair });
     });

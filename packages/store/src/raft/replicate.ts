@@ -1,20 +1,20 @@
-/** Replication of a store that is being put together: the way to the other stores, and the regions that are here. */
+/** Sets up replication at startup: the transport to other stores, and the regions of this store. */
 import { endsWithin } from '@tessera/env';
 import type { GrpcClient } from '@tessera/grpc';
 import { PdError } from '@tessera/pd-client';
 import type { Store } from '@tessera/proto/metapb';
 import type { RaftStore } from '@tessera/raftstore';
-import type { Building } from '../building.ts';
 import { ImportFiles } from '../import/import-files.ts';
+import type { StoreContext } from '../store-context.ts';
 import { RaftTransport, type RaftTransportStats } from './raft-transport.ts';
 import { openReplication, type Replication } from './replication.ts';
 import { kindOfStore } from './store-kinds.ts';
 
 export interface Replicated extends Replication {
-  /** A client of another store. */
+  /** Returns a client of another store. */
   clientOf(storeId: number): Promise<GrpcClient>;
   readonly imports: ImportFiles;
-  /** Of messages to other stores. */
+  /** Statistics of the messages sent to other stores. */
   readonly sent: RaftTransportStats;
 }
 
@@ -24,8 +24,8 @@ const LOOKUP_MS = 2000;
 const REFRESH_MS = 500;
 
 /** `stores` are the stores that are registered with PD. */
-export async function replicate(building: Building, stores: readonly Store[]): Promise<Replicated> {
-  const { env, encryption, log, credentials, pd, options, parts } = building;
+export async function replicate(storeContext: StoreContext, stores: readonly Store[]): Promise<Replicated> {
+  const { env, encryption, log, credentials, pd, options, parts } = storeContext;
   const { network, clock, tasks } = env;
   let raftstore: RaftStore | undefined;
   const addresses = new Map(stores.map((store) => [store.id, store.peerAddress || store.address]));
@@ -50,10 +50,10 @@ export async function replicate(building: Building, stores: readonly Store[]): P
     log: log.child({ name: 'raft-client' }),
   });
   parts.defer(async () => transport.close());
-  const parted = { ...building, env: { ...env, disk: encryption.disk }, transport, engine: options.engine };
-  const others = stores.filter(({ id }) => id !== building.ident.storeId);
+  const parted = { ...storeContext, env: { ...env, disk: encryption.disk }, transport, engine: options.engine };
+  const others = stores.filter(({ id }) => id !== storeContext.ident.storeId);
   const otherStores = new Map(others.map((store) => [store.id, kindOfStore(store)]));
-  const directory = `${building.config['storage.data-dir']}/import`;
+  const directory = `${storeContext.config['storage.data-dir']}/import`;
   const imports = await ImportFiles.open(encryption.disk, directory, log.child({ name: 'import' }));
   parts.defer(async () => imports.close());
   const opened = await openReplication({ ...parted, imports, otherStores }, parts);

@@ -1,4 +1,4 @@
-/** Obeys PD's replication mode: which data centre each store is in, PD's list of stores says. */
+/** Applies PD's replication mode. The store labels in PD determine which data center each store is in. */
 import { describeError, type Logger } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
 import type { Store } from '@tessera/proto/metapb';
@@ -21,18 +21,18 @@ export class ReplicationModes {
     this.#log = log;
   }
 
-  /** What PD hears with the next heartbeat: it waits until all stores obey. */
+  /** The status for the next store heartbeat. PD waits until all stores have applied the mode. */
   get status(): StoreDRAutoSyncStatusInit | undefined {
     const { mode } = this.#store.replicating;
     return mode && { state: mode.state, stateId: mode.stateId };
   }
 
-  /** Writes wait until PD has heard of all stores: it should hear soon. */
+  /** Whether writes are blocked until all stores have reported to PD, so that the next heartbeat is urgent. */
   get isAwaited(): boolean {
     return this.#store.replicating.mode?.state === DRAutoSyncState.ASYNC_WAIT;
   }
 
-  /** Never rejects: while PD does not say where stores are, the order before holds, and the next heartbeat tries again. */
+  /** Never rejects. If the store list cannot be fetched, the previous mode remains, and the next heartbeat retries. */
   async obey(status: ReplicationStatus | undefined): Promise<void> {
     const order = status?.mode === Mode.DR_AUTO_SYNC ? status.drAutoSync : undefined;
     const { mode } = this.#store.replicating;
@@ -48,7 +48,7 @@ export class ReplicationModes {
         this.#switchTo({ state, stateId, groups, availableStores: new Set(availableStores) });
       }
     } catch (error) {
-      this.#log.warn?.('replication mode not changed yet', { error: describeError(error) });
+      this.#log.warn?.('failed to change the replication mode, will retry', { error: describeError(error) });
     }
   }
 
@@ -58,7 +58,7 @@ export class ReplicationModes {
   }
 }
 
-/** Stores with the same value of the label are one group; those without it are none. */
+/** Groups stores by the value of the label. Stores without the label belong to no group. */
 function groupsOf(stores: readonly Store[], labelKey: string): ReadonlyMap<number, number> {
   const values: string[] = [];
   const groups = new Map<number, number>();

@@ -1,4 +1,6 @@
-/** Several stores in one process: what PD orders, what stores send each other, and who serves afterwards. */
+/**
+ * Several stores in one process: PD's operators, raft messages between the stores, and which store serves afterwards.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
@@ -84,7 +86,7 @@ class Replicated extends TestCluster {
   async get(store: Store, name: string, replicaRead = false): Promise<string> {
     const request = { context: this.at(store, { replicaRead }), key: key(name) };
     const answer = await this.withTime(this.client(store.address).unary(Tikv.RawGet, request), 20);
-    // Whoever has just started waits for its leader; clients ask again.
+    // A peer that has just started waits for its leader, and clients retry.
     if (answer.regionError?.notLeader !== undefined && replicaRead) return await this.get(store, name, true);
     assert.equal(answer.regionError, undefined);
     return fromUtf8(answer.value);
@@ -176,7 +178,7 @@ test('replication: a region is split by a client, by PD at keys and by PD in the
     assert.equal(missing.regionError?.regionNotFound?.regionId, 999);
   }));
 
-test('stale reads: a follower answers alone what is settled; a lock holds that back; stores tell how far it is', () =>
+test('stale reads: a follower serves reads up to its safe timestamp, which a lock holds back and stores report', () =>
   withStores(3, async (cluster) => {
     const [first, second] = cluster.members as [Store, Store, Store];
     await cluster.addVoter(second);
@@ -225,7 +227,7 @@ test('stale reads: a follower answers alone what is settled; a lock holds that b
     assert.equal(fromUtf8((await stale(second, start + 49n)).value), 'old');
   }));
 
-test('stale reads: what two regions had settled is settled of the one that they become', () =>
+test('stale reads: a merged region keeps the safe timestamp of the two regions', () =>
   withStores(1, async (cluster) => {
     const [store] = cluster.members as [Store];
     const client = cluster.client(store.address);

@@ -1,6 +1,7 @@
 /**
- * The replicated heart of a store: engine, raft log and raftstore over one data directory, in the order in which they open and
- * close. Layout, as TiKV's: `{data-dir}/db` the engine, `{data-dir}/raft-engine` the raft log, `{data-dir}/snap` snapshots on their way.
+ * Opens the engine, the raft log and raftstore in one data directory, and closes them in reverse order. The layout is
+ * TiKV's: `{data-dir}/db` for the engine, `{data-dir}/raft-engine` for the raft log, and `{data-dir}/snap` for
+ * snapshots in transit.
  */
 import { describeError, EMPTY_BYTES, type Logger } from '@tessera/base';
 import { STORE_IDENT_KEY } from '@tessera/codec';
@@ -31,7 +32,7 @@ export interface Replication {
   readonly raftLog: RaftLog;
   readonly store: RaftStore;
   readonly kv: RegionKv;
-  /** Idle when the engine was given. */
+  /** Inactive if the caller supplied the engine. */
   readonly gc: EngineGc;
 }
 
@@ -44,15 +45,15 @@ export interface ReplicationOptions {
   readonly transport: Transport;
   readonly observers: Observers;
   readonly imports: ImportedTables;
-  /** What PD knows of them. */
+  /** Whether PD is marked for snapshot recovery. */
   readonly isRecovering?: boolean;
   readonly otherStores: ReadonlyMap<number, StoreKind>;
-  /** Default: the LSM engine in `db`. A given one is the caller's to close. */
+  /** Defaults to the LSM engine in `db`. The caller must close an engine that it supplies. */
   readonly engine: KvEngine | undefined;
   readonly stopTime: StopTime;
 }
 
-/** Opens what is there or begins anew. What it opened is closed by `parts`. */
+/** Opens the existing data or creates it. Disposing `parts` closes everything that was opened. */
 export async function openReplication(options: ReplicationOptions, parts: AsyncDisposableStack): Promise<Replication> {
   const { env, config, online, ident, log, transport, observers, isRecovering = false } = options;
   const gc = new EngineGc(env, log.child({ name: 'gc' }), config);
@@ -67,19 +68,19 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
   const store = await RaftStore.open(
     { ...env, log: log.child({ name: 'raftstore' }) },
     {
-      ...{
-        storeId: ident.storeId,
-        engine,
-        raftLog,
-        transport,
-        observer: observers,
-        config: { ...raftstoreConfig(config), isRecovering },
-      },
-      ...{ imports: options.imports, otherStores: options.otherStores },
+      storeId: ident.storeId,
+      engine,
+      raftLog,
+      transport,
+      observer: observers,
+      config: { ...raftstoreConfig(config), isRecovering },
+      imports: options.imports,
+      otherStores: options.otherStores,
       snapshotDirectory: `${config['storage.data-dir']}/snap`,
     },
   );
-  // A background job may be the one that meets it, or the read of a client: leaders must go elsewhere then.
+  // A background job or a client's read may hit a fatal engine error. Raftstore must stop too, so that leaders move to
+  // other stores.
   void engineStop.promise.then((error) => store.fail(error));
   const flush = new EngineFlush(env, log.child({ name: 'flush' }), engine);
   online.obey((changed) => {
@@ -95,13 +96,13 @@ export async function openReplication(options: ReplicationOptions, parts: AsyncD
   return { engine, raftLog, store, gc, kv: new RegionKv(store) };
 }
 
-/** What is in memory would be replayed from the raft log: a flush makes the next start quick. */
+/** Flushes the memtables at shutdown, so that the next startup does not have to replay them from the raft log. */
 async function flushAtEnd(engine: KvEngine, { env, log, stopTime }: ReplicationOptions): Promise<void> {
   try {
     if (await endsWithin(env.clock, stopTime.flushMs(), engine.flush())) return;
-    log.info?.('the last flush takes too long: the next start reads the raft log instead');
+    log.info?.('the flush at shutdown timed out: the next startup will replay the raft log');
   } catch (error) {
-    log.warn?.('no flush at the end', { error: describeError(error) });
+    log.warn?.('the flush at shutdown failed', { error: describeError(error) });
   }
 }
 
@@ -143,10 +144,13 @@ function raftLogOptions(config: StoreConfig) {
   };
 }
 
-/** Of the size at which the raft log makes the engine flush, what it keeps though nobody needs it: 128 MiB, two segments. A start reads it. */
+/**
+ * The raft log may retain obsolete entries up to this fraction of the purge threshold: by default 128 MiB, or two
+ * segments. They are read at startup.
+ */
 const LOG_TRIM_SHARE = 8;
 
-/** raftstore's settings under TiKV's keys. */
+/** Maps TiKV's configuration keys to the settings of raftstore. */
 function raftstoreConfig(config: StoreConfig): Partial<RaftstoreConfig> {
   const tickMs = config['raftstore.raft-base-tick-interval'];
   return {
@@ -186,8 +190,8 @@ function raftstoreConfig(config: StoreConfig): Partial<RaftstoreConfig> {
 }
 
 /**
- * The engine says whose it is. One that does not know, though the store has used it, was lost or replaced: going on would forget
- * what this store has promised to others.
+ * Checks that the engine belongs to this store. If the store has used an engine before but this one has no identity, it
+ * was lost or replaced. Starting anyway would forget the store's votes and acknowledged entries.
  */
 async function checkEngineIdent(engine: KvEngine, ident: StoreIdent, dataDir: string): Promise<void> {
   using snapshot = engine.snapshot();

@@ -1,14 +1,14 @@
-/** The receiving end of one Snapshot call: its chunks go to files, and the sender is held back while they wait for the disk. */
+/** Receives one Snapshot call. It writes the chunks to files, and applies backpressure while they wait for the disk. */
 import { describeError, type Logger } from '@tessera/base';
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import { Done, RaftMessage, SnapshotChunk } from '@tessera/proto/raft_serverpb';
 import { finishSnapshot, openSnapshot, type RaftStore, type SnapshotReceiver } from '@tessera/raftstore';
 
-/** Bytes that wait for the disk: a few chunks, so that network and disk are both busy. */
+/** The maximum number of bytes waiting for the disk. A few chunks keep both the network and the disk busy. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 export interface SnapshotCallOptions {
-  /** Undefined until the store has one. */
+  /** Returns undefined until raftstore is open. */
   store(): RaftStore | undefined;
   readonly log: Logger;
 }
@@ -22,7 +22,7 @@ export class SnapshotCall implements StreamReceiver {
   #receiver: SnapshotReceiver | undefined;
   #waitingBytes = 0;
 
-  /** `onEnd` exactly once. */
+  /** `onEnd` is called exactly once. */
   constructor(call: ServerCall, options: SnapshotCallOptions, onEnd: () => void) {
     this.#call = call;
     this.#options = options;
@@ -33,21 +33,23 @@ export class SnapshotCall implements StreamReceiver {
     if (this.#ended) return;
     const store = this.#options.store();
     const { message, data } = SnapshotChunk.decode(bytes);
-    if (store === undefined) this.#refuse(Status.UNAVAILABLE, 'the store does not serve raft');
+    if (store === undefined) this.#reject(Status.UNAVAILABLE, 'raftstore is not running on this store');
     else if (this.#receiver !== undefined) this.#chunk(this.#receiver, data);
-    else if (message === undefined) this.#refuse(Status.INVALID_ARGUMENT, 'a snapshot begins with its raft message');
+    else if (message === undefined)
+      this.#reject(Status.INVALID_ARGUMENT, 'the first chunk of a snapshot must contain its raft message');
     else {
-      // It is kept longer than the chunk it came in.
+      // Copy the message, because it outlives the chunk in which it arrived.
       this.#head = RaftMessage.decode(RaftMessage.encode(message));
       this.#receiver = openSnapshot(store, this.#head);
-      if (this.#receiver === undefined) this.#refuse(Status.ABORTED, 'the snapshot is not wanted, or not now');
+      if (this.#receiver === undefined)
+        this.#reject(Status.ABORTED, 'the snapshot is not needed, or cannot be accepted now');
     }
   }
 
   #chunk(receiver: SnapshotReceiver, data: Uint8Array): void {
     this.#waitingBytes += data.length;
     if (this.#waitingBytes > WAITING_BYTES_MAX) this.#call.pause();
-    // The message is a view of what was received, which is gone before the disk has it.
+    // Copy the data, because it is a view of a receive buffer that is reused before the disk write completes.
     receiver.chunk(data.slice()).then(
       () => {
         const wasFull = this.#waitingBytes > WAITING_BYTES_MAX;
@@ -63,14 +65,14 @@ export class SnapshotCall implements StreamReceiver {
     const store = this.#options.store();
     const [head, receiver] = [this.#head, this.#receiver];
     if (store === undefined || head === undefined || receiver === undefined) {
-      this.#refuse(Status.ABORTED, 'the snapshot is incomplete');
+      this.#reject(Status.ABORTED, 'the snapshot is incomplete');
       return;
     }
     finishSnapshot(store, head, receiver).then(
       (taken) => {
         if (this.#ended) return;
         if (!taken) {
-          this.#refuse(Status.ABORTED, 'the snapshot came too late');
+          this.#reject(Status.ABORTED, 'the snapshot is no longer needed');
           return;
         }
         this.#end();
@@ -82,22 +84,22 @@ export class SnapshotCall implements StreamReceiver {
 
   cancelled(): void {
     this.#end();
-    // One that was taken is raft's by now.
+    // A complete snapshot already belongs to raft.
     if (this.#receiver?.complete === false) void this.#receiver.abandon();
   }
 
-  /** The store is stopping: the sender tries again. */
+  /** Called when the store is stopping. The sender will retry. */
   stop(): void {
-    if (!this.#ended) this.#refuse(Status.UNAVAILABLE, 'the store is stopping');
+    if (!this.#ended) this.#reject(Status.UNAVAILABLE, 'the store is stopping');
   }
 
   #broken(error: unknown): void {
     if (this.#ended) return;
-    this.#options.log.warn?.('a snapshot was refused', { error: describeError(error) });
-    this.#refuse(Status.INVALID_ARGUMENT, describeError(error));
+    this.#options.log.warn?.('failed to receive a snapshot', { error: describeError(error) });
+    this.#reject(Status.INVALID_ARGUMENT, describeError(error));
   }
 
-  #refuse(status: Status, text: string): void {
+  #reject(status: Status, text: string): void {
     if (this.#receiver?.complete === false) void this.#receiver.abandon();
     this.#end();
     this.#call.finish(status, text);

@@ -8,7 +8,7 @@ import { StalePeers } from './stale-peers.ts';
 
 const NO_KEY = new Uint8Array(0);
 
-/** What happens to peer 11 of a region at confVer 5 when PD answers so. */
+/** Returns what happens to peer 11 of a region at confVer 5, given PD's response. */
 async function removedWhen(answer: Awaited<ReturnType<PdClient['getRegionById']>> | Error): Promise<number[]> {
   const removed: number[] = [];
   const region = newRegion(1, NO_KEY, NO_KEY, newEpoch(5, 1), [newPeer(11, 1), newPeer(12, 2)]);
@@ -32,7 +32,7 @@ async function removedWhen(answer: Awaited<ReturnType<PdClient['getRegionById']>
   return removed;
 }
 
-test('stale peers: one that PD has replaced ends, any doubt keeps it', async () => {
+test('stale peers: a peer that PD has replaced is destroyed, and any uncertainty keeps it', async () => {
   const region = (confVer: number, ...ids: number[]) => ({
     region: newRegion(
       1,

@@ -1,6 +1,7 @@
 /**
- * Peers that hear of no leader: they may have been removed while this store was away, and no peer that knows is left to say so.
- * PD knows. A peer that PD's newer word does not name ends here.
+ * Removes stale peers. A peer that has no contact with a leader may have been removed while this store was down, with
+ * no other peer left to notify it. The store therefore queries PD, and destroys the peer if PD has a newer membership
+ * that does not include it.
  */
 import { describeError, type Logger } from '@tessera/base';
 import type { PdClient } from '@tessera/pd-client';
@@ -8,8 +9,8 @@ import type { Region } from '@tessera/proto/metapb';
 import { type Observer, type RaftStore, removeStalePeer } from '@tessera/raftstore';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 
-/** Questions to PD under way; a peer that is left out asks again after a while. */
-const QUESTIONS_MAX = 16;
+/** The maximum number of concurrent PD requests. A peer that is skipped is checked again later. */
+const REQUESTS_MAX = 16;
 
 export interface StalePeersOptions {
   readonly store: RaftStore;
@@ -27,7 +28,7 @@ export class StalePeers implements Observer {
   }
 
   leaderMissing({ id }: Region, peerId: number): void {
-    if (this.#asked.has(id) || this.#asked.size >= QUESTIONS_MAX) return;
+    if (this.#asked.has(id) || this.#asked.size >= REQUESTS_MAX) return;
     this.#asked.add(id);
     this.#options.background.stalePeerChecks++;
     void this.#ask(id, peerId).finally(() => this.#asked.delete(id));
@@ -37,12 +38,16 @@ export class StalePeers implements Observer {
     const { store, pd, log } = this.#options;
     try {
       const known = await pd.getRegionById(regionId);
-      // Of a region that PD does not know it may not have heard yet.
+      // If PD does not know the region, it may simply not have received a heartbeat for it yet.
       if (known === undefined || known.region.peers.some(({ id }) => id === peerId)) return;
       const removed = removeStalePeer(store, regionId, peerId, known.region.regionEpoch?.confVer ?? 0);
-      if (removed) log.info?.('a peer that PD does not know any more was removed', { region: regionId, peer: peerId });
+      if (removed)
+        log.info?.('removed a stale peer that is no longer a member according to PD', {
+          region: regionId,
+          peer: peerId,
+        });
     } catch (error) {
-      log.debug?.('PD was not asked about a peer', { region: regionId, error: describeError(error) });
+      log.debug?.('failed to check a stale peer with PD', { region: regionId, error: describeError(error) });
     }
   }
 }

@@ -1,11 +1,12 @@
 /**
- * Which program a store runs, as PD shows it. Stores of one region must know that of one another: they differ in formats and in how long
- * they keep a promise to a leader (raftstore's `other-stores.ts`).
+ * Determines from PD's metadata which implementation a store runs. The stores of a region must know this about each
+ * other, because implementations differ in their formats and in how long they honor a leader's lease (see
+ * `other-stores.ts` in raftstore).
  */
 import type { Store } from '@tessera/proto/metapb';
 import type { StoreKind } from '@tessera/raftstore';
 
-/** TiKV tells PD the commit it was built from. Our first release told nothing there. */
+/** TiKV reports the commit that it was built from as its git hash. Tessera's first release left the field empty. */
 const OURS = 'tessera';
 
 export function gitHashForPd(gitHash: string): string {

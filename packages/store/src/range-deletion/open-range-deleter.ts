@@ -1,13 +1,14 @@
 /** Assembles the range deleter of a store. */
-import type { Building } from '../building.ts';
+
 import { maxKeyBytes } from '../config/engine-options.ts';
 import { apiOf } from '../config/storage-api.ts';
 import type { Replication } from '../raft/replication.ts';
 import type { OpenedStorages } from '../service/storages.ts';
+import type { StoreContext } from '../store-context.ts';
 import { RangeDeleter } from './range-deleter.ts';
 
 export function openRangeDeleter(
-  { log, pd, online }: Building,
+  { log, pd, online }: StoreContext,
   { kv }: Replication,
   { txn, storage, timestamp }: OpenedStorages,
 ): RangeDeleter {

@@ -1,21 +1,22 @@
 /**
- * recover_data.RecoverData: makes one cluster of stores whose volumes were taken at slightly different moments. BR, or `tessera ctl recover-volumes`,
- * asks all stores in this order (TiKV's `snap_recovery/src/services.rs`):
+ * Serves recover_data.RecoverData, which restores a consistent cluster from volume snapshots taken at slightly
+ * different times. BR or `tessera ctl recover-volumes` calls all stores in this order (see TiKV's
+ * `snap_recovery/src/services.rs`):
  *
- *   ReadRegionMeta   what each has of each region
- *   RecoverRegion    whoever has the most of a region leads it: until then nobody campaigns (`RaftstoreConfig.isRecovering`)
- *   WaitApply        everybody has applied all of it
- *   ResolveKvData    what came after the moment that all volumes have is removed, on each store by itself
+ *   ReadRegionMeta   each store reports the state of its replicas
+ *   RecoverRegion    the most up-to-date replica becomes the leader; until then no peer campaigns (`isRecovering`)
+ *   WaitApply        waits until every replica has applied its whole log
+ *   ResolveKvData    each store locally removes what was written after the timestamp that all volumes cover
  */
 import type { Logger } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
 import { GrpcError, type GrpcServerFace, type ServerCall, Status } from '@tessera/grpc';
 import * as rd from '@tessera/proto/recover_data';
 import type { RaftStore } from '@tessera/raftstore';
-import type { Building } from '../building.ts';
 import { ClientStream } from '../import/client-stream.ts';
 import type { Replicated } from '../raft/replicate.ts';
 import type { PeerStreams } from '../service/peer-streams.ts';
+import type { StoreContext } from '../store-context.ts';
 import { removeNewer } from './remove-newer.ts';
 
 const { RecoverData } = rd;
@@ -23,18 +24,21 @@ const { RecoverData } = rd;
 type Peer = NonNullable<ReturnType<RaftStore['peers']['get']>>;
 
 const POLL_MS = 100;
-/** A vote takes a few milliseconds; the others refuse it until an election timeout after their start. */
+/**
+ * The interval between campaigns. A vote takes a few milliseconds, but other peers reject it for one election timeout
+ * after their startup.
+ */
 const CAMPAIGN_MS = 500;
 
 export function registerRecovery(
-  { env, log: parent }: Building,
+  { env, log: parent }: StoreContext,
   { store, engine }: Replicated,
   server: GrpcServerFace,
   streams: PeerStreams,
 ): void {
   const log = parent.child({ name: 'recovery' });
   log.warn?.(
-    'PD is marked for snapshot recovery: this store serves no clients until the mark is removed and it starts again',
+    'PD is marked for snapshot recovery: this store serves no clients until the mark is removed and the store is restarted',
   );
   const recovery = new RegionRecovery(store, env.clock, log);
   server.unary(RecoverData.WaitApply, (call) => {
@@ -72,7 +76,7 @@ export function registerRecovery(
         if (!call.closed)
           call.send(rd.ResolveKvDataResponse, { storeId: store.storeId, resolvedKeyCount, currentCommitTs });
       };
-      log.info?.('what was written later is removed', { after: resolvedTs });
+      log.info?.('removing data written after the recovery timestamp', { after: resolvedTs });
       removeNewer({ engine, tasks: env.tasks, beforeWrite: () => store.beforeWrite() }, resolvedTs, written).then(
         () => call.finish(),
         (error) => call.fail(error),
@@ -107,7 +111,7 @@ class RegionRecovery {
     return [...known, ...gone];
   }
 
-  /** Resolves when this store leads them and has applied all that it had of them. */
+  /** Resolves when this store leads the regions and has applied their whole logs. */
   async lead(regionIds: readonly number[], call: ServerCall): Promise<void> {
     const unknown = regionIds.find((id) => !this.#store.peers.has(id));
     if (unknown !== undefined) throw new GrpcError(Status.NOT_FOUND, `region ${unknown} is not on this store`);
@@ -123,7 +127,7 @@ class RegionRecovery {
       }
       if (waiting.length > 0) await sleep(this.#clock, POLL_MS);
     }
-    this.#log.info?.('this store leads what it was told to', { regions: regionIds.length });
+    this.#log.info?.('became the leader of the regions assigned by the recovery', { regions: regionIds.length });
   }
 
   async untilApplied(call: ServerCall): Promise<void> {
@@ -135,7 +139,7 @@ class RegionRecovery {
   }
 }
 
-/** Of a region that has a leader: what was in its log is decided by an entry of that leader's term. */
+/** The region must have a leader. The existing log is committed only by an entry of that leader's term. */
 function isCaughtUp(peer: Peer): boolean {
   return peer.applied >= peer.raft.lastIndex && peer.appliedTerm === peer.term;
 }

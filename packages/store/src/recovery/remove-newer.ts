@@ -1,6 +1,7 @@
 /**
- * Takes the transactional data of one store back to a moment, as if nothing had been written since: all locks go, and every version that was committed
- * later, with its value. It is written to the engine directly, not through raft, so every store must do the same, and nobody may write meanwhile.
+ * Reverts the transactional data of one store to a timestamp. It removes all locks, and every later version with its
+ * value. The changes are written directly to the engine, bypassing raft, so every store must do the same, and no other
+ * writes may happen in the meantime.
  */
 import { copyBytes } from '@tessera/base';
 import {
@@ -16,7 +17,7 @@ import { CF, type EngineSnapshot, type KvEngine, runRead, WriteBatch } from '@te
 import type { Tasks } from '@tessera/env';
 import { mvcc } from '@tessera/storage';
 
-/** Of a write to the engine; between two others run. */
+/** The number of rows per engine write. The event loop runs other work between two writes. */
 const ROWS = 4096;
 const DATA_START = Uint8Array.of(0x7a);
 const DATA_END = Uint8Array.of(0x7b);
@@ -24,11 +25,14 @@ const DATA_END = Uint8Array.of(0x7b);
 export interface RemoveWorld {
   readonly engine: KvEngine;
   readonly tasks: Tasks;
-  /** Readers of the store's shared snapshot end. */
+  /** Releases the engine snapshot that the store's reads share. */
   beforeWrite(): void;
 }
 
-/** Durable when it resolves. `removed` hears how many keys went with each write, and the newest of their commit timestamps. */
+/**
+ * The changes are durable when the promise resolves. `removed` is called after each write with the number of removed
+ * keys and their highest commit timestamp.
+ */
 export async function removeNewer(
   world: RemoveWorld,
   ts: bigint,
@@ -97,7 +101,7 @@ function removeVersions(snapshot: EngineSnapshot, from: Uint8Array, ts: bigint, 
   return { next: undefined, keys, newest };
 }
 
-/** Raw pairs of API V1 may lie in any family. */
+/** Raw keys of API V1 may be in any column family. */
 function isVersion(key: Uint8Array): boolean {
   try {
     userKeyOfDataKey(key);

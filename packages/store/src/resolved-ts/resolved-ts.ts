@@ -320,7 +320,15 @@ export function openResolvedTs(
   const config: ResolvedTsConfig = { enable: true, intervalMs: 0 };
   const { clock } = env;
   const made = new ResolvedTs({
-    ...{ clock, log: log.child({ name: 'resolved-ts' }), pd, store, kv, txn, clientOf, config, background },
+    clock,
+    log: log.child({ name: 'resolved-ts' }),
+    pd,
+    store,
+    kv,
+    txn,
+    clientOf,
+    config,
+    background,
   });
   made.register(server);
   observers.addIsolated(made);

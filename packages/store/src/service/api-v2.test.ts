@@ -1,4 +1,4 @@
-/** A store of API V2 over the wire: raw versions and transactions side by side, and what it refuses. */
+/** An API V2 store over gRPC: raw versions together with transactions, and the requests that it rejects. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { concatBytes, fromUtf8, utf8 } from '@tessera/base';
@@ -54,7 +54,7 @@ test('api v2: raw commands, unary and in a batch', async () => {
   batch.stream.cancel();
 });
 
-test('api v2: transactions beside raw pairs, keyspaces apart', async () => {
+test('api v2: transactions coexist with raw keys, and keyspaces are isolated', async () => {
   for (const keyspace of [0, 1]) {
     const key = txn('k', keyspace);
     const mutations = [{ op: kvrpcpb.Op.Put, key, value: utf8(`in ${keyspace}`) }];
@@ -85,7 +85,7 @@ test('api v2: TiDB keys are served to clients of V1, others are not', async () =
   assert.match(error?.abort ?? '', WRONG_MODE);
 });
 
-test('api v2: wrong versions and modes are refused, unary and in a batch', async () => {
+test('api v2: wrong versions and key modes are rejected, unary and in a batch', async () => {
   const v1 = cluster.context();
   const refusals: readonly [string, RegExp][] = [
     [(await client.unary(Tikv.RawGet, { context: v1, key: raw('a') })).error, MISMATCH],
@@ -140,10 +140,11 @@ test('api v2: a pipelined transaction in a keyspace, and keys without their pref
   const { info } = await client.unary(Tikv.MvccGetByKey, { context, key });
   assert.equal(info?.writes[0]?.commitTs, 60n);
 
-  // Older codecs of client-go send the keys of KvFlush as the user gave them, and TiKV refuses them: written, they would be in no keyspace.
+  // Older client-go codecs send the keys of KvFlush without a prefix. TiKV rejects them, because they would belong to
+  // no keyspace.
   const bare = await client.unary(Tikv.KvFlush, { ...flush, mutations: [put(utf8('user key'))], generation: 3 });
   assert.match(bare.errors[0]?.abort ?? '', /^Error\(InvalidKeyMode { cmd: flush, storage_api_version: V2, /);
-  // And the key of MvccGetByKey as it stands in the borders of regions, which names another key, without versions.
+  // They also send the key of MvccGetByKey in region boundary encoding, which names another key that has no versions.
   const encoded = await client.unary(Tikv.MvccGetByKey, { context, key: encodeBytes(key) });
   assert.deepEqual([encoded.error, encoded.info?.writes], ['', []]);
 });

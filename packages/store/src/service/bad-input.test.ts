@@ -1,4 +1,4 @@
-/** Transactional requests that make no sense, over the wire, by unary calls and in a batch: TiKV's answer, and nothing half done. */
+/** Invalid transactional requests over gRPC, unary and batched. They get TiKV's response and have no partial effect. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
@@ -34,7 +34,7 @@ const put = (name: string | Uint8Array, value: string | Uint8Array = 'v'): kvrpc
 });
 const lockOp = (name: string | Uint8Array): kvrpcpb.MutationInit => ({ ...put(name), op: kvrpcpb.Op.PessimisticLock });
 
-/** `c` is committed at 20; `l` is locked since 30. */
+/** `c` is committed at 20, and `l` is locked at 30. */
 async function prepare(): Promise<void> {
   const start = { context, primaryLock: key('c'), startVersion: 10n, lockTtl: 3000 };
   assert.deepEqual((await client.unary(Tikv.KvPrewrite, { ...start, mutations: [put('c')] })).errors, []);
@@ -43,7 +43,7 @@ async function prepare(): Promise<void> {
   assert.deepEqual((await client.unary(Tikv.KvPrewrite, lock)).errors, []);
 }
 
-/** All that is stored: locks, and the versions of the keys that the cases name. */
+/** Returns the stored state: all locks, and the versions of the keys that the cases use. */
 async function stored(): Promise<string> {
   const { locks } = await client.unary(Tikv.KvScanLock, { context, maxVersion: MAX });
   const keys = ['', 'a', 'c', 'l', 'z', 'k'.repeat(7300)];
@@ -61,7 +61,7 @@ async function changesNothing(operation: () => Promise<void>): Promise<void> {
 
 const TOO_LONG = /^Error\(KeyTooLarge { size: 8217, limit: 8192 }\): max key size exceeded, size: 8217, limit: 8192/;
 
-test('bad input: keys over the limit are refused where they would be written, and simply not there elsewhere', () =>
+test('bad input: oversized keys are rejected in writes, and are not found by other commands', () =>
   changesNothing(async () => {
     const start = { startVersion: 40n, primaryLock: key('a') };
     const writes: readonly [Kind, Request][] = [
@@ -83,7 +83,7 @@ test('bad input: keys over the limit are refused where they would be written, an
     assert.deepEqual((await ask('scan', { startKey: LONG, endKey: key('kz'), limit: 9, version: 29n })).pairs, []);
   }));
 
-test('bad input: nothing to do is done', () =>
+test('bad input: empty requests succeed', () =>
   changesNothing(async () => {
     const start = { startVersion: 40n, primaryLock: key('a') };
     assert.deepEqual((await ask('prewrite', start)).errors, []);
@@ -103,7 +103,7 @@ test('bad input: nothing to do is done', () =>
     assert.equal((await ask('get', { version: 29n }))['notFound'], true, 'the empty key');
   }));
 
-test('bad input: pipelined DML needs a generation, and operations have to be of the command', () =>
+test('bad input: pipelined DML needs a generation, and operations must match the command', () =>
   changesNothing(async () => {
     const start = { startVersion: 40n, primaryLock: key('a'), forUpdateTs: 0n };
     const flushed = await ask('flush', { startTs: 40n, primaryKey: key('a'), mutations: [put('a')] });
@@ -142,7 +142,7 @@ const BOTH_KEYS: Readonly<Record<Kind, Request>> = {
   deleteRange: { startKey: key('a'), endKey: key('zz') },
 };
 
-test('bad input: a region that is not there, and no context at all', () =>
+test('bad input: an unknown region, and a missing context', () =>
   changesNothing(async () => {
     for (const [kind, request] of Object.entries(BOTH_KEYS) as [Kind, Request][]) {
       const gone = await ask(kind, { ...request, context: { ...context, regionId: 999 } });
@@ -150,13 +150,13 @@ test('bad input: a region that is not there, and no context at all', () =>
       const epoch = { confVer: 9, version: 9 };
       const stale = await ask(kind, { ...request, context: { ...context, regionEpoch: epoch } });
       assert.equal(stale.regionError?.epochNotMatch?.currentRegions.length, 1, kind);
-      // What is proposed at once looks for its region first, everything else at the store.
+      // Commands that are proposed immediately check their region first. All other commands check the store first.
       const message = kind === 'deleteRange' ? 'region 0 not found' : 'to store id 0, mine 1';
       assert.equal((await ask(kind, { ...request, context: undefined })).regionError?.message, message, kind);
     }
   }));
 
-test('bad input: a deadline that is over, and API versions of other stores', () =>
+test('bad input: an expired deadline, and a mismatched API version', () =>
   changesNothing(async () => {
     for (const [kind, request] of Object.entries(BOTH_KEYS) as [Kind, Request][]) {
       for (const apiVersion of [1, 2, 3, 77]) {
@@ -191,7 +191,7 @@ test('bad input: the same key twice in one request', async () => {
   assert.deepEqual((await ask('scanLock', { endKey: key('b'), maxVersion: 60n })).locks, []);
 });
 
-test('bad input: timestamps of zero and of no end', async () => {
+test('bad input: zero and maximum timestamps', async () => {
   await changesNothing(async () => {
     const mutations = [put('z')];
     for (const more of [{}, { tryOnePc: true }, { useAsyncCommit: true }, { forUpdateTs: MAX }]) {
@@ -229,7 +229,7 @@ test('bad input: timestamps of zero and of no end', async () => {
   assert.deepEqual([conflict?.startTs, conflict?.conflictCommitTs], [0n, 20n]);
 });
 
-test('bad input: a timestamp that the oracle cannot have given raises nothing', () =>
+test('bad input: a timestamp that the TSO cannot have issued does not advance max_ts', () =>
   changesNothing(async () => {
     const far = 2n ** 63n;
     const requests: readonly [Kind, Request][] = [
@@ -247,7 +247,7 @@ test('bad input: a timestamp that the oracle cannot have given raises nothing', 
     }
   }));
 
-test('bad input: the end of a transaction before its beginning', async () => {
+test('bad input: a commit timestamp before the start timestamp', async () => {
   await changesNothing(async () => {
     const { error } = await ask('commit', { startVersion: 40n, commitVersion: 41n, keys: [key('z')] });
     assert.equal(

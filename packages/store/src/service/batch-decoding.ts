@@ -13,11 +13,11 @@ export interface DecodedBatch {
   /** A malformed command is an empty request of its kind. */
   readonly requests: readonly BatchCommandsRequest_Request[];
   readonly requestIds: readonly number[];
-  /** Why commands are malformed, by their index. */
+  /** The decoding errors of malformed commands, by index. */
   readonly errors?: ReadonlyMap<number, DecodeError>;
 }
 
-/** Throws DecodeError if the commands cannot be told apart or matched with their ids. */
+/** Throws DecodeError if the commands cannot be separated or matched with their ids. */
 export function decodeBatch(bytes: Uint8Array): DecodedBatch {
   try {
     return BatchCommandsRequest.decode(bytes);

@@ -1,12 +1,13 @@
 /**
- * One BatchCommands stream: commands come in frames, answers leave in frames of their own, in any order.
+ * One BatchCommands stream. Commands arrive in frames, and responses are sent in separate frames, in any order.
  *
- * What completes while a request frame is being served leaves in the answer to it; what completes later is collected until
- * the end of its turn. Answers are encoded into the frame as they come, so that nothing is kept of them:
+ * Commands that complete while a request frame is being served share one response frame. Responses that complete later
+ * are collected until the end of the event-loop iteration. Each response is encoded into the frame immediately, so that
+ * no response object is retained:
  *
  *   frame = responses (1, repeated), request_ids (2, packed), transport_layer_load (3), health_feedback (4)
  *
- * HOT: one object of our own per command.
+ * HOT: this file allocates one object per command.
  */
 import type { Guard, Verdict } from '@tessera/access';
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
@@ -24,7 +25,7 @@ import { serve } from './serve.ts';
 import type { ServiceContext } from './service-context.ts';
 import { TXN_BATCH_COMMANDS } from './txn-commands.ts';
 
-/** By the name of the oneof. */
+/** Keyed by the field name in the oneof. */
 const BATCH_COMMANDS: Readonly<Record<string, BatchCommand | undefined>> = {
   ...RAW_BATCH_COMMANDS,
   ...TXN_BATCH_COMMANDS,
@@ -32,13 +33,13 @@ const BATCH_COMMANDS: Readonly<Record<string, BatchCommand | undefined>> = {
 
 /** TiKV's limit. */
 const FRAME_RESPONSES_MAX = 128;
-/** Scans fill a frame sooner by bytes. */
+/** Scan responses reach this size before they reach the count limit. */
 const FRAME_BYTES_MAX = 1024 * 1024;
 /** A writer that grew beyond this is not kept between frames. */
 const KEPT_WRITER_BYTES = 64 * 1024;
-/** Commands of one stream under way; clients have at most a few thousand. */
+/** The maximum number of in-flight commands per stream. Clients have at most a few thousand. */
 const IN_FLIGHT_MAX = 65_536;
-/** Shorter waits of Empty commands are not worth a timer. */
+/** Empty commands with a shorter delay complete immediately, without a timer. */
 const EMPTY_DELAY_MS_MIN = 10;
 const EMPTY_DELAY_MS_MAX = 60_000;
 
@@ -114,11 +115,11 @@ export class BatchStream implements StreamReceiver {
   writer = new Writer(256);
   readonly #call: ServerCall;
   readonly #context: ServiceContext;
-  /** Undefined: everybody may do everything. */
+  /** Undefined if authorization is disabled. */
   readonly #guard: Guard | undefined;
-  /** In the order of the responses: that is how clients match the two. */
+  /** The request ids in the order of the responses, which is how clients match them. */
   readonly #ids: number[] = [];
-  /** The frame's beginning, when a large response is in it; the writer has what comes behind. */
+  /** The beginning of the frame, if it contains a large response. The writer holds the rest. */
   #large: Uint8Array[] = [];
   #inFlight = 0;
   #receiving = false;
@@ -126,7 +127,7 @@ export class BatchStream implements StreamReceiver {
   #halfClosed = false;
   #stopping = false;
   #feedbackAtMs = Number.NEGATIVE_INFINITY;
-  /** A client asked for the feedback: the frame carries it whatever the interval. */
+  /** Set if a client requested health feedback. The next frame then carries it regardless of the interval. */
   #feedback: kvrpcpb.HealthFeedbackInit | undefined;
 
   constructor(call: ServerCall, context: ServiceContext) {
@@ -136,7 +137,7 @@ export class BatchStream implements StreamReceiver {
     context.streams.add(this);
   }
 
-  /** The store stops: what is under way is still answered, then the stream ends. */
+  /** Called when the store is stopping. The stream is closed after the in-flight commands have completed. */
   stop(): void {
     this.#stopping = true;
     this.#endWhenAnswered();
@@ -268,13 +269,13 @@ export class BatchStream implements StreamReceiver {
     this.answered(id, type, receivedMs);
   }
 
-  /** A response in pieces comes behind those that are in the writer. */
+  /** Appends a response that consists of several chunks, after the responses in the writer. */
   pushLarge(response: readonly Uint8Array[]): void {
     this.#large.push(this.writer.finish(), ...response);
     this.writer.position = 0;
   }
 
-  /** The response of `id` is in the writer. Returns how long it took, see `RequestMetrics.done`. */
+  /** Called when the response to `id` has been written. Returns its latency; see `RequestMetrics.done`. */
   answered(id: number, type: number | undefined, receivedMs: number, isTold = false): number {
     this.#inFlight--;
     this.#ids.push(id);
@@ -291,7 +292,7 @@ export class BatchStream implements StreamReceiver {
     return elapsedMs;
   }
 
-  /** Sends the frame that has been collected, if any; ends a stream that owes no more. */
+  /** Sends the collected frame, if any, and closes a finishing stream that has no pending responses. */
   #flush(nowMs: number): void {
     const { writer } = this;
     const ids = this.#ids;

@@ -12,10 +12,10 @@ import type { Command, ContextRequest } from './command.ts';
 import { writeExecDetails } from './exec-details.ts';
 import type { ServiceContext } from './service-context.ts';
 
-/** Room for what an answer tells of its cost. */
+/** Buffer space for the execution details of a response. */
 const DETAILS_BYTES = 256;
 
-// HOT: one object a request, which notes its own cost and is the encoder of its response.
+// HOT: one object per request, which records the request's cost and encodes its response.
 export abstract class CommandReply implements Reply<object>, RequestWork, SlowSource {
   totalVersions = 0;
   processedVersions = 0;
@@ -28,14 +28,17 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
   keysAsked = 0;
   writtenBytes = 0;
   times: WorkTimes | undefined = undefined;
-  /** Of its resource group, where those matter. */
+  /** The lane of the request's resource group, if resource control applies. */
   lane: Lane | undefined = undefined;
-  /** Who asks, of the few requests whose source is counted. */
+  /** The request source, set only for sampled requests. */
   protected readonly source: string | undefined = undefined;
-  /** The answer has told what the request cost. */
+  /** Whether the execution details have been written to the response. */
   protected isTold = false;
   readonly regionId: number;
-  /** For the slow log. A raw write is not kept: its value would hold the memory that it came in until it is applied. */
+  /**
+   * Retained for the slow log. A raw write is not retained, because its value would pin the receive buffer until the
+   * write is applied.
+   */
   readonly request: ContextRequest | undefined;
   protected readonly command: Command;
   protected readonly metrics: RequestMetrics;
@@ -94,14 +97,14 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     this.doneLarge([...before, end.view()]);
   }
 
-  /** The whole response in pieces, which are whoever's sends them. */
+  /** Sends a complete response in chunks, and takes ownership of them. */
   protected abstract doneLarge(pieces: readonly Uint8Array[]): void;
 
   get method(): string {
     return this.command.name;
   }
 
-  /** The request has waited for its turn until now. */
+  /** Called when the request leaves the queue and starts to run. */
   begins(nowMs: number): void {
     const times = (this.times ??= new WorkTimes());
     times.startedMs = nowMs;
@@ -112,7 +115,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     return this;
   }
 
-  /** The answer is on its way, `elapsedMs` after the request came. */
+  /** Called when the response is being sent, `elapsedMs` after the request arrived. */
   protected answered(elapsedMs: number): void {
     this.#isAnswered = true;
     const { slowLog, traces, coprocessor, buckets, sources } = this.metrics;

@@ -1,4 +1,7 @@
-/** A command as the wire knows it: method, place in BatchCommands, and what runs it. Both services work from tables of these. */
+/**
+ * Describes a command on the wire: its method, its field in BatchCommands, and its handler. The unary and batch
+ * services both dispatch through these descriptions.
+ */
 import type { Logger } from '@tessera/base';
 import type { Method, Writer } from '@tessera/proto';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -10,19 +13,19 @@ import type { RangeDeleter } from '../range-deletion/range-deleter.ts';
 import { diskFullRule } from './disk-full.ts';
 import type { ExecDetails } from './exec-details.ts';
 
-/** A request with the context that all of them carry. */
+/** Every request carries a context. */
 export interface ContextRequest {
   readonly context: kvrpcpb.Context | undefined;
 }
 
-/** What runs commands. */
+/** The components that execute commands. */
 export interface Storages {
   readonly storage: RawStorage;
   readonly txn: TxnStorage;
-  /** In front of both. */
+  /** The flow control layer that both storages write through. */
   readonly flow: FlowControlledKv;
   readonly resources: ResourceControl;
-  /** One of the reads of `txn`. */
+  /** Coprocessor requests run as reads of `txn`. */
   readonly coprocessor: PushDown;
   /** A rate-limited log for failures that requests cause. */
   readonly requestLog: Logger;
@@ -34,34 +37,34 @@ export interface CommandTargets extends Storages {
 }
 
 export interface Command {
-  /** As the protocol calls it: `KvGet`. */
+  /** The method name in the protocol, such as `KvGet`. */
   readonly name: string;
-  /** Index of its metrics. */
+  /** The index in `REQUEST_TYPES`, for metrics. */
   readonly type: number;
-  /** As PD counts it, an index of `QUERY_KINDS`; -1: not at all. */
+  /** The index in `QUERY_KINDS` under which PD counts the command, or -1 if it is not counted. */
   readonly query: number;
   readonly method: Method<ContextRequest, never, object, object>;
   readonly response: { write(message: object, writer: Writer): void };
-  /** It reads each of its `keys`, and counts as so many requests. */
+  /** Whether the command reads each of its `keys`, and counts as one request per key. */
   readonly readsKeys: boolean;
-  /** Its keys are raw ones. */
+  /** Whether the command belongs to the raw API. */
   readonly isRaw: boolean;
   readonly isRawWrite: boolean;
-  /** It changes nothing. */
+  /** Whether the command is read-only. */
   readonly reads: boolean;
-  /** False: it ends locks that others wait for, so it never waits for the turn of its resource group. */
+  /** False if the command releases locks that other requests wait for. Resource control never queues such a command. */
   readonly mayWait: boolean;
-  /** What its answer tells of the cost; undefined: nothing. */
+  /** The execution details of the response, or undefined if it has none. */
   readonly details: ExecDetails | undefined;
   run(storages: CommandTargets, request: ContextRequest, reply: Reply<object>): void;
 }
 
-/** A command of BatchCommands: `tag` is that of its response in the oneof. */
+/** A command of BatchCommands. `tag` is the tag of its response in the oneof. */
 export interface BatchCommand extends Command {
   readonly tag: number;
 }
 
-/** Requests that PD hears of, by kind. */
+/** The query kind under which each request type is reported to PD. */
 const QUERIES: Partial<Record<RequestType, QueryKind>> = {
   raw_get: 'get',
   raw_batch_get: 'get',
@@ -160,10 +163,14 @@ export function command<Q extends ContextRequest, QI, R, RI extends object>(
     reads: READS.has(kind),
     mayWait: !ENDS_LOCKS.has(type),
     name: method.path.slice(method.path.lastIndexOf('/') + 1),
-    ...{ type: REQUEST_TYPES.indexOf(type), query, method, response: method.response, details },
+    type: REQUEST_TYPES.indexOf(type),
+    query,
+    method,
+    response: method.response,
+    details,
     run: rule === undefined ? run : runWithRule,
   };
-  // The table mixes message types; each entry's parts were checked against each other here.
+  // The command list mixes message types. The signature of this function has checked the types of each entry.
   return parts as unknown as Command;
 }
 

@@ -1,4 +1,4 @@
-/** `CoprocessorStream`: one request, answered in messages while its plan runs, no faster than the client takes them. */
+/** Serves `CoprocessorStream`: one request whose results are streamed while its plan runs, with backpressure. */
 import type { ServerCall, StreamReceiver } from '@tessera/grpc';
 import { Status } from '@tessera/grpc';
 import * as coprocessor from '@tessera/proto/coprocessor';
@@ -40,11 +40,11 @@ export class CoprocessorStream implements StreamReceiver {
   halfClosed(): void {}
 
   cancelled(): void {
-    this.#reply?.goOn();
+    this.#reply?.resume();
   }
 
   drained(): void {
-    this.#reply?.goOn();
+    this.#reply?.resume();
   }
 }
 
@@ -71,13 +71,13 @@ class StreamReply extends CommandReply implements StreamSink {
     return this.#drained.promise;
   }
 
-  /** The client has taken what it was sent, or is gone. */
-  goOn(): void {
+  /** Called when the client has consumed the sent messages or has disconnected. */
+  resume(): void {
     this.#drained?.resolve();
     this.#drained = undefined;
   }
 
-  /** Each message tells what it has cost. */
+  /** Each message reports only its own cost. */
   send(response: coprocessor.ResponseInit): void {
     if (this.closed) return;
     this.#call.send(this, response);
@@ -86,7 +86,7 @@ class StreamReply extends CommandReply implements StreamSink {
     this.processedBytes = 0;
   }
 
-  /** A failure is the last message. */
+  /** An error is sent as the last message. */
   protected override respond(response: object): void {
     if (Object.keys(response).length > 0) this.send(response);
     this.#call.finish();
@@ -102,6 +102,6 @@ class StreamReply extends CommandReply implements StreamSink {
   }
 
   override doneEncoded(): void {
-    this.#call.finish(Status.INTERNAL, 'a stream has no encoded answer');
+    this.#call.finish(Status.INTERNAL, 'CoprocessorStream does not support pre-encoded responses');
   }
 }

@@ -1,4 +1,7 @@
-/** UnsafeDestroyRange under power cuts: what was acknowledged stays gone, a half of it can be done again, and the rest is never touched. */
+/**
+ * UnsafeDestroyRange with power losses: an acknowledged deletion is durable, a partial one can be repeated, and other
+ * data is never affected.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
@@ -14,7 +17,7 @@ import { TestCluster } from '../testing/test-cluster.ts';
 const KEYS = ['a1', 'a2', 'm1', 'm2', 'm3', 'z1', 'z2'];
 const RANGE = { startKey: utf8('m'), endKey: utf8('n') };
 const LONG = 'x'.repeat(300);
-/** Power cuts that are tried: each is a start of a store. DESTROY_CUTS=all tries every one. */
+/** The number of power losses to try, each of which restarts a store. DESTROY_CUTS=all tries all of them. */
 const CUTS_MAX = process.env['DESTROY_CUTS'] === 'all' ? Number.POSITIVE_INFINITY : 5;
 
 async function write(client: GrpcClient, context: kvrpcpb.ContextInit, startVersion: bigint): Promise<void> {
@@ -48,9 +51,9 @@ async function destroy(client: GrpcClient, context: kvrpcpb.ContextInit): Promis
   assert.deepEqual([error, regionError], ['', undefined]);
 }
 
-test('unsafe destroy range: a power cut in the middle loses nothing else, and nothing comes back after the answer', async () => {
+test('unsafe destroy range: a power loss midway loses no other data, and nothing reappears after the response', async () => {
   let watching = false;
-  /** What a power cut before each operation of the destruction leaves. */
+  /** Checks the state that a power loss before each operation of the deletion leaves. */
   const cuts: MemoryDisk[] = [];
   const disk: MemoryDisk = new MemoryDisk({
     before: () => {
@@ -64,7 +67,7 @@ test('unsafe destroy range: a power cut in the middle loses nothing else, and no
     const context = cluster.context();
     await write(cluster.client(), context, 10n);
     await cluster.withTime(store.close(), 1000);
-    // Now there are versions in tables, and some that only the raft log has.
+    // Some versions are now in SST files, and others only in the raft log.
     const running = await cluster.startStore();
     await write(cluster.client(), context, 20n);
     watching = true;
@@ -74,7 +77,7 @@ test('unsafe destroy range: a power cut in the middle loses nothing else, and no
     assert.deepEqual(await left(cluster, cluster.client()), outside);
     assert.ok(cuts.length > 3, `${cuts.length} operations`);
     const acknowledged = disk.afterCrash();
-    // Nobody starts beside a living store of the same name.
+    // A store does not start while another store with its identity is running.
     await cluster.withTime(running.close(), 1000);
     const step = Math.max(1, Math.ceil(cuts.length / CUTS_MAX));
     const tried = cuts.filter((_, i) => i % step === 0);

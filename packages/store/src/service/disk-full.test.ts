@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { CommitRequest, DiskFullOpt, Op, PrewriteRequest } from '@tessera/proto/kvrpcpb';
 import { diskFullRule } from './disk-full.ts';
 
-test('disk full: what a commit is allowed does not pass to a prewrite that shares its context', () => {
+test('disk full: the exemption of a commit does not apply to a prewrite that shares its context', () => {
   const context = { regionId: 7, regionEpoch: { version: 3 } };
   const [, commit] = [1, 2].map(() => CommitRequest.decode(CommitRequest.encode({ context })));
   const prewrite = PrewriteRequest.decode(PrewriteRequest.encode({ context, mutations: [{ op: Op.Put }] }));

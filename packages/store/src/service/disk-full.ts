@@ -1,9 +1,9 @@
 /**
- * What goes on when disks are full, beside what the context of a request allows (`disk_full_opt`):
+ * The commands that are allowed on a full disk, in addition to what the request context allows (`disk_full_opt`):
  *
- * - when they are almost full, as in TiKV (`set_allowed_on_disk_almost_full`): raw writes;
- * - when they are full, too: deletions, and what ends transactions. TiKV stops those there; but then nobody could make room, and reads
- *   would meet locks that never go.
+ * - On an almost full disk, raw writes are allowed, as in TiKV (`set_allowed_on_disk_almost_full`).
+ * - On a full disk, deletions and commands that finish transactions are allowed. TiKV rejects those, but then no client
+ *   could free space, and reads would be blocked by locks that can never be resolved.
  */
 import { Context, DiskFullOpt, type Mutation, Op } from '@tessera/proto/kvrpcpb';
 import type { RequestType } from '../metrics/request-metrics.ts';
@@ -39,7 +39,10 @@ function ofMutations(request: ContextRequest): DiskFullOpt {
   return removes ? AllowedOnAlreadyFull : NotAllowedOnFull;
 }
 
-/** A frozen context is shared with other requests. Its copy is kept, because it costs three times as much as to decode one. */
+/**
+ * A frozen context is shared with other requests. Its copy is cached, because copying costs three times as much as
+ * decoding.
+ */
 function raised(context: Context, diskFullOpt: DiskFullOpt, copies: WeakMap<Context, Context>): Context {
   const own = Object.isFrozen(context) ? Object.assign(new Context(), context) : context;
   own.diskFullOpt = diskFullOpt;
@@ -47,12 +50,15 @@ function raised(context: Context, diskFullOpt: DiskFullOpt, copies: WeakMap<Cont
   return own;
 }
 
-/** Raises `disk_full_opt` of a request to what its command allows by itself; undefined: there is nothing to raise. */
+/**
+ * Returns a function that raises a request's `disk_full_opt` to what its command always allows, or undefined if the
+ * command has no such exemption.
+ */
 export function diskFullRule(type: RequestType): ((request: ContextRequest) => void) | undefined {
   const own = ALLOWED[type];
   const isPrewrite = type === 'kv_prewrite' || type === 'kv_flush';
   if (own === undefined && !isPrewrite) return undefined;
-  // A rule raises to one value only.
+  // Each rule raises to a single value, so one copy per context is enough.
   const copies = new WeakMap<Context, Context>();
   return (request) => {
     const { context } = request;

@@ -1,4 +1,7 @@
-/** How a store stops serving: clients are told and get their answers, then the streams of other stores end. */
+/**
+ * Drains the store at shutdown: it notifies clients, completes their calls, and then closes the streams of other
+ * stores.
+ */
 import { type Clock, type Listener, sleep } from '@tessera/env';
 import type { GrpcServerFace } from '@tessera/grpc';
 import type { PeerStreams } from './peer-streams.ts';
@@ -13,7 +16,7 @@ export interface Serving {
   readonly peerStreams: PeerStreams;
 }
 
-/** The streams of other stores outlive the last call of a client. */
+/** The streams of other stores stay open until the last client call has completed. */
 export async function drain(
   { clock, server, context, peerStreams }: Serving,
   listener: Listener,

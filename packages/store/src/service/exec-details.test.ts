@@ -1,4 +1,4 @@
-/** What answers tell of their cost: the same by a unary call and in a batch. */
+/** The execution details of responses, which are the same for unary calls and in a batch. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Prng, silentLogger, utf8 } from '@tessera/base';
@@ -43,7 +43,7 @@ async function details(kind: TxnKind, request: AnyRequest): Promise<ExecDetailsV
   return one;
 }
 
-test('exec details: reads tell what they read, each its own', async () => {
+test('exec details: each read reports its own scan details', async () => {
   const one = { version: 30n, key: utf8('k') };
   for (let i = 0; i < 2; i++) {
     const scan = (await details('get', one))?.scanDetailV2;
@@ -58,11 +58,16 @@ test('exec details: reads tell what they read, each its own', async () => {
   assert.ok(refused?.timeDetailV2 !== undefined && refused.scanDetailV2 === undefined);
 });
 
-test('exec details: writes tell of waiting for locks of others, and of all the time', async () => {
+test('exec details: writes report their lock wait time and total time', async () => {
   const context = cluster.context();
   const lock = (startVersion: bigint, waitTimeout: number) =>
     client.unary(Tikv.KvPessimisticLock, {
-      ...{ context, startVersion, forUpdateTs: startVersion, primaryLock: utf8('m'), lockTtl: 3000, waitTimeout },
+      context,
+      startVersion,
+      forUpdateTs: startVersion,
+      primaryLock: utf8('m'),
+      lockTtl: 3000,
+      waitTimeout,
       mutations: [{ op: Op.PessimisticLock, key: utf8('m') }],
     });
   assert.ok((await lock(40n, -1)).execDetailsV2?.writeDetail);
@@ -75,7 +80,7 @@ test('exec details: writes tell of waiting for locks of others, and of all the t
   assert.ok((execDetailsV2?.timeDetail?.waitWallTimeMs ?? 0) >= 200);
 });
 
-test('exec details: a read event’s time is shared out among its answers', () => {
+test('exec details: the time of a read event is divided among its responses', () => {
   const clock = new ManualClock(0);
   const metrics = new RequestMetrics(clock, new SlowLog(clock, silentLogger));
   clock.advance(10);
@@ -91,7 +96,7 @@ test('exec details: a read event’s time is shared out among its answers', () =
   assert.equal(metrics.workedMs(10, -1), 0);
 });
 
-test('exec details: the first get of a read event is measured, the others are told what gets took before', () => {
+test('exec details: the first get of a read event is measured, and later gets use an estimate', () => {
   const clock = new ManualClock(0);
   const metrics = new RequestMetrics(clock, new SlowLog(clock, silentLogger));
   const toldNs = (): number => {
@@ -113,7 +118,7 @@ test('exec details: the first get of a read event is measured, the others are to
   assert.equal(Math.round(metrics.workedMs(beganMs, undefined) * 1e6), 12_000, 'the rest is for whoever looks next');
 });
 
-test('exec details: a read tells the same fields however long it took', () => {
+test('exec details: a read reports the same fields regardless of its duration', () => {
   const prng = new Prng(1);
   const clock = new ManualClock(0);
   const metrics = new RequestMetrics(clock, new SlowLog(clock, silentLogger));
@@ -126,7 +131,7 @@ test('exec details: a read tells the same fields however long it took', () => {
     clock.advance(processNs / 1e6);
     const size = (): number => prng.int(0, 2 ** prng.int(1, 31));
     const [totalVersions, processedVersions, processedBytes] = [size(), size(), size()];
-    // What ran at once has none, and is written another way.
+    // A request that ran immediately has no times, and is encoded by another code path.
     const times = i % 2 === 0 && waitNs === 0 ? undefined : Object.assign(new WorkTimes(), { startedMs });
     const writer = new Writer(prng.int(1, 100));
     const [blocksUsed, keysSkipped, deletesSkipped] = [size(), size(), size()];
@@ -160,7 +165,7 @@ test('exec details: a read tells the same fields however long it took', () => {
   }
 });
 
-test('exec details: a write tells the same fields however long it took and whatever it met', () => {
+test('exec details: a write reports the same fields regardless of its duration and waits', () => {
   const prng = new Prng(2);
   const clock = new ManualClock(0);
   const metrics = new RequestMetrics(clock, new SlowLog(clock, silentLogger));
@@ -229,7 +234,7 @@ test('exec details: a write tells the same fields however long it took and whate
   }
 });
 
-test('exec details: each answer in which TiKV fills them has them', async () => {
+test('exec details: every response has them if it does in TiKV', async () => {
   const key = utf8('life');
   const times = { startVersion: 100n, lockTtl: 3000 };
   const lock = { ...times, mutations: [{ op: Op.PessimisticLock, key }], primaryLock: key, forUpdateTs: 100n };
@@ -258,7 +263,7 @@ test('exec details: each answer in which TiKV fills them has them', async () => 
 });
 
 test(
-  'exec details: writes tell their bytes, batches their keys, a cold read what the disk brought',
+  'exec details: writes report their bytes, batches their keys, and cold reads their disk reads',
   lsmOnly(),
   async () => {
     const context = cluster.context();
@@ -273,7 +278,10 @@ test(
       };
       assert.deepEqual((await client.unary(Tikv.KvPrewrite, put)).errors, []);
       const { execDetailsV2, error } = await client.unary(Tikv.KvCommit, {
-        ...{ context, startVersion: ts, commitVersion: ts + 1n, keys: [key] },
+        context,
+        startVersion: ts,
+        commitVersion: ts + 1n,
+        keys: [key],
       });
       assert.equal(error, undefined);
       assert.ok((execDetailsV2?.ruV2?.raftstoreStoreWriteTriggerWbBytes ?? 0) > key.length);

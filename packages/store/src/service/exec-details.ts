@@ -1,15 +1,14 @@
 /**
- * What an answer tells of its request's cost (`exec_details_v2`): clients compute request units from it, so the numbers are measured, not
- * estimated. TiKV's answers have it for most transactional commands; so do ours.
+ * Encodes the execution details of a response (`exec_details_v2`). Clients compute request units from them, so the
+ * numbers are measured, not estimated. As in TiKV, most transactional commands report them.
  *
  *   time_detail (1), time_detail_v2 (4)   wait, process, read and total time; the first in milliseconds
- *   scan_detail_v2 (2)                    versions and blocks looked at, versions that were results, waits for the region and the disk
- *   write_detail (3)                      waits for latches, for locks of others and for flow control, processing, each part of the way
- *                                         through raft
- *   ru_v2 (5)                             what newer clients weigh: keys asked for, bytes written
+ *   scan_detail_v2 (2)                    versions and blocks read, versions returned, waits for region and disk
+ *   write_detail (3)                      waits for latches, locks and flow control, processing, each raft stage
+ *   ru_v2 (5)                             inputs of newer clients' request units: keys requested, bytes written
  *
- * HOT: at most one look at the clock a request, and one a read event for its point gets. What is answered within its read event began when the event's
- * last answer was done.
+ * HOT: at most one clock reading per request, and one per socket read event for its point gets. A request that
+ * completes within its read event is assumed to have started when the previous response of that event was finished.
  */
 import type { Writer } from '@tessera/proto';
 import type { RequestWork, WorkTimes } from '@tessera/storage';
@@ -18,7 +17,7 @@ import type { RequestMetrics } from '../metrics/request-metrics.ts';
 const tagOf = (field: number): number => field << 3;
 const messageTag = (field: number): number => tagOf(field) | 2;
 
-/** The numbers of the fields in each message. */
+/** The field numbers of each message. */
 const TIME = { wait: 1, process: 2, kvRead: 3, total: 4 } as const;
 const SCAN = {
   processed: 1,
@@ -53,28 +52,31 @@ const DETAILS = { time: 1, scan: 2, write: 3, timeV2: 4, ru: 5 } as const;
 export interface ExecDetails {
   /** The tag of `exec_details_v2` in the response. */
   readonly tag: number;
-  /** The command reads, and its answer says how long that took; else it writes. */
+  /** True for a read, whose response reports the read time. False for a write. */
   readonly reads: boolean;
   readonly isPointGet: boolean;
 }
 
 /**
- * The values of one message, by the numbers of their fields; zeros between messages. One loop encodes them: a call for each of some thirty fields, with
- * a box for its number, would cost four times as much.
+ * The values of one message, indexed by field number, and all zero between messages. One loop encodes them. A call for
+ * each of about thirty fields, with a boxed number, would cost four times as much.
  */
 const VALUES = new Float64Array(WRITE.lockWait + 1);
-/** Where the messages are put together. Enough for all fields at their greatest. */
+/** The buffer in which the messages are assembled. It is large enough for the maximum value of every field. */
 const BYTES = new Uint8Array(512);
 const VIEW = new DataView(BYTES.buffer);
-/** Views of `BYTES` by their length: a new one costs more than the copy. */
+/** Cached views of `BYTES`, by length. Creating a view costs more than copying the bytes. */
 const BEGINNINGS = new Array<Uint8Array | undefined>(BYTES.length).fill(undefined);
 const NANOS = 1e6;
-/** What a varint of four bytes holds: as nanoseconds, a quarter of a second. */
+/** The limit of a four-byte varint. In nanoseconds, it is a quarter of a second. */
 const WORD_MAX = 2 ** 28;
-/** A tag and two bytes for the length, whatever it is: nothing has to be moved when it is known. */
+/** A tag and a fixed two-byte length, so that nothing has to be moved once the length is known. */
 const MESSAGE_HEAD_BYTES = 3;
 
-/** Makes a message at `from` of `VALUES[first..last]`, rounded down, and returns its end. Nearly every number takes four bytes, which protobuf allows. */
+/**
+ * Encodes `VALUES[first..last]`, rounded down, as a message at offset `from`, and returns its end offset. Nearly every
+ * number is padded to four bytes, which protobuf allows.
+ */
 function message(from: number, number: number, first: number, last: number): number {
   const values = VALUES;
   const view = VIEW;
@@ -94,7 +96,7 @@ function message(from: number, number: number, first: number, last: number): num
   return head(from, messageTag(number), at);
 }
 
-/** A number below 2^28 as a varint of four bytes, little-endian. */
+/** Encodes a number below 2^28 as a four-byte varint in a little-endian word. */
 function varint4(bits: number): number {
   return (bits & 0x7f) | ((bits & 0x3f80) << 1) | ((bits & 0x1f_c000) << 2) | ((bits & 0xfe0_0000) << 3) | 0x80_8080;
 }
@@ -114,7 +116,10 @@ function head(from: number, tag: number, end: number): number {
   return end;
 }
 
-/** Appends the details to a response; `isRefused`: by its region, before any work. Short, so that it is compiled into its caller. */
+/**
+ * Appends the details to a response. `isRefused` means that the region rejected the request before any work was done.
+ * The function is short so that V8 inlines it.
+ */
 export function writeExecDetails(
   writer: Writer,
   details: ExecDetails,
@@ -174,7 +179,7 @@ function writeWork(from: number, { reads, isPointGet }: ExecDetails, work: Reque
   values[SCAN.total] = work.totalVersions;
   values[SCAN.deletesSkipped] = work.deletesSkipped;
   values[SCAN.keysSkipped] = work.keysSkipped;
-  // A block that was brought in was looked into afterwards.
+  // A block that was read from disk is also counted as used.
   values[SCAN.blockHits] = work.blocksUsed - work.blockReads;
   values[SCAN.blockReads] = work.blockReads;
   values[SCAN.blockReadBytes] = work.blockReadBytes;
@@ -189,7 +194,7 @@ function writeWork(from: number, { reads, isPointGet }: ExecDetails, work: Reque
   let at = message(from, DETAILS.scan, SCAN.processed, SCAN.scheduleWait);
   if (!reads && times !== undefined) {
     values[WRITE.propose] = times.proposeMs * NANOS;
-    // Appending to the raft log and syncing it are one operation here, so both fields tell of it.
+    // Appending to the raft log and syncing it are one operation here, so both fields report it.
     values[WRITE.persist] = times.persistMs * NANOS;
     values[WRITE.sync] = times.persistMs * NANOS;
     values[WRITE.commit] = times.commitMs * NANOS;
@@ -206,10 +211,10 @@ function writeWork(from: number, { reads, isPointGet }: ExecDetails, work: Reque
   return message(at, DETAILS.ru, RU.writtenBytes, RU.keyOfGet);
 }
 
-/** From a millisecond on, `time_detail` has more fields. */
+/** At one millisecond or more, `time_detail` has additional fields. */
 const QUICK_NANOS_MAX = 1e6;
 
-/** Whether {@link writeQuickGet} can tell of it: a KvGet whose data was in memory, as nearly all are. */
+/** Whether {@link writeQuickGet} can encode the details: a KvGet whose data was in memory, which is the common case. */
 function isQuick(work: RequestWork): boolean {
   return (
     work.times === undefined &&
@@ -230,9 +235,9 @@ const QUICK_RU = word(messageTag(DETAILS.ru), 2, tagOf(RU.keyOfGet), 1);
 const QUICK_TIME_V2 = word(messageTag(DETAILS.timeV2), 18, tagOf(TIME_V2.suspend), 0);
 
 /**
- * The same fields for `KvGet`, four bytes at a time: a tag and a number of three bytes, whatever it is, which protobuf allows, or two fields of one byte
- * each. So it takes little code, which matters more than few instructions: between two answers so much else runs that the processor has to fetch all of
- * it anew.
+ * Encodes the same fields for `KvGet`, four bytes at a time: either a tag and a number padded to three bytes, which
+ * protobuf allows, or two one-byte fields. This keeps the code small, which matters more than the instruction count: so
+ * much other code runs between two responses that the CPU has to fetch this function again each time.
  */
 function writeQuickGet(writer: Writer, work: RequestWork, waitNs: number, totalNs: number): void {
   const at = writer.position;
@@ -251,15 +256,18 @@ function writeQuickGet(writer: Writer, work: RequestWork, waitNs: number, totalN
   view.setInt32(at + 40, total | (TIME_V2.total << 3), true);
 }
 
-/** A number below 2^21 as a varint in the upper three bytes of a word. */
+/** Encodes a number below 2^21 as a varint in the upper three bytes of a word. */
 function varint3(value: number): number {
   return ((value & 0x7f) << 8) | ((value & 0x3f80) << 9) | ((value & 0x1fc000) << 10) | 0x808000;
 }
 
-/** From here on, milliseconds take more than a byte. */
+/** Larger millisecond values need more than one byte. */
 const USUAL_WRITE_MS_MAX = 128;
 
-/** Whether {@link writeUsualWrite} can tell of it: a few keys, all in memory, and no wait but for latches and raft. */
+/**
+ * Whether {@link writeUsualWrite} can encode the details: a few keys, all in memory, and no waits except for latches
+ * and raft.
+ */
 function isUsualWrite(work: RequestWork, times: WorkTimes): boolean {
   return (
     (work.processedVersions | work.totalVersions | work.blocksUsed) < 128 &&
@@ -277,7 +285,10 @@ const nested = (field: number, ...parts: number[][]): number[] => [
   ...parts.flat(),
 ];
 
-/** The fields of such a write at fixed places. The next write changes the values; the first tag depends on the command. */
+/**
+ * A template with the fields of such a write at fixed offsets. Each write overwrites the values and the first tag,
+ * which depends on the command.
+ */
 const USUAL_WRITE = Uint8Array.from(
   nested(
     0,
@@ -294,7 +305,7 @@ const USUAL_WRITE = Uint8Array.from(
   ),
 );
 const USUAL_VIEW = new DataView(USUAL_WRITE.buffer);
-/** Where the first value of each message is. */
+/** The offset of the first value of each message. */
 const AT = { scan: 5, time: 18, timeV2: 29, ru: 46, write: 53 } as const;
 const WIDE_BYTES = 5;
 

@@ -9,7 +9,7 @@ import { BulkClient } from '../testing/bulk-client.ts';
 
 type State = ReadonlyMap<string, string>;
 
-/** A region with a random history of transactions, and a model of each moment. */
+/** A region with a random history of transactions, and a model of its state at each timestamp. */
 class History {
   readonly bulk: BulkClient;
   readonly random: Prng;
@@ -75,7 +75,7 @@ class History {
 
 const sorted = (state: State): unknown => [...state].sort(([a], [b]) => (a < b ? -1 : 1));
 
-test('flashback: a region becomes what it was, serves only older reads meanwhile, and goes on after a restart', async () => {
+test('flashback: a region is reverted, serves only older reads in the meantime, and resumes after a restart', async () => {
   const bulk = await BulkClient.open();
   try {
     const history = new History(bulk, new Prng(7));
@@ -101,7 +101,7 @@ test('flashback: a region becomes what it was, serves only older reads meanwhile
     const still = await history.scan(2000n);
     assert.ok(still.regionError?.flashbackInProgress, 'the state survives a restart');
 
-    // Begun again with newer timestamps, as by a new run of a tool.
+    // The flashback is restarted with newer timestamps, as by a new run of a tool.
     assert.equal((await history.prepare(1100n, target.ts)).regionError, undefined);
     for (const again of [false, true]) {
       const done = await history.flashback(1100n, 1101n, target.ts);
@@ -115,7 +115,7 @@ test('flashback: a region becomes what it was, serves only older reads meanwhile
   }
 });
 
-test('flashback: tikv-ctl takes a region back through the debug service, which says when it was not prepared', async () => {
+test('flashback: tikv-ctl reverts a region through the debug service, which rejects an unprepared region', async () => {
   const bulk = await BulkClient.open();
   try {
     const history = new History(bulk, new Prng(8));

@@ -1,4 +1,4 @@
-/** Flow control through the whole store: what an operator changes while it runs, what clients hear, what metrics say. */
+/** Flow control in a whole store: online configuration changes, the responses to clients, and metrics. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
@@ -7,7 +7,7 @@ import { Tikv } from '@tessera/proto/tikvpb';
 import { lsmOnly, settle, TestCluster } from '../testing/test-cluster.ts';
 
 test(
-  'flow control: with too many tables in level 0 writes are slowed down, not refused; a new threshold counts at once',
+  'flow control: too many L0 files throttle writes without rejecting them, and a new threshold applies immediately',
   lsmOnly(),
   async () => {
     const cluster = new TestCluster();

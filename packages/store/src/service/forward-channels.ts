@@ -1,16 +1,16 @@
 /**
- * Connections to the stores that calls are forwarded to: at most so many to one address, to so many addresses, each closed when
- * nobody has used it for a while. Only stores of the cluster are connected to, as PD lists them: a client may not make this
- * store talk to anybody it likes.
+ * A pool of connections to the stores that calls are forwarded to. The number of addresses and of connections per
+ * address is limited, and idle connections are closed. Only addresses that PD lists as stores are allowed, so that a
+ * client cannot use this store as a proxy to arbitrary hosts.
  */
 import { type Logger, must, TesseraError } from '@tessera/base';
 import type { Clock, Network, Tasks } from '@tessera/env';
 import { type Credentials, GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { parseAddress } from '../config/config.ts';
 
-/** More stores than one client loses sight of at once. */
+/** More than the number of stores that a client is likely to be cut off from at once. */
 const ADDRESSES_MAX = 64;
-/** A client that forwards does so until it finds its way back: minutes. */
+/** A client keeps forwarding until its direct connection recovers, which can take minutes. */
 const IDLE_MS = 60_000;
 
 export interface ChannelOptions {
@@ -21,14 +21,14 @@ export interface ChannelOptions {
   readonly credentials: Credentials;
   /** `server.forward-max-connections-per-address`. */
   readonly connectionsMax: number;
-  /** Addresses of the stores of this cluster; nobody else is connected to. */
+  /** Returns the addresses of the stores in this cluster. No other address is allowed. */
   readonly storeAddresses: () => Promise<readonly string[]>;
 }
 
 export interface ForwardChannel {
   readonly client: GrpcClient;
   openCalls: number;
-  /** Monotonic time of its last call's end. */
+  /** The monotonic time at which the last call ended. */
   usedMs: number;
 }
 
@@ -44,11 +44,11 @@ export class ForwardChannels {
     return this.#byAddress.size === 0;
   }
 
-  /** The least busy channel to `address`, to be given back by {@link release}. Throws GrpcError. */
+  /** Returns the least busy channel to `address`, which the caller must pass to {@link release}. Throws GrpcError. */
   take(address: string): ForwardChannel {
     let channels = this.#byAddress.get(address);
     if (channels === undefined) {
-      this.#makeRoom();
+      this.#evictIfFull();
       this.#byAddress.set(address, (channels = [this.#connect(address)]));
     }
     let best = must(channels[0], 'a known address has a channel');
@@ -66,7 +66,7 @@ export class ForwardChannels {
     channel.usedMs = this.#options.clock.monotonicMs();
   }
 
-  #makeRoom(): void {
+  #evictIfFull(): void {
     if (this.#byAddress.size < ADDRESSES_MAX) return;
     for (const [address, channels] of this.#byAddress) {
       if (channels.some((channel) => channel.openCalls > 0)) continue;
@@ -80,14 +80,14 @@ export class ForwardChannels {
   #connect(address: string): ForwardChannel {
     const target = parseAddress(address);
     if (target === undefined)
-      throw new GrpcError(Status.INVALID_ARGUMENT, `cannot forward to ${address}: no host:port`);
+      throw new GrpcError(Status.INVALID_ARGUMENT, `cannot forward to ${address}: the address must be host:port`);
     const { clock, tasks, log, credentials } = this.#options;
     const network = this.#storesOnly(address);
     const client = new GrpcClient({ network, clock, tasks, log, ...target, ...credentials });
     return { client, openCalls: 0, usedMs: clock.monotonicMs() };
   }
 
-  /** Asks PD anew for each connection: stores come and go, connections are few. */
+  /** Queries PD for each new connection, because the set of stores changes and connections are rare. */
   #storesOnly(address: string): Network {
     const { network, storeAddresses } = this.#options;
     return {

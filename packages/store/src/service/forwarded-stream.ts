@@ -1,4 +1,4 @@
-/** A stream that is passed on, frame by frame, with backpressure in both directions. */
+/** Forwards a stream frame by frame, with backpressure in both directions. */
 import type { ClientStream, GrpcClient, GrpcError, Metadata, ServerCall, StreamReceiver } from '@tessera/grpc';
 import { Status } from '@tessera/grpc';
 import { passThrough } from './pass-through.ts';
@@ -9,7 +9,7 @@ export class ForwardedStream implements StreamReceiver {
   #upstream: ClientStream<Uint8Array> | undefined;
   #stopping = false;
 
-  /** `ended` is called once, when the other store's side has ended. */
+  /** `ended` is called once, when the stream to the target store has ended. */
   constructor(call: ServerCall, ended: () => void) {
     this.#call = call;
     this.#ended = ended;
@@ -53,7 +53,7 @@ export class ForwardedStream implements StreamReceiver {
     this.#upstream?.cancel();
   }
 
-  /** This store stops: the other one answers what is under way and ends the stream. */
+  /** Called when this store is stopping. The target store completes the in-flight commands and closes the stream. */
   stop(): void {
     this.#stopping = true;
     this.#upstream?.halfClose();

@@ -1,4 +1,7 @@
-/** Two stores in memory: one has the region, the other passes calls on to it; and a store of the test that only listens. */
+/**
+ * Two in-memory stores, of which one has the region and the other forwards calls to it, and a stub store that only
+ * receives calls.
+ */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
@@ -51,7 +54,7 @@ async function statusOf(call: Promise<unknown>): Promise<[number, string]> {
   return [error.status, error.message];
 }
 
-/** A server at LISTENER that takes calls and leaves them to the test. */
+/** A server at LISTENER that accepts calls and hands them to the test. */
 class Listener implements AsyncDisposable {
   readonly calls: ServerCall[] = [];
   readonly received: Uint8Array[] = [];
@@ -87,7 +90,7 @@ class Listener implements AsyncDisposable {
   }
 }
 
-test('unary: a call that names another store is answered by it', async () => {
+test('unary: a call that names another store is served by that store', async () => {
   await client.unary(Tikv.RawPut, { context, key: key('k'), value: key('v') }, naming(OWNER));
   assert.equal(fromUtf8((await get(OWNER)).value), 'v');
   const direct = await cluster.client(OWNER).unary(Tikv.RawGet, { context, key: key('k') });
@@ -96,19 +99,19 @@ test('unary: a call that names another store is answered by it', async () => {
   assert.equal(feedback.healthFeedback?.storeId, context.peer?.storeId);
 });
 
-test('unary: a call that names this store, or none, is its own', async () => {
+test('unary: a call that names this store, or none, is served locally', async () => {
   assert.equal((await get(PROXY)).regionError?.storeNotMatch?.requestStoreId, context.peer?.storeId);
   const unnamed = await client.unary(Tikv.RawGet, { context, key: key('k') });
   assert.equal(unnamed.regionError?.storeNotMatch?.requestStoreId, context.peer?.storeId);
 });
 
-test('unary: large messages pass whole, both ways', async () => {
+test('unary: large messages are forwarded intact in both directions', async () => {
   const value = new Uint8Array(3_000_000).map((_, i) => i);
   await client.unary(Tikv.RawPut, { context, key: key('k'), value }, naming(OWNER));
   assert.deepEqual((await get(OWNER)).value, value);
 });
 
-test('unary: the status of the other store comes back', async () => {
+test('unary: the status of the target store is returned', async () => {
   const wrong = { ...context, clusterId: 1n };
   const batch = new TestBatch(client, naming(OWNER).metadata);
   await batch.send([{ kind: 'rawGet', value: { context: wrong, key: key('k') } }]);
@@ -120,7 +123,7 @@ test('unary: the status of the other store comes back', async () => {
   assert.deepEqual(await answer, [Status.DATA_LOSS, 'out of luck']);
 });
 
-test('unary: the passed call has the deadline, and names no store, so that there is one hop', async () => {
+test('unary: the forwarded call keeps the deadline and names no store, so there is only one hop', async () => {
   await using listener = new Listener();
   const answer = statusOf(get(LISTENER, {}, 1500));
   await settle();
@@ -133,7 +136,7 @@ test('unary: the passed call has the deadline, and names no store, so that there
   assert.equal(listener.last.cancelled, true);
 });
 
-test('unary: a client that goes away takes its call with it', async () => {
+test('unary: a client disconnect cancels the forwarded call', async () => {
   await using listener = new Listener();
   const abort = new AbortController();
   const request = { context, key: key('k') };
@@ -148,11 +151,11 @@ test('unary: a client that goes away takes its call with it', async () => {
   assert.equal(listener.last.cancelled, true);
 });
 
-test('unary: a store that is not there, an address of nobody, and no address', async () => {
+test('unary: an unreachable store, an address that is not a store, and an invalid address', async () => {
   const [status, message] = await statusOf(get(LISTENER));
   assert.equal(status, Status.UNAVAILABLE);
   assert.match(message, /^cannot connect to 127\.0\.0\.1:20169: /);
-  // PD listens there: reachable, and yet no store.
+  // PD listens on this address, so it is reachable but is not a store.
   assert.deepEqual(await statusOf(get(cluster.pd.address)), [
     Status.UNAVAILABLE,
     `cannot connect to ${cluster.pd.address}: this cluster has no store at that address`,
@@ -162,9 +165,9 @@ test('unary: a store that is not there, an address of nobody, and no address', a
   }
 });
 
-test('connections: as many as allowed to one address, closed when idle', async () => {
+test('connections: the number per address is limited, and idle connections are closed', async () => {
   await using listener = new Listener();
-  // The refusal of the test before may still hold its connection back.
+  // The connection may still be backing off after the failure in the previous test.
   cluster.env.clock.advance(5000);
   const answers = Array.from({ length: 3 * MAX_CONNECTIONS }, () => get(LISTENER));
   await settle();
@@ -178,7 +181,7 @@ test('connections: as many as allowed to one address, closed when idle', async (
   assert.equal(listener.server.stats().connections, 0);
 });
 
-test('addresses: there is a limit; addresses that nobody uses make room', async () => {
+test('addresses: their number is limited, and unused addresses are evicted', async () => {
   for (let i = 0; i < 100; i++) assert.equal((await statusOf(get(`10.0.0.1:${i + 1}`)))[0], Status.UNAVAILABLE);
   const streams = Array.from({ length: 64 }, (_, i) => new TestBatch(client, naming(`10.0.0.2:${i + 1}`).metadata));
   const refused = await statusOf(get('10.0.0.3:1'));
@@ -200,14 +203,14 @@ test('batch: frames pass both ways until both sides have ended', async () => {
   assert.deepEqual([batch.ended, batch.error], [true, undefined]);
 });
 
-test('batch: a stream that names this store is its own', async () => {
+test('batch: a stream that names this store is served locally', async () => {
   const batch = new TestBatch(client, naming(PROXY).metadata);
   await batch.send([{ kind: 'empty', value: { testId: 5n } }]);
   assert.equal(batch.answers.get(1)?.kind, 'empty');
   batch.stream.cancel();
 });
 
-test('batch: cancelling reaches the other store, and its end the client', async () => {
+test('batch: cancellation reaches the target store, and its end of stream reaches the client', async () => {
   await using listener = new Listener();
   const gone = new TestBatch(client, naming(LISTENER).metadata);
   await gone.send([]);
@@ -226,7 +229,7 @@ test('batch: cancelling reaches the other store, and its end the client', async 
   assert.equal(lost.error?.status, Status.UNAVAILABLE);
 });
 
-test('batch: a store that does not read holds the client back, and everything arrives once it does', async () => {
+test('batch: a store that does not read applies backpressure, and everything arrives once it reads', async () => {
   await using listener = new Listener();
   cluster.env.clock.advance(5000);
   const batch = new TestBatch(client, naming(LISTENER).metadata);
@@ -244,7 +247,7 @@ test('batch: a store that does not read holds the client back, and everything ar
   await settle();
 });
 
-test('batch: what is sent while there is no connection yet is held back, and arrives', async () => {
+test('batch: messages sent before the connection is established are buffered and delivered', async () => {
   await using listener = new Listener();
   const stores = Promise.withResolvers<string[]>();
   const options = { credentials: {}, connectionsMax: 1, storeAddresses: () => stores.promise };
@@ -267,7 +270,7 @@ test('batch: what is sent while there is no connection yet is held back, and arr
   assert.ok(batch.ended);
 });
 
-test('stop: streams get the answers they are owed, then end', async () => {
+test('stop: streams receive their pending responses and are then closed', async () => {
   await using listener = new Listener();
   const address = '127.0.0.1:20162';
   const store = await cluster.startStore({ ...proxyConfig, 'server.addr': address, 'storage.data-dir': '/stopping' });

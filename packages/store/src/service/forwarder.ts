@@ -1,9 +1,10 @@
 /**
- * Forwarding: a client that cannot reach a store asks another one to pass its calls on, by naming the store in the
- * metadata. Messages pass as bytes, unread; the deadline, the user and the end of the call pass with them, other metadata does not. In
- * particular the passed call names nobody, so it takes one hop at most: there are no loops.
+ * Request forwarding. A client that cannot reach a store sends its calls to another store, and names the target in the
+ * metadata. Messages are forwarded as opaque bytes. The deadline, the user and cancellation are propagated, but other
+ * metadata is not. In particular, the forwarded call names no target, so there is at most one hop and no loop.
  *
- * Cold: a client that uses this has lost a network link. What a call holds here is limited, and so are connections and addresses.
+ * This is a cold path, used only by clients that have lost a network link. Memory, connections and addresses are all
+ * bounded.
  */
 import type { GrpcGate } from '@tessera/access';
 import { copyBytes } from '@tessera/base';
@@ -15,21 +16,21 @@ import { passThrough } from './pass-through.ts';
 
 export const FORWARD_HEADER = 'tikv-forwarded-host';
 
-/** Unary requests under way. As much as one connection may hold of what its peer does not take. */
+/** The maximum size of in-flight unary requests. It equals the limit on unsent data of one connection. */
 const REQUEST_BYTES_MAX = 256 * 1024 * 1024;
-/** What a call costs beside its message, so that the limit above counts small ones too. */
+/** The overhead of a call in addition to its message, so that small calls also count toward the limit. */
 const CALL_BYTES = 4096;
-/** How late a client that went away is noticed, for unary handlers do not hear of it. */
+/** The interval for detecting cancelled calls. Unary handlers are not notified of cancellation. */
 const SWEEP_MS = 200;
 
-/** A unary call that is being passed on. */
+/** A unary call that is being forwarded. */
 interface Passing {
   readonly call: ServerCall;
   readonly abort: AbortController;
 }
 
 export class Forwarder {
-  /** What clients know this store by: calls that name it are its own. */
+  /** The advertised address of this store. Calls that name it are served locally. */
   ownAddress = '';
   readonly #clock: Clock;
   readonly #channels: ForwardChannels;
@@ -43,7 +44,10 @@ export class Forwarder {
     this.#channels = new ForwardChannels(options);
   }
 
-  /** Takes over a unary call that names another store; false when it is ours. Throws GrpcError when it cannot be passed on. */
+  /**
+   * Forwards a unary call that names another store, or returns false if the call is for this store. Throws GrpcError if
+   * the call cannot be forwarded.
+   */
   unary(call: ServerCall, message: Uint8Array): boolean {
     const address = this.#addressOf(call);
     if (address === undefined) return false;
@@ -63,13 +67,16 @@ export class Forwarder {
       call.finish(error?.status, error?.message);
     };
     const options = { timeoutMs: this.#timeLeft(call), signal: passing.abort.signal };
-    // The message is a view of a larger chunk, which must not stay for as long as the call takes.
+    // Copy the message, because it is a view of a larger chunk that must not be retained for the whole call.
     channel.client.call(passThrough(call.path, false), copyBytes(message), options, done);
     this.#sweepLater();
     return true;
   }
 
-  /** Takes over a stream that names another store; undefined when it is ours. `gate` says whose it is. Throws as {@link unary}. */
+  /**
+   * Forwards a stream that names another store, or returns undefined if the stream is for this store. `gate` identifies
+   * the user. Throws like {@link unary}.
+   */
   stream(call: ServerCall, gate?: GrpcGate): StreamReceiver | undefined {
     const address = this.#addressOf(call);
     if (address === undefined) return undefined;
@@ -84,12 +91,12 @@ export class Forwarder {
     return stream;
   }
 
-  /** Ends the streams once they have their answers; unary calls are waited for like any. */
+  /** Closes each stream once its responses have arrived. Unary calls are drained like any other call. */
   stop(): void {
     for (const stream of [...this.#streams]) stream.stop();
   }
 
-  /** Calls under way end with CANCELLED; to be called when the server takes no more. */
+  /** Fails in-flight calls with CANCELLED. Call it after the server has stopped accepting calls. */
   close(): void {
     this.#channels.close();
     this.#timer?.cancel();

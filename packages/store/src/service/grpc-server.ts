@@ -1,4 +1,4 @@
-/** The gRPC server of a store with its limits from the configuration. */
+/** Creates the store's gRPC server with the configured limits. */
 import type { GrpcGate } from '@tessera/access';
 import type { Logger } from '@tessera/base';
 import type { Env } from '@tessera/env';

@@ -1,6 +1,6 @@
 /**
- * The health of a store, told in two ways: grpc.health.v1 (is it serving at all) and health feedback (how slow it is), which
- * rides on BatchCommands answers.
+ * Reports the health of a store in two forms: grpc.health.v1 (whether it is serving), and health feedback (how slow it
+ * is), which is attached to BatchCommands responses.
  */
 import type { Clock } from '@tessera/env';
 import { GrpcError, type GrpcServerFace, type ServerCall, Status } from '@tessera/grpc';
@@ -8,18 +8,18 @@ import * as health from '@tessera/proto/grpc.health.v1';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 
 const { SERVING, NOT_SERVING, SERVICE_UNKNOWN } = health.HealthCheckResponse_ServingStatus;
-/** The empty name is the whole server. */
+/** The empty name stands for the whole server. */
 const SERVICES: readonly string[] = ['', 'tikvpb.Tikv'];
-/** A watcher costs a stream; real ones are a handful of proxies. */
+/** Each watcher holds a stream. In practice, the watchers are a few proxies. */
 const WATCHERS_MAX = 1024;
 
 export class Health {
   readonly #watchers = new Set<ServerCall>();
   readonly #storeId: number;
-  /** 1 = healthy, 100 = as slow as can be; PD hears the same. */
+  /** From 1 (healthy) to 100 (slowest). The same score is reported to PD. */
   slowScore = (): number => 1;
   #serving = false;
-  /** Starts at the wall clock, so that it goes on rising over a restart. */
+  /** Starts at the wall clock time, so that it keeps increasing across restarts. */
   #feedbackSeqNo: number;
 
   constructor(storeId: number, clock: Clock) {
@@ -41,7 +41,7 @@ export class Health {
     return this.#serving ? SERVING : NOT_SERVING;
   }
 
-  /** NOT_SERVING, told to watchers as the last thing they hear. */
+  /** Sends NOT_SERVING to all watchers and closes their streams. */
   stop(): void {
     this.serving = false;
     for (const call of this.#watchers) call.finish(Status.UNAVAILABLE, 'the store is stopping');
@@ -68,7 +68,7 @@ export class Health {
         if (!SERVICES.includes(service)) {
           call.send(health.HealthCheckResponse, { status: SERVICE_UNKNOWN });
         } else if (this.#watchers.size >= WATCHERS_MAX) {
-          call.finish(Status.RESOURCE_EXHAUSTED, 'too many watchers of the health');
+          call.finish(Status.RESOURCE_EXHAUSTED, 'too many health watchers');
         } else {
           this.#watchers.add(call);
           call.send(health.HealthCheckResponse, { status: this.#status });

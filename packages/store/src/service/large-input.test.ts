@@ -1,4 +1,4 @@
-/** Transactions that are too much, over the wire: endless times to live, ten thousand locks, a hundred megabytes. */
+/** Extreme transactions over gRPC: unlimited TTLs, ten thousand locks, and a hundred megabytes. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { utf8 } from '@tessera/base';
@@ -23,7 +23,7 @@ after(() => cluster.close());
 
 const MAX = 2n ** 64n - 1n;
 const MIB = 1024 * 1024;
-/** What a time to live of 2^64-1 becomes: 285,000 years. */
+/** A TTL of 2^64-1 is clamped to this value, which is 285,000 years. */
 const FOR_EVER_MS = Number.MAX_SAFE_INTEGER;
 const key = utf8;
 const ask = (kind: TxnKind, request: AnyRequest): Promise<AnyAnswer> =>
@@ -43,9 +43,9 @@ function withGreatest<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, field: number)
   return { ...method, request: { ...method.request, write } };
 }
 
-test('large answers: come whole, by calls and in batches, with what they have cost', async () => {
+test('large responses: arrive intact with their execution details, unary and in a batch', async () => {
   const keys = Array.from({ length: 24 }, (_, i) => key(`large-${String(i).padStart(2, '0')}`));
-  // Around the size of a piece, and far above it.
+  // Sizes around the chunk size, and far above it.
   const value = (i: number): Uint8Array => new Uint8Array([100, 30_000, 262_144, 700_000][i % 4] as number).fill(i);
   const start = { context, primaryLock: keys[0], startVersion: 5n, lockTtl: 3000 };
   const mutations = keys.map((name, i) => ({ op: kvrpcpb.Op.Put, key: name, value: value(i) }));
@@ -65,7 +65,7 @@ test('large answers: come whole, by calls and in batches, with what they have co
   }
 });
 
-test('large answers: in a batch, each request gets its own, whatever is answered beside it', async () => {
+test('large responses: each request of a batch gets its own response, among other responses', async () => {
   const big = ['beside-1', 'beside-2'].map(key);
   const mutations = big.map((name) => ({ op: kvrpcpb.Op.Put, key: name, value: new Uint8Array(300_000) }));
   const start = { context, primaryLock: big[0], startVersion: 10n, lockTtl: 3000 };
@@ -73,7 +73,7 @@ test('large answers: in a batch, each request gets its own, whatever is answered
   await client.unary(Tikv.KvCommit, { context, startVersion: 10n, commitVersion: 11n, keys: big });
   const batch = new TestBatch(client);
   const asked = [[key('none')], big, [key('none')]];
-  // So all of them wait for the next turn, and are answered in it.
+  // All of them thus wait for the next event-loop iteration, and complete in it.
   const late = { ...context, priority: kvrpcpb.CommandPri.Low };
   await batch.send(asked.map((keys) => ({ kind: 'batchGet', value: { context: late, keys, version: 12n } }) as const));
   while (batch.answers.size < asked.length) await settle();
@@ -85,7 +85,7 @@ test('large answers: in a batch, each request gets its own, whatever is answered
   batch.stream.cancel();
 });
 
-test('time to live: the greatest of all is for ever, whoever sets it, and never an age that has passed', async () => {
+test('time to live: the maximum TTL never expires, whichever command sets it', async () => {
   const start = { context, primaryLock: key('ttl'), startVersion: 10n << 18n };
   const prewrite = withGreatest(Tikv.KvPrewrite, 5);
   assert.deepEqual((await client.unary(prewrite, { ...start, mutations: [put('ttl')] })).errors, []);
@@ -99,7 +99,7 @@ test('time to live: the greatest of all is for ever, whoever sets it, and never 
   assert.equal((await ask('batchRollback', { keys: [key('ttl')], startVersion: start.startVersion })).error, undefined);
 });
 
-test('time to live: a heartbeat and a pessimistic lock may ask for ever too', async () => {
+test('time to live: a heartbeat and a pessimistic lock can also request the maximum TTL', async () => {
   const start = { context, primaryLock: key('p'), startVersion: 20n << 18n, lockTtl: 3000 };
   const mutations = [{ op: kvrpcpb.Op.PessimisticLock, key: key('p') }];
   const lock = { ...start, forUpdateTs: start.startVersion, mutations };
@@ -121,7 +121,7 @@ test('time to live: a heartbeat and a pessimistic lock may ask for ever too', as
   await ask('batchRollback', { keys: [key('q')], startVersion });
 });
 
-test('ten thousand locks: reported one by one, scanned, and resolved in pieces', async () => {
+test('ten thousand locks: reported individually, scanned, and resolved in batches', async () => {
   const names = Array.from({ length: 10_000 }, (_, i) => `lock${String(i).padStart(5, '0')}`);
   const primaryLock = key('lock00000');
   const request = { context, primaryLock, mutations: names.map((name) => put(name)), lockTtl: 3000 };
@@ -142,7 +142,7 @@ test('ten thousand locks: reported one by one, scanned, and resolved in pieces',
   assert.equal((await ask('scan', { ...range, version: MAX, limit: 20_000, keyOnly: true })).pairs.length, 10_000);
 });
 
-test('a hundred megabytes: refused whole in one request, admitted piece by piece as far as memory goes', async () => {
+test('a hundred megabytes: rejected in one request, and admitted in chunks as far as memory allows', async () => {
   const startVersion = 40n << 18n;
   const start = { context, startVersion, primaryLock: key('big00'), lockTtl: 3000 };
   const seven = new Uint8Array(7 * MIB);

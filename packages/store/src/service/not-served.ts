@@ -1,6 +1,7 @@
 /**
- * Answers to commands of BatchCommands that this store does not serve yet. A unary call gets UNIMPLEMENTED; a command in a
- * batch gets an error of its own kind instead, because failing the stream would fail everybody else on it.
+ * Responses to the commands of BatchCommands that this store does not implement. A unary call gets UNIMPLEMENTED. A
+ * command in a batch gets an error of its own kind instead, because failing the stream would fail all other commands on
+ * it.
  */
 import type * as tikvpb from '@tessera/proto/tikvpb';
 
@@ -18,7 +19,7 @@ const ANSWERS: { readonly [K in Kind]?: Extract<Response, { kind: K }>['value'] 
   broadcastTxnStatus: {},
 };
 
-/** The answer to a command by its kind; undefined for one that is served elsewhere. */
+/** Returns the response to an unimplemented command, or undefined for a command that is handled elsewhere. */
 export function notServed(kind: Kind): Response | undefined {
   const value = ANSWERS[kind];
   return value === undefined ? undefined : ({ kind, value } as Response);

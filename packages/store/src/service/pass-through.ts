@@ -1,4 +1,4 @@
-/** A message type that takes bytes for what they are, for calls that are passed on unread. */
+/** A message type that leaves bytes undecoded, for forwarded calls. */
 import type { MessageType, Method, Reader, Writer } from '@tessera/proto';
 
 const BYTES: MessageType<Uint8Array, Uint8Array> = {
@@ -9,7 +9,7 @@ const BYTES: MessageType<Uint8Array, Uint8Array> = {
   encode: (message) => message,
 };
 
-/** The method at `path`, whose messages stay as they are. */
+/** Returns a method for `path` whose messages are passed through unchanged. */
 export function passThrough(path: string, streaming: boolean): Method<Uint8Array, Uint8Array, Uint8Array, Uint8Array> {
   return { path, clientStreaming: streaming, serverStreaming: streaming, request: BYTES, response: BYTES };
 }

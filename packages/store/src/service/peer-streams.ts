@@ -1,10 +1,11 @@
 /**
- * Calls of other stores that never end by themselves: raft messages, snapshots, waits for locks. A stopping store does not wait for
- * them, but keeps them until its clients have their answers: a write that is under way needs the acknowledgements of raft.
+ * Tracks long-lived calls from other stores: raft messages, snapshots and deadlock detection. A stopping store does not
+ * wait for them to end. It keeps them open until its client calls have completed, because an in-flight write needs raft
+ * acknowledgements.
  */
 import { type ServerCall, Status } from '@tessera/grpc';
 
-/** The other end tells a planned stop from trouble by it. */
+/** The other store uses this text to distinguish a graceful shutdown from a failure. */
 export const STORE_IS_STOPPING = 'the store is stopping';
 
 export class PeerStreams {
@@ -14,7 +15,7 @@ export class PeerStreams {
     return this.#ends.size;
   }
 
-  /** `end` tells the other store why, in place of this. */
+  /** `end` closes the call at shutdown. By default it reports that the store is stopping. */
   add(call: ServerCall, end = (): void => call.finish(Status.UNAVAILABLE, STORE_IS_STOPPING)): void {
     this.#ends.set(call, end);
   }
@@ -23,7 +24,7 @@ export class PeerStreams {
     this.#ends.delete(call);
   }
 
-  /** Ends them: others come back when the store does. */
+  /** Closes all streams. The other stores reconnect when this store is back. */
   stop(): void {
     const ends = [...this.#ends.values()];
     this.#ends.clear();

@@ -34,7 +34,7 @@ const atomic = command('raw_atomic', Tessera.RawAtomic, ({ storage }, request, r
 const checksum = command('raw_checksum', Tikv.RawChecksum, ({ storage }, request, reply) =>
   storage.checksum(request, reply),
 );
-/** Plugins of coprocessors would answer it; there are none. */
+/** This command is served by coprocessor plugins, which Tessera does not have. */
 const coprocessor = command('raw_coprocessor', Tikv.RawCoprocessor, (_storages, _request, reply) =>
   reply.done({ error: 'Coprocessor plugin is disabled!' }),
 );
@@ -56,7 +56,7 @@ export const RAW_COMMANDS: readonly Command[] = [
   coprocessor,
 ];
 
-/** By the name of the oneof; TTL, compare-and-swap and checksum have no place in a batch. */
+/** Keyed by the field name in the oneof. BatchCommands has no field for TTL, compare-and-swap and checksum commands. */
 export const RAW_BATCH_COMMANDS: Readonly<Record<string, BatchCommand>> = {
   rawGet: inBatch(get, 13),
   rawBatchGet: inBatch(batchGet, 14),

@@ -1,4 +1,4 @@
-/** What the configuration allows to long reads: how many, how long, and how much memory for plans. */
+/** The configured limits of long reads: their concurrency, their duration, and the memory of coprocessor plans. */
 import type { Clock, Tasks } from '@tessera/env';
 import { defaultReadPoolConfig, ReadPool, type ResourceControl } from '@tessera/storage';
 import { MIB } from '../config/item-kinds.ts';
@@ -6,11 +6,11 @@ import type { OnlineConfig } from '../config/online-config.ts';
 import type { CoprocessorLimits } from '../coprocessor/coprocessor-read.ts';
 import { MemoryQuota } from '../coprocessor/memory-quota.ts';
 
-/** Where memory has no limit: of an embedded store. */
+/** The default if there is no memory limit, as in an embedded store. */
 const PLAN_BYTES_MAX = 512 * MIB;
 
 export function openReadPool(
-  world: { readonly clock: Clock; readonly tasks: Tasks },
+  env: { readonly clock: Clock; readonly tasks: Tasks },
   online: OnlineConfig,
   resources: ResourceControl,
 ): ReadPool {
@@ -19,7 +19,7 @@ export function openReadPool(
     config.tasksMax = changed['readpool.unified.max-tasks-per-worker'];
     config.heavyMax = changed['server.end-point-max-concurrency'];
   });
-  return new ReadPool(world, config, resources);
+  return new ReadPool(env, config, resources);
 }
 
 export function coprocessorLimits(online: OnlineConfig): CoprocessorLimits {

@@ -1,7 +1,7 @@
 /** An error in one request fails that request, and neither its stream nor the store. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { AssertionError, concatBytes, utf8 } from '@tessera/base';
+import { AssertionError, concatBytes, fromUtf8, utf8 } from '@tessera/base';
 import { Writer } from '@tessera/proto';
 import { BatchCommandsRequest, Tikv } from '@tessera/proto/tikvpb';
 import { RawStorage } from '@tessera/storage';
@@ -16,14 +16,14 @@ async function open(t: TestContext) {
   const cluster = new TestCluster();
   t.after(() => cluster.close());
   await cluster.startPd();
-  await cluster.startStore();
+  const store = await cluster.startStore();
   const client = cluster.client();
   const assertServes = async (): Promise<void> => {
     const put = await cluster.withTime(client.unary(Tikv.RawPut, { context: cluster.context(), key, value: key }));
     assert.deepEqual([put.regionError, put.error], [undefined, '']);
   };
   await assertServes();
-  return { cluster, client, assertServes };
+  return { cluster, store, client, assertServes };
 }
 
 function field(number: number, bytes: Uint8Array): Uint8Array {
@@ -83,4 +83,29 @@ test('request errors: raft accepts the Unix nanoseconds of TiKV, and logs a peer
   const method = { ...Tikv.BatchRaft, request: ENCODED } as never as typeof Tikv.BatchRaft;
   await assert.rejects(cluster.withTime(client.unary(method, Uint8Array.of(0xff) as never)), /malformed request/);
   assert.match(cluster.log.lines.join('\n'), /WARN malformed request .*BatchRaft.*"peer":"127\.0\.0\.1:/);
+});
+
+test('request errors: raft messages that are malformed or addressed to another store are counted', async (t) => {
+  const { cluster, store, client, assertServes } = await open(t);
+  const dropped = async (): Promise<number[]> => {
+    const { body } = await cluster.env.network.request(`http://${store.statusAddress}/metrics`);
+    return ['malformed', 'mismatch_store_id'].map((type) => {
+      const sample = new RegExp(`^tikv_raftstore_raft_dropped_message_total\\{type="${type}"\\} (\\d+)$`, 'm');
+      return Number(sample.exec(fromUtf8(body))?.[1]);
+    });
+  };
+  const to = (storeId: number) => ({ regionId: 1000, toPeer: { id: 1001, storeId } });
+  await cluster.withTime(client.unary(Tikv.BatchRaft, { msgs: [to(store.id)] }));
+  assert.deepEqual(await dropped(), [0, 0]);
+
+  for (const raft of [Tikv.BatchRaft, Tikv.Raft]) {
+    const method = { ...raft, request: ENCODED } as never as typeof Tikv.BatchRaft;
+    await assert.rejects(cluster.withTime(client.unary(method, Uint8Array.of(0xff) as never)), /malformed request/);
+  }
+  assert.deepEqual(await dropped(), [2, 0]);
+
+  const misdirected = client.unary(Tikv.BatchRaft, { msgs: [to(99), to(99), to(99)] });
+  await assert.rejects(cluster.withTime(misdirected), /not store 99/);
+  assert.deepEqual(await dropped(), [2, 3]);
+  await assertServes();
 });

@@ -13,7 +13,7 @@ const group = (name: string, fillRate: number) => ({
   value: ResourceGroup.encode({ name, mode: 1, priority: 8, rUSettings: { rU: { settings: { fillRate } } } }),
 });
 
-test('resource groups: a flood of one does not hold up another, as soon as PD has them; a commit never waits', async () => {
+test('resource groups: a flood in one group does not delay another once PD has the groups, and a commit is never queued', async () => {
   const cluster = new TestCluster();
   try {
     await cluster.startPd();
@@ -59,7 +59,7 @@ test('resource groups: a flood of one does not hold up another, as soon as PD ha
   }
 });
 
-test('resource groups: a keyspace has its own beside those of the cluster', () => {
+test('resource groups: a keyspace has its own groups in addition to those of the cluster', () => {
   const { clock, tasks } = createMemoryEnv({});
   const takers = new Map<string, (pairs: readonly unknown[]) => void>();
   const pd = { follow: async (prefix: string, take: never) => void takers.set(prefix, take) };
@@ -74,7 +74,8 @@ test('resource groups: a keyspace has its own beside those of the cluster', () =
   const groupOf = (keyspace: number, resourceGroupName: string): string | undefined =>
     control.laneOf({
       keyspace: { kind: 'keyspaceId', value: keyspace },
-      ...{ requestSource: '', resourceControlContext: { resourceGroupName, overridePriority: 0 } },
+      requestSource: '',
+      resourceControlContext: { resourceGroupName, overridePriority: 0 },
     })?.group.name;
   assert.deepEqual(
     [groupOf(7, 'report'), groupOf(8, 'report'), groupOf(7, 'mail'), groupOf(7, 'other')],

@@ -1,4 +1,4 @@
-/** Keeps what a store knows of resource groups as PD has it: under the keys that TiKV watches. */
+/** Keeps the store's resource groups in sync with PD, by watching the same keys as TiKV. */
 import { fromUtf8, type Logger } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
@@ -8,7 +8,7 @@ import { type GroupSettings, ResourceControl } from '@tessera/storage';
 import type { OnlineConfig } from '../config/online-config.ts';
 
 const SETTINGS = 'resource_group/settings/';
-/** Then `KEYSPACE/NAME`. */
+/** This prefix is followed by `KEYSPACE/NAME`. */
 const OF_KEYSPACES = 'resource_group/keyspace/settings/';
 
 export function openResourceControl(

@@ -1,4 +1,7 @@
-/** From a decoded request to its command: at once, or in the turn of its resource group when the store is busy. */
+/**
+ * Runs the command of a decoded request, either immediately or, if the store is busy, when its resource group is
+ * scheduled.
+ */
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type Admissible, continueRequest, schedulerIsBusy } from '@tessera/storage';
 import type { Command, ContextRequest } from './command.ts';
@@ -22,7 +25,7 @@ function admit(context: ServiceContext, command: Command, request: ContextReques
     return;
   }
   reply.lane = lane;
-  // What the client has spent on the group elsewhere.
+  // The penalty is what the client has consumed for this group on other stores.
   const penalty = request.context?.resourceControlContext?.penalty;
   if (penalty !== undefined) lane.group.chargeWork(penalty.totalCpuTimeMs, penalty.writeBytes);
   if (command.isRawWrite) reply.writtenBytes = rawBytesOf(request);
@@ -53,7 +56,7 @@ class WaitingCommand implements Admissible {
   }
 }
 
-/** Of keys and values in a raw write: transactional ones are told by what they have written. */
+/** Returns the size of the keys and values in a raw write. Transactional commands report their own written bytes. */
 function rawBytesOf(request: ContextRequest & { readonly value?: unknown; readonly pairs?: unknown }): number {
   if (request.value instanceof Uint8Array) return request.value.length;
   let bytes = 0;

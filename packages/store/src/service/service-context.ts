@@ -1,4 +1,4 @@
-/** What the handlers of one store share. */
+/** The state that the handlers of one store share. */
 import type { GrpcGate } from '@tessera/access';
 import type { Clock, Tasks } from '@tessera/env';
 import type { BusyKeys } from '../busy-keys/busy-keys.ts';
@@ -13,17 +13,19 @@ export interface ServiceContext extends CommandTargets {
   readonly metrics: RequestMetrics;
   readonly health: Health;
   readonly forwarder: Forwarder;
-  /** Undefined: everybody may do everything. */
+  /** Undefined if authorization is disabled. */
   readonly gate: GrpcGate | undefined;
-  /** The least timestamp up to which stale reads of `[start, end)` of encoded keys may go here; 0 where nothing is known. */
+  /**
+   * Returns the minimum safe timestamp for stale reads of the encoded key range `[start, end)`, or 0 if it is unknown.
+   */
   readonly safeTsOfRange: (start: Uint8Array, end: Uint8Array) => bigint;
   readonly busyKeys: BusyKeys;
   /** Counts a request for a region. */
   readonly queried: (command: Command, request: ContextRequest) => void;
   readonly clock: Clock;
   readonly tasks: Tasks;
-  /** `server.health-feedback-interval`; 0: never. Changeable while running. */
+  /** `server.health-feedback-interval`, where 0 disables the feedback. It can change at runtime. */
   feedbackIntervalMs: number;
-  /** Open BatchCommands streams: they would live for ever, so a stopping store ends them itself. */
+  /** The open BatchCommands streams. Clients never close them, so a stopping store must. */
   readonly streams: Set<{ stop(): void }>;
 }

@@ -99,14 +99,14 @@ test('unary: a split without a key, or at an empty one, makes no empty region', 
   assert.equal(await split({ splitKeys: [new Uint8Array(0)] }), `${peer} split key should not be empty`);
 });
 
-test('unary: a split that PD refuses makes its client wait, as a region that is being merged is refused for seconds', async () => {
+test('unary: a split that PD rejects, as during a merge, makes the client back off', async () => {
   cluster.pd.splitRefusal = 'region 7 is being merged';
   const { regionError } = await client.unary(Tikv.SplitRegion, { context, splitKeys: [key('m')] });
   cluster.pd.splitRefusal = undefined;
   assert.match(regionError?.serverIsBusy?.reason ?? '', /region 7 is being merged/);
 });
 
-test('unary: a write over the limit is refused whole', async () => {
+test('unary: a write over the size limit is rejected as a whole', async () => {
   const value = new Uint8Array(8 * 1024 * 1024);
   const { regionError } = await client.unary(Tikv.RawPut, { context, key: key('big'), value });
   assert.equal(regionError?.raftEntryTooLarge?.regionId, context.regionId);
@@ -122,7 +122,7 @@ test('unary: another cluster, other commands', async () => {
   ]);
   const right = { ...context, clusterId };
   assert.equal((await client.unary(Tikv.RawGet, { context: right, key: key('a') })).regionError, undefined);
-  // As in TiKV: GC came to do without locks that are watched.
+  // As in TiKV, whose GC no longer uses lock observers.
   const observers = [Tikv.RegisterLockObserver, Tikv.CheckLockObserver, Tikv.RemoveLockObserver];
   const others = [Tikv.KvGC, Tikv.ReadIndex, Tikv.PhysicalScanLock, Tikv.GetLockWaitHistory];
   for (const method of [...observers, ...others]) {
@@ -130,7 +130,7 @@ test('unary: another cluster, other commands', async () => {
   }
 });
 
-test('unary and in a batch: hints about ended transactions are taken', async () => {
+test('unary and in a batch: transaction status hints are accepted', async () => {
   const txnStatus = [{ startTs: 5n, commitTs: 6n, isCompleted: true }];
   assert.deepEqual({ ...(await client.unary(Tikv.BroadcastTxnStatus, { txnStatus })) }, {});
   const batch = new TestBatch(client);
@@ -138,7 +138,7 @@ test('unary and in a batch: hints about ended transactions are taken', async () 
   assert.equal(batch.answers.get(1)?.kind, 'broadcastTxnStatus');
 });
 
-test('unary: bytes that are no message fail their call only', async () => {
+test('unary: a malformed message fails only its call', async () => {
   const garbage = {
     ...Tikv.RawGet,
     request: { ...Tikv.RawGet.request, write: (_: object, w: { bool(b: boolean): void }) => w.bool(true) },
@@ -155,7 +155,7 @@ test('unary: safe ts and health feedback', async () => {
   assert.ok((second?.feedbackSeqNo ?? 0) > (first?.feedbackSeqNo ?? 0));
 });
 
-test('batch: one frame for what one frame asked, each id once', async () => {
+test('batch: one request frame gets one response frame, with each id once', async () => {
   await client.unary(Tikv.RawPut, { context, key: key('k'), value: key('v') });
   const batch = new TestBatch(client);
   await batch.send([rawGet('k'), rawGet('k'), rawGet('none'), undefined], 10);
@@ -171,7 +171,7 @@ test('batch: one frame for what one frame asked, each id once', async () => {
   assert.deepEqual([batch.ended, batch.error], [true, undefined]);
 });
 
-test('batch: every raw command of the set, with encoded and plain answers', async () => {
+test('batch: every raw command, with pre-encoded and plain responses', async () => {
   const batch = new TestBatch(client);
   await batch.send([{ kind: 'rawBatchPut', value: { context, pairs: [{ key: key('p'), value: key('1') }] } }], 100);
   assert.equal(batch.answers.get(100)?.kind, 'rawBatchPut');
@@ -200,7 +200,7 @@ test('batch: every raw command of the set, with encoded and plain answers', asyn
   assert.equal(many?.kind === 'rawBatchGet' && many.value.pairs.length, 1);
 });
 
-test('batch: at most 128 answers a frame', async () => {
+test('batch: a frame has at most 128 responses', async () => {
   const batch = new TestBatch(client);
   await batch.send(Array.from({ length: 300 }, () => rawGet('k')));
   assert.deepEqual(
@@ -210,7 +210,7 @@ test('batch: at most 128 answers a frame', async () => {
   assert.equal(batch.answers.size, 300);
 });
 
-test('batch: a slow command does not hold up fast ones', async () => {
+test('batch: a slow command does not delay fast ones', async () => {
   const batch = new TestBatch(client);
   await batch.send([
     { kind: 'empty', value: { testId: 7n, delayTime: 500 } },
@@ -228,7 +228,7 @@ test('batch: a slow command does not hold up fast ones', async () => {
   assert.deepEqual([batch.ended, batch.error], [true, undefined]);
 });
 
-test('batch: a long scan answers in a later frame', async () => {
+test('batch: a long scan responds in a later frame', async () => {
   const pairs = Array.from({ length: 3000 }, (_, i) => ({
     key: key(`s${String(i).padStart(5, '0')}`),
     value: key('v'),
@@ -264,7 +264,7 @@ test('transactions: the same over unary calls and in a batch', async () => {
   assert.ok((await client.unary(Tikv.KvGet, { ...get, context: { ...context, regionId: 99 } })).regionError);
 });
 
-test('batch: what is not served is refused one by one, the stream lives', async () => {
+test('batch: unimplemented commands fail individually, and the stream stays open', async () => {
   const batch = new TestBatch(client);
   await batch.send([{ kind: 'gc', value: {} }, { kind: 'import', value: {} }, rawGet('k')]);
   const text = /^not supported/;
@@ -283,7 +283,7 @@ test('batch: another cluster fails the whole stream', async () => {
   assert.match(batch.error?.message ?? '', /^cluster of request=\d+ does not match TiKV cluster id=\d+$/);
 });
 
-test('batch: bytes that are no message end their stream only', async () => {
+test('batch: a malformed message fails only its stream', async () => {
   const garbage = { write: (_: object, w: { bool(b: boolean): void }) => w.bool(true) };
   const method = { ...Tikv.BatchCommands, request: { ...Tikv.BatchCommands.request, ...garbage } };
   let error: GrpcError | undefined;
@@ -301,7 +301,7 @@ test('batch: bytes that are no message end their stream only', async () => {
   assert.equal(other.answers.size, 1);
 });
 
-test('batch: health feedback rides along once a second, and when asked for', async () => {
+test('batch: health feedback is attached once per second, and on request', async () => {
   const batch = new TestBatch(client);
   await batch.send([rawGet('k')]);
   await batch.send([rawGet('k')]);

@@ -1,6 +1,7 @@
 /**
- * The time that a stop may take, `server.graceful-shutdown-timeout`, shared out among its steps. It runs from the first step on. Clients
- * wait for answers that may never come, so they get three quarters of it; the flush that makes the next start quick gets half of the rest.
+ * Divides `server.graceful-shutdown-timeout` among the steps of a shutdown. The timeout starts with the first step.
+ * Client calls may never complete, so they get only three quarters of it. The final flush, which speeds up the next
+ * startup, gets half of the remainder.
  */
 import type { Clock } from '@tessera/env';
 
@@ -23,12 +24,12 @@ export class StopTime {
     return Math.max(0, this.#endMs - nowMs);
   }
 
-  /** From now on, for calls under way. */
+  /** Returns the time allowed for in-flight calls, starting now. */
   callsMs(): number {
     return this.#leftMs * CALLS_SHARE;
   }
 
-  /** From now on, for the last flush. */
+  /** Returns the time allowed for the final flush, starting now. */
   flushMs(): number {
     return this.#leftMs * FLUSH_SHARE;
   }

@@ -1,4 +1,4 @@
-/** What runs the commands of a store: raw and transactional, over the same regions. */
+/** Opens the raw and the transactional storage, which execute commands on the same regions. */
 import { type Logger, throttledLog } from '@tessera/base';
 import { CF, LsmEngine, WriteBatch } from '@tessera/engine';
 import type { Env } from '@tessera/env';
@@ -32,7 +32,7 @@ const DATA_FAMILIES = [CF.default, CF.lock, CF.write] as const;
 const PD_TIMEOUT_MS = 5000;
 
 export interface OpenedStorages extends Storages {
-  /** Below everything that this store writes from then on, and above what its regions have been written to. */
+  /** Returns a timestamp that is above all earlier writes to this store's regions, and below all its later writes. */
   readonly timestamp: () => Promise<bigint>;
 }
 
@@ -45,7 +45,7 @@ export interface StoragesOptions {
   readonly background: BackgroundMetrics;
 }
 
-/** What it opened is closed by `parts`. */
+/** Disposing `parts` closes everything that was opened. */
 export function openStorages(
   { env, online, pd, log, observers, background }: StoragesOptions,
   { kv: regions, store, engine, gc: engineGc }: Replication,
@@ -54,7 +54,9 @@ export function openStorages(
   const { clock, tasks } = env;
   const api = apiOf(online.current);
   const kv = new FlowControlledKv({
-    ...{ kv: regions, clock, config: flowControlOf(online.current) },
+    kv: regions,
+    clock,
+    config: flowControlOf(online.current),
     signals: () => engine.signals(),
   });
   parts.defer(async () => kv.close());
@@ -73,7 +75,7 @@ export function openStorages(
   const requestLog = throttledLog(log, clock);
   const driver = { kv, clock, tasks, log: requestLog, readPool, api, maxKeySizeBytes };
   const storage = new RawStorage({ ...driver, versions: { causalTs, syncedTerm } });
-  // What a new leader writes must lie above all that its forerunner has written.
+  // A new leader must write at timestamps above all those of the previous leader.
   const timestamp = (): Promise<bigint> => (api === 'V2' ? causalTs.flush() : pd.getTimestamp());
   const pessimistic = defaultPessimisticTxnConfig();
   const txn = new TxnStorage({ ...driver, timestamp, pessimistic, direct: kv.direct });
@@ -101,7 +103,7 @@ export function openStorages(
   const learned = (safe: bigint): void => engineGc.advance(safe);
   txn.openGc({ clock, tasks, log: log.child({ name: 'gc' }), safePoint, learned, destroyRange, config: gc }).start();
   observers.add(txn.observer);
-  // Those that were elected before anybody listened.
+  // Report the leaders that were elected before the observer was added.
   for (const { region, peerId, isLeader, term } of store.peers.values()) {
     if (isLeader) txn.observer.leaderChanged(region, peerId, peerId, term);
   }
@@ -111,7 +113,7 @@ export function openStorages(
     kv.controller.configure(flowControlOf(changed));
     engineGc.configure(changed);
     if (engine instanceof LsmEngine) engine.setRateBytesPerSec(changed['rocksdb.rate-bytes-per-sec']);
-    obeyPessimistic(pessimistic, txn, changed);
+    configurePessimistic(pessimistic, txn, changed);
     Object.assign(maxTs, maxTsOf(changed));
     gc.isPaused = changed['gc.ratio-threshold'] < 0;
     gc.batchKeys = changed['gc.batch-keys'];
@@ -150,13 +152,13 @@ function flowControlOf(config: StoreConfig): FlowControlConfig {
   };
 }
 
-function obeyPessimistic(config: PessimisticTxnConfig, txn: TxnStorage, changed: StoreConfig): void {
+function configurePessimistic(config: PessimisticTxnConfig, txn: TxnStorage, changed: StoreConfig): void {
   config.waitForLockTimeoutMs = changed['pessimistic-txn.wait-for-lock-timeout'];
   config.wakeUpDelayMs = changed['pessimistic-txn.wake-up-delay-duration'];
   config.pipelined = changed['pessimistic-txn.pipelined'];
   config.inMemory = changed['pessimistic-txn.in-memory'];
   config.peerSizeLimitBytes = changed['pessimistic-txn.in-memory-peer-size-limit'];
   config.instanceSizeLimitBytes = changed['pessimistic-txn.in-memory-instance-size-limit'];
-  // An edge of the graph is not older than anybody may wait.
+  // An edge of the wait-for graph expires after the maximum lock wait time.
   txn.detector.ttlMs = config.waitForLockTimeoutMs;
 }

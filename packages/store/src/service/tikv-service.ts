@@ -1,7 +1,9 @@
 /**
- * tikvpb.Tikv, the unary methods that this store serves; the server answers UNIMPLEMENTED to the others by itself.
+ * Registers the methods of tikvpb.Tikv that this store implements. The server returns UNIMPLEMENTED for all other
+ * methods.
  *
- * HOT: from the decoded request to the encoded answer one synchronous run, with one object of our own per call.
+ * HOT: the path from the decoded request to the encoded response is synchronous, and allocates one object per call
+ * here.
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import { type GrpcServerFace, type ServerCall, Status } from '@tessera/grpc';
@@ -68,7 +70,7 @@ export function registerTikvService(server: GrpcServerFace, context: ServiceCont
         metrics.failed(command.type);
         return;
       }
-      // A call to be forwarded names another store, and headers are dear to look at: so look only then.
+      // Reading headers is expensive, so check for forwarding only if the request's context names another store.
       if (request.context?.peer?.storeId !== storeId && forwarder.unary(call, bytes)) return;
       serve(context, command, request, new UnaryReply(call, command, request, context));
     });

@@ -86,7 +86,7 @@ export const TXN_COMMANDS: readonly Command[] = [
   coprocessor,
 ];
 
-/** By the name of the oneof. */
+/** Keyed by the field name in the oneof. */
 export const TXN_BATCH_COMMANDS: Readonly<Record<string, BatchCommand>> = {
   coprocessor: inBatch(coprocessor, 22),
   get: inBatch(get, 1),

@@ -1,13 +1,13 @@
-/** The slow log of a store as its configuration says; the threshold changes while it runs. */
-import type { Building } from '../building.ts';
+/** Creates the slow log of a store from its configuration. The threshold can change at runtime. */
+import type { StoreContext } from '../store-context.ts';
 import { SlowLog } from './slow-log.ts';
 
-export function openSlowLog({ env, log, online, options }: Building): SlowLog {
+export function openSlowLog({ env, log, online, options }: StoreContext): SlowLog {
   const slowLog = new SlowLog(env.clock, options.slowLog ?? log.child({ name: 'slow-log' }));
-  const obey = (thresholdMs: number): void => {
+  const setThreshold = (thresholdMs: number): void => {
     slowLog.thresholdMs = thresholdMs === 0 ? Number.POSITIVE_INFINITY : thresholdMs;
   };
-  obey(online.current['slow-log-threshold']);
-  online.obey((changed) => obey(changed['slow-log-threshold']));
+  setThreshold(online.current['slow-log-threshold']);
+  online.obey((changed) => setThreshold(changed['slow-log-threshold']));
   return slowLog;
 }

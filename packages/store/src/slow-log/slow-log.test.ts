@@ -1,4 +1,4 @@
-/** A request that waits for a lock of another is slow, and the log says why. */
+/** A request that waits for another transaction's lock is slow, and the slow log shows why. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { fromUtf8, silentLogger, toHex, utf8 } from '@tessera/base';
@@ -24,12 +24,17 @@ async function ask(path: string): Promise<[number, unknown]> {
   return [status, text.startsWith('[') ? JSON.parse(text) : text];
 }
 
-test('slow log: has the requests above the threshold, with what they cost', async () => {
+test('slow log: records the requests above the threshold with their cost', async () => {
   const client = cluster.client();
   const context = cluster.context();
   const lock = (startVersion: bigint, waitTimeout: number) =>
     client.unary(Tikv.KvPessimisticLock, {
-      ...{ context, startVersion, forUpdateTs: startVersion, primaryLock: utf8('p'), lockTtl: 3000, waitTimeout },
+      context,
+      startVersion,
+      forUpdateTs: startVersion,
+      primaryLock: utf8('p'),
+      lockTtl: 3000,
+      waitTimeout,
       mutations: [{ op: Op.PessimisticLock, key: utf8('k') }],
     });
   await lock(10n, -1);
@@ -49,7 +54,7 @@ test('slow log: has the requests above the threshold, with what they cost', asyn
   assert.equal((await ask('/slow-log?since=yesterday'))[0], 400);
 });
 
-test('slow log: of requests that later ones push out, the slowest of each minute stays for a day', () => {
+test('slow log: among evicted requests, the slowest of each minute is kept for a day', () => {
   const clock = new ManualClock();
   const log = new SlowLog(clock, silentLogger);
   const add = (durationMs: number): void =>

@@ -1,27 +1,28 @@
 /**
- * Requests that took longer than `slow-log-threshold`, with what they cost: the last ones, and of older ones the slowest of each minute, in memory for
- * GET /slow-log, and all as lines of the log, or of a file of their own. A request that is not slow costs a comparison here.
+ * Records requests that took longer than `slow-log-threshold`, with their cost. All of them are written to the main log
+ * or to a separate file. For GET /slow-log, the most recent ones and the slowest of each earlier minute are kept in
+ * memory. A request that is not slow costs only one comparison.
  */
 import { type Logger, toHex } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { RequestWork } from '@tessera/storage';
 
 export interface SlowRequest {
-  /** Unix time of its answer, in milliseconds. */
+  /** The Unix time of the response, in milliseconds. */
   readonly time: number;
-  /** As in TiKV's protocol: `KvGet`. */
+  /** The method name in TiKV's protocol, such as `KvGet`. */
   readonly type: string;
   readonly regionId: number;
   readonly durationMs: number;
-  /** The first key that it names, in hex. */
+  /** The first key of the request, in hex. */
   readonly key?: string | undefined;
-  /** Timestamps exceed what JSON's numbers hold. */
+  /** A string, because timestamps exceed the precision of JSON numbers. */
   readonly startTs?: string | undefined;
-  /** What it cost, in milliseconds, bytes and counts; zeros are left out. */
+  /** The cost of the request in milliseconds, bytes and counts. Zero values are omitted. */
   readonly details: Readonly<Record<string, number>>;
 }
 
-/** What a slow request is recognised by, as far as it has it. */
+/** The information that identifies a slow request. */
 export interface SlowSource {
   readonly method: string;
   readonly regionId: number;
@@ -29,12 +30,15 @@ export interface SlowSource {
   readonly work: RequestWork;
 }
 
-/** A store that is slow for all fills it within seconds; the file has the rest. */
+/**
+ * The number of recent requests in memory. If all requests are slow, it fills within seconds, and only the log has the
+ * rest.
+ */
 const KEPT = 1000;
 const MINUTE_MS = 60_000;
-/** A day, as far as the console looks back. */
+/** One day, which is the longest period that the console shows. */
 const MINUTES_KEPT = 1440;
-/** Keys may have kilobytes; these tell which it was. */
+/** Keys can be several kilobytes long. A prefix of this length is enough to identify one. */
 const KEY_BYTES_MAX = 128;
 
 export class SlowLog {
@@ -43,7 +47,7 @@ export class SlowLog {
   readonly #log: Logger;
   /** Newest last. */
   readonly #requests: SlowRequest[] = [];
-  /** Of those that had to leave `#requests`, the slowest of each minute. Newest last. */
+  /** The slowest request of each minute among those evicted from `#requests`. Newest last. */
   readonly #older: SlowRequest[] = [];
 
   constructor(clock: Clock, log: Logger) {
@@ -109,7 +113,7 @@ interface AnyRequest {
   readonly lockTs?: bigint;
 }
 
-/** Commands call the same things differently. */
+/** Extracts the first key and the start timestamp, whose field names differ between commands. */
 export function namesOf(request: object | undefined): { key: Uint8Array | undefined; startTs: bigint | undefined } {
   const any = (request ?? {}) as AnyRequest;
   const [range] = any.ranges ?? [];

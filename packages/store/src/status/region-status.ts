@@ -1,4 +1,4 @@
-/** `GET /region/ID` of the status port: a region as this store has it, with the names of TiKV. */
+/** Serves `GET /region/ID` on the status port: the local state of a region, with TiKV's field names. */
 import { toHex } from '@tessera/base';
 import type { BucketMetaInit, Peer, Region } from '@tessera/proto/metapb';
 import type { MergeState } from '@tessera/proto/raft_serverpb';
@@ -12,7 +12,7 @@ interface RegionState {
   readonly buckets: BucketMetaInit | undefined;
 }
 
-/** By number, as in metapb.PeerRole. */
+/** Indexed by the values of metapb.PeerRole. */
 const ROLES = ['Voter', 'Learner', 'IncomingVoter', 'DemotingVoter'];
 
 export function regionStatus({ region, peerId, term, leader, merge, buckets }: RegionState): Record<string, unknown> {

@@ -26,7 +26,7 @@ async function ask(path: string, method = 'GET', body?: unknown): Promise<[numbe
   return [response.status, fromUtf8(response.body)];
 }
 
-test('settings that may change while it runs, with their meaning', lsmOnly(), async () => {
+test('lists the settings that can change online, with their descriptions', lsmOnly(), async () => {
   const [status, body] = await ask('/config/online');
   const settings = JSON.parse(body) as { readonly key: string; readonly about: string; readonly value: string }[];
   assert.equal(status, 200);
@@ -37,7 +37,7 @@ test('settings that may change while it runs, with their meaning', lsmOnly(), as
   );
 });
 
-test('changes for pages of other origins are refused', lsmOnly(), async () => {
+test('cross-origin changes are rejected', lsmOnly(), async () => {
   const headers = { origin: 'http://elsewhere.example' };
   const response = await cluster.env.network.request(`${base}/config`, { method: 'POST', headers, body: '{}' });
   assert.equal(response.status, 403);
@@ -45,7 +45,7 @@ test('changes for pages of other origins are refused', lsmOnly(), async () => {
 
 const fileText = async (): Promise<string> => fromUtf8(await cluster.env.disk.readFile(CONFIG));
 
-test('a browser is served only under a known host name, and programs under any name', async () => {
+test('a browser is served only under a known host name, and other clients under any name', async () => {
   const statusOf = async (path: string, headers: Record<string, string>, method = 'GET'): Promise<number> =>
     (await cluster.env.network.request(`${base}${path}`, { method, headers })).status;
   const host = 'rebound.example:20180';
@@ -104,7 +104,7 @@ test('region: as JSON, unknown, malformed', async () => {
   assert.deepEqual(await ask('/region/x'), [400, 'invalid region id: x']);
 });
 
-test('config: all keys, as TiKV spells them, with the values in force', async () => {
+test('config: shows all keys in TiKV format, with their effective values', async () => {
   const [, short] = await ask('/config');
   const config = JSON.parse(short);
   // What clients and PD read before they choose an API version and the size of regions.
@@ -112,7 +112,7 @@ test('config: all keys, as TiKV spells them, with the values in force', async ()
   assert.equal(config.storage['enable-ttl'], false);
   assert.equal(config.storage.engine, 'raft-kv');
   assert.equal(config.coprocessor['region-split-size'], '96MiB');
-  // BR reads these two, and never ends a restore without the first.
+  // BR reads these two keys, and never finishes a restore without the first.
   assert.equal(config.import['num-threads'], 4);
   assert.equal(config['log-backup'].enable, true);
   assert.equal(config.coprocessor['region-split-keys'], 960_000);
@@ -142,7 +142,7 @@ test('config change: takes effect, is shown, and is kept with the comments', asy
   assert.match(await fileText(), /max-key-size = 10$/m);
 });
 
-test('config change: the limit of a write, the level back to the first one, and an interval count at once', async () => {
+test('config change: the write size limit, the log level and an interval take effect immediately', async () => {
   const context = cluster.context();
   const client = cluster.client();
   const put = async () =>
@@ -167,7 +167,7 @@ test('config change: the limit of a write, the level back to the first one, and 
   assert.ok(cluster.pd.storeHeartbeats >= before + 2);
 });
 
-test('config change: refused whole, naming the key', async () => {
+test('config change: an invalid change is rejected as a whole, and the error names the key', async () => {
   const before = (await ask('/config'))[1];
   for (const [change, text] of [
     [
@@ -198,7 +198,7 @@ test('log level: by its own route', async () => {
   assert.equal((await ask('/log-level', 'PUT', '{}'))[0], 400);
 });
 
-test('config change: one that cannot be kept says so', async () => {
+test('config change: a failure to persist is reported', async () => {
   await cluster.env.disk.remove(CONFIG);
   const [status, text] = await ask('/config', 'POST', { 'log.level': 'error' });
   assert.equal(status, 500);
@@ -206,7 +206,7 @@ test('config change: one that cannot be kept says so', async () => {
   assert.equal(levels.at(-1), 'error');
 });
 
-test('config change: a store without a configuration file obeys until it stops', async () => {
+test('config change: without a configuration file, a change lasts until the store stops', async () => {
   await using other = new AsyncDisposableStack();
   const alone = new TestCluster();
   other.defer(() => alone.close());

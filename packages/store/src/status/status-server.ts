@@ -1,6 +1,6 @@
 /**
- * The status port: metrics, configuration and state over HTTP/1.1, for operators and their tools. Cold; every
- * answer is built when asked for.
+ * The status port serves metrics, configuration and state over HTTP/1.1 to operators and their tools. This is a cold
+ * path: every response is built on request.
  */
 import type { HttpGate } from '@tessera/access';
 import { describeError, JsonLimitError, parseRequestJson } from '@tessera/base';
@@ -33,16 +33,16 @@ export interface StatusParts {
   readonly busyKeys: BusyKeys;
   readonly resources: ResourceControl;
   readonly config: OnlineConfig;
-  /** Where changes are kept; undefined: nowhere. */
+  /** The file to which configuration changes are persisted, if any. */
   readonly configPath: string | undefined;
-  /** Undefined: everybody may use all routes. */
+  /** Undefined if authorization is disabled. */
   readonly gate: HttpGate | undefined;
-  /** `security.cert-allowed-cn`; empty: anybody. */
+  /** `security.cert-allowed-cn`. If it is empty, any name is allowed. */
   readonly allowedCommonNames: readonly string[];
   peerOf(regionId: number): Parameters<typeof regionStatus>[0] | undefined;
 }
 
-/** GET is served whatever the allow-list of common names says, as in TiKV. */
+/** As in TiKV, GET requests for these paths are exempt from the allow-list of common names. */
 const OPEN_PATHS = new Set(['/metrics', '/status', '/config', '/debug/pprof/profile']);
 
 const text = (status: number, body: string): HttpResponse => ({
@@ -56,19 +56,19 @@ const json = (body: unknown): HttpResponse => ({
   body: JSON.stringify(body),
 });
 
-interface Asked {
+interface RoutedRequest {
   readonly request: HttpRequest;
   readonly path: string;
   readonly query: URLSearchParams;
-  /** What stands in the place of the pattern's name. */
+  /** The value of the route's path parameter. */
   readonly name: string;
 }
-type Route = (asked: Asked) => HttpResponse | undefined | Promise<HttpResponse | undefined>;
+type Route = (routed: RoutedRequest) => HttpResponse | undefined | Promise<HttpResponse | undefined>;
 
-/** As RFC 6750 wants it. */
+/** The challenge that RFC 6750 requires. */
 const CHALLENGE = { 'content-type': 'text/plain; charset=utf-8', 'www-authenticate': 'Bearer' };
 
-/** `GET /region/7` is `GET /region/{id}`, and 7. */
+/** Splits `GET /region/7` into the pattern `GET /region/{id}` and the parameter `7`. */
 function patternOf(route: string): readonly [pattern: string, name: string] {
   for (const [start, name] of Object.entries(NAMED))
     if (route.startsWith(start)) return [start + name, route.slice(start.length)];
@@ -137,7 +137,7 @@ export class StatusServer {
     );
   }
 
-  /** By method and pattern, as the table of who may use them has them. */
+  /** Keyed by method and pattern, like the authorization rules. */
   readonly routes: Readonly<Record<string, Route>> = {
     'GET /metrics': () => this.#metrics(),
     'GET /status': () => ({ status: 200 }),
@@ -150,16 +150,16 @@ export class StatusServer {
     'GET /resource_groups': () => json(resourceGroups(this.#parts.resources)),
     'GET /engine_type': () => text(200, this.#parts.config.current['storage.engine']),
     'GET /region/{id}': ({ name }) => this.#region(name),
-    'GET /profiles': (asked) => this.#profile(asked),
-    'GET /profiles/{id}': (asked) => this.#profile(asked),
-    'GET /debug/pprof/{name}': (asked) => this.#profile(asked),
+    'GET /profiles': (routed) => this.#profile(routed),
+    'GET /profiles/{id}': (routed) => this.#profile(routed),
+    'GET /debug/pprof/{name}': (routed) => this.#profile(routed),
   };
 
-  #profile({ request, path, query }: Asked): Promise<HttpResponse | undefined> {
+  #profile({ request, path, query }: RoutedRequest): Promise<HttpResponse | undefined> {
     return this.#parts.profiles.get(path, query, request.headers['content-type']);
   }
 
-  /** `since`: unix time in milliseconds. */
+  /** The `since` parameter is a Unix time in milliseconds. */
   #slowLog(query: URLSearchParams): HttpResponse {
     const [since, limit] = [query.get('since') ?? '0', query.get('limit') ?? '100'];
     if (!/^\d{1,15}$/.test(since) || !/^\d{1,6}$/.test(limit)) {
@@ -173,7 +173,7 @@ export class StatusServer {
     return { status: 200, headers: { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }, body };
   }
 
-  /** TiKV hides a few keys unless `full`; here both show all. */
+  /** TiKV hides a few keys unless `full` is set. Tessera always shows all keys. */
   #showConfig(full: string): HttpResponse {
     if (full !== 'true' && full !== 'false') return text(400, `full must be true or false, got ${full}`);
     return json(configJson(this.#parts.config.effective));

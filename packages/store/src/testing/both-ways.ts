@@ -1,4 +1,4 @@
-/** Asks a store the same by a unary call and in a batch. */
+/** Sends the same request to a store as a unary call and in a batch. */
 import assert from 'node:assert/strict';
 import { latin1 } from '@tessera/base';
 import type { GrpcClient } from '@tessera/grpc';
@@ -8,7 +8,7 @@ import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { TestBatch } from './test-cluster.ts';
 
-/** The transactional commands, by their place in a batch. */
+/** The transactional commands, keyed by their field name in a batch. */
 const METHODS = {
   get: Tikv.KvGet,
   batchGet: Tikv.KvBatchGet,
@@ -30,7 +30,7 @@ const METHODS = {
 } as const;
 export type TxnKind = keyof typeof METHODS;
 
-/** Any answer: a test that reads a field knows that its command has it. */
+/** Any response. A test reads only the fields that its command's response has. */
 export type AnyAnswer = Readonly<Record<string, unknown>> & {
   readonly regionError: errorpb.Error | undefined;
   readonly error: kvrpcpb.KeyError | undefined;
@@ -40,11 +40,12 @@ export type AnyAnswer = Readonly<Record<string, unknown>> & {
 };
 export type AnyRequest = Readonly<Record<string, unknown>>;
 
-/** The answer of the unary call, after the batch has given the same to the same; what that cost may differ. */
+/** Asserts that both responses are equal apart from their execution details, and returns the unary one. */
 export async function askBothWays(client: GrpcClient, kind: TxnKind, request: AnyRequest): Promise<AnyAnswer> {
   const method = METHODS[kind] as unknown as Method<unknown, AnyRequest, AnyAnswer, AnyAnswer>;
   const answers = await askEachWay(client, kind, request);
-  // As bytes: of ten thousand errors, comparing the objects takes seconds. The limit of timestamps has moved between the two.
+  // Compare the encoded bytes, because comparing ten thousand error objects takes seconds. The max_ts limit advances
+  // between the two calls.
   const [one, other] = answers.map((answer) =>
     latin1(method.response.encode({ ...answer, execDetailsV2: undefined })).replace(/(exceeds the limit )\d+/, '$1'),
   );
@@ -52,7 +53,7 @@ export async function askBothWays(client: GrpcClient, kind: TxnKind, request: An
   return answers[0];
 }
 
-/** The answers of the unary call, then of the batch. */
+/** Returns the response of the unary call and that of the batch. */
 export async function askEachWay(
   client: GrpcClient,
   kind: TxnKind,

@@ -19,7 +19,7 @@ interface StreamMethod {
 export class BulkClient {
   readonly cluster: TestCluster;
   client!: GrpcClient;
-  /** Of the store, as requests name it. */
+  /** The API version of the store, as specified in requests. */
   apiVersion = 0;
   #uuids = 0;
   #store: Store | undefined;
@@ -37,7 +37,7 @@ export class BulkClient {
     return importing;
   }
 
-  /** As with another process on the same data. */
+  /** Restarts the store on the same data. */
   async restart(config: Partial<StoreConfig> = {}): Promise<void> {
     await this.cluster.withTime(Promise.resolve(this.#store?.close()), 1000);
     this.#store = await this.cluster.startStore(config);
@@ -55,7 +55,7 @@ export class BulkClient {
     return (await this.cluster.withTime(this.client.unary(method, request as never))) as R;
   }
 
-  /** Messages of a client stream, and the answer to all of them. */
+  /** Sends the messages on a client stream and returns the responses. */
   async stream<R>(method: StreamMethod, requests: readonly object[]): Promise<R[]> {
     const answers: R[] = [];
     const ended = new Promise<void>((resolve, reject) => {

@@ -1,4 +1,4 @@
-/** A PD and a store in one process on ports in memory, for tests. Time stands still until the test moves it. */
+/** A PD and a store in one process on in-memory ports, for tests. Time advances only when the test advances it. */
 import type { LogFields, Logger } from '@tessera/base';
 import type { KvEngine } from '@tessera/engine';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
@@ -11,7 +11,7 @@ import { createStore, type Store } from '../store.ts';
 import type { StoreOptions } from '../store-options.ts';
 import { TestPd } from './test-pd.ts';
 
-/** Lines as `LEVEL message {fields}`. */
+/** Collects lines in the form `LEVEL message {fields}`. */
 export class MemoryLog implements Logger {
   readonly lines: string[];
 
@@ -33,27 +33,29 @@ export class MemoryLog implements Logger {
 
 const STORE_ADDR = '127.0.0.1:20160';
 
-/** What stores of tests run on instead of the LSM engine. The whole suite passes on each engine: `src/suite-on-*.test.ts`. */
+/**
+ * An engine that test stores use instead of the LSM engine. `src/suite-on-*.test.ts` run the whole suite on each one.
+ */
 export interface OtherEngine {
   readonly name: string;
   open(): Promise<KvEngine>;
-  /** Lets threads of the engine tell that they are done. */
+  /** Lets the engine's threads report their completions. */
   yield?(): Promise<void>;
 }
 
 let other: OtherEngine | undefined;
 
-/** From now on, in this process. */
+/** Makes all later test stores in this process use `engine`. */
 export function runOn(engine: OtherEngine): void {
   other = engine;
 }
 
-/** Options of a test about what only the LSM engine has: files on the disk of the test, blob files, encryption, its metrics. */
+/** Returns the options for a test that requires the LSM engine: its files, blob files, encryption or metrics. */
 export function lsmOnly(): { readonly skip?: string } {
-  return other === undefined ? {} : { skip: `of the LSM engine, not of ${other.name}` };
+  return other === undefined ? {} : { skip: `requires the LSM engine, not ${other.name}` };
 }
 
-/** Lets everything that is under way in memory come to rest: all of it runs as microtasks. */
+/** Waits until all pending in-memory work has completed. All of it runs as microtasks. */
 export async function settle(): Promise<void> {
   await other?.yield?.();
   for (let i = 0; i < 500; i++) await undefined;
@@ -64,7 +66,7 @@ export class TestCluster {
   readonly env: MemoryEnv;
   readonly pd: TestPd;
   readonly #closers: (() => Promise<void> | void)[] = [];
-  /** By data directory: a store that starts again finds its data. */
+  /** Keyed by data directory, so that a restarted store finds its data. */
   readonly #engines = new Map<string, KvEngine>();
 
   constructor(parts: Partial<MemoryEnv> = {}) {
@@ -89,7 +91,7 @@ export class TestCluster {
     return store;
   }
 
-  /** Undefined: the store opens the one of its config. */
+  /** Returns undefined if the store should open the configured engine itself. */
   async #engineOf(dataDir: string, changes: Partial<StoreConfig>): Promise<KvEngine | undefined> {
     if (other === undefined || changes['storage.kv-engine'] !== undefined) return undefined;
     const engine = this.#engines.get(dataDir) ?? (await other.open());
@@ -111,7 +113,7 @@ export class TestCluster {
     return { regionId: region?.id, regionEpoch: region?.regionEpoch, peer: leader, ...changes };
   }
 
-  /** Lets time pass in steps that answers can keep up with. */
+  /** Advances time in steps that are small enough for responses to keep up. */
   async advance(durationMs: number): Promise<void> {
     for (let passed = 0; passed < durationMs; passed += 1000) {
       await settle();
@@ -120,7 +122,7 @@ export class TestCluster {
     await settle();
   }
 
-  /** Runs `operation` with time passing until it settles. */
+  /** Advances time until `operation` settles. */
   async withTime<T>(operation: Promise<T>, stepMs = 100): Promise<T> {
     let settled = false;
     const done = (): void => {
@@ -139,7 +141,7 @@ export class TestCluster {
   }
 }
 
-/** One BatchCommands stream that remembers what came. */
+/** A BatchCommands stream that records what it receives. */
 export class TestBatch {
   readonly frames: tikvpb.BatchCommandsResponse[] = [];
   error: GrpcError | undefined;
@@ -162,7 +164,7 @@ export class TestBatch {
     await settle();
   }
 
-  /** Answers by request id, over all frames. */
+  /** The responses of all frames, by request id. */
   get answers(): Map<number, tikvpb.BatchCommandsResponse_Response['cmd']> {
     return new Map(this.frames.flatMap((f) => f.requestIds.map((id, i) => [id, f.responses[i]?.cmd] as const)));
   }

@@ -1,4 +1,4 @@
-/** One EventFeed call that remembers what came, in words. */
+/** An EventFeed call that records the received events as strings. */
 import { fromUtf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import type { ClientStream, GrpcClient, GrpcError } from '@tessera/grpc';
@@ -18,10 +18,10 @@ function words(row: cdcpb.Event_Row): string {
 }
 
 export class TestFeed {
-  /** Rows as `committed put key=value@ts was old`. */
+  /** The rows in the form `committed put key=value@ts was old`. */
   readonly rows: string[] = [];
   readonly errors: cdcpb.Error[] = [];
-  /** By region. */
+  /** The resolved timestamp of each region. */
   readonly resolved = new Map<number, bigint>();
   readonly requestIds = new Set<number>();
   status: GrpcError | undefined;
@@ -74,5 +74,5 @@ export class TestFeed {
   }
 }
 
-/** A key as regions order it. */
+/** Encodes a key like a region boundary. */
 export const regionKey = (key: string): Uint8Array => encodeBytes(new TextEncoder().encode(key));

@@ -1,6 +1,6 @@
 /**
- * What a store needs of a placement driver, over real gRPC: bootstrap, ids, stores, regions, heartbeats, timestamps. One
- * member; its state outlives a restart. It decides nothing.
+ * A minimal PD over real gRPC: bootstrap, ids, stores, regions, heartbeats and timestamps. It has one member, keeps its
+ * state across restarts, and does no scheduling.
  */
 import { compareBytes } from '@tessera/base';
 import type { Env, TlsOptions } from '@tessera/env';
@@ -12,26 +12,25 @@ import * as pdpb from '@tessera/proto/pdpb';
 
 export class TestPd {
   clusterId = 42n;
-  /** `host:port`; port 0 is replaced by the one that was picked. */
+  /** `host:port`. Port 0 is replaced by the assigned port. */
   address = '127.0.0.1:2379';
   readonly stores = new Map<number, { readonly store: metapb.Store; stats: pdpb.StoreStats | undefined }>();
   region: metapb.Region | undefined;
   leader: metapb.Peer | undefined;
-  /** Requests are heard, but never answered, once so many have been. */
+  /** After this many responses, requests are received but get no response. */
   answersLeft = Number.POSITIVE_INFINITY;
-  /** Reports, as they came. */
+  /** The bucket reports, in order of arrival. */
   readonly buckets: metapb.Buckets[] = [];
   gcSafePoint = 0n;
-  /** Of stores. */
   storeHeartbeats = 0;
-  /** Why no region may be split now. */
+  /** If set, splits are rejected with this message. */
   splitRefusal: string | undefined;
-  /** What clients may follow. */
+  /** The contents of the meta storage, which clients can watch. */
   readonly metadata: meta.KeyValueInit[] = [];
   readonly #watchers = new Set<ServerCall>();
   /** The latest heartbeat by region. */
   readonly heartbeats = new Map<number, pdpb.RegionHeartbeatRequest>();
-  /** The store that sent it. */
+  /** The stream on which each region's latest heartbeat arrived. */
   readonly #senders = new Map<number, ServerCall>();
   readonly #env: Env;
   readonly #tls: TlsOptions | undefined;
@@ -44,13 +43,13 @@ export class TestPd {
     this.#tls = tls;
   }
 
-  /** Tells the leader of a region what to do with it. */
-  instruct(regionId: number, wish: pdpb.RegionHeartbeatResponseInit): void {
+  /** Sends an operator step to the leader of a region. */
+  instruct(regionId: number, step: pdpb.RegionHeartbeatResponseInit): void {
     const heartbeat = this.heartbeats.get(regionId);
     const header = { clusterId: this.clusterId };
     const { region, leader } = heartbeat ?? {};
     const target = { regionId, regionEpoch: region?.regionEpoch, targetPeer: leader };
-    this.#senders.get(regionId)?.send(pdpb.RegionHeartbeatResponse, { header, ...target, ...wish });
+    this.#senders.get(regionId)?.send(pdpb.RegionHeartbeatResponse, { header, ...target, ...step });
   }
 
   /** Replaces all metadata. */
@@ -60,7 +59,7 @@ export class TestPd {
     this.#watchers.clear();
   }
 
-  /** What AllocID gives next. */
+  /** Allocates the next id, as AllocID does. */
   get nextId(): number {
     return ++this.#lastId;
   }
@@ -80,7 +79,7 @@ export class TestPd {
     };
   }
 
-  /** Breaks connections and forgets the leaders of regions, as after a restart. */
+  /** Closes all connections and forgets the region leaders, as a restart does. */
   async stop(): Promise<void> {
     await this.#stop?.();
     this.leader = undefined;

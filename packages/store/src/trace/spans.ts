@@ -1,16 +1,17 @@
 /**
- * A request's way through the store, in the order in which it goes, from what was noted on it:
+ * Builds the spans of a request from its recorded stage times, in execution order:
  *
  *   read    snapshot -> schedule -> disk -> read
- *   write   latch -> snapshot -> disk -> process -> lock -> throttle -> propose -> commit (persist beside it) -> apply -> answer
+ *   write   latch -> snapshot -> disk -> process -> lock -> throttle -> propose -> commit -> apply -> answer
  *
- * Parts that took no time are left out. They are laid one after the other: a part that came in pieces shows as one.
+ * `persist` runs concurrently with `commit`. Stages that took no time are omitted. The spans are laid out
+ * consecutively, so a stage that ran in several slices appears as one span.
  */
 import type { WorkTimes } from '@tessera/storage';
 
 export interface TracePart {
   readonly name: string;
-  /** After the request's arrival. */
+  /** The offset from the request's arrival. */
   readonly beginMs: number;
   readonly durationMs: number;
 }
@@ -29,7 +30,7 @@ export function partsOf(times: WorkTimes | undefined, elapsedMs: number): TraceP
     add('schedule', times.scheduleWaitMs);
     add('disk', times.blockReadMs);
   }
-  // Somebody works on a read when it is answered.
+  // A read is still being processed when its response is built.
   if (times === undefined || times.startedMs >= 0) {
     add('read', elapsedMs - atMs);
     return parts;

@@ -1,4 +1,4 @@
-/** A client that asks for traces hears the way of each of its requests; nobody else does. */
+/** Subscribers receive the trace of each request that has a trace context, and of no other request. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { utf8 } from '@tessera/base';
@@ -16,7 +16,7 @@ before(async () => {
 });
 after(() => cluster.close());
 
-test('traces: parts lie in the order of the way, and fill it', () => {
+test('traces: spans are in execution order and cover the whole request', () => {
   const times = Object.assign(new WorkTimes(), {
     latchWaitMs: 1,
     processMs: 2,
@@ -47,7 +47,7 @@ test('traces: parts lie in the order of the way, and fill it', () => {
   assert.deepEqual(partsOf(undefined, 1), [{ name: 'read', beginMs: 0, durationMs: 1 }]);
 });
 
-test('traces: go to subscribers, for requests that ask', async () => {
+test('traces: subscribers receive the traces of requests with a trace context', async () => {
   const client = cluster.client();
   const reports: Report[] = [];
   const stream = client.stream(TraceRecordPubSub.Subscribe, {

@@ -1,6 +1,7 @@
 /**
- * tracepb.TraceRecordPubSub: tells subscribers the way of each request whose context has a `trace_context`. Nothing is noted for others beyond what
- * their answers tell anyway, and nothing is kept: a trace that nobody listens to is not made.
+ * Serves tracepb.TraceRecordPubSub, which sends subscribers a trace of each request whose context has a
+ * `trace_context`. Other requests record only what their execution details need. Traces are not stored, and are not
+ * built if there is no subscriber.
  */
 import type { Clock } from '@tessera/env';
 import { type GrpcServerFace, type ServerCall, Status } from '@tessera/grpc';
@@ -8,7 +9,7 @@ import { type TraceContext, TraceRecord, TraceRecordPubSub } from '@tessera/prot
 import type { SlowSource } from '../slow-log/slow-log.ts';
 import { partsOf } from './spans.ts';
 
-/** A subscriber is a person with a tool, or a collector. */
+/** A subscriber is an operator's tool or a trace collector. */
 const SUBSCRIBERS_MAX = 64;
 const NANOS_PER_MS = 1e6;
 
@@ -21,7 +22,7 @@ export class Traces {
     this.#clock = clock;
   }
 
-  /** `streams`: those that a stopping store ends, as these never end by themselves. */
+  /** Subscriptions never end on their own, so they are added to `streams`, which a stopping store closes. */
   register(server: GrpcServerFace, streams: Set<{ stop(): void }>): void {
     server.stream(TraceRecordPubSub.Subscribe, (call) => {
       const stream = {
@@ -37,7 +38,7 @@ export class Traces {
         halfClosed: (): void => undefined,
       };
       if (this.#subscribers.size >= SUBSCRIBERS_MAX) {
-        call.finish(Status.RESOURCE_EXHAUSTED, `${SUBSCRIBERS_MAX} subscribers already`);
+        call.finish(Status.RESOURCE_EXHAUSTED, `too many trace subscribers: the limit is ${SUBSCRIBERS_MAX}`);
       } else {
         this.#subscribers.add(call);
         streams.add(stream);
@@ -51,7 +52,9 @@ export class Traces {
     const beginMs = this.#clock.wallMs() - elapsedMs;
     const rootId = ++this.#spans;
     const span = (spanId: bigint, parentId: bigint, event: string, fromMs: number, durationMs: number) => ({
-      ...{ spanId, parentId, event },
+      spanId,
+      parentId,
+      event,
       beginUnixNs: BigInt(Math.round((beginMs + fromMs) * 1000)) * 1000n,
       durationNs: Math.round(durationMs * NANOS_PER_MS),
     });
@@ -74,7 +77,7 @@ export class Traces {
     ];
     const record = { recordOneof: { kind: 'report', value: { remoteParentSpans, spans } } } as const;
     for (const subscriber of this.#subscribers) {
-      // One that does not keep up misses some.
+      // A subscriber that cannot keep up misses traces.
       if (subscriber.writable) subscriber.send(TraceRecord, record);
     }
   }

@@ -1,4 +1,4 @@
-/** Nothing that a store serves is without a rule. */
+/** Every RPC and route of a store has an authorization rule. */
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { STORE_ROUTES, storeRules } from '@tessera/access';
@@ -6,7 +6,7 @@ import { MethodTable } from '@tessera/grpc';
 import { StatusServer } from '../status/status-server.ts';
 import { TestCluster } from '../testing/test-cluster.ts';
 
-test('rules: each RPC and each HTTP route has a row in the tables of packages/access', async (t) => {
+test('rules: each RPC and each HTTP route has an authorization rule in packages/access', async (t) => {
   const cluster = new TestCluster();
   await cluster.startPd();
   const methods = [mock.method(MethodTable.prototype, 'unary'), mock.method(MethodTable.prototype, 'stream')];

@@ -38,7 +38,7 @@ export class Users {
   #timer: Timer | undefined;
   #closed = false;
 
-  /** Undefined when `security.users` is off. Resolves when the list is there. */
+  /** Resolves once the user list has been fetched, or with undefined if `security.users` is off. */
   static async open({ env, config, log, pd, credentials, signal }: UsersOptions): Promise<Users | undefined> {
     if (!config['security.users']) return undefined;
     const { Access, GrpcGate, HttpGate, STORE_ROUTES, storeRules } = await import('@tessera/access');

@@ -1,4 +1,4 @@
-/** Between the parts of a store only: the published declarations of `store.ts` do not reach it. */
+/** Internal to the package: the published declarations of `store.ts` do not reference this file. */
 import type { Encryption } from '@tessera/encryption';
 import type { SpacePlaceholder } from '@tessera/env';
 import type { Credentials } from '@tessera/grpc';
@@ -13,14 +13,14 @@ import type { StopTime } from './service/stop-time.ts';
 import type { StoreOptions } from './store-options.ts';
 import type { Users } from './users/users.ts';
 
-/** What the parts of one store share while it is put together. */
-export interface Building extends BootOptions {
-  /** Its disk is where data is kept: encrypted, when configured so. */
+/** The state that the components of a store share while it is being assembled. */
+export interface StoreContext extends BootOptions {
+  /** Data is stored through `encryption.disk`, which encrypts it if encryption is configured. */
   readonly encryption: Encryption;
   readonly placeholder: SpacePlaceholder;
   readonly options: StoreOptions;
   readonly online: OnlineConfig;
-  /** For connections to other stores. */
+  /** The credentials for connections to other stores. */
   readonly credentials: Credentials;
   /** Undefined when `security.users` is off. */
   readonly users: Users | undefined;
