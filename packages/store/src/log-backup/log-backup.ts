@@ -202,7 +202,7 @@ export class LogBackup implements Observer, Isolated {
       void this.#reportError(error);
       return;
     }
-    this.#options.log.info?.('log backup started on this store', { task: task.name, since: task.checkpoint });
+    this.#options.log.info?.('a log backup begins on this store', { task: task.name, since: task.checkpoint });
     this.#followAll();
     this.#arm();
   }
