@@ -70,7 +70,7 @@ test('playground: every command that it prints works as it stands', async () => 
   assert.match(await type(/^watch it with: (.*)$/m.exec(ordered)?.[1] ?? 'false'), /\S/);
   const [, id = '', address = '', pid] = /^ {2}store (3) +(\S+) +pid (\d+)/m.exec(listing) ?? [];
   process.kill(Number(pid), 'SIGKILL');
-  const [, again = ''] = await program.waitFor(/Bring it back: (.*)$/m);
+  const [, again = ''] = await program.waitFor(/Restart it with: (.*)$/m);
   const store = spawn('sh', ['-c', `exec ${again}`], { detached: true, stdio: ['ignore', 'pipe', 'inherit'] });
   try {
     const [chunk] = await once(store.stdout, 'data');

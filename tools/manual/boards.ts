@@ -1,6 +1,6 @@
 /**
- * `node tools/manual/boards.ts FILE...`: which panels of Grafana's boards stay empty here, and why. For the boards of TiKV and PD, as their projects publish
- * them. Fails when a panel is empty and the ledger has no reason.
+ * `node tools/manual/boards.ts FILE...` lists the panels of TiKV's and PD's published Grafana dashboards that have no
+ * data in Tessera, with the reason for each. It fails if the metrics ledger has no reason for an empty panel.
  */
 import { readFileSync } from 'node:fs';
 import { REASONS } from './metrics-ledger.ts';
@@ -27,10 +27,10 @@ function* panelsOf({ panels = [], rows = [] }: Panel): Generator<Panel> {
   }
 }
 
-/** Panels of which no query has data; `board` as Grafana exports it. */
+/** Returns the panels whose queries use no exported metric. `board` is the JSON that Grafana exports. */
 export function emptyPanels(board: string, served: ReadonlySet<string>): EmptyPanel[] {
   return [...panelsOf(JSON.parse(board) as Panel)].flatMap(({ title = '', targets = [] }) => {
-    // What is in braces and behind `by` are labels.
+    // Names in braces and after `by` are labels, not metrics.
     const queries = targets.map(({ expr = '' }) => expr.replace(/\{[^}]*\}|\bby\s*\([^)]*\)/g, ' '));
     const metrics = [...new Set(queries.flatMap((query) => query.match(METRIC) ?? []))];
     const isServed = (name: string): boolean => served.has(name) || served.has(baseName(name));

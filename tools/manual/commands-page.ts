@@ -1,4 +1,4 @@
-/** The page on the command line, from the commands themselves. */
+/** Generates the command-line reference from the command tree. */
 
 import { createProgram } from '@tessera/cli';
 import type { Command, Option } from 'commander';
@@ -21,10 +21,10 @@ function optionText(option: Option): string {
   const choices = option.argChoices === undefined ? '' : ` (${option.argChoices.join(', ')})`;
   const value: unknown = option.defaultValue;
   const hasDefault = value !== undefined && value !== '' && value !== false;
-  return `${option.description}${choices}${hasDefault ? `; default ${code(String(value))}` : ''}`;
+  return `${capital(option.description)}${choices}${hasDefault ? `; default ${code(String(value))}` : ''}`;
 }
 
-/** Options of several commands, each once with the names of those that have it. */
+/** Lists each distinct option once, with the commands that accept it. */
 function optionsTable(commands: readonly Command[]): string {
   const rows = new Map<string, { row: readonly [string, string]; names: string[] }>();
   for (const command of commands) {
@@ -38,19 +38,27 @@ function optionsTable(commands: readonly Command[]): string {
   if (rows.size === 0) return '';
   if (commands.length === 1)
     return `\n${table(
-      ['option', 'meaning'],
+      ['Option', 'Description'],
       [...rows.values()].map(({ row }) => row),
     )}\n`;
   const cells = [...rows.values()].map(({ row: [flags, text], names }) => [flags, names.join(', '), text]);
-  return `\n${table(['option', 'of', 'meaning'], cells)}\n`;
+  return `\n${table(['Option', 'Commands', 'Description'], cells)}\n`;
+}
+
+/** Describes a command and then its positional arguments. */
+function commandText(command: Command): string {
+  const operands = command.registeredArguments
+    .filter(({ description }) => description !== '')
+    .map((argument) => `${code(argument.name())}: ${argument.description}.`);
+  return [`${capital(command.description())}.`, ...operands].join(' ');
 }
 
 function section(command: Command): string {
-  const title = `## ${pathOf(command)}\n\n${capital(command.description())}.\n`;
+  const title = `## ${pathOf(command)}\n\n${commandText(command)}\n`;
   const groups = command.commands.filter((child) => child.commands.length > 0);
   const leaves = command.commands.filter((child) => child.commands.length === 0);
-  const rows = leaves.map((leaf) => [code(`${leaf.name()}${operandsOf(leaf)}`), leaf.description()]);
-  const list = rows.length === 0 ? '' : `\n${table(['command', 'what it does'], rows)}\n`;
+  const rows = leaves.map((leaf) => [code(`${leaf.name()}${operandsOf(leaf)}`), commandText(leaf)]);
+  const list = rows.length === 0 ? '' : `\n${table(['Command', 'Description'], rows)}\n`;
   return [title + optionsTable([command]) + list + optionsTable(leaves), ...groups.map(section)].join('\n');
 }
 
@@ -60,10 +68,12 @@ function capital(text: string): string {
 
 export async function commandsPage(): Promise<string> {
   const program = await createProgram([]);
-  return `# Commands
+  return `# Command-line reference
 
-Every command has \`--help\`. What to use when: [cluster](../operations/cluster-administration.md), [files of a store](../operations/inspecting-store-files.md),
-[keys and values](ctl-keys.md). Exit codes: 0 done, 1 it failed, 2 the command line or a config file is wrong.
+Every command accepts \`--help\`. For task-oriented guides, see [cluster administration](../operations/cluster-administration.md),
+[inspecting store files](../operations/inspecting-store-files.md) and [key and value formats](ctl-keys.md).
+
+The exit code is 0 for success, 1 for a failure, and 2 for an invalid command line or config file.
 
 ${program.commands.map(section).join('\n')}`;
 }

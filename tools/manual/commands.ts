@@ -1,4 +1,4 @@
-/** Command lines in the manual: each is one that `tessera` accepts. They are parsed by the program's own commands and not run. */
+/** Checks that `tessera` accepts every command line in the manual. The lines are parsed but not run. */
 
 import { createProgram } from '@tessera/cli';
 import { type Command, CommanderError } from 'commander';
@@ -6,23 +6,23 @@ import { codeBlocks, withoutCode } from './markdown.ts';
 
 export interface CommandLine {
   readonly line: number;
-  /** What follows `tessera`. */
+  /** The arguments after `tessera`. */
   readonly args: readonly string[];
-  /** In a sentence, which may name a command without its arguments. */
+  /** True for an inline mention in a sentence, which may omit the command's arguments. */
   readonly isMention: boolean;
 }
 
 const OPERATOR = /^(?:[|&;]+|[0-9]?[<>]+.*|#.*)$/;
 const PROGRAMS = new Set(['tessera', 'tessera-kv']);
-/** What a command stands behind, besides the beginning and an operator. */
+/** Words that may precede a command. A command can also start a line or follow a shell operator. */
 const BEFORE = /^(?:npx|--|sudo|time|exec|\w+=.*)$/;
 
-/** Words of a line of a shell: quotes are taken away, operators are words. */
+/** Splits a shell line into words. Quotes are removed, and operators are separate words. */
 function wordsOf(text: string): string[] {
   return [...text.matchAll(/#.*|[|&;]+|(?:"[^"]*"|'[^']*'|[^\s"'|&;])+/g)].map(([word]) => word.replace(/["']/g, ''));
 }
 
-/** The commands in a line of a shell. */
+/** Returns the `tessera` commands in a shell line. */
 function commandsIn(text: string, line: number, isMention: boolean): CommandLine[] {
   const words = wordsOf(text.replace('npm run -s tessera --', 'tessera'));
   return words.flatMap((word, at) => {
@@ -35,12 +35,12 @@ function commandsIn(text: string, line: number, isMention: boolean): CommandLine
   });
 }
 
-/** In blocks for a shell, and in text as `tessera ...` or `ctl ...`. */
+/** Returns the commands in `sh` blocks and in inline code that begins with `tessera` or `ctl`. */
 export function commandLines(page: string): CommandLine[] {
   const inBlocks = codeBlocks(page)
     .filter(({ language }) => language === 'sh')
     .flatMap(({ text, line }) => {
-      // A line that goes on is one with those below it; their places stay, empty.
+      // Join continuation lines, and pad with empty lines to preserve the line numbers.
       const lines = text.replace(/(?:.*\\\n)+.*/g, (all) => {
         const parts = all.split('\\\n');
         return parts.join(' ') + '\n'.repeat(parts.length - 1);
@@ -59,12 +59,12 @@ export function commandLines(page: string): CommandLine[] {
 
 function disarm(command: Command): void {
   command.exitOverride().configureOutput({ writeOut: () => {}, writeErr: () => {}, outputError: () => {} });
-  // One with arguments of its own acts, also when it has commands below it.
+  // A command that takes arguments has an action, even if it also has subcommands.
   if (command.commands.length === 0 || command.registeredArguments.length > 0) command.action(() => {});
   for (const child of command.commands) disarm(child);
 }
 
-/** A function that says why the program refuses a command line; undefined when it accepts it. */
+/** Returns a function that gives the CLI's error for a command line, or undefined if the line is valid. */
 export async function commandChecker(): Promise<(command: CommandLine) => Promise<string | undefined>> {
   const program = await createProgram([]);
   disarm(program);
@@ -75,14 +75,14 @@ export async function commandChecker(): Promise<(command: CommandLine) => Promis
     } catch (error) {
       if (!(error instanceof CommanderError)) throw error;
       const isName = isMention && ['commander.missingArgument', 'commander.help'].includes(error.code);
-      // `N` stands for what a reader puts there.
+      // An uppercase word such as `N` is a placeholder for the reader to fill in.
       const hasPlaceholder = / argument '[A-Z]+' is invalid/.test(error.message);
       return error.exitCode === 0 || isName || hasPlaceholder ? undefined : error.message;
     }
   };
 }
 
-/** Commands that no page names; a page says what a command is good for. */
+/** Returns the commands that `text` does not mention. The manual must explain when to use each command. */
 export async function unnamedCommands(text: string): Promise<string[]> {
   const missing: string[] = [];
   const visit = (command: Command, path: string): void => {

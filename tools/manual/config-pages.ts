@@ -1,17 +1,17 @@
-/** The pages on configuration keys, from the tables that the programs read their files with. */
+/** Generates the configuration reference from the same key definitions that the servers use to parse config files. */
 import type { ConfigItem, ConfigItems, ConfigTable } from '@tessera/base/config';
 import { CONFIG as PD } from '@tessera/pd';
 import { CONFIG as STORE } from '@tessera/store';
 import { code, table } from './markdown.ts';
 
-/** What a value may be, where its default does not show it. */
+/** Describes the allowed values of a key. */
 function valuesOf({ kind, oneOf, min, max }: ConfigItem<unknown>, shown: (value: number) => unknown): string {
   if (oneOf !== undefined) return oneOf.map(code).join(', ');
   if (kind === 'flag') return '`true`, `false`';
   const from = min === undefined || min === 0 ? undefined : String(shown(min));
   const to = max === undefined ? undefined : String(shown(max));
   if (to !== undefined) return `${from ?? String(shown(0))} to ${to}`;
-  return from === undefined ? kind : `${kind} from ${from}`;
+  return from === undefined ? kind : `${kind}, minimum ${from}`;
 }
 
 function configPage<Items extends ConfigItems>(title: string, intro: string, config: ConfigTable<Items>): string {
@@ -30,29 +30,29 @@ function configPage<Items extends ConfigItems>(title: string, intro: string, con
       item.about ?? '',
     ]);
   }
-  const head = ['key', 'default', 'values', 'online', 'meaning'];
-  const parts = [...sections].map(([name, rows]) => `## ${name || 'Outside of a section'}\n\n${table(head, rows)}\n`);
+  const head = ['Key', 'Default', 'Values', 'Online', 'Description'];
+  const parts = [...sections].map(([name, rows]) => `## ${name || 'Top-level keys'}\n\n${table(head, rows)}\n`);
   const inert = config.keys.filter((key) => config.item(key).inert === true).map(code);
   const end =
     inert.length === 0
       ? ''
-      : `\n## Without effect\n\nAccepted, so that files of TiKV PD load:\n\n${inert.map((key) => `- ${key}\n`).join('')}`;
+      : `\n## Ignored keys\n\nThese keys have no effect. They are accepted so that config files written for TiKV's PD can be loaded:\n\n${inert.map((key) => `- ${key}\n`).join('')}`;
   return `# ${title}\n\n${intro}\n\n${parts.join('\n')}${end}`;
 }
 
 const ONLINE =
-  'Keys with "yes" under *online* can be changed while the program runs: see\n[config files](../operations/configuration.md#online-configuration-changes).';
+  'Keys with "yes" in the *Online* column can be changed without a restart: see\n[online configuration changes](../operations/configuration.md#online-configuration-changes).';
 
 export function configPages(): Readonly<Record<string, string>> {
   return {
     'store-config.md': configPage(
-      'Configuration keys of a store',
-      `For the file of \`tessera store --config FILE\`. Other keys of TiKV are accepted without effect; \`--config-check\` lists them.\n${ONLINE}`,
+      'Store configuration reference',
+      `Set these keys in the TOML file that you pass to \`tessera store --config FILE\`. Other TiKV keys are accepted but have no\neffect; \`--config-check\` lists them.\n${ONLINE}`,
       STORE,
     ),
     'pd-config.md': configPage(
-      'Configuration keys of the placement driver',
-      `For the file of \`tessera pd --config FILE\`.\n${ONLINE}`,
+      'Placement driver (PD) configuration reference',
+      `Set these keys in the TOML file that you pass to \`tessera pd --config FILE\`.\n${ONLINE}`,
       PD,
     ),
   };

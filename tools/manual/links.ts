@@ -1,9 +1,9 @@
-/** Links between the Markdown pages of the repository: the file is there, and so is the heading. */
+/** Checks that the target file and heading of every link in the repository's Markdown files exist. */
 import { posix } from 'node:path';
 import { exists, filesMatching, readText } from '../house.ts';
 import { anchorOf, withoutCode } from './markdown.ts';
 
-/** Anchors of a page. A heading that stands there again gets a number. */
+/** Returns the anchors of a page. A repeated heading gets a numeric suffix. */
 function anchorsOf(page: string): Set<string> {
   const anchors = new Set<string>();
   for (const [, heading = ''] of withoutCode(page).matchAll(/^#{1,6} (.+)$/gm)) {
@@ -15,7 +15,7 @@ function anchorsOf(page: string): Set<string> {
   return anchors;
 }
 
-/** Links of the page at `path` that lead nowhere, each as `path:line: what`. */
+/** Returns the broken links of the page at `path`, each as `path:line: problem`. */
 export function linkProblems(path: string, page: string): string[] {
   return withoutCode(page)
     .split('\n')
@@ -32,7 +32,7 @@ function problemOf(path: string, page: string, target: string): string | undefin
   if (/^[a-z]+:/.test(target)) return undefined;
   const [file = '', anchor] = target.split('#');
   const to = file === '' ? path : posix.join(posix.dirname(path), decodeURI(file));
-  if (!exists(to)) return 'is not there';
+  if (!exists(to)) return 'does not exist';
   if (anchor === undefined || !to.endsWith('.md')) return undefined;
   return anchorsOf(to === path ? page : readText(to)).has(anchor) ? undefined : 'has no such heading';
 }

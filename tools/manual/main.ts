@@ -1,8 +1,8 @@
 /**
- * `npm run docs`: writes the pages of docs/reference.
+ * `npm run docs`: generates the pages in docs/reference.
  *
- *   node tools/manual/main.ts           writes them
- *   node tools/manual/main.ts --check   lists what is wrong in the whole manual; exit code 1 when something is
+ *   node tools/manual/main.ts           writes the pages
+ *   node tools/manual/main.ts --check   lists the problems of the whole manual, and exits with 1 if there are any
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -9,29 +9,29 @@ import { REASONS } from './metrics-ledger.ts';
 import { baseName, ledgerProblems, monitoringProblems, servedMetrics } from './monitoring.ts';
 import { errorCodeProblems, foreignCode, manualProblems, missingScripts, refusedCommands } from './problems.ts';
 
-test('manual: everything in it can be done', async () => {
+test('manual: all links, commands, snippets and generated pages are valid', async () => {
   assert.deepEqual(await manualProblems(), []);
 });
 
-test('manual: the page on the protocol has what only a leading placement driver serves', () => {
+test('manual: the protocol page includes the methods that only the PD leader serves', () => {
   assert.match(readText('docs/reference/protocol.md'), /### pdpb\.PD\s+Served: [^.]*`Tso`/);
 });
 
-test('monitoring: a metric that nobody serves is found', () => {
+test('monitoring: a metric that no server exports is reported', () => {
   assert.deepEqual(monitoringProblems(['LICENSE']), ['LICENSE: uses no metric']);
   assert.ok(monitoringProblems(['tools/manual/metrics-ledger.ts']).length > 100);
 });
 
-test('metrics: the ledger has only what is not served, and leads to what is', () => {
+test('metrics: the ledger lists only unsupported metrics and recommends only supported ones', () => {
   assert.deepEqual(ledgerProblems(), []);
   const served = new Set(['tikv_a']);
   assert.deepEqual(ledgerProblems({ 'see `tikv_a`': 'tikv_b', 'see `tikv_c`': 'tikv_a' }, served), [
     'the ledger has tikv_a, which is served',
-    'the ledger leads to tikv_c, which nobody serves',
+    'the ledger recommends tikv_c, which is not served',
   ]);
 });
 
-test("metrics: all that TiKV's and PD's boards draw is served, or has its reason in the ledger", () => {
+test("metrics: every metric in TiKV's and PD's dashboards is exported or has a reason in the ledger", () => {
   const [ofTikv, ofPd] = [factsFile('metrics-tikv.txt'), factsFile('metrics-pd.txt')];
   // `d` is TiKV-Details, `s` TiKV-Summary. The metrics of a process are Node's, and not on our page.
   const drawn = [
@@ -47,7 +47,7 @@ test("metrics: all that TiKV's and PD's boards draw is served, or has its reason
   );
 });
 
-test('boards: panels of which no query has data are found, with the metrics they ask for', () => {
+test('dashboards: panels without data are reported with their metrics', () => {
   const panel = (title: string, ...queries: string[]) => ({ title, targets: queries.map((expr) => ({ expr })) });
   const board = {
     panels: [
@@ -64,15 +64,15 @@ test('boards: panels of which no query has data are found, with the metrics they
   ]);
 });
 
-test('manual: a link that leads nowhere is found', () => {
+test('manual: a broken link is reported', () => {
   const page = '# One\n## Two\n[a](#two) [b](nowhere.txt) `[c](no.txt)`\n```\n[d](no.txt)\n```\n[e](#three)';
   assert.deepEqual(linkProblems('README.md', page), [
-    'README.md:3: nowhere.txt is not there',
+    'README.md:3: nowhere.txt does not exist',
     'README.md:7: #three has no such heading',
   ]);
 });
 
-test('manual: a command that the program refuses is found', async () => {
+test('manual: an invalid command line is reported', async () => {
   const text = [
     '`ctl store delete ID`, `ctl store delete`, `ctl stroe list` and `tessera ctl ...`',
     '```sh',
@@ -88,13 +88,13 @@ test('manual: a command that the program refuses is found', async () => {
   ]);
 });
 
-test('manual: a script that npm does not know is found', () => {
+test('manual: an unknown npm script is reported', () => {
   assert.deepEqual(missingScripts('a', '`npm run docs`\n`npm run -s nothing -- 1`'), [
     'a:2: npm run -s nothing: no such script',
   ]);
 });
 
-test('manual: TypeScript that no example has is found', () => {
+test('manual: a TypeScript snippet that is not in an example is reported', () => {
   const block = (source: string, code: string): string => `<!-- ${source} -->\n\`\`\`ts\n${code}\n\`\`\`\n`;
   const page = [
     block('examples/hello-cluster.ts', "import { connect } from 'tessera-kv';"),
@@ -107,7 +107,7 @@ test('manual: TypeScript that no example has is found', () => {
   ]);
 });
 
-test('manual: an error code without its line, and a line without its code, are found', () => {
+test('manual: undocumented and obsolete error codes are reported', () => {
   const page = readText('docs/reference/errors.md').replaceAll('Client:Deadlock', 'Client:Headlock');
   assert.deepEqual(errorCodeProblems(page), [
     'docs/reference/errors.md: lacks Client:Deadlock',

@@ -1,13 +1,13 @@
-/** Markdown as the manual's scripts write and read it. */
+/** Helpers for generating and parsing Markdown. */
 
-/** Rows under a head; bars in cells are escaped. */
+/** Formats a Markdown table and escapes the pipe characters in its cells. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string =>
     `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replaceAll('\n', ' ')).join(' | ')} |`;
   return [line(head), `|${' --- |'.repeat(head.length)}`, ...rows.map(line)].join('\n');
 }
 
-/** Text in lines that fit a screen. */
+/** Wraps text at `width` columns. */
 export function wrapped(text: string, width = 120): string {
   const lines: string[] = [];
   let line = '';
@@ -23,7 +23,7 @@ export function wrapped(text: string, width = 120): string {
 
 export const code = (text: string): string => `\`${text}\``;
 
-/** The name by which a link finds a heading, as GitHub makes it: letters, digits, `_` and `-`, spaces as `-`. */
+/** Returns GitHub's anchor for a heading: it keeps letters, digits, `_` and `-`, and replaces spaces with `-`. */
 export function anchorOf(heading: string): string {
   const text = heading
     .replace(/\[([^\]]*)\]\([^)]*\)/g, '$1')
@@ -34,14 +34,14 @@ export function anchorOf(heading: string): string {
 
 export interface CodeBlock {
   readonly language: string;
-  /** What a comment above it says of where the code is from. */
+  /** The source file named in an HTML comment above the block. */
   readonly source: string | undefined;
   readonly text: string;
-  /** Of its first line in the page, from 1. */
+  /** The 1-based number of the block's first line in the page. */
   readonly line: number;
 }
 
-/** Fenced blocks of a page. */
+/** Returns the fenced code blocks of a page. */
 export function codeBlocks(page: string): CodeBlock[] {
   return [...page.matchAll(/(?:<!-- (\S+) -->\n)?^( *)```(\w*)\n([\s\S]*?)^ *```$/gm)].map((match) => {
     const [, source, , language = '', text = ''] = match;
@@ -50,7 +50,7 @@ export function codeBlocks(page: string): CodeBlock[] {
   });
 }
 
-/** The page without its fenced blocks; lines keep their numbers. */
+/** Blanks the fenced code blocks of a page, preserving line numbers. */
 export function withoutCode(page: string): string {
   return page.replace(/^ *```[\s\S]*?^ *```$/gm, (block) => block.replace(/[^\n]/g, ''));
 }

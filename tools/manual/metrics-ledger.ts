@@ -1,9 +1,9 @@
 /**
- * Metrics that the boards of TiKV and PD (TiKV-Details, TiKV-Summary, PD) draw and that are not served here, by the reason, which says what to look at
- * instead.
+ * Metrics that the Grafana dashboards of TiKV and PD (TiKV-Details, TiKV-Summary, PD) use but Tessera does not export.
+ * They are grouped by reason, and each reason names an alternative.
  */
 export const NOT_SERVED: Readonly<Record<string, string>> = {
-  'The engine in memory in front of RocksDB is not here: `tikv_engine_cache_efficiency` tells how many blocks reads find in memory': `
+  'Tessera has no in-memory engine in front of the storage engine. For the block cache hit rate, see `tikv_engine_cache_efficiency`.': `
     tikv_in_memory_engine_auto_load_evict_cached_region_coprocessor_requests
     tikv_in_memory_engine_auto_load_evict_cached_region_mvcc_amplification
     tikv_in_memory_engine_auto_load_evict_top_region_coprocessor_requests
@@ -16,7 +16,7 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_in_memory_engine_transfer_leader_warmup_total tikv_in_memory_engine_write_duration_seconds
     tikv_safe_point_gap_with_in_memory_engine tikv_snapshot_type_count
   `,
-  'A store is one event loop, without pools, workers and queues between them: `nodejs_eventloop_lag_seconds` tells whether it is late, `tikv_thread_cpu_seconds_total` how busy': `
+  'A store is a single event loop, without thread pools, workers or queues between them. See `nodejs_eventloop_lag_seconds` for scheduling delay and `tikv_thread_cpu_seconds_total` for CPU usage.': `
     pd_core_acquire_regions_lock_wait_duration_seconds pd_core_region_heartbeat_breakdown_handle_duration_seconds
     pd_ratelimit_runner_failed_tasks_total pd_ratelimit_runner_pending_tasks
     pd_ratelimit_runner_task_max_waiting_duration_seconds pd_service_maxprocs tikv_backup_softlimit
@@ -38,38 +38,38 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_yatp_pool_schedule_wait_duration tikv_yatp_task_exec_duration tikv_yatp_task_execute_times
     tikv_yatp_task_poll_duration
   `,
-  'Of a log backup `tessera backup log status` tells the state and how far it is; changes wait in memory, not in temporary files': `
+  'Log backup buffers changes in memory, not in temporary files. Run `tessera backup log status` for its state and checkpoint.': `
     tikv_log_backup_event_handle_duration_sec tikv_log_backup_fatal_errors tikv_log_backup_handle_kv_batch
     tikv_log_backup_in_disk_temp_file_size tikv_log_backup_initial_scan_operations
     tikv_log_backup_initial_scan_reason tikv_log_backup_internal_actor_acting_duration_sec
     tikv_log_backup_on_event_duration_seconds tikv_log_backup_resolve_duration_sec tikv_log_backup_temp_file_count
     tikv_log_backup_temp_file_memory_usage
   `,
-  "Memory is V8's and the kernel's: see `tikv_server_memory_usage`, `nodejs_heap_size_used_bytes` and the heap profiles": `
+  'V8 and the kernel manage memory. See `tikv_server_memory_usage`, `nodejs_heap_size_used_bytes` and the heap profiles.': `
     tikv_allocator_arena_count tikv_allocator_stats tikv_allocator_thread_allocation tikv_allocator_thread_stats
     tikv_server_mem_trace
   `,
-  'Settings are in `GET /config` of a store': `
+  'Settings are not exported as metrics. Use `GET /config` on a store.': `
     tikv_config_rocksdb tikv_config_rocksdb_cf tikv_config_rocksdb_db tikv_gc_life_time tikv_gc_run_interval
     tikv_ttl_checker_poll_interval
   `,
-  "RocksDB's stalls: flow control holds writes back instead, see `tikv_scheduler_throttle_duration_seconds` and `tikv_scheduler_throttle_action_total`": `
+  "Flow control throttles writes in place of RocksDB's write stalls. See `tikv_scheduler_throttle_duration_seconds` and `tikv_scheduler_throttle_action_total`.": `
     tikv_engine_stall_conditions_changed tikv_engine_write_stall tikv_engine_write_stall_reason
     tikv_scheduler_flush_flow tikv_scheduler_l0_avg tikv_scheduler_l0_flow tikv_scheduler_throttle_cf
   `,
-  "RocksDB's write-ahead log: the raft log is the only one here, see `tikv_raftstore_append_log_duration_seconds`": `
+  'The Raft log is the only write-ahead log (WAL). See `tikv_raftstore_append_log_duration_seconds`.': `
     tikv_engine_bytes_per_write tikv_engine_wal_file_sync_micro_seconds tikv_engine_wal_file_synced
     tikv_engine_write_micro_seconds tikv_engine_write_served tikv_engine_write_wal_time_micro_seconds
     tikv_raftstore_raft_log_kv_sync_duration_secs
   `,
-  "RocksDB's counts for each read: see `tikv_engine_cache_efficiency` and `tikv_coprocessor_scan_details`, and the slow log for single requests": `
+  "RocksDB's per-read statistics are not collected. See `tikv_engine_cache_efficiency`, `tikv_coprocessor_scan_details` and, for individual requests, the slow log.": `
     tikv_analyze_metrics_total tikv_coprocessor_rocksdb_perf tikv_engine_bloom_efficiency tikv_engine_bytes_per_read
     tikv_engine_get_micro_seconds tikv_engine_get_served tikv_engine_locate tikv_engine_memtable_efficiency
     tikv_engine_read_amp_flow_bytes tikv_engine_seek_micro_seconds tikv_engine_sst_read_micros
     tikv_raftstore_apply_perf_context_time_duration_secs tikv_raftstore_store_perf_context_time_duration_secs
     tikv_storage_rocksdb_perf
   `,
-  "RocksDB's compactions: see `tikv_engine_compaction_reason`, `tikv_engine_compaction_flow_bytes` and `tessera_engine_busy_seconds`": `
+  "These describe RocksDB's compactions. See `tikv_engine_compaction_reason`, `tikv_engine_compaction_flow_bytes` and `tessera_engine_busy_seconds`.": `
     raft_engine_write_compression_ratio tikv_auto_compaction_duration_seconds
     tikv_auto_compaction_mvcc_versions_scanned tikv_auto_compaction_num_discardable
     tikv_auto_compaction_num_tombstones tikv_auto_compaction_pending_candidates
@@ -81,7 +81,7 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_storage_full_compact_increment_duration_seconds tikv_storage_full_compact_pause_duration_seconds
     tikv_ttl_checker_actions tikv_ttl_checker_compact_duration tikv_ttl_checker_processed_regions
   `,
-  "Titan's counts for each value: blob files are in `tikv_engine_titandb_*` and `tikv_engine_blob_gc_flow_bytes`": `
+  "Titan's per-value statistics are not collected. For blob files, see `tikv_engine_titandb_*` and `tikv_engine_blob_gc_flow_bytes`.": `
     tikv_engine_blob_cache_efficiency tikv_engine_blob_cache_size_bytes tikv_engine_blob_file_read_micros_seconds
     tikv_engine_blob_file_sync_micros_seconds tikv_engine_blob_file_synced
     tikv_engine_blob_file_write_micros_seconds tikv_engine_blob_gc_file_count tikv_engine_blob_gc_input_file
@@ -90,7 +90,7 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_engine_blob_next_micros_seconds tikv_engine_blob_prev_micros_seconds tikv_engine_blob_seek_micros_seconds
     tikv_engine_blob_value_size
   `,
-  "The raft engine's: the raft log here has `tikv_raftstore_append_log_duration_seconds` for its append and sync, and `raft_engine_log_file_bytes` for its size": `
+  "These are specific to TiKV's Raft Engine. See `tikv_raftstore_append_log_duration_seconds` for the append and sync latency of the Raft log, and `raft_engine_log_file_bytes` for its size.": `
     raft_engine_allocate_log_duration_seconds raft_engine_background_rewrite_bytes raft_engine_log_entry_count
     raft_engine_log_file_count raft_engine_memory_usage raft_engine_purge_duration_seconds
     raft_engine_read_entry_duration_seconds raft_engine_read_message_duration_seconds
@@ -102,7 +102,7 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_raftstore_raft_log_gc_seek_operations_count tikv_raftstore_raft_log_gc_skipped
     tikv_raftstore_raft_log_gc_write_duration_secs
   `,
-  'Resource groups share the event loop by weight, not by quotas: see `tessera_resource_group_request_units` and `..._delayed_requests`': `
+  'Resource groups share the event loop by weight, not by quota. See `tessera_resource_group_request_units` and `..._delayed_requests`.': `
     pd_service_memory_quota_bytes tikv_coprocessor_memory_quota tikv_grpc_resource_group_total
     tikv_non_txn_command_throttle_time_total tikv_rate_limiter_max_bytes_per_sec
     tikv_rate_limiter_request_wait_duration_seconds tikv_resource_control_admission_currently_delayed
@@ -114,7 +114,7 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_resource_control_two_phase_throttled_requests_total tikv_scheduler_memory_quota_size
     tikv_txn_command_throttle_time_total
   `,
-  'A write has fewer stages here: `tikv_raftstore_append_log_duration_seconds`, `..._commit_log_...` and `..._apply_log_...` are all of its way, and `tessera ctl trace` shows it for one request': `
+  'The write path has fewer stages. `tikv_raftstore_append_log_duration_seconds`, `..._commit_log_...` and `..._apply_log_...` cover all of them, and `tessera ctl trace` shows them for a single request.': `
     tikv_raft_apply_ahead_of_persist tikv_raft_enable_unpersisted_apply_regions tikv_raftstore_apply_key_size
     tikv_raftstore_apply_msg_len tikv_raftstore_apply_value_size tikv_raftstore_apply_wait_time_duration_secs
     tikv_raftstore_peer_msg_len tikv_raftstore_raft_ready_handled_total
@@ -126,51 +126,51 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_server_raft_client_wait_ready_duration tikv_server_raft_message_duration_seconds
     tikv_server_raft_store_msg_total tikv_server_request_batch_size
   `,
-  'Of splits by load `tikv_load_base_split_event` counts the events': `
+  'Load-based splits are only counted. See `tikv_load_base_split_event`.': `
     tikv_load_base_split_duration_seconds tikv_load_base_split_region_load
   `,
-  'The placement driver has a replicated log of its own instead of etcd: see `etcd_disk_wal_fsync_duration_seconds` and `pd_server_etcd_state`': `
+  'PD uses its own replicated log instead of etcd. See `etcd_disk_wal_fsync_duration_seconds` and `pd_server_etcd_state`.': `
     etcd_disk_backend_commit_duration_seconds etcd_mvcc_db_total_size_in_use_in_bytes
     etcd_network_peer_round_trip_time_seconds pd_lease_keepalive_request_duration_seconds
     pd_lease_keepalive_response_interval_seconds pd_lease_keepalive_tick_interval_seconds
     pd_lease_local_ttl_remaining_seconds pd_lease_renewal_termination_total pd_server_etcd_client
     pd_server_etcd_endpoint_latency_seconds
   `,
-  'There are no microservices of the placement driver: see `pd_server_handle_tso_duration_seconds`, `pd_service_audit_handling_seconds`': `
+  'PD has no microservice mode. See `pd_server_handle_tso_duration_seconds` and `pd_service_audit_handling_seconds`.': `
     pd_client_request_handle_query_region_batch_size pd_client_request_handle_requests_duration_seconds
     pd_client_request_handle_tso_batch_size pd_region_syncer_status pd_server_api_concurrency
     pd_server_tso_forward_stream_total tikv_pd_request_forwarded tso_server_handle_tso_duration_seconds
   `,
-  'Garbage is collected by compactions, which count what they removed in `tikv_gc_compaction_filtered` and `..._mvcc_rollback`': `
+  'Garbage collection runs in compactions. See `tikv_gc_compaction_filtered` and `..._mvcc_rollback` for the versions that it removes.': `
     tikv_gc_compaction_filter_mvcc_deletion_handled tikv_gc_compaction_filter_mvcc_deletion_met
     tikv_gc_compaction_filter_mvcc_deletion_wasted tikv_gc_compaction_filter_orphan_versions
     tikv_storage_gc_skipped_counter
   `,
-  'Locks in memory are looked up without a wait: waits for locks are in `tikv_lock_manager_waiter_lifetime_duration`': `
+  'In-memory lock checks never wait. For lock wait times, see `tikv_lock_manager_waiter_lifetime_duration`.': `
     tikv_coprocessor_mem_lock_check_duration_seconds tikv_replica_read_lock_check_duration_seconds
     tikv_resolved_ts_lock_heap_bytes tikv_storage_check_mem_lock_duration_seconds
     tikv_storage_mvcc_scan_lock_read_duration_seconds
   `,
-  'Nothing waits in such a queue here: what cannot go on at once is dropped and repeated, see `tikv_pd_heartbeat_message_total` and `tikv_raftstore_raft_sent_message_total`': `
+  'Tessera does not have these queues. Work that cannot proceed immediately is dropped and retried. See `tikv_pd_heartbeat_message_total` and `tikv_raftstore_raft_sent_message_total`.': `
     tikv_causal_ts_provider_get_ts_duration_seconds tikv_external_storage_create_seconds
     tikv_pd_pending_heartbeat_total tikv_pending_delete_ranges_of_stale_peer
     tikv_raftstore_extra_message_send_failure_total tikv_raftstore_snapshot_apply_wait_duration_seconds
     tikv_raftstore_snapshot_generation_wait_duration_seconds tikv_resolved_ts_initial_scan_backoff_duration_seconds
   `,
-  'Loads and restores have `tikv_import_download_duration`, `tikv_import_apply_duration` and `tikv_import_ingest_duration` for their parts': `
+  'For the stages of bulk loads and restores, see `tikv_import_download_duration`, `tikv_import_apply_duration` and `tikv_import_ingest_duration`.': `
     tikv_import_applier_event tikv_import_apply_cache_event tikv_import_apply_cached_bytes
     tikv_import_engine_request tikv_storage_ingest_external_file_allow_write_counter
     tikv_storage_ingest_external_file_duration_secs
   `,
-  'The disk is judged by the syncs of the raft log: see `tikv_raftstore_slow_score` and `tikv_raftstore_slow_trend`': `
+  'Disk health is derived from Raft log sync latency. See `tikv_raftstore_slow_score` and `tikv_raftstore_slow_trend`.': `
     tikv_raftstore_disk_probe_duration_seconds tikv_raftstore_inspect_duration_seconds tikv_raftstore_slow_trend_l0
   `,
-  'Why a store is not chosen is told for each region, by `tessera ctl region explain` and the console': `
+  '`tessera ctl region explain` and the console show for each region why the scheduler did not choose a store.': `
     pd_hotcache_status pd_schedule_source_filter pd_schedule_target_filter tikv_pd_validate_peer_total
   `,
 };
 
-/** By metric. */
+/** Maps each metric name to its reason. */
 export const REASONS: ReadonlyMap<string, string> = new Map(
   Object.entries(NOT_SERVED).flatMap(([reason, names]) =>
     names

@@ -1,49 +1,50 @@
-/** The page on metrics, from what `GET /metrics` says of each. */
+/** Generates the metrics reference from the help texts in the servers' `GET /metrics` output. */
 import { code, table } from './markdown.ts';
 import { NOT_SERVED } from './metrics-ledger.ts';
-import type { Told } from './servers.ts';
+import type { ServerInfo } from './servers.ts';
 
 function metricsTable(text: string): string {
   const types = new Map([...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].map(([, name = '', type = '']) => [name, type]));
   const rows = [...text.matchAll(/^# HELP (\S+) (.*)$/gm)]
     .map(([, name = '', help = '']) => [code(name), types.get(name) ?? '', help])
-    // Those of the process are Node's, and differ between its versions.
+    // Process metrics come from Node and differ between its versions.
     .filter(([name = '']) => !/^`(?:nodejs|process)_/.test(name))
     .sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
-  return table(['metric', 'type', 'meaning'], rows);
+  return table(['Metric', 'Type', 'Description'], rows);
 }
 
-/** What others' boards draw and nobody serves. */
+/** Lists the metrics that TiKV's and PD's dashboards use but Tessera does not export. */
 function ledgerTable(served: string): string {
   const names = new Set([...served.matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name));
   const rows = Object.entries(NOT_SERVED).map(([reason, all]) => {
     const missing = all.split(/\s+/).filter((name) => name !== '' && !names.has(name) && !names.has(`${name}_count`));
     return [reason, missing.map(code).join(' ')];
   });
-  return table(['why not', 'metrics'], rows);
+  return table(['Reason and alternative', 'Metrics'], rows);
 }
 
-export function metricsPage({ metrics }: Told): string {
-  return `# Metrics
+export function metricsPage({ metrics }: ServerInfo): string {
+  return `# Prometheus metrics reference
 
-For Prometheus. Names that begin with \`tikv_\`, \`pd_\` or \`etcd_\` are those of TiKV and PD, so that their dashboards work; \`tessera_\` are our own. Both programs also
-have \`process_*\` and \`nodejs_*\`. What to look at first: [monitoring](../operations/monitoring.md).
+Metrics that begin with \`tikv_\`, \`pd_\` or \`etcd_\` have the same names as in TiKV and PD, for use with their Grafana dashboards.
+Metrics that begin with \`tessera_\` are specific to Tessera. Both servers also export \`process_*\` and \`nodejs_*\` metrics.
+For the most important metrics and alerts, see [monitoring](../operations/monitoring.md).
 
 ## Store
 
-\`GET /metrics\` on the status port (\`server.status-addr\`).
+A store serves these metrics at \`GET /metrics\` on its status port (\`server.status-addr\`).
 
 ${metricsTable(metrics.store)}
 
 ## Placement driver
 
-\`GET /metrics\` on the client port.
+PD serves these metrics at \`GET /metrics\` on its client port.
 
 ${metricsTable(metrics.pd)}
 
-## What boards of TiKV and PD draw beside
+## Unsupported TiKV and PD metrics
 
-These have no data here.
+The Grafana dashboards of TiKV and PD also use the following metrics. Tessera does not export them, so their panels are empty.
 
 ${ledgerTable(metrics.store + metrics.pd)}
 `;

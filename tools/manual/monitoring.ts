@@ -1,11 +1,11 @@
-/** The board and the alert rules of etc/monitoring draw and ask only what the programs serve. */
+/** Checks that the dashboard and the alert rules in etc/monitoring use only metrics that the servers export. */
 import { readText } from '../house.ts';
 import { NOT_SERVED } from './metrics-ledger.ts';
 
 const FILES = ['etc/monitoring/grafana-tessera.json', 'etc/monitoring/alerts.yml'] as const;
-/** Written from the programs, and checked to be current. */
+/** This page is generated from the servers, and another check ensures that it is up to date. */
 const PAGE = 'docs/reference/metrics.md';
-/** Names of the series that a histogram consists of. */
+/** The suffixes of a histogram's series. */
 const SERIES = /_(bucket|sum|count)$/;
 const METRIC = /\b(?:tikv|pd|etcd|tessera|raft_engine)_\w+/g;
 
@@ -13,12 +13,12 @@ export function servedMetrics(): ReadonlySet<string> {
   return new Set([...readText(PAGE).matchAll(/^\| `(\w+)` \|/gm)].map(([, name = '']) => name));
 }
 
-/** The metric that a series belongs to, as far as its name tells. */
+/** Returns the metric name of a series by removing a histogram suffix. */
 export function baseName(series: string): string {
   return series.replace(SERIES, '');
 }
 
-/** What the ledger says of metrics that are served after all, and where its reasons lead to one that nobody serves. */
+/** Reports ledger entries that are in fact exported, and reasons that recommend a metric that is not. */
 export function ledgerProblems(
   ledger: Readonly<Record<string, string>> = NOT_SERVED,
   served: ReadonlySet<string> = servedMetrics(),
@@ -29,7 +29,7 @@ export function ledgerProblems(
     const missing = named.filter((name) => name.search(METRIC) === 0 && !served.has(name));
     return [
       ...wrong.map((name) => `the ledger has ${name}, which is served`),
-      ...missing.map((name) => `the ledger leads to ${name}, which nobody serves`),
+      ...missing.map((name) => `the ledger recommends ${name}, which is not served`),
     ];
   });
 }
@@ -41,6 +41,6 @@ export function monitoringProblems(files: readonly string[] = FILES): string[] {
     if (used.size === 0) return [`${path}: uses no metric`];
     return [...used]
       .filter((name) => !served.has(name) && !served.has(baseName(name)))
-      .map((name) => `${path}: nobody serves ${name}`);
+      .map((name) => `${path}: no server exports ${name}`);
   });
 }

@@ -1,4 +1,7 @@
-/** `npm run docs:pictures`: the pictures of docs/operations/console.md, of a made cluster with six hours behind it, in Chromium. */
+/**
+ * `npm run docs:pictures`: takes the screenshots for docs/operations/console.md in Chromium, using a synthetic cluster
+ * with six hours of history.
+ */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex, utf8 } from '@tessera/base';
@@ -13,7 +16,7 @@ const borders = TABLES.flatMap((table) =>
   Array.from({ length: REGIONS_OF_TABLE }, (_, i) => `${table}/${String(i * 25).padStart(3, '0')}`),
 );
 
-/** Orders by day, a log that grows at its end, a job that went through all prices, and one user whom everybody reads. */
+/** Models a daily cycle of orders, an append-only log, a batch job over all prices, and one frequently read user. */
 function traffic(region: number, minutesAgo: number): { readBytes: number; writtenBytes: number } {
   const table = TABLES[Math.floor((region - 1) / REGIONS_OF_TABLE)] ?? '';
   const place = (region - 1) % REGIONS_OF_TABLE;
@@ -32,7 +35,7 @@ function traffic(region: number, minutesAgo: number): { readBytes: number; writt
   };
 }
 
-/** Of the user whom everybody reads, and of others. */
+/** Sampled keys: most belong to the frequently read user. */
 const noted = Array.from({ length: 300 }, (_, i) => {
   const key =
     i % 10 < 7
@@ -42,7 +45,7 @@ const noted = Array.from({ length: 300 }, (_, i) => {
 });
 
 const path = chromiumPath();
-if (path === undefined) throw new Error('the pictures need Chromium, on the PATH or named in TESSERA_CHROMIUM');
+if (path === undefined) throw new Error('Chromium was not found: add it to the PATH or set TESSERA_CHROMIUM');
 const directory = join(ROOT, 'docs/images');
 mkdirSync(directory, { recursive: true });
 await using cluster = await MadeCluster.start({

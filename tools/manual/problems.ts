@@ -1,6 +1,7 @@
 /**
- * What the manual says can be done: its links lead somewhere, the program and npm know its commands, its TypeScript is that of examples, which
- * run as tests, it names every command and error code, and docs/reference is what `npm run docs` writes.
+ * Checks the manual against the code. Links must resolve, commands and npm scripts must exist, and TypeScript snippets
+ * must come from the examples, which run as tests. The manual must mention every command and error code, and
+ * docs/reference must match the output of `npm run docs`.
  */
 import { exists, filesMatching, isTest, readText } from '../house.ts';
 import { commandChecker, commandLines, unnamedCommands } from './commands.ts';
@@ -10,14 +11,14 @@ import { monitoringProblems } from './monitoring.ts';
 import { GENERATED_NOTE, referencePages } from './reference.ts';
 
 const ERRORS = 'docs/reference/errors.md';
-/** The manual names the published package, an example the packages of the workspace. */
+/** The manual imports the published package, whereas the examples import workspace packages. */
 const PUBLISHED = [
   ["'tessera-kv/backup'", "'@tessera/backup/program'"],
   ["'tessera-kv/embedded'", "'@tessera/embedded'"],
   ["'tessera-kv'", "'@tessera/client'"],
 ] as const;
 
-/** Each as `path:line: what`. */
+/** Returns all problems, each as `path:line: problem`. */
 export async function manualProblems(): Promise<string[]> {
   const pages = filesMatching('*.md', 'docs/**/*.md').map((path) => ({ path, text: readText(path) }));
   const writtenByHand = pages.filter(({ text }) => !text.startsWith(GENERATED_NOTE)).map(({ text }) => text);
@@ -32,7 +33,7 @@ export async function manualProblems(): Promise<string[]> {
   ];
 }
 
-/** Scripts of package.json that pages name and nobody finds. */
+/** Reports npm scripts that a page mentions but package.json does not define. */
 export function missingScripts(path: string, text: string): string[] {
   const { scripts } = JSON.parse(readText('package.json')) as { readonly scripts: Readonly<Record<string, string>> };
   return text
@@ -61,7 +62,7 @@ export async function refusedCommands(pages: readonly Page[]): Promise<string[]>
   return refused;
 }
 
-/** TypeScript that is not in the example named above it. */
+/** Reports TypeScript snippets that are not part of the example named above them. */
 export function foreignCode(path: string, text: string): string[] {
   const lines = (code: string): string => code.replace(/^ +/gm, '');
   return codeBlocks(text).flatMap(({ language, source = '', text: code, line }) => {
@@ -73,14 +74,14 @@ export function foreignCode(path: string, text: string): string[] {
   });
 }
 
-/** Codes of the source that the page lacks, and codes of the page that the source lacks. */
+/** Reports error codes that appear only in the source or only on the page. */
 export function errorCodeProblems(page: string): string[] {
   const code = /\b(?:KV|PD|Client|CLI|Embedded|Text)(?::[A-Za-z]+)+/g;
   const inPage = new Set([...page.matchAll(code)].map(([found]) => found));
   const sources = filesMatching('packages/*/src/**/*.ts').filter((path) => !isTest(path));
   const inSource = new Set(
     sources
-      // A code that ends with the system's own name is made from a template.
+      // A code that ends with a system error name is built in a template literal.
       .flatMap((path) =>
         [...readText(path).matchAll(/['`]((?:\w+:)+[A-Za-z]+)(?:'|:\$)/g)].map(([, found = '']) => found),
       )
@@ -95,5 +96,5 @@ export function errorCodeProblems(page: string): string[] {
 async function stalePages(): Promise<string[]> {
   return [...(await referencePages())]
     .filter(([path, text]) => !exists(path) || readText(path) !== text)
-    .map(([path]) => `${path}: is old, run \`npm run docs\``);
+    .map(([path]) => `${path}: is out of date, run \`npm run docs\``);
 }

@@ -1,28 +1,30 @@
-/** The page on protocol coverage: what the servers register, beside what the protocol files have. */
+/** Generates the protocol coverage page by comparing the servers' registered methods with the protocol files. */
 import { RecoverData } from '@tessera/proto/recover_data';
 import { filesMatching, readText } from '../house.ts';
 import { code, table, wrapped } from './markdown.ts';
-import type { Told } from './servers.ts';
+import type { ServerInfo } from './servers.ts';
 
-/** Services of TiKV, PD and etcd that a store or a placement driver is asked for; the others are for programs beside them. */
+/**
+ * The TiKV, PD and etcd services that clients call on a store or on PD. The other services belong to other components.
+ */
 const SERVICES: readonly (readonly [service: string, what: string])[] = [
-  ['tikvpb.Tikv', 'raw pairs, transactions, raft'],
-  ['deadlock.Deadlock', 'deadlocks among stores'],
+  ['tikvpb.Tikv', 'raw KV API, transactions and Raft'],
+  ['deadlock.Deadlock', 'distributed deadlock detection'],
   ['import_sstpb.ImportSST', 'bulk import (TiDB Lightning, BR restore)'],
   ['backup.Backup', 'backup (BR)'],
   ['logbackup.LogBackup', 'log backup (BR)'],
   ['cdcpb.ChangeData', 'change data capture'],
-  ['debugpb.Debug', 'what `tikv-ctl` asks a running store'],
-  ['diagnosticspb.Diagnostics', 'search in logs, information on the server'],
-  ['recover_data.RecoverData', 'restore from snapshots of volumes, while the cluster is marked for it'],
-  ['tesserapb.Tessera', 'raw pairs all or nothing; not in TiKV'],
-  ['tesserapb.UserList', 'users, for stores; not in TiKV'],
-  ['grpc.health.v1.Health', 'health'],
+  ['debugpb.Debug', 'debug API for `tikv-ctl`'],
+  ['diagnosticspb.Diagnostics', 'log search and server information'],
+  ['recover_data.RecoverData', 'restore from volume snapshots, while the cluster is in recovery mode'],
+  ['tesserapb.Tessera', 'atomic raw writes (Tessera extension)'],
+  ['tesserapb.UserList', 'distribution of the user list to stores (Tessera extension)'],
+  ['grpc.health.v1.Health', 'health checks'],
   ['pdpb.PD', 'regions, stores, timestamps, garbage collection'],
-  ['tsopb.TSO', 'timestamps as a service of its own'],
+  ['tsopb.TSO', 'standalone timestamp oracle (TSO) service'],
   ['keyspacepb.Keyspace', 'keyspaces'],
-  ['gcpb.GC', 'safe points of keyspaces'],
-  ['meta_storagepb.MetaStorage', 'keys and values of services'],
+  ['gcpb.GC', 'GC safe points of keyspaces'],
+  ['meta_storagepb.MetaStorage', 'metadata storage for services'],
   ['resource_manager.ResourceManager', 'resource groups'],
   ['etcdserverpb.KV', 'etcd v3'],
   ['etcdserverpb.Watch', 'etcd v3'],
@@ -32,7 +34,7 @@ const SERVICES: readonly (readonly [service: string, what: string])[] = [
   ['etcdserverpb.Auth', 'etcd v3'],
 ];
 
-/** Methods by service, as the protocol files have them. */
+/** Returns the methods of each service in the protocol files. */
 function allMethods(): Map<string, string[]> {
   const services = new Map<string, string[]>();
   for (const file of filesMatching('proto/*.proto')) {
@@ -48,10 +50,10 @@ function allMethods(): Map<string, string[]> {
   return services;
 }
 
-/** What the console asks is between it and its server. */
+/** The console's API is internal and not documented. */
 const INTERNAL = /^\/dashboard\/api\//;
 
-function routesTable(http: Told['http']): string {
+function routesTable(http: ServerInfo['http']): string {
   const byPath = new Map<string, Set<string>>();
   for (const [method, path] of http) {
     if (!INTERNAL.test(path)) byPath.set(path, (byPath.get(path) ?? new Set<string>()).add(method));
@@ -59,12 +61,12 @@ function routesTable(http: Told['http']): string {
   const rows = [...byPath]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([path, methods]) => [code(path), [...methods].join(', ')]);
-  return table(['path', 'methods'], rows);
+  return table(['Path', 'Methods'], rows);
 }
 
-export function protocolPage({ grpc, http }: Told): string {
+export function protocolPage({ grpc, http }: ServerInfo): string {
   const ofStore = grpc.find((paths) => paths.has('/tikvpb.Tikv/KvGet'));
-  // A store serves these only when it is started for a recovery.
+  // A store serves these methods only when it is started in recovery mode.
   const store = new Set([...(ofStore ?? []), ...Object.values(RecoverData).map(({ path }) => path)]);
   const pd = new Set(grpc.flatMap((paths) => (paths === ofStore ? [] : [...paths])));
   const methods = allMethods();
@@ -87,17 +89,17 @@ export function protocolPage({ grpc, http }: Told): string {
   }
   return `# Protocol coverage
 
-Which calls of TiKV, PD and etcd are served. A call that is not gets the gRPC status UNIMPLEMENTED; inside of BatchCommands it gets an
-error of the command's own kind, so that the other commands of the batch go on.
+This page lists the gRPC methods of TiKV, PD and etcd that Tessera implements. Any other method returns the status UNIMPLEMENTED.
+Within BatchCommands, it returns an error in the command's own response type, so the rest of the batch is not affected.
 
 ## Services
 
-${table(['service', 'for', 'served by', 'methods'], rows)}
+${table(['Service', 'Purpose', 'Served by', 'Methods'], rows)}
 
 ${details.join('\n')}
 ## HTTP API of the placement driver
 
-On the same port as gRPC.
+PD serves its HTTP API on the same port as gRPC.
 
 ${routesTable(http)}
 `;

@@ -1,21 +1,21 @@
-/** The pages of docs/reference, written from what the programs know of themselves. */
+/** Generates the pages in docs/reference from the commands, config keys, routes and metrics of the product. */
 import { commandsPage } from './commands-page.ts';
 import { configPages } from './config-pages.ts';
 import { metricsPage } from './metrics-page.ts';
 import { protocolPage } from './protocol-page.ts';
-import { askServers } from './servers.ts';
+import { inspectServers } from './servers.ts';
 
 const FOLDER = 'docs/reference';
 export const GENERATED_NOTE = '<!-- Written by `npm run docs`. -->\n';
 
-/** Texts by path. */
+/** Returns the text of each page by its path. */
 export async function referencePages(): Promise<Map<string, string>> {
-  const told = await askServers();
+  const servers = await inspectServers();
   const pages = {
     ...configPages(),
     'commands.md': await commandsPage(),
-    'protocol.md': protocolPage(told),
-    'metrics.md': metricsPage(told),
+    'protocol.md': protocolPage(servers),
+    'metrics.md': metricsPage(servers),
   };
   return new Map(
     Object.entries(pages).map(([name, text]) => [`${FOLDER}/${name}`, `${GENERATED_NOTE}${text.trimEnd()}\n`]),

@@ -1,4 +1,4 @@
-/** What a placement driver and a store say of themselves: both are started on free ports of this machine, asked and stopped. */
+/** Starts a PD and a store on free local ports, records their methods, routes and metrics, and stops them. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,17 +8,20 @@ import { MethodTable } from '@tessera/grpc';
 import { createPd, parsePdConfig, Router } from '@tessera/pd';
 import { createStore, parseStoreConfig } from '@tessera/store';
 
-export interface Told {
-  /** Paths of gRPC methods, one set for each table of handlers: a store has one, the placement driver another for what its leader serves. */
+export interface ServerInfo {
+  /**
+   * The gRPC method paths, one set per `MethodTable`. PD has a separate one for the methods that only its leader
+   * serves.
+   */
   readonly grpc: readonly ReadonlySet<string>[];
-  /** Routes of the placement driver. */
+  /** PD's HTTP routes. */
   readonly http: readonly (readonly [method: string, path: string])[];
-  /** What `GET /metrics` answers. */
+  /** The responses to `GET /metrics`. */
   readonly metrics: { readonly store: string; readonly pd: string };
 }
 
-/** Notes what is registered until `restore` is called. */
-function watch(): Pick<Told, 'grpc' | 'http'> & { restore(): void } {
+/** Records all registered methods and routes until `restore` is called. */
+function watch(): Pick<ServerInfo, 'grpc' | 'http'> & { restore(): void } {
   const tables = new Map<MethodTable, Set<string>>();
   const grpc: Set<string>[] = [];
   const http: [string, string][] = [];
@@ -52,7 +55,7 @@ async function textAt(url: string): Promise<string> {
   return await (await fetch(url)).text();
 }
 
-export async function askServers(): Promise<Told> {
+export async function inspectServers(): Promise<ServerInfo> {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-manual-'));
   const { restore, ...registered } = watch();
   const env = createNodeEnv({ log: silentLogger });

@@ -1,10 +1,11 @@
 #!/usr/bin/env node
 /**
- * Where the `tessera` program of a checkout begins. It is JavaScript because Node strips the types of the first file before any compile
- * cache can be switched on, and loads its TypeScript parser for it: 0.1 s of CPU. A cache that cannot be written is no error: then all is
- * compiled anew.
+ * Entry point of `tessera` in a checkout. It is JavaScript because Node would strip the types of a TypeScript entry
+ * point before the compile cache can be enabled, and loading the TypeScript parser costs 0.1 s of CPU time. If the
+ * cache is not writable, everything is compiled on each start.
  *
- * `npx tessera` is run by the Node of the user. When that one does not know TypeScript, the one that `npm ci` brought takes over.
+ * `npx tessera` runs under the user's Node. If that version cannot run TypeScript, this script delegates to the Node
+ * that `npm ci` installed.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
@@ -13,36 +14,40 @@ import { fileURLToPath } from 'node:url';
 
 if (process.features.typescript) {
   const { directory } = nodeModule.enableCompileCache();
-  // Threads do not inherit the cache, but they do inherit the environment.
+  // Worker threads do not inherit the compile cache, but they do inherit the environment.
   if (directory !== undefined) process.env['NODE_COMPILE_CACHE'] ??= directory;
-  // Hundreds of modules import one another, and Node would ask the disk each time for what is known: a quarter of the CPU of a start.
-  const faces = new Map();
+  // Node's resolver accesses the disk for every import between our hundreds of modules, which takes a quarter of the
+  // startup CPU time. This hook avoids those lookups.
+  const entryPoints = new Map();
   nodeModule.registerHooks({
     resolve(specifier, context, next) {
       if (specifier.startsWith('.') && specifier.endsWith('.ts')) {
         return { url: new URL(specifier, context.parentURL).href, format: 'module-typescript', shortCircuit: true };
       }
       if (!specifier.startsWith('@tessera/')) return next(specifier, context);
-      // The same for every package of the workspace.
-      const found = faces.get(specifier) ?? { ...next(specifier, context), shortCircuit: true };
-      faces.set(specifier, found);
+      // A workspace package resolves to the same file from every importer.
+      const found = entryPoints.get(specifier) ?? { ...next(specifier, context), shortCircuit: true };
+      entryPoints.set(specifier, found);
       return found;
     },
   });
   await import('../src/main.ts');
 } else {
   const ours = fileURLToPath(new URL('../../../node_modules/.bin/node', import.meta.url));
-  if (existsSync(ours)) handOver(ours);
+  if (existsSync(ours)) delegateTo(ours);
   else {
     process.stderr.write(
-      `tessera: a checkout needs Node 24 or newer, and this is ${process.version}; \`npm ci\` brings one for Linux\n`,
+      `tessera: a checkout needs Node 24 or newer, but this is ${process.version}; upgrade Node or, on Linux, run \`npm ci\` to install a suitable one\n`,
     );
     process.exitCode = 1;
   }
 }
 
-/** The program decides when it ends. The Ctrl-C of a terminal reaches it by itself, as all that runs there: told twice, it would end at once. */
-function handOver(node) {
+/**
+ * Runs the command in a child process and waits for it to exit. A terminal sends Ctrl-C to the child directly, so
+ * SIGINT is forwarded only without a terminal: a second SIGINT would make the child exit immediately.
+ */
+function delegateTo(node) {
   const child = spawn(node, process.argv.slice(1), { stdio: 'inherit' });
   process.on('SIGINT', () => hasTerminal() || child.kill('SIGINT'));
   process.on('SIGTERM', () => child.kill('SIGTERM'));

@@ -44,13 +44,13 @@ test('cli: help of every command names its options and exits 0', async () => {
   }
 });
 
-test('cli: the version is that of the package, with the release of TiKV that a store speaks as', async () => {
+test('cli: --version prints the package version and the compatible TiKV version', async () => {
   const manifest = JSON.parse(readFileSync(join(import.meta.dirname, '../../../package.json'), 'utf8'));
   assert.equal(await runCli(['--version']), 0);
   assert.equal(out, `${manifest.version} (speaks as TiKV ${STORE_VERSION})\n`);
 });
 
-test('cli: no command, an unknown command or flag, and a bad value exit 2 and say what is wrong', async () => {
+test('cli: a missing or unknown command, an unknown flag and a bad value exit 2 with an explanation', async () => {
   assert.equal(await runCli([]), 2);
   for (const [args, message] of [
     [['serve'], /unknown command 'serve'/],
@@ -60,7 +60,7 @@ test('cli: no command, an unknown command or flag, and a bad value exit 2 and sa
     [['ctl', 'raw', 'get'], /missing required argument 'key'/],
     [['ctl', '--format', 'xml', 'tso'], /Allowed choices are table, json/],
     [['ctl', '--timeout', 'x', 'tso'], /--timeout must be a positive number/],
-    [['ctl', 'raw', 'scan', '--prefix', 'a', '--start', 'b'], /--prefix excludes/],
+    [['ctl', 'raw', 'scan', '--prefix', 'a', '--start', 'b'], /--prefix cannot be combined with --start or --end/],
     [['pd', '--config', '/nowhere/pd.toml'], /cannot read the config file \/nowhere\/pd.toml/],
   ] as const) {
     err = '';
@@ -69,7 +69,7 @@ test('cli: no command, an unknown command or flag, and a bad value exit 2 and sa
   }
 });
 
-test('cli: what is wrong with a command line is one line that names the cause, and a near name where there is one', async () => {
+test('cli: a usage error is one line that names the cause and suggests a similar name', async () => {
   for (const [args, message] of [
     [['playgroud'], /^tessera: unknown command 'playgroud', did you mean playground\?\n$/],
     [['ctl', 'regoin', 'list'], /^tessera: unknown command 'regoin', did you mean region\?\n$/],
@@ -79,11 +79,8 @@ test('cli: what is wrong with a command line is one line that names the cause, a
     [['ctl', 'raw', 'frobnicate'], /^tessera: unknown command 'frobnicate' \(see .+ ctl raw --help\)\n$/],
     [['ctl', '--pd', 'a,,b', 'tso'], /^tessera: An address is missing between commas\.\n$/],
     [['ctl', 'store', 'label', '4', 'zone'], /^tessera: "zone" is not of the form key=value\.\n$/],
-    [
-      ['ctl', '--ca-path', '/nope', 'tso'],
-      /^tessera: cannot read the certificate authority \/nope: there is no such file\n$/,
-    ],
-    [['ctl', '--ca-path', '/nope', 'store', 'list'], /^tessera: cannot read the certificate authority \/nope: /],
+    [['ctl', '--ca-path', '/nope', 'tso'], /^tessera: cannot read the CA certificate \/nope: there is no such file\n$/],
+    [['ctl', '--ca-path', '/nope', 'store', 'list'], /^tessera: cannot read the CA certificate \/nope: /],
     [['ctl', 'raw', 'get', '--cf', 'defualt', 'k'], /^tessera: .*Allowed choices are default, lock, write\.\n$/],
     [['ctl', 'region', 'scatter', '--start', 'zz'], /^tessera: "zz" is not hex\n$/],
     [['playground', '--log-level', 'loud'], /^tessera: log\.level must be one of debug, [^\n]*, got "loud"\n$/],
@@ -165,12 +162,12 @@ test('cli: the store takes its PD endpoints by either name of the option', async
   }
 });
 
-test('cli: an endpoint nobody answers exits 1 within its time-out', async () => {
+test('cli: an unreachable endpoint exits 1 within the timeout', async () => {
   assert.equal(await runCli(['ctl', '--pd', '127.0.0.1:1', '--timeout', '0.3', 'tso']), 1);
   assert.match(err, /cannot connect/);
 });
 
-test('cli: stores of one process have ports and directories of their own, one host and a share of the memory', () => {
+test('cli: stores in one process have separate ports and directories, one host label and a share of the memory', () => {
   const config = defaultStoreConfig({
     'server.addr': '127.0.0.1:20160',
     'server.advertise-addr': 'db1:0',

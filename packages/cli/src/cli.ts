@@ -7,7 +7,7 @@ import { addSubcommands, type Subcommands } from './subcommands.ts';
 import { terminal, visible } from './terminal.ts';
 import { VERSION } from './version.ts';
 
-/** Each is given what follows its name. */
+/** Returns the loaders of the top-level commands. `argv` begins with the name of the command. */
 const subcommands = (argv: readonly string[]): Subcommands => ({
   playground: async () => (await import('./playground.ts')).playgroundCommand(),
   pd: async () => (await import('./pd.ts')).pdCommand(),
@@ -19,20 +19,20 @@ const subcommands = (argv: readonly string[]): Subcommands => ({
   list: async () => (await import('./bulk/backup.ts')).listCommand(),
   import: async () => (await import('./bulk/import.ts')).importCommand(),
   export: async () => (await import('./bulk/export.ts')).exportCommand(),
-  // Without words to go by, everything is loaded.
+  // An empty command line loads every command.
   completion: async () => (await import('./completion/completion.ts')).completionCommand(() => createProgram([])),
 });
 
 export async function createProgram(argv: readonly string[]): Promise<Command> {
   const program = new Command(programName())
-    .description('A distributed, transactional key-value database that speaks the protocol of TiKV.')
+    .description('A distributed, transactional key-value database that is compatible with the TiKV protocol.')
     .version(`${VERSION} (speaks as TiKV ${STORE_VERSION})`, '-V, --version');
   if (argv[0] === '--version' || argv[0] === '-V') return program;
-  // No option stands before the name of a command.
+  // The command name is always the first argument.
   return addSubcommands(program, subcommands(argv), argv.slice(0, 1));
 }
 
-/** Every command throws instead of exiting, so that `finally` blocks are honoured, and prints where all of us print. */
+/** Makes every command throw instead of exiting, so that `finally` blocks run, and print through `terminal`. */
 function adopt(command: Command): void {
   command.exitOverride();
   command.configureOutput({
@@ -43,19 +43,22 @@ function adopt(command: Command): void {
   for (const child of command.commands) adopt(child);
 }
 
-/** Commander's "error: unknown option '--prot'\n(Did you mean --port?)". Where it knows no near name, the help has all of them. */
+/**
+ * Converts a Commander error such as "error: unknown option '--prot'\n(Did you mean --port?)" to one line. If Commander
+ * has no suggestion, the line refers to `--help`.
+ */
 function oneLine(text: string, command: Command): string {
   const [fault = '', near = ''] = text.trim().split('\n');
-  const told = visible(fault.replace(/^error: /, ''));
+  const message = visible(fault.replace(/^error: /, ''));
   const dashed = command.args.find((argument) => /^[\u2010-\u2015\u2212]/.test(argument));
   if (dashed !== undefined) {
-    return `${told.replace(/\.$/, '')}: "${dashed}" begins with a typographic dash, write --${dashed.replace(/^[-\u2010-\u2015\u2212]+/, '')}`;
+    return `${message.replace(/\.$/, '')}: "${dashed}" begins with a typographic dash, write --${dashed.replace(/^[-\u2010-\u2015\u2212]+/, '')}`;
   }
-  if (near !== '') return `${told}, ${near.replace(/^\(Did/, 'did').replace(/\)$/, '')}`;
-  if (!told.startsWith('unknown')) return told;
+  if (near !== '') return `${message}, ${near.replace(/^\(Did/, 'did').replace(/\)$/, '')}`;
+  if (!message.startsWith('unknown')) return message;
   const path: string[] = [];
   for (let each: Command | null = command; each !== null; each = each.parent) path.unshift(each.name());
-  return `${told} (see ${path.join(' ')} --help)`;
+  return `${message} (see ${path.join(' ')} --help)`;
 }
 
 /** Runs one command line (without `node` and the script); resolves with the exit code. */
@@ -70,7 +73,7 @@ export async function runCli(argv: readonly string[]): Promise<number> {
     await program.parseAsync([...argv], { from: 'user' });
     return 0;
   } catch (error) {
-    // Commander has printed its own message already, but not what a parser of ours throws while a command runs.
+    // Commander has already printed its own errors, but not those that our parsers throw while a command runs.
     if (error instanceof CommanderError && !(error instanceof InvalidArgumentError))
       return error.exitCode === 0 ? 0 : 2;
     const { text, exitCode } = failureOf(error);

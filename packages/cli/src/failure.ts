@@ -1,8 +1,8 @@
-/** How a failed command ends: what stderr says and the exit code. */
+/** Maps the error of a failed command to a message for stderr and an exit code. */
 import { describeError, TesseraError } from '@tessera/base';
 import { InvalidArgumentError } from 'commander';
 
-/** The command line or a config file is wrong: exit code 2. */
+/** The command line or a config file is invalid. The exit code is 2. */
 export class UsageError extends TesseraError {
   override name = 'UsageError';
 
@@ -11,20 +11,20 @@ export class UsageError extends TesseraError {
   }
 }
 
-/** The classes of `store` and `pd` for a wrong configuration have the same name. */
+/** Matched by name, because `store` and `pd` each have their own `ConfigError` class. */
 const USAGE_ERRORS: ReadonlySet<string> = new Set(['UsageError', 'ConfigError', 'TextFileError']);
 
-/** Said by stores of another API version, as by those of TiKV. */
+/** The errors that Tessera and TiKV stores return for an API version mismatch. */
 const OTHER_KEYS = /Key mode mismatched|Api version in request does not match/;
 
 export function failureOf(error: unknown): { readonly text: string; readonly exitCode: 1 | 2 } {
   if (error instanceof InvalidArgumentError) return { text: error.message, exitCode: 2 };
   const usage = error instanceof TesseraError && USAGE_ERRORS.has(error.name);
-  // A fault of the environment is told in one line; only our own mistakes deserve a stack.
+  // Expected errors are printed as one line. Only bugs get a stack trace.
   const known = error instanceof TesseraError;
   const text = known || !(error instanceof Error) ? describeError(error) : (error.stack ?? error.message);
   const hint = OTHER_KEYS.test(text)
-    ? '\nThe cluster keeps keys in another way than was asked for: see --api-version.'
+    ? '\nThe cluster uses a different API version or key mode than the request: see --api-version.'
     : '';
   return { text: `${text}${hint}`, exitCode: usage ? 2 : 1 };
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { commandLine } from './hint.ts';
 
-test('hint: a command line begins as the user would begin it, from where the user stands', () => {
+test('hint: a command line starts the CLI as the user did, relative to the current directory', () => {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'tessera-hint-')));
   try {
     mkdirSync(join(root, 'packages/cli/bin'), { recursive: true });
@@ -26,7 +26,7 @@ test('hint: a command line begins as the user would begin it, from where the use
     assert.equal(line('/', { PATH: '/bin:/opt/bin' }, '/opt/bin/tessera'), 'tessera ctl tso');
     assert.equal(line('/', { PATH: '/bin' }, '/my tools/tessera'), "node 'my tools/tessera' ctl tso");
 
-    // Somebody's own package that has ours installed: its scripts and npx find a command that the shell does not.
+    // An application that depends on our package: its scripts and npx find the command, but the shell does not.
     const bin = join(root, 'node_modules/.bin');
     mkdirSync(bin, { recursive: true });
     for (const event of ['npx', 'db']) {
@@ -43,7 +43,7 @@ test('hint: a command line begins as the user would begin it, from where the use
   }
 });
 
-test('hint: words that a shell would take apart are quoted', () => {
+test('hint: arguments that a shell would split are quoted', () => {
   const invocation = { node: 'node', script: '/t/tessera.js', cwd: '/t', env: {} };
   assert.equal(commandLine(['ctl'], { ...invocation, node: undefined, script: './my tessera' }), "'./my tessera' ctl");
   const words = ['--data-dir', "/my data/it's", '--labels', 'host=h1', ''];

@@ -1,11 +1,11 @@
-/** Command lines of this program that a user can type as they stand, from where the user stands. */
+/** Builds `tessera` command lines that the user can run unchanged from the current directory. */
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
 import { isSea } from 'node:sea';
 
-/** How the program was started. */
+/** Describes how the process was started. */
 export interface Invocation {
-  /** As typed: `node`, or the path of one. Undefined: Node and program are one executable. */
+  /** The Node command as typed: `node` or a path. Undefined for the single executable, which includes Node. */
   readonly node: string | undefined;
   /** The file that Node was given, or the executable as typed. */
   readonly script: string;
@@ -13,12 +13,12 @@ export interface Invocation {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-/** In a checkout. */
+/** The entry script, relative to the root of a checkout. */
 const SCRIPT = join('packages', 'cli', 'bin', 'tessera.js');
-/** The name that only our package has: `npx` installs a package by the name of a command that it does not find. */
+/** Hints use our package name, because `npx` installs whichever package has the name of a command it cannot find. */
 const PACKAGE = 'tessera-kv';
 
-/** `args` of this program as one line for a shell. */
+/** Returns the shell command line that runs `tessera` with `args`. */
 export function commandLine(args: readonly string[], invocation = ownInvocation()): string {
   return [programName(invocation), ...args.map(quoted)].join(' ');
 }
@@ -32,26 +32,26 @@ function ownInvocation(): Invocation {
   };
 }
 
-/** What a command line of this program begins with: as the user called it, from where the user stands. */
+/** Returns the command that starts `tessera` the way the user started it, relative to the user's directory. */
 export function programName({ node, script, cwd, env }: Invocation = ownInvocation()): string {
   if (node === undefined) return quoted(script);
-  const { npm_package_json: manifest = '', INIT_CWD: stands = cwd, PATH: path = '' } = env;
+  const { npm_package_json: manifest = '', INIT_CWD: userDirectory = cwd, PATH: path = '' } = env;
   const name = basename(script);
   const directory = dirname(script);
-  // npm and npx put directories into the path that the user's shell does not know.
+  // npm and npx add directories to `PATH` that the user's shell does not have.
   const byNpm = env['npm_lifecycle_event'] !== undefined;
   if (byNpm && directory.endsWith(join('node_modules', '.bin'))) {
     return `npx ${existsSync(join(directory, PACKAGE)) ? PACKAGE : name}`;
   }
-  if (byNpm && script === join(dirname(manifest), SCRIPT) && manifestFor(stands) === manifest) {
+  if (byNpm && script === join(dirname(manifest), SCRIPT) && manifestFor(userDirectory) === manifest) {
     return 'npm run -s tessera --';
   }
   if (!name.includes('.') && path.split(delimiter).includes(directory)) return name;
-  const near = relative(stands, script);
+  const near = relative(userDirectory, script);
   return `${quoted(node)} ${quoted(near.startsWith(`..${sep}..`) ? script : near)}`;
 }
 
-/** The package.json that npm takes in `directory`: the nearest. */
+/** Returns the nearest package.json at or above `directory`, which is the one that npm uses. */
 function manifestFor(directory: string): string | undefined {
   for (let at = directory; ; at = dirname(at)) {
     const manifest = join(at, 'package.json');

@@ -1,3 +1,3 @@
-/** The face of the package: the program as a function, for tests and for other programs that embed it. */
+/** The package entry point. It exposes the CLI as a function, for tests and for applications that embed it. */
 export { createProgram, runCli } from './cli.ts';
 export { SERVER_FLAGS } from './v8-flags.ts';

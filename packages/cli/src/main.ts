@@ -1,19 +1,19 @@
 /**
- * The `tessera` program: `playground`, `pd`, `store`, `ctl`. One subcommand a file; this one only parses.
+ * The main module of `tessera`. Each subcommand has its own file.
  *
- * Exit codes: 0 done, 1 it failed (the reason is on stderr), 2 the command line or a config file is wrong.
+ * Exit codes: 0 for success, 1 for a failure (the reason is on stderr), 2 for an invalid command line or config file.
  */
 import { enableCompileCache } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import { SERVER_FLAGS } from './v8-flags.ts';
 
-// A call of `ctl` ends before any of this would matter.
+// `ctl` exits before these flags would have any effect.
 if (process.argv[2] !== 'ctl') for (const flag of SERVER_FLAGS) setFlagsFromString(flag);
 
 // For users who start this file instead of `bin/tessera.js`.
 enableCompileCache();
 
-// `tessera ctl ... | head`: the reader has had enough. A server whose output goes nowhere goes on.
+// EPIPE, as in `tessera ctl ... | head`, is not a failure. `ctl` exits on any output error, but a server keeps running.
 let outputCode = 0;
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE' && outputCode === 0) {
@@ -23,7 +23,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   }
   if (process.argv[2] === 'ctl') process.exit(outputCode);
 });
-// Nobody is left to be told.
+// An error on stderr cannot be reported anywhere.
 process.stderr.on('error', () => {});
 
 const { runCli } = await import('./cli.ts');

@@ -4,7 +4,7 @@ import { memoryLaunch } from './memory-launch.ts';
 
 const MIB = 1024 * 1024;
 
-test('memory launch: the young generation follows the limit between bounds; with much memory nothing is changed', () => {
+test('memory launch: the young generation scales with a low limit, and a high limit changes nothing', () => {
   const flags = (mib: number): readonly string[] | undefined => memoryLaunch(mib * MIB)?.flags;
   assert.deepEqual(flags(128), ['--max-semi-space-size=4']);
   assert.deepEqual(flags(320), ['--max-semi-space-size=5']);

@@ -1,20 +1,21 @@
 /**
- * How a store of little memory must be launched: what V8 and glibc read only when a process begins. The program that was started without it takes its own
- * place (`execve`: the same process, with other settings), before it has done anything.
+ * Launch settings for a store with a low memory limit. V8 and glibc read them only at process start, so a process that
+ * lacks them re-executes itself with `execve` before it does anything else.
  *
- * Under load, with a limit of 320 MiB, the peak falls by it from 326 to 250 MiB at the same CPU an operation: half of it by the young generation (three times
- * the half-space, and as much garbage outside of the heap), half by glibc, which otherwise keeps a heap a thread, and in them, in pieces, all
- * that was ever freed.
+ * Under load with a limit of 320 MiB, they lower peak memory from 326 to 250 MiB at the same CPU time per operation.
+ * Half of the saving comes from the smaller young generation (three times the semi-space, plus as much off-heap
+ * garbage). The other half comes from glibc, which otherwise keeps one arena per thread and retains freed memory in
+ * fragments.
  */
 import { isSea } from 'node:sea';
 
 const MIB = 1024 * 1024;
-/** With more the difference is a few hundredths, and a launch takes a third of a second. */
+/** Above this limit the saving is only a few percent, and re-executing takes a third of a second. */
 const LIMIT_MAX = 2048 * MIB;
-/** V8's own; half of 4 MiB has young objects promoted that die soon. */
+/** The maximum is V8's default. At half the minimum, short-lived objects get promoted to the old generation. */
 const SEMI_SPACE_MIB_MAX = 16;
 const SEMI_SPACE_MIB_MIN = 4;
-/** A 64th of the limit three times, in the main thread. */
+/** The semi-space is 1/64 of the limit. The main thread's young generation takes three times that. */
 const SEMI_SPACE_SHARE = 64;
 
 export interface MemoryLaunch {
@@ -22,25 +23,26 @@ export interface MemoryLaunch {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Undefined: as it is. */
+/** Returns the launch settings for a memory limit, or undefined if the defaults are suitable. */
 export function memoryLaunch(limitBytes: number): MemoryLaunch | undefined {
   if (limitBytes >= LIMIT_MAX) return undefined;
   const share = Math.floor(limitBytes / MIB / SEMI_SPACE_SHARE);
   const semiSpaceMib = Math.min(SEMI_SPACE_MIB_MAX, Math.max(SEMI_SPACE_MIB_MIN, share));
   return {
     flags: [`--max-semi-space-size=${semiSpaceMib}`],
-    // Fixed thresholds: glibc raises them to 32 MiB as soon as something large was freed, and gives nothing back from then on.
+    // The thresholds are fixed, because glibc otherwise raises them up to 32 MiB after a large block is freed and then
+    // stops returning memory to the operating system.
     env: { MALLOC_ARENA_MAX: '1', MALLOC_MMAP_THRESHOLD_: '262144', MALLOC_TRIM_THRESHOLD_: '262144' },
   };
 }
 
-/** Returns when the process runs with these settings, or with some that somebody chose. */
+/** Re-executes the process with `launch`. Returns if that is not needed or the user has chosen other settings. */
 export function relaunch(launch: MemoryLaunch | undefined): void {
-  // A process that sets one of them sets all; a process with a parent on its channel would lose it.
+  // `MALLOC_ARENA_MAX` indicates that the settings were already chosen. An IPC channel would not survive `execve`.
   if (launch === undefined || process.env['MALLOC_ARENA_MAX'] !== undefined || process.channel != null) return;
   const env = { ...launch.env, ...definedEnv() };
   if (isSea()) {
-    // It takes all its arguments for the program's.
+    // The single executable passes all arguments to the application, so V8 flags go into `NODE_OPTIONS`.
     const options = [env['NODE_OPTIONS'] ?? '', ...launch.flags].join(' ').trim();
     process.execve?.(process.execPath, process.argv.slice(1), { ...env, NODE_OPTIONS: options });
   } else {

@@ -1,4 +1,4 @@
-/** Moments as people name them: a timestamp of the oracle, a time, or how long ago. */
+/** Parses a point in time: a TSO timestamp, a date and time, or a duration before now. */
 import { UsageError } from './failure.ts';
 
 const LOGICAL_BITS = 18n;
@@ -7,7 +7,7 @@ const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3600_
 
 export const MOMENT = 'a time such as 2026-01-31T14:05, "yesterday 14:05", 14:05, 30m (ago), or a timestamp';
 
-/** As a timestamp; times without a zone are those of this machine. `name` is the option as the user wrote it. */
+/** Converts `text` to a TSO timestamp. A time without a zone is local time. `name` is the option, for errors. */
 export function momentOf(name: string, text: string, nowMs: number): bigint {
   const word = text.trim().toLowerCase();
   if (/^\d{5,20}$/.test(word)) return BigInt(word);
@@ -32,7 +32,7 @@ function clockTime(word: string, nowMs: number): number | undefined {
     : Number.NaN;
 }
 
-/** Of a timestamp of the oracle. */
+/** Formats the physical part of a TSO timestamp as an ISO 8601 time. */
 export function timeText(ts: bigint): string {
   return ts === 0n ? '-' : new Date(Number(ts >> LOGICAL_BITS)).toISOString();
 }

@@ -1,4 +1,4 @@
-/** Parsers of option values, shared by the commands. Each throws commander's error, which names the option. */
+/** Option parsers shared by the commands. Commander adds the option name to an `InvalidArgumentError`. */
 import { nearestKey } from '@tessera/base';
 import { InvalidArgumentError, Option } from 'commander';
 import { UsageError } from './failure.ts';
@@ -9,27 +9,28 @@ export function parsePort(text: string): number {
   return port;
 }
 
-/** A parser of whole numbers from 1 to `max`. */
+/** Returns a parser for integers from 1 to `max`. */
 export function parseCount(max: number): (text: string) => number {
   return (text) => {
     const count = Number(text);
-    if (!/^\d+$/.test(text) || count < 1 || count > max) throw new InvalidArgumentError(`A number from 1 to ${max}.`);
+    if (!/^\d+$/.test(text) || count < 1 || count > max)
+      throw new InvalidArgumentError(`Expected a number from 1 to ${max}.`);
     return count;
   };
 }
 
-/** A parser of one of these words. */
+/** Returns a parser that accepts only the words in `known`. */
 export function parseWord(known: readonly string[]): (text: string) => string {
   return (text) => {
     if (known.includes(text)) return text;
     const near = nearestKey(text, known);
     throw new InvalidArgumentError(
-      `${near === undefined ? '' : `Did you mean ${near}? `}Known are: ${known.join(', ')}.`,
+      `${near === undefined ? '' : `Did you mean ${near}? `}Valid values: ${known.join(', ')}.`,
     );
   };
 }
 
-/** `a=1,b=2` as an object. */
+/** Parses `a=1,b=2` into an object. */
 export function parseLabels(text: string): Record<string, string> {
   const labels: Record<string, string> = {};
   for (const pair of text.split(',').filter((part) => part !== '')) {
@@ -46,7 +47,7 @@ export function parseEndpoints(text: string): string[] {
   return endpoints;
 }
 
-/** A whole number above zero; `name` is the option as the user wrote it. */
+/** Parses a positive integer. `name` is the option, for the error message. */
 export function parsePositive(name: string, text: string): number {
   const value = Number(text);
   if (!Number.isSafeInteger(value) || value <= 0)
@@ -54,13 +55,14 @@ export function parsePositive(name: string, text: string): number {
   return value;
 }
 
-/** An id of a store or region. */
+/** Parses a store or region ID. */
 export function parseId(name: string, text: string): number {
-  if (!/^\d{1,15}$/.test(text) || Number(text) === 0) throw new UsageError(`${name} must be an id, got "${text}"`);
+  if (!/^\d{1,15}$/.test(text) || Number(text) === 0)
+    throw new UsageError(`${name} must be a numeric ID, got "${text}"`);
   return Number(text);
 }
 
-/** A number, not negative. */
+/** Parses a non-negative number. */
 export function parseNumber(name: string, text: string): number {
   const value = Number(text);
   if (text.trim() === '' || !Number.isFinite(value) || value < 0) {
@@ -69,13 +71,15 @@ export function parseNumber(name: string, text: string): number {
   return value;
 }
 
-export const KEYSPACE_HELP = 'API version 2: the keyspace (default: DEFAULT)';
+export const KEYSPACE_HELP = 'keyspace to use; implies --api-version 2 (default: DEFAULT)';
 
 export function apiVersionOption(): Option {
-  return new Option('--api-version <n>', 'storage.api-version of the stores').choices(['1', '2']).default('1');
+  return new Option('--api-version <n>', 'API version of the cluster (storage.api-version of the stores)')
+    .choices(['1', '2'])
+    .default('1');
 }
 
-/** How the keys of a cluster are to be asked for. Only API V2 has keyspaces: who names one need not say so. */
+/** Returns the client's API version and keyspace. A keyspace implies API V2, the only version that has keyspaces. */
 export function keysOf({ apiVersion, keyspace }: { readonly apiVersion?: string; readonly keyspace?: string }): {
   readonly apiVersion: 1 | 2;
   readonly keyspace?: string;

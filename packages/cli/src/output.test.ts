@@ -1,4 +1,4 @@
-/** Real processes whose output is cut, full or closed. */
+/** Runs real processes whose output is a broken pipe, a full disk or a closed descriptor. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { test } from 'node:test';
 
 const MAIN = join(import.meta.dirname, 'main.ts');
 
-/** `script` finds the program as `tessera`. */
+/** Runs a shell script in which `tessera` is available as a command. */
 function shell(script: string): Promise<{ code: number; out: string; err: string }> {
   const whole = `tessera() { "${process.execPath}" "${MAIN}" "$@"; }; set -o pipefail; ${script}`;
   return new Promise((resolve) => {
@@ -17,7 +17,7 @@ function shell(script: string): Promise<{ code: number; out: string; err: string
   });
 }
 
-test('output: a reader that has had enough, of results or of messages, ends the program without a stack', async () => {
+test('output: a closed stdout or stderr pipe does not cause a stack trace', async () => {
   const head = await shell('tessera store --print-sample-config | head -1');
   assert.deepEqual([head.code, head.err], [0, '']);
   assert.match(head.out, /^# Configuration of a Tessera store/);
@@ -25,7 +25,7 @@ test('output: a reader that has had enough, of results or of messages, ends the 
   assert.deepEqual(deaf, { code: 0, out: '2\n', err: '' });
 });
 
-test('output: a full disk is told in one line', { skip: !existsSync('/dev/full') }, async () => {
+test('output: a full disk is reported in one line', { skip: !existsSync('/dev/full') }, async () => {
   const { code, err } = await shell('tessera store --print-sample-config > /dev/full');
   assert.equal(code, 1);
   assert.match(err, /^tessera: cannot write to standard output: ENOSPC[^\n]*\n$/);

@@ -1,4 +1,4 @@
-/** `tessera pd`: one placement driver in this process, with PD's own flags and config file. */
+/** `tessera pd`: runs one PD member in this process. It accepts the flags and config file of TiKV's PD. */
 import { createPd, inertKeys, type PdConfig, parsePdConfig, samplePdConfig } from '@tessera/pd';
 import { Command } from 'commander';
 import { checkCertificates, given, printConfigCheck, readConfigFile } from './config-file.ts';
@@ -28,25 +28,31 @@ interface PdFlags {
 
 export function pdCommand(): Command {
   return new Command('pd')
-    .description('run a placement driver')
-    .option('--config <file>', 'config file (TOML, the keys of TiKV PD)')
-    .option('--name <name>', 'name of this member')
-    .option('--data-dir <directory>', 'where its state is kept')
-    .option('--client-urls <url>', 'where clients connect, such as http://127.0.0.1:2379')
-    .option('--advertise-client-urls <url>', 'what clients are told to connect to')
-    .option('--peer-urls <url>', 'where other members connect')
-    .option('--advertise-peer-urls <url>', 'what other members are told to connect to')
-    .option('--initial-cluster <members>', 'name=url of every first member, separated by commas')
-    .option('--initial-cluster-state <state>', 'new, or existing for a member that was added by the etcd API')
-    .option('--join <urls>', 'client URLs of members of a cluster that this one joins at its first start')
-    .option('--force-new-cluster', 'go on alone with what this member has: for a cluster that lost its majority')
-    .option('-L, --log-level <level>', 'debug, info, warn or error')
-    .option('--log-file <file>', 'log there instead of to stderr')
-    .option('--cacert <file>', 'certificate authority (PEM): serve TLS only')
-    .option('--cert <file>', 'certificate (PEM)')
-    .option('--key <file>', 'key (PEM)')
-    .option('--config-check', 'check the config and exit')
-    .option('--print-sample-config', 'print every key with its default and exit')
+    .description('run a placement driver (PD), which manages cluster metadata, timestamps and scheduling')
+    .option('--config <file>', "config file in TOML, with the same keys as TiKV's PD")
+    .option('--name <name>', 'name of this PD member')
+    .option('--data-dir <directory>', 'data directory of this PD member')
+    .option('--client-urls <url>', 'URL to listen on for client traffic, such as http://127.0.0.1:2379')
+    .option('--advertise-client-urls <url>', 'client URL to advertise to clients and stores')
+    .option('--peer-urls <url>', 'URL to listen on for traffic from other PD members')
+    .option('--advertise-peer-urls <url>', 'peer URL to advertise to other PD members')
+    .option('--initial-cluster <members>', 'comma-separated name=url list of the members that bootstrap the cluster')
+    .option(
+      '--initial-cluster-state <state>',
+      'initial cluster state: new, or existing for a member that was added through the etcd API',
+    )
+    .option('--join <urls>', 'client URLs of an existing PD cluster to join on the first start')
+    .option(
+      '--force-new-cluster',
+      "recover from PD quorum loss by starting a one-member cluster from this member's data",
+    )
+    .option('-L, --log-level <level>', 'log level: debug, info, warn or error')
+    .option('--log-file <file>', 'write logs to this file instead of stderr')
+    .option('--cacert <file>', 'CA certificate (PEM); the server then accepts only TLS connections')
+    .option('--cert <file>', 'TLS certificate of the server (PEM)')
+    .option('--key <file>', 'private key of the TLS certificate (PEM)')
+    .option('--config-check', 'validate the configuration and exit')
+    .option('--print-sample-config', 'print a sample config file with all keys and their defaults, and exit')
     .action(runPd);
 }
 
@@ -79,7 +85,8 @@ async function runPd(flags: PdFlags): Promise<void> {
   if (flags.configCheck === true) return printConfigCheck([...ignored, ...inertKeys(config)]);
   const log = { level: config['log.level'], format: config['log.format'], file: config['log.file.filename'] };
   await serve('pd', log, async (env, signal) => {
-    if (ignored.length > 0) env.log.warn?.('config keys of TiKV PD without effect here', { keys: ignored.join(', ') });
+    if (ignored.length > 0)
+      env.log.warn?.('ignoring TiKV PD config keys that have no effect in Tessera', { keys: ignored.join(', ') });
     const pd = await createPd(env, config, { signal });
     print(`ready: pd ${pd.clientUrl}, cluster ${pd.clusterId}`);
     return pd;

@@ -1,4 +1,4 @@
-/** The servers of a playground: a placement driver in this process, then the stores, each in one of its own. */
+/** Starts the servers of a playground: first PD, then the stores, each in a child process. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Client, connect } from '@tessera/client';
@@ -15,12 +15,12 @@ import { print } from './terminal.ts';
 
 const REPLICAS = 3;
 
-/** PD's and TiKV's name for the level; throws ConfigError for what is none. */
+/** Normalizes a log level to the name that PD and TiKV use. Throws `ConfigError` for an unknown level. */
 export function logLevelOf(text: string): string {
   return parsePdConfig('', { 'log.level': text })['log.level'];
 }
 
-/** Resolves when the cluster serves, and has told how to use it. When it cannot, nothing of it is left running. */
+/** Resolves when the cluster is ready and its addresses are printed. On failure, no server is left running. */
 export async function startCluster(playground: Playground): Promise<Server> {
   const { env, signal, flags, dataDir } = playground;
   await checkDirectory(env.disk, dataDir, flags);
@@ -43,12 +43,13 @@ export async function startCluster(playground: Playground): Promise<Server> {
   let stopping = false;
   for (const store of stores) {
     store.server.onEnd((how) => {
-      if (!stopping) print(`store ${store.id} ended (${how}). Bring it back: ${commandLine(['store', ...store.args])}`);
+      if (!stopping)
+        print(`store ${store.id} exited (${how}). Restart it with: ${commandLine(['store', ...store.args])}`);
     });
   }
   for (const { name, server } of pd.members) {
     server?.onEnd((how) => {
-      if (!stopping) print(`placement driver ${name} ended (${how}). Bring it back: ${commandLine(server.args)}`);
+      if (!stopping) print(`placement driver ${name} exited (${how}). Restart it with: ${commandLine(server.args)}`);
     });
   }
   const running = parts.move();
@@ -59,7 +60,7 @@ export async function startCluster(playground: Playground): Promise<Server> {
   return pd.stopped === undefined ? { close } : { stopped: pd.stopped, close };
 }
 
-/** In the order of their directories; `parts` stops them all at once. */
+/** Returns the stores in directory order. Disposing `parts` stops them concurrently. */
 async function startStores(
   playground: Playground,
   pd: string,
@@ -90,13 +91,23 @@ function startStore({ flags, dataDir, isNamed, signal }: Playground, pd: string,
   return onFreePorts(isNamed('storePort') && isNamed('statusPort'), async () => {
     const port = await pick('storePort');
     const args = [
-      ...['--addr', `${host}:${port}`, '--status-addr', `${host}:${await pick('statusPort', port)}`],
-      ...['--data-dir', directory, '--pd', pd, '--labels', `host=h${index + 1}`, '-L', flags.logLevel],
+      '--addr',
+      `${host}:${port}`,
+      '--status-addr',
+      `${host}:${await pick('statusPort', port)}`,
+      '--data-dir',
+      directory,
+      '--pd',
+      pd,
+      '--labels',
+      `host=h${index + 1}`,
+      '-L',
+      flags.logLevel,
     ];
     if (flags.logFile !== undefined) args.push('--log-file', `${flags.logFile}.store-${index + 1}`);
     if (flags.enableTtl === true || flags.apiVersion === '2') {
       const config = join(directory, 'store.toml');
-      // API V2 always has it.
+      // API V2 always has TTL enabled.
       writeFileSync(config, `[storage]\napi-version = ${flags.apiVersion}\nenable-ttl = true\n`);
       args.push('--config', config);
     }
@@ -107,7 +118,10 @@ function startStore({ flags, dataDir, isNamed, signal }: Playground, pd: string,
 const REPLICATED_POLLS_MAX = 50;
 const REPLICATED_POLL_MS = 100;
 
-/** From the first write on every acknowledgement should mean as many copies as there will be. Gives up after 5 s: it is no must. */
+/**
+ * Waits until the first region is fully replicated, so that even the first write is acknowledged by a full quorum. This
+ * is best effort and stops after 5 s.
+ */
 async function untilReplicated(client: Client, { env, signal }: Playground, replicas: number): Promise<void> {
   for (let poll = 0; poll < REPLICATED_POLLS_MAX; poll++) {
     const first = await client.pd.getRegion(new Uint8Array(0), { signal }).catch(() => undefined);
@@ -120,7 +134,7 @@ async function untilReplicated(client: Client, { env, signal }: Playground, repl
 function introduce(members: readonly PlaygroundMember[], stores: readonly StoreProcess[]): void {
   const [first] = stores;
   const pd = members[0]?.address ?? '';
-  if (stores.length > 1) print('Kill a store (kill -9 PID) and watch the others go on.');
+  if (stores.length > 1) print('Kill a store (kill -9 PID) and the other stores keep serving.');
   for (const { address, server } of members) {
     const pid = server === undefined ? '' : `pid ${server.pid}   `;
     print(`  placement driver   ${address}   ${pid}(HTTP API: curl http://${address}/pd/api/v1/stores)`);

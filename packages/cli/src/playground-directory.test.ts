@@ -8,7 +8,7 @@ import { checkDirectory, directoryFault, nameStores, storeFault } from './playgr
 
 const IDENT = { region: undefined, bootstrapped: true, engineUsed: true } as const;
 
-/** Three named stores of cluster 7 beside their placement driver; ids begin at 5. */
+/** Creates the directories of a PD and three stores of cluster 7. Store IDs begin at 5. */
 async function playground(): Promise<MemoryDisk> {
   const disk = new MemoryDisk();
   await checkDirectory(disk, '/d', { stores: 3, pds: 1 });
@@ -26,18 +26,18 @@ test('playground directory: new stores have ids in the order of their directorie
   assert.deepEqual(await Promise.all(await ids()), [5, 6, 7]);
 });
 
-test('playground directory: what is in the way is said with what to do', async () => {
+test('playground directory: a mismatch is reported with advice', async () => {
   const disk = await playground();
   await assert.rejects(checkDirectory(disk, '/d', { stores: 1, pds: 1 }), {
     message: /\/d holds .* 3 stores: add --stores 3, or choose/,
   });
   await assert.rejects(
     nameStores(disk, '/d', 8n, 3, async () => 1),
-    { message: /store-1 belongs to another cluster/ },
+    { message: /store-1 belongs to a different cluster/ },
   );
   await disk.remove('/d/pd');
   await assert.rejects(checkDirectory(disk, '/d', { stores: 3, pds: 1 }), {
-    message: /bring \/d\/pd back, or choose another --data-dir/,
+    message: /restore \/d\/pd, or choose another --data-dir/,
   });
   const taken = directoryFault(new DiskError('lock', '/d/pd', 'ELOCKED'), '/d');
   assert.match(String(taken), /\/d is in use by another process: stop that playground first/);

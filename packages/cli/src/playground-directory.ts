@@ -1,4 +1,4 @@
-/** What a playground finds in its directory: data that it can go on with, or a reason in the words of its own options. */
+/** Validates the data directory of a playground. Errors explain a mismatch in terms of the playground's options. */
 import { TesseraError } from '@tessera/base';
 import { type Disk, DiskError, makeDurableDirectory } from '@tessera/env';
 import { readIdent, type StoreIdent, writeIdent } from '@tessera/store/ident';
@@ -18,7 +18,7 @@ function namesIn(disk: Disk, dataDir: string): Promise<readonly string[]> {
   });
 }
 
-/** Before anything is written there. */
+/** Checks that existing data matches the options. It must run before anything is written to the directory. */
 export async function checkDirectory(
   disk: Disk,
   dataDir: string,
@@ -28,9 +28,7 @@ export async function checkDirectory(
   const found = names.filter((name) => /^store-\d+$/.test(name)).length;
   if (found === 0) return;
   if (!names.includes('pd')) {
-    throw new UsageError(
-      `${dataDir} holds stores without their placement driver: bring ${dataDir}/pd back, ${ELSEWHERE}`,
-    );
+    throw new UsageError(`${dataDir} holds stores without their placement driver: restore ${dataDir}/pd, ${ELSEWHERE}`);
   }
   const members = names.filter((name) => /^pd(-\d+)?$/.test(name)).length;
   if (members > pds) {
@@ -44,7 +42,7 @@ export async function checkDirectory(
   }
 }
 
-/** The error to show for one of the placement driver's start. */
+/** Translates a PD startup error into the error to show to the user. */
 export function directoryFault(error: unknown, dataDir: string): unknown {
   if (!(error instanceof DiskError) || error.errno !== 'ELOCKED') return error;
   const text = `${dataDir} is in use by another process: stop that playground first, ${ELSEWHERE}`;
@@ -52,8 +50,8 @@ export function directoryFault(error: unknown, dataDir: string): unknown {
 }
 
 /**
- * Gives new stores their identity, so that ids, ports and directories have one order: stores that start at once would get ids as they come.
- * `allocate` gives the first of so many ids in a row.
+ * Assigns IDs to new stores, so that IDs, ports and directories are in the same order. Stores that start concurrently
+ * would otherwise get their IDs in arbitrary order. `allocate` returns the first of `count` consecutive IDs.
  */
 export async function nameStores(
   disk: Disk,
@@ -66,8 +64,8 @@ export async function nameStores(
   const idents = await Promise.all(directories.map((directory) => readIdent(disk, directory)));
   const foreign = idents.findIndex((ident) => ident !== undefined && ident.clusterId !== clusterId);
   if (foreign >= 0) {
-    const text = `${directories[foreign]} belongs to another cluster than ${dataDir}/pd`;
-    throw new UsageError(`${text}: bring back the one that belongs here, ${ELSEWHERE}`);
+    const text = `${directories[foreign]} belongs to a different cluster than ${dataDir}/pd`;
+    throw new UsageError(`${text}: restore the matching directory, ${ELSEWHERE}`);
   }
   const unnamed = directories.filter((_, i) => idents[i] === undefined);
   if (unnamed.length === 0) return;
@@ -80,7 +78,7 @@ export async function nameStores(
   }
 }
 
-/** The error to show for one of a store's start: most often its data is of another API version than asked for. */
+/** Translates a store startup error. The usual cause is data that was written with a different API version. */
 export async function storeFault(
   error: unknown,
   disk: Disk,
@@ -89,6 +87,6 @@ export async function storeFault(
 ): Promise<unknown> {
   const known = (await readIdent(disk, storeDirectory(dataDir, 0)).catch(() => undefined))?.api;
   if (known === undefined || known === api) return error;
-  const text = `${dataDir} holds data that was written with ${FLAGS_OF_API[known]}: start it with that, ${ELSEWHERE}`;
+  const text = `${dataDir} holds data that was written with ${FLAGS_OF_API[known]}: start it with that option, ${ELSEWHERE}`;
   return new UsageError(text);
 }

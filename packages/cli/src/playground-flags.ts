@@ -1,10 +1,10 @@
-/** Options of `tessera playground`, and what its parts are started with. */
+/** The options of `tessera playground` and the context in which its servers start. */
 import type { Env } from '@tessera/env';
 
 export interface PlaygroundFlags {
   readonly host: string;
   readonly stores: number;
-  /** Members of the placement driver. */
+  /** The number of PD members. */
   readonly pds: number;
   readonly pdPort: number;
   readonly storePort: number;

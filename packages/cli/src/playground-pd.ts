@@ -1,6 +1,6 @@
 /**
- * The placement driver of a playground: one member inside this process, or several, each in a process of its own, so that the leading one
- * can be killed.
+ * Starts the PD of a playground. A single member runs in this process. Several members run in child processes, so that
+ * the user can kill the leader.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,13 +14,13 @@ export interface PlaygroundMember {
   readonly name: string;
   /** `host:port`. */
   readonly address: string;
-  /** Undefined: inside this process. */
+  /** Undefined if the member runs in this process. */
   readonly server: ServerProcess | undefined;
 }
 
 export interface PlaygroundPd {
   readonly members: readonly PlaygroundMember[];
-  /** Of a member inside this process: when it ended by itself. */
+  /** For an in-process member, resolves if it stops on its own. */
   readonly stopped: Promise<Error | undefined> | undefined;
   close(): Promise<void>;
 }
@@ -51,7 +51,7 @@ function startHere({ env, flags, dataDir, isNamed }: Playground): Promise<Playgr
   });
 }
 
-interface Place {
+interface MemberAddress {
   readonly name: string;
   readonly directory: string;
   readonly clientUrl: string;
@@ -61,7 +61,7 @@ interface Place {
 async function startMembers(playground: Playground): Promise<PlaygroundPd> {
   const { isNamed, signal } = playground;
   return await onFreePorts(isNamed('pdPort') && playground.flags.pdPort !== 0, async () => {
-    const places = await findPlaces(playground);
+    const places = await assignAddresses(playground);
     const stopping = new AbortController();
     const either = AbortSignal.any([signal, stopping.signal]);
     const starts = places.map((place) => startMember(playground, place, places, either));
@@ -77,7 +77,7 @@ async function startMembers(playground: Playground): Promise<PlaygroundPd> {
   });
 }
 
-async function findPlaces({ flags, dataDir }: Playground): Promise<Place[]> {
+async function assignAddresses({ flags, dataDir }: Playground): Promise<MemberAddress[]> {
   const { host, pdPort } = flags;
   const taken = new Set<number>();
   const next = async (wanted: number): Promise<number> => {
@@ -87,9 +87,9 @@ async function findPlaces({ flags, dataDir }: Playground): Promise<Place[]> {
     taken.add(port);
     return port;
   };
-  const places: Place[] = [];
+  const places: MemberAddress[] = [];
   for (let i = 0; i < flags.pds; i++) {
-    // As in the documentation of TiKV PD: 2379 for clients, 2380 for members; the next pair ten further.
+    // As in TiKV's documentation, 2379 is for clients and 2380 for peers. Each further member adds 10.
     const clientPort = await next(pdPort === 0 ? 0 : pdPort + 10 * i);
     const peerPort = await next(pdPort === 0 ? 0 : clientPort + 1);
     const name = i === 0 ? 'pd' : `pd-${i + 1}`;
@@ -101,21 +101,31 @@ async function findPlaces({ flags, dataDir }: Playground): Promise<Place[]> {
 
 async function startMember(
   { flags }: Playground,
-  place: Place,
-  places: readonly Place[],
+  place: MemberAddress,
+  places: readonly MemberAddress[],
   signal: AbortSignal,
 ): Promise<PlaygroundMember> {
   const { name, directory, clientUrl, peerUrl } = place;
-  const [first] = places as [Place];
-  // A playground of one member gets more: they join it.
-  const grows = existsSync(first.directory) && !existsSync((places[1] as Place).directory);
+  const [first] = places as [MemberAddress];
+  // When a one-member playground is restarted with more members, the new members join the existing one.
+  const grows = existsSync(first.directory) && !existsSync((places[1] as MemberAddress).directory);
   const initial = places.map((one) => `${one.name}=${one.peerUrl}`).join(',');
   const how = grows ? (place === first ? [] : ['--join', first.clientUrl]) : ['--initial-cluster', initial];
   const args = [
-    ...['pd', '--name', name, '--data-dir', directory, '--client-urls', clientUrl, '--peer-urls', peerUrl, ...how],
-    ...['-L', flags.logLevel],
+    'pd',
+    '--name',
+    name,
+    '--data-dir',
+    directory,
+    '--client-urls',
+    clientUrl,
+    '--peer-urls',
+    peerUrl,
+    ...how,
+    '-L',
+    flags.logLevel,
   ];
   if (flags.logFile !== undefined) args.push('--log-file', `${flags.logFile}.${name}`);
   const server = await ServerProcess.start({ args, ready: READY, what: `the placement driver ${name}`, signal });
-  return { name, address: server.said[1] ?? '', server };
+  return { name, address: server.readyMatch[1] ?? '', server };
 }

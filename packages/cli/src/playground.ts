@@ -1,9 +1,9 @@
 /**
- * `tessera playground`: a whole cluster on this machine, ready in seconds, for development and tests: a placement driver in this
- * process, each store in one of its own, so that it can be killed and brought back like a real one.
+ * `tessera playground`: runs a local cluster for development and tests. PD runs in this process by default, and each
+ * store runs in a child process, so that it can be killed and restarted like a real one.
  *
- * Ports nobody named move out of the way of whatever is there already; ports that were named are used or refused. Without
- * `--data-dir` everything lives in a temporary directory that is removed at the end.
+ * If a default port is in use, the playground picks another one. If an explicitly given port is in use, it fails.
+ * Without `--data-dir`, the data is stored in a temporary directory that is removed on exit.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,30 +17,43 @@ import { print } from './terminal.ts';
 
 const STORES_MAX = 16;
 const PDS_MAX = 7;
-/** The stores have theirs first, then the placement driver. */
+/** The shutdown timeout. It leaves time to stop PD after the stores have used up their own timeout. */
 const STOP_LIMIT_MS = 25_000;
 
 export function playgroundCommand(): Command {
   return new Command('playground')
-    .description('run a cluster on this machine: a placement driver and stores')
-    .option('--host <address>', 'listen on this address only', '127.0.0.1')
-    .option('--stores <count>', 'stores, each a process of its own', parseCount(STORES_MAX), 3)
+    .description('run a local cluster for development and tests, with a placement driver (PD) and stores')
+    .option('--host <address>', 'address to listen on', '127.0.0.1')
+    .option('--stores <count>', 'number of stores; each runs in its own process', parseCount(STORES_MAX), 3)
     .option(
       '--pds <count>',
-      'members of the placement driver; several are processes of their own',
+      'number of PD members; if there are several, each runs in its own process',
       parseCount(PDS_MAX),
       1,
     )
-    .option('--pd-port <port>', 'port of the placement driver; 0 picks one', parsePort, 2379)
-    .option('--store-port <port>', 'port of the first store, the others follow; 0 picks them', parsePort, 20160)
-    .option('--status-port <port>', "port of the first store's status pages; 0 picks them", parsePort, 20180)
-    .option('--data-dir <directory>', 'keep data there (default: a temporary directory)')
-    .option('--enable-ttl', 'raw values may expire (API V1TTL)')
-    .addOption(
-      new Option('--api-version <version>', 'API of the stores; 2 has keyspaces').choices(['1', '2']).default('1'),
+    .option('--pd-port <port>', 'client port of PD; 0 picks a free port', parsePort, 2379)
+    .option(
+      '--store-port <port>',
+      'port of the first store; further stores use consecutive ports; 0 picks free ports',
+      parsePort,
+      20160,
     )
-    .option('-L, --log-level <level>', 'debug, info, warn or error', 'warn')
-    .option('--log-file <file>', 'log there instead of to stderr; stores add their number to the name')
+    .option('--status-port <port>', 'HTTP status port of the first store; 0 picks free ports', parsePort, 20180)
+    .option(
+      '--data-dir <directory>',
+      'directory for persistent data (default: a temporary directory that is removed on exit)',
+    )
+    .option('--enable-ttl', 'enable time to live (TTL) for raw keys (API V1TTL)')
+    .addOption(
+      new Option('--api-version <version>', 'API version of the stores; version 2 supports keyspaces')
+        .choices(['1', '2'])
+        .default('1'),
+    )
+    .option('-L, --log-level <level>', 'log level: debug, info, warn or error', 'warn')
+    .option(
+      '--log-file <file>',
+      'write logs to this file instead of stderr; each store appends its number to the file name',
+    )
     .action(runPlayground);
 }
 
@@ -49,7 +62,7 @@ async function runPlayground(given: PlaygroundFlags, command: Command): Promise<
   const count = given.stores === 1 ? '1 store' : `${given.stores} stores`;
   const pds = given.pds === 1 ? 'a placement driver' : `a placement driver of ${given.pds} members`;
   print(`Tessera playground: starting ${pds} and ${count}, data in ${named ?? 'a temporary directory'}`);
-  // The servers take half a second to load: after the first words.
+  // The server modules take half a second to load, so they are imported after the first line is printed.
   const { startCluster, logLevelOf } = await import('./playground-cluster.ts');
   const flags = { ...given, logLevel: logLevelOf(given.logLevel) };
   const dataDir = named ?? mkdtempSync(join(tmpdir(), 'tessera-playground-'));

@@ -1,9 +1,9 @@
-/** Finds free ports, and tries again when somebody else was faster. */
+/** Finds free ports, and retries if another process takes one first. */
 import { createServer } from 'node:net';
 import { TesseraError } from '@tessera/base';
 import { NetworkError } from '@tessera/env';
 
-/** Ports apart, so that a second playground's ports stay recognisable. */
+/** The distance between candidate ports. It keeps the ports of a second playground recognisable. */
 const STEP = 10;
 const TRIES = 100;
 
@@ -15,7 +15,7 @@ function isFree(host: string, port: number): Promise<boolean> {
   });
 }
 
-/** `wanted` if nobody listens there, else the next free one in steps of ten; never `other`, which somebody will listen on. */
+/** Returns `wanted` if it is free, or else the next free port in steps of ten. It skips the reserved port `other`. */
 export async function freePort(host: string, wanted: number, other?: number): Promise<number> {
   for (let i = 0; i < TRIES; i++) {
     const port = wanted + i * STEP;
@@ -24,7 +24,7 @@ export async function freePort(host: string, wanted: number, other?: number): Pr
   throw new TesseraError('CLI:NoFreePort', `no free port near ${wanted} on ${host}`);
 }
 
-/** Whatever port the system gives; another program may take it before it is used. */
+/** Returns a port chosen by the operating system. Another process may take it before it is used. */
 export function someFreePort(host: string): Promise<number> {
   return new Promise((resolve, reject) => {
     const probe = createServer();
@@ -36,14 +36,14 @@ export function someFreePort(host: string): Promise<number> {
   });
 }
 
-/** A default port that somebody took between the look and the listen is looked for again so often. */
+/** The maximum number of attempts when another process takes a port between the check and the listen. */
 const PORT_TRIES = 5;
 
 function isTaken(error: unknown): boolean {
   return (error instanceof NetworkError && error.errno === 'EADDRINUSE') || /EADDRINUSE/.test(String(error));
 }
 
-/** Runs `listen` again with other ports while what it picked turns out to be taken. */
+/** Runs `listen`, and retries it if the ports that it picked are in use. With `named` ports, it does not retry. */
 export async function onFreePorts<T>(named: boolean, listen: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {

@@ -1,4 +1,4 @@
-/** Runs a server until Ctrl-C or SIGTERM: logger, ports, start, wait, clean stop. */
+/** Runs a server until Ctrl-C or SIGTERM: creates the logger, starts the server and shuts it down gracefully. */
 import type { Env } from '@tessera/env';
 import { createNodeEnv, createNodeLogger, type LogLevel, type NodeLogger } from '@tessera/env/node';
 import type { StoreConfig } from '@tessera/store';
@@ -8,17 +8,17 @@ import { VERSION } from './version.ts';
 export interface LogSettings {
   readonly level: string;
   readonly format: string;
-  /** Empty: stderr. */
+  /** The log file. An empty string selects stderr. */
   readonly file: string;
 }
 
 export interface Server {
-  /** Resolves when the server stopped by itself: with the fault that stopped it. */
+  /** Resolves with the fatal error if the server stops on its own. */
   readonly stopped?: Promise<Error | undefined>;
   close(): Promise<void>;
 }
 
-/** TiKV's and PD's level and format names, of which we keep fewer apart. */
+/** Creates a logger. TiKV's and PD's level and format names are mapped to the smaller set that we support. */
 export function createLogger({ level, format, file }: LogSettings): NodeLogger {
   return createNodeLogger({
     level: (level === 'fatal' ? 'error' : level) as LogLevel,
@@ -27,7 +27,7 @@ export function createLogger({ level, format, file }: LogSettings): NodeLogger {
   });
 }
 
-/** The option of `createStore` for a slow log with a file of its own. */
+/** Returns the `createStore` option that writes the slow log to a separate file, if one is configured. */
 export function slowLogOf(config: StoreConfig): { readonly slowLog?: NodeLogger } {
   const file = config['slow-log-file'];
   return file === '' ? {} : { slowLog: createLogger({ level: 'info', format: config['log.format'], file }) };
@@ -37,8 +37,8 @@ export function slowLogOf(config: StoreConfig): { readonly slowLog?: NodeLogger 
 const STOP_LIMIT_MS = 20_000;
 
 /**
- * From the first signal on the server has `stopLimitMs` to end, whatever it is doing, also while it starts: then the process ends without
- * it. Nothing that was acknowledged is lost by that, because it is on disk.
+ * Runs a server. After the first signal it has `stopLimitMs` to stop, even if it is still starting. The process then
+ * exits regardless. No acknowledged write is lost, because all of them are on disk.
  */
 export async function serve(
   name: string,
@@ -72,12 +72,12 @@ export async function serve(
   log.info?.('stopped', { component: name });
 }
 
-/** A child of the playground must not outlive it, even when that was killed. */
+/** Exits when the parent exits, so that a child never outlives the playground, even if the playground is killed. */
 function endWithParent(): void {
-  // It may have gone while this process was loading.
+  // The parent may have exited while this process was loading.
   if (process.send !== undefined && !process.connected) process.exit(1);
   process.once('disconnect', () => process.exit(1));
-  // The channel alone is no reason to go on.
+  // The IPC channel must not keep the process alive.
   process.channel?.unref();
 }
 
@@ -91,10 +91,10 @@ class StopLimit implements Disposable {
     this.#limitMs = limitMs;
   }
 
-  /** The first call counts. */
+  /** Starts the timer. Later calls have no effect. */
   begin(): void {
     this.#timer ??= setTimeout(() => {
-      this.#log.error?.('the stop took too long; ending the process', { limitMs: this.#limitMs });
+      this.#log.error?.('graceful shutdown timed out; exiting', { limitMs: this.#limitMs });
       process.exit(1);
     }, this.#limitMs);
   }

@@ -1,46 +1,46 @@
-/** A server as a child process of the playground: a user can kill it alone, and it ends with its parent whatever ends that. */
+/** Runs a server as a child process of the playground. It can be killed separately and always exits with its parent. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { isSea } from 'node:sea';
 import { TesseraError } from '@tessera/base';
 
-/** What Node is given to run this program; the single executable needs nothing. */
+/** The script argument for Node. The single executable needs none. */
 const SCRIPT = isSea() ? [] : [join(import.meta.dirname, '../bin/tessera.js')];
-/** What a child that fails at its start has said is kept up to here. */
+/** The maximum amount of startup output on stderr that is kept for an error message. */
 const OUTPUT_CHARS_MAX = 4000;
 
 export interface ServerOptions {
   /** The subcommand and its arguments. */
   readonly args: readonly string[];
-  /** What it says when it serves. */
+  /** Matches the line that the server prints when it is ready. */
   readonly ready: RegExp;
-  /** For errors. */
+  /** Names the server in error messages. */
   readonly what: string;
-  /** Ends it while it starts. */
+  /** Aborts the startup and stops the child. */
   readonly signal: AbortSignal;
 }
 
 export class ServerProcess {
   readonly args: readonly string[];
   /** The match of `ready`. */
-  readonly said: readonly string[];
+  readonly readyMatch: readonly string[];
   readonly #child: ChildProcess;
 
-  private constructor(child: ChildProcess, args: readonly string[], said: readonly string[]) {
+  private constructor(child: ChildProcess, args: readonly string[], readyMatch: readonly string[]) {
     this.#child = child;
     this.args = args;
-    this.said = said;
+    this.readyMatch = readyMatch;
   }
 
-  /** Resolves when it serves. Rejects with what it said when it ends before. */
+  /** Resolves when the server is ready. If it exits before that, rejects with its stderr output. */
   static async start({ args, ready, what, signal }: ServerOptions): Promise<ServerProcess> {
-    // The channel tells the child when its parent is gone (`serve.ts`).
+    // The child detects the exit of its parent through the IPC channel (see `serve.ts`).
     const child = spawn(process.execPath, [...SCRIPT, ...args], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      // A Ctrl-C goes to all processes of a terminal's group: the servers are asked to stop once, by their parent.
+      // Ctrl-C goes to the terminal's whole process group. A detached server gets only one signal, from its parent.
       detached: true,
-      // glibc keeps a heap for each thread, and what is free in one serves no other.
+      // glibc keeps one arena per thread, and memory that is free in one arena is not reused by another.
       env: { MALLOC_ARENA_MAX: '2', ...process.env },
     });
     const stop = (): boolean => child.kill('SIGTERM');
@@ -56,12 +56,12 @@ export class ServerProcess {
     return this.#child.pid ?? 0;
   }
 
-  /** Calls back when it ends, for whatever reason. */
+  /** Calls `callback` when the process exits for any reason. */
   onEnd(callback: (how: string) => void): void {
     this.#child.once('exit', (code, signal) => callback(signal ?? `exit code ${code}`));
   }
 
-  /** Asks it to stop and waits for its end. */
+  /** Sends SIGTERM and waits for the process to exit. */
   async stop(): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     const ended = once(this.#child, 'exit');
@@ -70,28 +70,28 @@ export class ServerProcess {
   }
 }
 
-/** What it logs meanwhile is shown when it is ready, or is the reason why it is not. */
+/** Waits for the ready line. Meanwhile stderr is buffered, to be printed on success or used as the error message. */
 function readyLine(child: ChildProcess, ready: RegExp, what: string): Promise<RegExpExecArray> {
   const { promise, resolve, reject } = Promise.withResolvers<RegExpExecArray>();
   let out = '';
   let err = '';
-  const hear = (chunk: Buffer): void => {
+  const onStderr = (chunk: Buffer): void => {
     err = (err + String(chunk)).slice(-OUTPUT_CHARS_MAX);
   };
-  child.stderr?.on('data', hear);
+  child.stderr?.on('data', onStderr);
   child.stdout?.on('data', (chunk: Buffer) => {
     out += String(chunk);
     const match = ready.exec(out);
     if (match === null) return;
-    child.stderr?.off('data', hear);
+    child.stderr?.off('data', onStderr);
     process.stderr.write(err);
     child.stderr?.pipe(process.stderr, { end: false });
     resolve(match);
   });
   child.once('error', reject);
   child.once('close', (code, signal) => {
-    const said = err.trim().replace(/^tessera: /, '');
-    reject(new TesseraError('CLI:ServerEnded', said === '' ? `${what} ended with ${signal ?? code}` : said));
+    const output = err.trim().replace(/^tessera: /, '');
+    reject(new TesseraError('CLI:ServerEnded', output === '' ? `${what} exited with ${signal ?? code}` : output));
   });
   return promise;
 }

@@ -1,10 +1,13 @@
-/** Ctrl-C and SIGTERM: the first asks for a clean stop, the second ends the process at once. */
+/** Handles Ctrl-C and SIGTERM. The first signal requests a graceful shutdown, and the second kills the process. */
 
-/** An exit waits for calls to the disk that are under way, such as on a file system that is gone; what the system does on a signal does not. */
+/**
+ * Terminates the process through the signal's default action. Unlike `process.exit`, this does not wait for pending
+ * disk operations, which can hang on an unavailable file system.
+ */
 export function endAtOnce(signal: NodeJS.Signals): void {
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);
-  // The first process of a container gets here.
+  // PID 1 in a container ignores the default action and gets here.
   process.exit(signal === 'SIGINT' ? 130 : 143);
 }
 

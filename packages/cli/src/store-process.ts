@@ -1,4 +1,4 @@
-/** A store of the playground, in a process of its own. */
+/** Runs a playground store in a child process. */
 import { ServerProcess } from './server-process.ts';
 
 const READY = /^ready: store (\d+) (\S+), status (\S*)$/m;
@@ -7,13 +7,13 @@ export class StoreProcess {
   readonly id: number;
   readonly address: string;
   readonly statusAddress: string;
-  /** Of `tessera store`: starts it again by hand, at the same addresses. */
+  /** The `tessera store` arguments that restart this store manually on the same addresses. */
   readonly args: readonly string[];
   readonly server: ServerProcess;
 
   private constructor(server: ServerProcess, args: readonly string[]) {
     this.server = server;
-    const [, id, address = '', statusAddress = ''] = server.said;
+    const [, id, address = '', statusAddress = ''] = server.readyMatch;
     this.id = Number(id);
     this.address = address;
     this.statusAddress = statusAddress;
@@ -21,7 +21,7 @@ export class StoreProcess {
     this.args = args.map((word, i) => places[args[i - 1] ?? ''] ?? word);
   }
 
-  /** Resolves when the store serves. Rejects with what it said when it ends before; `signal` ends it. */
+  /** Resolves when the store is ready, or rejects with its output if it exits first. `signal` aborts the startup. */
   static async start(args: readonly string[], signal: AbortSignal): Promise<StoreProcess> {
     const options = { args: ['store', ...args], ready: READY, what: 'a store', signal };
     return new StoreProcess(await ServerProcess.start(options), args);

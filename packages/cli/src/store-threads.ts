@@ -1,7 +1,10 @@
 /**
- * Several stores in one process (`tessera store --threads N`): a store is one event loop, so a host with many cores runs many of
- * them, each a thread with its own port, id and directory. All carry one `host` label, by which PD spreads replicas over hosts, and
- * one of their process: while there is no other, PD keeps one replica of each region. When one of them stops by itself all stop, and the process says why: its supervisor starts it anew.
+ * Runs several stores in one process (`tessera store --threads N`). A store is a single event loop, so a host with many
+ * cores runs many stores, each in a thread with its own port, ID and directory.
+ *
+ * The stores share a `host` label, which PD uses to spread replicas across hosts, and a process label: as long as there
+ * is only one process, PD keeps one replica of each region. If one store fails, all stores stop and the process reports
+ * the error, so that its supervisor can restart it.
  */
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
@@ -15,21 +18,25 @@ export type FromStoreThread =
   | { readonly kind: 'stopped' }
   | { readonly kind: 'failed'; readonly text: string };
 
-/** What a thread is started with. */
+/** The `workerData` of a store thread. */
 export interface StoreThreadData {
   readonly config: StoreConfig;
-  /** Of this process. */
+  /** The number of stores in this process. */
   readonly stores: number;
   readonly processMetrics: boolean;
 }
 
 type Ready = Extract<FromStoreThread, { kind: 'ready' }>;
 
-/** The settings of the thread `index` of `count`: ports follow one another, directories are siblings, the memory is shared out. */
+/**
+ * Returns the config of thread `index` of `count`: consecutive ports, sibling directories and an equal share of memory.
+ */
 export function threadConfig(config: StoreConfig, index: number, count: number): StoreConfig {
   const { host = labelOf(hostname()), ...labels } = config['server.labels'];
   if (config['raft-engine.dir'] !== '') {
-    throw new UsageError('raft-engine.dir names one directory: leave it out with --threads, each store has its own');
+    throw new UsageError(
+      'raft-engine.dir cannot be used with --threads, because each store needs its own directory: remove the setting',
+    );
   }
   return {
     ...config,
@@ -48,27 +55,28 @@ export function threadConfig(config: StoreConfig, index: number, count: number):
   };
 }
 
-/** The same after a restart, and another for each process of a host. */
+/** Returns a label that is stable across restarts and unique among the processes of a host. */
 function processLabel(config: StoreConfig): string {
   return labelOf(`${hostname()}-${config['server.addr']}${resolve(config['storage.data-dir'])}`);
 }
 
-/** A host's name as the value of a label. */
+/** Converts a name to a valid label value. */
 function labelOf(name: string): string {
   return name.replace(/[^a-zA-Z0-9-_./]/g, '-').replace(/^[^a-zA-Z0-9]+|[^a-zA-Z0-9]+$/g, '') || 'localhost';
 }
 
-/** Port 0 stays: each picks its own. */
+/** Adds `index` to the port. Port 0 is unchanged, so that each store picks a free port. */
 function nextPort(address: string, index: number): string {
   return address.replace(/:(\d+)$/, (text, port) => (port === '0' ? text : `:${Number(port) + index}`));
 }
 
-/** What libuv gives a process for its disk operations, however many event loops it has. */
+/** The default size of libuv's thread pool for disk operations, which all event loops of a process share. */
 const DISK_THREADS = 4;
 
 /**
- * Each sync of a raft log holds one of these threads until the disk is done, so with more than four stores they would wait for one another:
- * every store gets as many as one that is alone. Works only before the first disk operation of the process.
+ * Enlarges the libuv thread pool so that each store has as many threads as a standalone store. Each Raft log sync
+ * occupies a thread until it completes, so more than four stores would otherwise block one another. It must be called
+ * before the first disk operation of the process.
  */
 export function widenDiskPool(stores: number): void {
   process.env['UV_THREADPOOL_SIZE'] ??= String(DISK_THREADS * stores);
@@ -76,7 +84,7 @@ export function widenDiskPool(stores: number): void {
 
 export class StoreThreads {
   readonly stores: readonly Ready[];
-  /** Resolves with the first fault of a store that stopped by itself. */
+  /** Resolves with the error of the first store that fails. */
   readonly stopped: Promise<Error>;
   readonly #threads: readonly StoreThread[];
 
@@ -86,7 +94,7 @@ export class StoreThreads {
     this.stopped = Promise.race(threads.map((thread) => thread.fault));
   }
 
-  /** Resolves when all serve. When one cannot, the others are stopped and its reason is the error. */
+  /** Resolves when all stores are ready. If one fails to start, stops the other stores and rejects with its error. */
   static async start(config: StoreConfig, count: number, signal: AbortSignal): Promise<StoreThreads> {
     const threads = Array.from(
       { length: count },
@@ -133,7 +141,7 @@ class StoreThread {
     this.#worker.once('error', failed);
     this.#ended = new Promise((resolve) => {
       this.#worker.once('exit', (code) => {
-        ready.reject(new TesseraError('CLI:StoreEnded', `a store's thread ended with exit code ${code}`));
+        ready.reject(new TesseraError('CLI:StoreEnded', `a store's thread exited with code ${code}`));
         resolve();
       });
     });

@@ -1,4 +1,4 @@
-/** `tessera store`: one store in this process, with TiKV's own flags and config file. */
+/** `tessera store`: runs a store in this process. It accepts the flags and config file of TiKV. */
 import type { Logger } from '@tessera/base';
 import { descriptorsMax, nodeMemory, threadCpuSeconds } from '@tessera/env/node';
 import {
@@ -25,7 +25,7 @@ interface StoreFlags {
   readonly statusAddr?: string;
   readonly advertiseStatusAddr?: string;
   readonly dataDir?: string;
-  /** Of two long names commander calls the value by the second. */
+  /** Commander names an option with two long flags after the second one. */
   readonly pd?: string[];
   readonly labels?: Record<string, string>;
   readonly threads: number;
@@ -40,21 +40,29 @@ const THREADS_MAX = 64;
 
 export function storeCommand(): Command {
   return new Command('store')
-    .description('run a store')
-    .option('-C, --config <file>', 'config file (TOML, the keys of TiKV)')
-    .option('-A, --addr <address>', 'where clients and stores connect')
-    .option('--advertise-addr <address>', 'what they are told to connect to')
-    .option('--status-addr <address>', 'where status pages are served; empty turns them off')
-    .option('--advertise-status-addr <address>', 'what the cluster is told about them')
-    .option('-s, --data-dir <directory>', 'where the store keeps its files')
-    .option('--pd-endpoints, --pd <addresses>', 'placement driver endpoints, separated by commas', parseEndpoints)
-    .option('--labels <labels>', 'location and other labels, as zone=a,host=b', parseLabels)
-    .option('--threads <count>', 'so many stores in this process, a thread and a port each', parseCount(THREADS_MAX), 1)
-    .option('-L, --log-level <level>', 'debug, info, warn or error')
-    .option('-f, --log-file <file>', 'log there instead of to stderr')
-    .option('--config-check', 'check the config and exit')
-    .option('--config-info', 'print the config in force as JSON and exit')
-    .option('--print-sample-config', 'print every key with its default and exit')
+    .description('run a store, the server that holds and replicates the data')
+    .option('-C, --config <file>', 'config file in TOML, with the same keys as TiKV')
+    .option('-A, --addr <address>', 'address to listen on for clients and other stores')
+    .option('--advertise-addr <address>', 'address to advertise to clients and other stores')
+    .option(
+      '--status-addr <address>',
+      'address of the HTTP status server, which also serves metrics; an empty value disables it',
+    )
+    .option('--advertise-status-addr <address>', 'status server address to advertise to the cluster')
+    .option('-s, --data-dir <directory>', 'data directory of the store')
+    .option('--pd-endpoints, --pd <addresses>', 'comma-separated placement driver (PD) endpoints', parseEndpoints)
+    .option('--labels <labels>', 'store labels for replica placement, such as zone=a,host=b', parseLabels)
+    .option(
+      '--threads <count>',
+      'number of stores to run in this process, each with its own thread and port',
+      parseCount(THREADS_MAX),
+      1,
+    )
+    .option('-L, --log-level <level>', 'log level: debug, info, warn or error')
+    .option('-f, --log-file <file>', 'write logs to this file instead of stderr')
+    .option('--config-check', 'validate the configuration and exit')
+    .option('--config-info', 'print the effective configuration as JSON and exit')
+    .option('--print-sample-config', 'print a sample config file with all keys and their defaults, and exit')
     .action(runStore);
 }
 
@@ -76,14 +84,14 @@ function storeConfig(flags: StoreFlags): StoreConfig {
   );
 }
 
-/** Half of the process's descriptors are for sockets and files being written. */
+/** Caps `rocksdb.max-open-files` at half the descriptor limit. The rest is for sockets and files being written. */
 function withinDescriptors(config: StoreConfig, log: Logger): StoreConfig {
   const wanted = openFilesMax(config);
   const most = Math.floor((descriptorsMax() ?? Number.POSITIVE_INFINITY) / 2);
   if (wanted <= most) return config;
-  // Nobody asked for the default.
-  const tell = wanted === defaultStoreConfig()['rocksdb.max-open-files'] ? log.info : log.warn;
-  tell?.call(log, 'rocksdb.max-open-files is more than half of what this process may open (ulimit -n): lowered', {
+  // Lowering the default value does not warrant a warning.
+  const report = wanted === defaultStoreConfig()['rocksdb.max-open-files'] ? log.info : log.warn;
+  report?.call(log, 'lowered rocksdb.max-open-files to half of the file descriptor limit (ulimit -n)', {
     wanted,
     most,
   });
@@ -112,7 +120,8 @@ async function runStore(flags: StoreFlags): Promise<void> {
         return threads;
       }
       const store = await createStore(env, config, {
-        ...{ signal, cpuSeconds: threadCpuSeconds },
+        signal,
+        cpuSeconds: threadCpuSeconds,
         ...given({ configPath: flags.config }),
         ...slowLogOf(config),
       });

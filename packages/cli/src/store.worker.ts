@@ -1,4 +1,4 @@
-/** One store of `tessera store --threads N`: the thread of its event loop. Started and stopped by `store-threads.ts`. */
+/** The worker thread that runs one store of `tessera store --threads N`. `store-threads.ts` starts and stops it. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { createNodeEnv, threadCpuSeconds } from '@tessera/env/node';
 import { createStore } from '@tessera/store';
@@ -6,10 +6,10 @@ import { failureOf } from './failure.ts';
 import { createLogger, slowLogOf } from './serve.ts';
 import type { FromStoreThread, StoreThreadData } from './store-threads.ts';
 
-if (parentPort === null) throw new Error('this module is the entry of a thread');
+if (parentPort === null) throw new Error('store.worker.ts must run in a worker thread');
 const parent = parentPort;
 const { config, stores, processMetrics } = workerData as StoreThreadData;
-const say = (message: FromStoreThread): void => parent.postMessage(message);
+const post = (message: FromStoreThread): void => parent.postMessage(message);
 
 const stopping = new AbortController();
 const stop = Promise.withResolvers<undefined>();
@@ -29,11 +29,11 @@ try {
     cpuSeconds: threadCpuSeconds,
     ...slowLogOf(config),
   });
-  say({ kind: 'ready', id: store.id, address: store.address, statusAddress: store.statusAddress });
+  post({ kind: 'ready', id: store.id, address: store.address, statusAddress: store.statusAddress });
   const fault = await Promise.race([stop.promise, store.stopped]);
   await store.close();
-  say(fault === undefined ? { kind: 'stopped' } : { kind: 'failed', ...failureOf(fault) });
+  post(fault === undefined ? { kind: 'stopped' } : { kind: 'failed', ...failureOf(fault) });
 } catch (error) {
-  say(stopping.signal.aborted ? { kind: 'stopped' } : { kind: 'failed', ...failureOf(error) });
+  post(stopping.signal.aborted ? { kind: 'stopped' } : { kind: 'failed', ...failureOf(error) });
 }
 parent.close();

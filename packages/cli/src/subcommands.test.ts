@@ -16,7 +16,7 @@ test('subcommands: only those that a command line may run are loaded', async () 
   assert.deepEqual(await loaded('--pd', 'raw', 'store', 'list'), ['raw', 'store']);
 });
 
-test('subcommands: all are there for help, for a mistake and for nothing', async () => {
+test('subcommands: all are loaded for help, an unknown command and an empty command line', async () => {
   for (const argv of [[], ['--help'], ['help', 'raw'], ['-h', 'raw'], ['rwa', 'get'], ['rwa', 'store']]) {
     assert.deepEqual(await loaded(...argv), ['raw', 'store'], argv.join(' '));
   }

@@ -1,15 +1,16 @@
 /**
- * Subcommands that are loaded when a command line names them. The whole program is some 700 modules, most of a second of CPU; one
- * call of `ctl` needs a quarter of them, and a store neither the client nor the placement driver.
+ * Loads subcommands lazily. The whole CLI is about 700 modules and takes most of a second of CPU time to load. A `ctl`
+ * call needs a quarter of them, and a store needs neither the client nor PD.
  */
 import type { Command } from 'commander';
 
-/** By name, in the order in which help lists them. */
+/** Loaders by command name, in the order in which the help lists them. */
 export type Subcommands = Readonly<Record<string, () => Promise<Command>>>;
 
 /**
- * Adds those of `subcommands` that `argv` may run to `parent`: each that is named anywhere, since the value of an option may look like
- * a name. All of them when the first word is none, since the right one may be near it, or when help is asked for before the first: it lists what there is.
+ * Adds to `parent` the subcommands that `argv` may run. That is every subcommand named anywhere in `argv`, because an
+ * option value can look like a name. All subcommands are added if the first operand is unknown, to allow a suggestion,
+ * or if help is requested before the first subcommand.
  */
 export async function addSubcommands(
   parent: Command,
@@ -24,7 +25,7 @@ export async function addSubcommands(
   return parent;
 }
 
-/** The first argument that is neither an option of `command` nor the value of one. */
+/** Returns the first argument that is neither an option of `command` nor an option's value. */
 function firstOperand(command: Command, argv: readonly string[]): string | undefined {
   for (let i = 0; i < argv.length; i++) {
     const argument = argv[i] as string;

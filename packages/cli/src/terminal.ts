@@ -1,8 +1,8 @@
-/** Where the program prints: results to standard output, everything else to standard error. Tests put their own in place. */
+/** The CLI's standard streams. Results go to stdout and everything else to stderr. Tests replace these functions. */
 
 import { UsageError } from './failure.ts';
 
-/** No store takes a value as long as this. */
+/** No store accepts a value of this size. */
 const INPUT_BYTES_MAX = 256 * 1024 * 1024;
 
 export const terminal = {
@@ -12,48 +12,49 @@ export const terminal = {
   err(text: string): void {
     process.stderr.write(text);
   },
-  /** All of standard input. */
+  /** Reads standard input to its end. */
   async read(): Promise<Uint8Array> {
     const chunks: Uint8Array[] = [];
     let length = 0;
     for await (const chunk of process.stdin as AsyncIterable<Uint8Array>) {
       length += chunk.length;
-      if (length > INPUT_BYTES_MAX) throw new UsageError('standard input is longer than any value may be');
+      if (length > INPUT_BYTES_MAX)
+        throw new UsageError('standard input exceeds the limit of 256 MiB for a key or value');
       chunks.push(chunk);
     }
     return Buffer.concat(chunks);
   },
-  /** A person looks at standard output through a terminal that shows ASCII only. */
+  /** True if standard output is a terminal that can display only ASCII. */
   asciiOnly: process.stdout.isTTY === true && !isUtf8Locale(process.env),
 };
 
-/** Without a word about it, as in most containers, terminals show UTF-8. */
+/** Assumes UTF-8 if no locale is set, as in most containers. */
 export function isUtf8Locale(env: Readonly<Record<string, string | undefined>>): boolean {
   const locale = env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || 'UTF-8';
   return /utf-?8/i.test(locale);
 }
 
-/** One result, as a line. */
+/** Prints a result and a newline to standard output. */
 export function print(text: string): void {
   terminal.out(`${text}\n`);
 }
 
-/** JSON with 64-bit integers as strings, since a reader would round them. */
+/** Formats JSON with 64-bit integers as strings, because many parsers would round them. */
 export function json(value: unknown): string {
   return JSON.stringify(value, (_, item) => (typeof item === 'bigint' ? String(item) : item), 2);
 }
 
 const SHORT_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t', '\\': '\\\\' };
-/** What a terminal obeys or does not show, and blanks other than the plain one. */
+/** Matches control characters, invisible characters, and whitespace other than the plain space. */
 const HIDDEN = /[\p{C}\p{Zl}\p{Zp}]|(?! )\p{Zs}/gu;
 
-/** As `tikv-ctl` writes it: `\n`, `\t`, `\r`, `\\`, or each byte as three octal digits. */
+/** Escapes a character as `tikv-ctl` does: `\n`, `\t`, `\r`, `\\`, or three octal digits per byte. */
 export function escapeCharacter(character: string, encoding: 'utf8' | 'latin1' = 'utf8'): string {
   const octal = (byte: number): string => `\\${byte.toString(8).padStart(3, '0')}`;
   return SHORT_ESCAPES[character] ?? Array.from(Buffer.from(character, encoding), octal).join('');
 }
 
-/** Text of others for a terminal: nothing in it moves the cursor or hides. Escaped text stays as it is. */
+/** Escapes the characters of untrusted text that would control the terminal or be invisible. It is idempotent. */
 export function visible(text: string): string {
   return text.replace(HIDDEN, (character) => escapeCharacter(character));
 }

@@ -54,7 +54,7 @@ async function withProgress<T>(name: string, work: (progress: (done: Progress) =
 export function backupCommand(): Command {
   const command = new Command('backup')
     .description(
-      'Back up a running cluster to a directory or S3. Run the command again to resume an interrupted backup.',
+      'back up a running cluster to a directory or S3; run the command again to resume an interrupted backup',
     )
     .argument('<storage-url>', STORAGE_URL)
     .option('--raw', 'back up raw keys instead of transactional keys')
@@ -111,9 +111,7 @@ async function openChain(urls: readonly string[], flags: ChainFlags): Promise<Ch
 
 export function restoreCommand(): Command {
   const command = withChainOptions(new Command('restore'))
-    .description(
-      'Restore a backup. The target key range must be empty. Run the command again to resume an interrupted restore.',
-    )
+    .description('restore a backup into an empty key range; run the command again to resume an interrupted restore')
     .option('--allow-non-empty', 'restore even if the target has keys or lacks the base backup; newer versions win')
     .option('--no-checksum', 'do not read the files before the restore, and do not compare checksums after it')
     .option('--rate-limit <size>', 'maximum bytes per second that each store downloads, such as 100MB')
@@ -144,7 +142,7 @@ export function restoreCommand(): Command {
 
 export function verifyCommand(): Command {
   const command = withChainOptions(new Command('verify')).description(
-    'Check a backup, a log backup or a whole chain, and list missing or corrupt files. No cluster is needed.',
+    'check a backup, a log backup or a whole chain for missing or corrupt files; no cluster is needed',
   );
   return withStorageOptions(command).action(async (urls: string[], flags: ChainFlags) => {
     const options = await openChain(urls, flags);
@@ -181,7 +179,7 @@ interface Row {
 
 export function listCommand(): Command {
   const command = new Command('list')
-    .description('List the backups under a directory or an S3 prefix.')
+    .description('list the backups under a directory or an S3 prefix')
     .argument('<storage-url>', STORAGE_URL);
   return withStorageOptions(command).action(async (url: string, flags: StorageFlags) => {
     const location = await openStorageUrl(url, flags);

@@ -1,4 +1,4 @@
-/** What commands on whole data sets share: a running cluster, or the database of an embedded program, and how far they are. */
+/** Opens the database for the bulk commands: either a running cluster or an embedded database. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeError, silentLogger } from '@tessera/base';
@@ -11,7 +11,7 @@ import { KEYSPACE_HELP, keysOf, parseEndpoints } from '../options.ts';
 import { endAtOnce, stopSignal } from '../signals.ts';
 
 const CONNECT_MS = 20_000;
-/** From the first Ctrl-C on. Everything here goes on after a crash, too. */
+/** The shutdown timeout after the first Ctrl-C. A forced exit is safe, because these commands also survive a crash. */
 const STOP_LIMIT_MS = 20_000;
 
 export interface DatabaseOptions {
@@ -29,8 +29,8 @@ export interface DatabaseOptions {
 
 export function withDatabaseOptions(command: Command): Command {
   return command
-    .option('--pd <endpoints>', 'placement driver endpoints, separated by commas', '127.0.0.1:2379')
-    .option('--embedded <directory>', 'the database of an embedded program, which must be closed, instead of a cluster')
+    .option('--pd <endpoints>', 'comma-separated placement driver (PD) endpoints', '127.0.0.1:2379')
+    .option('--embedded <directory>', 'use an embedded database, which must be closed, instead of a cluster')
     .addOption(
       new Option(
         '--api-version <n>',
@@ -38,24 +38,27 @@ export function withDatabaseOptions(command: Command): Command {
       ).choices(['1', '2']),
     )
     .option('--keyspace <name>', KEYSPACE_HELP)
-    .option('--ca-path <file>', 'certificate authority of the cluster (PEM): connect with TLS')
-    .option('--cert-path <file>', 'client certificate (PEM)')
-    .option('--key-path <file>', 'key of the client certificate (PEM)')
+    .option('--ca-path <file>', 'CA certificate of the cluster (PEM); enables TLS')
+    .option('--cert-path <file>', 'client certificate for mutual TLS (PEM)')
+    .option('--key-path <file>', 'private key of the client certificate (PEM)')
     .option('--token-file <file>', TOKEN_FILE_HELP);
 }
 
-/** Connects, runs `action`, and closes whatever happened. The first Ctrl-C asks for a clean end by `signal`; `stopped` says what is true then. */
+/**
+ * Connects, runs `action`, and closes the client even if `action` fails. The first Ctrl-C aborts `signal`, and
+ * `stopped` then tells the user how to continue.
+ */
 export async function withDatabase(
   options: DatabaseOptions,
   action: (client: Client, signal: AbortSignal) => Promise<void>,
-  stopped = 'the same command goes on from here',
+  stopped = 'run the same command again to resume',
 ): Promise<void> {
   const stop = new AbortController();
   void stopSignal().then((signal) => {
     stop.abort(new UsageError(`stopped: ${stopped}`));
-    // Whoever does not answer, such as a bucket, must not hold the program.
+    // An unresponsive service, such as S3, must not keep the process from exiting.
     const end = (): void => {
-      process.stderr.write(`tessera: ended, since something does not answer; ${stopped}\n`);
+      process.stderr.write(`tessera: timed out waiting for pending requests to stop; ${stopped}\n`);
       endAtOnce(signal);
     };
     setTimeout(end, STOP_LIMIT_MS).unref();
@@ -82,7 +85,10 @@ async function open(options: DatabaseOptions): Promise<Client> {
   const token = tokenOf(options);
   const { connect } = await import('@tessera/client');
   return await connect({
-    ...{ pdEndpoints: parseEndpoints(options.pd), timeoutMs: CONNECT_MS, name: 'tessera', ...keys },
+    pdEndpoints: parseEndpoints(options.pd),
+    timeoutMs: CONNECT_MS,
+    name: 'tessera',
+    ...keys,
     env: createNodeEnv({ log: silentLogger }),
     ...(tls && { tls }),
     ...(token !== undefined && { token }),

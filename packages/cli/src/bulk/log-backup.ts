@@ -30,11 +30,11 @@ function flagsOf<T>(command: Command): T {
 
 export function logCommand(): Command {
   return new Command('log')
-    .description('Continuously back up changes to a directory or S3, for point-in-time recovery.')
+    .description('continuously back up changes to a directory or S3, for point-in-time recovery')
     .addCommand(startCommand())
     .addCommand(statusCommand())
     .addCommand(
-      taskCommand('stop', 'Flush the remaining changes and stop the log backup.', async ({ stopLog }, client, name) => {
+      taskCommand('stop', 'flush the remaining changes and stop the log backup', async ({ stopLog }, client, name) => {
         const { name: task, checkpoint } = await stopLog(client, name);
         return {
           task,
@@ -44,7 +44,7 @@ export function logCommand(): Command {
       }),
     )
     .addCommand(
-      taskCommand('pause', 'Pause the log backup for at most 24 hours.', async ({ pauseLog }, client, name) => {
+      taskCommand('pause', 'pause the log backup for at most 24 hours', async ({ pauseLog }, client, name) => {
         const { name: task, checkpoint } = await pauseLog(client, name);
         return {
           task,
@@ -54,7 +54,7 @@ export function logCommand(): Command {
       }),
     )
     .addCommand(
-      taskCommand('resume', 'Resume a paused log backup.', async ({ resumeLog }, client, name) => {
+      taskCommand('resume', 'resume a paused log backup', async ({ resumeLog }, client, name) => {
         const { name: task, checkpoint } = await resumeLog(client, name);
         return { task, checkpoint, text: `${task} resumes from ${timeText(checkpoint)}` };
       }),
@@ -65,7 +65,7 @@ export function logCommand(): Command {
 function startCommand(): Command {
   const command = new Command('start')
     .description(
-      'Start a log backup, of all keyspaces unless --keyspace is given. Then take a full backup: a restore needs both.',
+      'start a log backup, of all keyspaces unless --keyspace is given; then take a full backup, because a restore needs both',
     )
     .argument('<storage-url>', STORAGE_URL)
     .option('--task-name <name>', 'name of the log backup task', 'log');
@@ -119,7 +119,7 @@ function taskCommand(
 
 function statusCommand(): Command {
   const command = new Command('status')
-    .description('Show the checkpoint of the log backup and the errors that block it.')
+    .description('show the checkpoint of the log backup and the errors that block it')
     .option('--json', 'print the result as JSON');
   return withDatabaseOptions(command).action(async (_: TaskFlags, self: Command) => {
     const options = flagsOf<TaskFlags>(self);
@@ -146,7 +146,7 @@ function statusCommand(): Command {
 
 function truncateCommand(): Command {
   const command = new Command('truncate')
-    .description('Remove the beginning of a log. Backups from before --until can no longer be combined with it.')
+    .description('remove the beginning of a log; backups from before --until can no longer be combined with it')
     .argument('<storage-url>', STORAGE_URL)
     .option('--until <time>', `keep the changes after this time: ${MOMENT}`);
   return withStorageOptions(command).action(async (text: string, _: StorageFlags, self: Command) => {

@@ -1,7 +1,10 @@
 /** The completion script for bash. */
 import { type CommandEntry, PROGRAM_NAMES, valuePatterns } from './command-table.ts';
 
-/** Walks the words before the cursor to the command that they name, and offers what may follow it. Where nothing is known: files. */
+/**
+ * The script finds the command that the words before the cursor name and offers what may follow it. It falls back to
+ * file names.
+ */
 export function bashScript(entries: readonly CommandEntry[]): string {
   const texts = (words: readonly { readonly text: string }[]): string => words.map(({ text }) => text).join(' ');
   const commands = entries.slice(1).map(({ path }) => `'${path}'`);
@@ -15,7 +18,7 @@ _tessera() {
   local current=\${COMP_WORDS[COMP_CWORD]} at=' ' value='' words='' i word
   for ((i = 1; i < COMP_CWORD; i++)); do
     word=\${COMP_WORDS[i]}
-    # bash takes --option=value apart.
+    # bash splits --option=value into three words.
     if [[ $word == '=' ]]; then continue; fi
     if [[ -n $value ]]; then value=''; continue; fi
     case "$at$word " in

@@ -1,4 +1,4 @@
-/** The tree of commands as a flat table, from which the scripts of all shells are written. */
+/** Flattens the command tree into the list from which the completion scripts of all shells are generated. */
 import type { Command, Option } from 'commander';
 
 export interface Word {
@@ -8,21 +8,24 @@ export interface Word {
 
 export interface OptionWord extends Word {
   readonly takesValue: boolean;
-  /** Empty: anything, most often a file. */
+  /** The allowed values. An empty list allows any value, which is usually a file name. */
   readonly values: readonly string[];
 }
 
 export interface CommandEntry {
-  /** The names that lead to it between blanks, as ` ctl store `; a single blank for the program. So it begins the paths of what is below it, and no other. */
+  /**
+   * The command's path, surrounded by spaces, such as ` ctl store `. The root command has a single space. A path is
+   * therefore a prefix of exactly the paths of its subcommands.
+   */
   readonly path: string;
   readonly subcommands: readonly Word[];
-  /** They may stand behind the names of the commands below it, too. One entry for each way to write an option. */
+  /** One entry for each spelling of each option. The options are also valid after a subcommand. */
   readonly options: readonly OptionWord[];
-  /** What its arguments may be, where that is known. */
+  /** The allowed values of the command's arguments, if they are known. */
   readonly values: readonly string[];
 }
 
-/** The names under which the program is installed. */
+/** The names under which the binary is installed. */
 export const PROGRAM_NAMES = ['tessera', 'tessera-kv'] as const;
 
 export function commandTable(program: Command): CommandEntry[] {
@@ -49,7 +52,7 @@ function firstLine(text: string): string {
   return text.split('\n', 1)[0] ?? '';
 }
 
-/** The whole as patterns for a `case` of bash and zsh, on "path, then word". */
+/** Returns a bash or zsh `case` pattern for each option that takes a value. It matches the path and then the option. */
 export function valuePatterns(
   entries: readonly CommandEntry[],
 ): { readonly pattern: string; readonly option: OptionWord }[] {

@@ -10,7 +10,7 @@ import { terminal } from '../terminal.ts';
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-completion-'));
 after(() => rmSync(ROOT, { recursive: true }));
 
-/** What a call of the program prints. */
+/** Returns the output of a CLI call. */
 async function output(...args: readonly string[]): Promise<string> {
   let text = '';
   const { out } = terminal;
@@ -37,7 +37,7 @@ function run(shell: string, ...args: readonly string[]): string {
   return stdout;
 }
 
-/** What is offered for the last word, sorted. */
+/** Returns the sorted completions of the last word. */
 function bash(script: string, ...words: readonly string[]): readonly string[] {
   const lines = `source "$1"; shift; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _tessera; printf '%s\\n' "\${COMPREPLY[@]}"`;
   return run('bash', '-c', lines, 'bash', script, ...words)
@@ -74,7 +74,7 @@ const CASES: readonly (readonly [words: readonly string[], offered: readonly str
   ],
 ];
 
-test('completion: bash is offered the commands that help lists, options of all levels, and known values', async () => {
+test('completion: bash completes commands, options of all levels and known values', async () => {
   const script = await scriptFor('bash');
   for (const [words, offered] of CASES) assert.deepEqual(bash(script, 'tessera', ...words), offered, words.join(' '));
   assert.deepEqual(bash(script, 'tessera', 'ctl', '--format', '=', 'j'), ['json']);
@@ -94,7 +94,7 @@ function missing(shell: string): string | false {
   return spawnSync(shell, ['-c', 'true']).status === 0 ? false : `${shell} is not installed`;
 }
 
-test('completion: fish is offered the same', { skip: missing('fish') }, async () => {
+test('completion: fish offers the same completions as bash', { skip: missing('fish') }, async () => {
   const script = await scriptFor('fish');
   for (const [words, offered] of CASES) {
     const found = run('fish', '--no-config', '-c', `source ${script}; complete -C"tessera ${words.join(' ')}"`);
@@ -103,9 +103,9 @@ test('completion: fish is offered the same', { skip: missing('fish') }, async ()
   }
 });
 
-test('completion: zsh is offered the same', { skip: missing('zsh') }, async () => {
+test('completion: zsh offers the same completions as bash', { skip: missing('zsh') }, async () => {
   const script = await scriptFor('zsh');
-  // In place of zsh's own functions, which need a terminal.
+  // Stubs for zsh's completion functions, which need a terminal.
   const stubs = `compdef() { :; }; compset() { :; }; _files() { :; }
 _describe() { print -l -- \${items%%:*}; }; source ${script}`;
   for (const [words, offered] of CASES) {

@@ -11,7 +11,7 @@ function optionLine({ text, description, takesValue, values }: OptionWord): stri
   return `${name}${value} -d ${quote(description)}`;
 }
 
-/** fish asks of each line whether it holds for what stands before the cursor. */
+/** Generates one `complete` line per word, with a condition that fish evaluates on the words before the cursor. */
 export function fishScript(entries: readonly CommandEntry[]): string {
   const cases = entries.slice(1).map(({ path }) => quote(path));
   const taking = entries.flatMap(({ path, options }) =>

@@ -1,7 +1,7 @@
 /** The completion script for zsh. */
 import { type CommandEntry, PROGRAM_NAMES, valuePatterns, type Word } from './command-table.ts';
 
-/** As in bash, with descriptions. Works when it is sourced, and as a file `_tessera` in `fpath`. */
+/** Like the bash script, but with descriptions. The script can be sourced or installed as `_tessera` in `fpath`. */
 export function zshScript(entries: readonly CommandEntry[]): string {
   const quote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
   const items = (words: readonly Word[]): string =>

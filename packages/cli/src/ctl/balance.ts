@@ -1,4 +1,4 @@
-/** `ctl balance`: what stores may balance among themselves while the placement driver is away. */
+/** `ctl balance`: manages the key ranges in which stores may balance leaders while PD is unavailable. */
 import { Command } from 'commander';
 import { parsePositive } from '../options.ts';
 import { json, print } from '../terminal.ts';
@@ -25,22 +25,25 @@ interface GrantOptions {
 
 export function balanceCommand(): Command {
   return new Command('balance')
-    .description('ranges whose leaders stores even out among themselves while the placement driver is away')
+    .description('manage the key ranges in which stores balance leaders on their own while PD is unavailable')
     .addCommand(showCommand(), { isDefault: true })
     .addCommand(grantCommand())
     .addCommand(revokeCommand());
 }
 
 function showCommand(): Command {
-  return new Command('show').description('all grants; what `balance` alone does').action((_, command: Command) =>
+  return new Command('show').description('list all balance grants (default subcommand)').action((_, command: Command) =>
     withPd(command, async (api, options) => {
       const grants = await api.get<Readonly<Record<string, GrantJson>>>(PATH);
       if (isJson(options)) return print(json(grants));
       const rows = Object.entries(grants).map(([name, grant]) => [
-        ...[name, grant.start_key || '(first)', grant.end_key || '(last)'],
-        ...[String(grant.moves_per_minute), `${grant.lease_seconds} s`],
+        name,
+        grant.start_key || '(first)',
+        grant.end_key || '(last)',
+        String(grant.moves_per_minute),
+        `${grant.lease_seconds} s`,
       ]);
-      if (rows.length === 0) return print('nothing is granted: while PD is away no leader moves');
+      if (rows.length === 0) return print('no grants: leaders are not balanced while PD is unavailable');
       print(table(['NAME', 'START KEY (HEX)', 'END KEY (HEX)', 'MOVES/MINUTE', 'LEASE'], rows));
     }),
   );
@@ -49,12 +52,22 @@ function showCommand(): Command {
 function grantCommand(): Command {
   const count = (name: string) => (text: string) => parsePositive(name, text);
   return new Command('grant')
-    .description('allow it for a range, or change what is allowed; stores hear of it at once')
-    .argument('<name>', 'of the grant')
-    .option('--start-key <hex>', 'as regions have it; none: from the first key on', checkHex, '')
-    .option('--end-key <hex>', 'none: up to the last key', checkHex, '')
-    .option('--moves-per-minute <count>', 'leaders that each store may give away', count('--moves-per-minute'), 6)
-    .option('--lease-seconds <seconds>', 'for so long after a store heard PD last', count('--lease-seconds'), 3600)
+    .description('create or update a grant for leader balancing in a key range; stores are notified immediately')
+    .argument('<name>', 'grant name')
+    .option('--start-key <hex>', 'start of the range as a region key in hex; empty means the first key', checkHex, '')
+    .option('--end-key <hex>', 'end of the range as a region key in hex; empty means no upper bound', checkHex, '')
+    .option(
+      '--moves-per-minute <count>',
+      'maximum number of leaders that each store may transfer per minute',
+      count('--moves-per-minute'),
+      6,
+    )
+    .option(
+      '--lease-seconds <seconds>',
+      'how long the grant stays valid after a store last heard from PD',
+      count('--lease-seconds'),
+      3600,
+    )
     .action((name: string, { startKey, endKey, movesPerMinute, leaseSeconds }: GrantOptions, command: Command) =>
       withPd(command, async (api) => {
         const range = { start_key: startKey, end_key: endKey };
@@ -66,8 +79,8 @@ function grantCommand(): Command {
 
 function revokeCommand(): Command {
   return new Command('revoke')
-    .description('take a grant back; a store that PD cannot reach goes on until its lease ends')
-    .argument('<name>')
+    .description('revoke a balance grant; a store that PD cannot reach keeps it until its lease expires')
+    .argument('<name>', 'grant name')
     .action((name: string, _, command: Command) =>
       withPd(command, async (api) => api.report(await api.delete(`${PATH}/${segment(name)}`))),
     );

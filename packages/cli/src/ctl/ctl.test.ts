@@ -43,7 +43,7 @@ before(async () => {
     await client.pd.storeHeartbeat({ storeId, capacity: 100 * GIB, available: 50 * GIB });
   }
   await runCtl('config', 'set', 'max-replicas', '1');
-  // Nobody is there to split the region at the borders of keyspaces.
+  // No store is running that could split the region at keyspace boundaries.
   await fetch(`${pd.clientUrl}/pd/api/v1/checker/split`, { method: 'POST', body: '{"delay": 1000000}' });
   const reported = Promise.withResolvers<void>();
   const beats = client.pd.regionHeartbeats({
@@ -54,7 +54,7 @@ before(async () => {
     response: () => undefined,
   });
   await reported.promise;
-  // Answered after the heartbeat that went before.
+  // PD responds only after it has processed the preceding heartbeat.
   while ((await client.pd.getRegionById(2))?.leader === undefined);
 });
 
@@ -86,7 +86,7 @@ async function fails(code: number, message: RegExp, ...args: string[]): Promise<
   assert.match(err, message);
 }
 
-test('ctl store: listed, labelled, weighed, limited, deleted and taken back', async () => {
+test('ctl store: list, label, weight, limit, delete and cancel-delete', async () => {
   assert.match(await ok('store', 'list'), /^ID +ADDRESS .*\n1 +127\.0\.0\.1:20160 +Up +1 +1 +50GiB of 100GiB/);
   await ok('store', 'label', '4', 'zone=z1,host=h4');
   await ok('store', 'weight', '4', '2', '0.5');
@@ -102,12 +102,12 @@ test('ctl store: listed, labelled, weighed, limited, deleted and taken back', as
   await ok('store', 'label', '4', '--remove', 'zone');
   await fails(1, /has no label zone/, 'store', 'label', '4', '--remove', 'zone');
   await fails(1, /store 9 not found/, 'store', 'show', '9');
-  await fails(2, /store must be an id, got "one"/, 'store', 'delete', 'one');
-  await fails(2, /a rate is missing/, 'store', 'limit', '4');
-  await fails(2, /give labels/, 'store', 'label', '4');
+  await fails(2, /store must be a numeric ID, got "one"/, 'store', 'delete', 'one');
+  await fails(2, /the rate is missing/, 'store', 'limit', '4');
+  await fails(2, /specify either labels/, 'store', 'label', '4');
 });
 
-test('ctl region: found by id, key and trouble, explained', async () => {
+test('ctl region: finds regions by ID, key and health, and explains their scheduling', async () => {
   const row = /\n2 +\(first\) +\(last\) +1\/1 +1 +7 MiB +0 +0 KiB +0 KiB +3@1\n/;
   assert.match(await ok('region', 'show', '2'), row);
   assert.match(await ok('region', 'key', 'hello'), row);
@@ -119,19 +119,19 @@ test('ctl region: found by id, key and trouble, explained', async () => {
   assert.match(await ok('region', 'scatter', '2'), /^100 % scattered/);
   assert.match(await ok('region', 'hot', 'read'), /^REGION +STORE +ROLE +BYTES\/S/);
   assert.match(await ok('region', 'hot', 'buckets'), /^REGION +START KEY/);
-  await fails(2, /"some" is neither read, write nor buckets/, 'region', 'hot', 'some');
+  await fails(2, /unknown kind "some": use read, write or buckets/, 'region', 'hot', 'some');
   await ok('operator', 'remove', '--all');
-  await fails(2, /'mess' is invalid .*Known are: miss-peer, /, 'region', 'check', 'mess');
+  await fails(2, /'mess' is invalid .*Valid values: miss-peer, /, 'region', 'check', 'mess');
   await fails(2, /'sise' is invalid .*Did you mean size\?/, 'region', 'top', 'sise');
   await fails(2, /'ledaer' is invalid\. Did you mean leader\?/, 'region', 'store', '1', '--type', 'ledaer');
   await fails(2, /'leader,regoin' is invalid\. Did you mean region\?/, 'operator', 'show', '--kind', 'leader,regoin');
   await ok('operator', 'show', '--kind', 'leader,region');
-  await fails(2, /give keys, or --region/, 'region', 'split');
+  await fails(2, /specify either split keys or --region/, 'region', 'split');
   await fails(1, /region 9 not found/, 'region', 'show', '9');
   await fails(1, /leads region 2 already/, 'region', 'transfer-leader', '2', '1');
 });
 
-test('ctl operator: ordered, watched, cancelled, in the history', async () => {
+test('ctl operator: add, show, remove and history', async () => {
   assert.match(await ok('operator', 'add', 'transfer-peer', '2', '1', '4'), /created[\s\S]*ctl .*operator check 2/);
   assert.match(
     await ok('operator', 'show'),
@@ -142,15 +142,15 @@ test('ctl operator: ordered, watched, cancelled, in the history', async () => {
   await fails(1, /has an operator already/, 'operator', 'add', 'add-learner', '2', '4');
   assert.match(await ok('operator', 'remove', '2'), /canceled/);
   assert.match(await ok('operator', 'history', '--limit', '1'), /CANCEL.*cancelled by hand\n1 found/);
-  await fails(2, /give the id of a region, or --all/, 'operator', 'remove');
+  await fails(2, /specify either a region ID or --all/, 'operator', 'remove');
   await fails(1, /regions 2 and 2 are not adjacent/, 'operator', 'add', 'merge-region', '2', '2');
   await fails(1, /region 9 not found/, 'operator', 'add', 'merge-region', '2', '9');
   await fails(1, /region 9 not found/, 'operator', 'add', 'merge-region', '9', '2');
-  await fails(2, /target must be an id, got "x"/, 'operator', 'add', 'merge-region', '2', 'x');
+  await fails(2, /target must be a numeric ID, got "x"/, 'operator', 'add', 'merge-region', '2', 'x');
   await fails(1, /unknown role king/, 'operator', 'add', 'transfer-region', '2', '1', '--roles', 'king');
 });
 
-test('ctl scheduler: shown with their last word, added, paused, resumed, configured, removed', async () => {
+test('ctl scheduler: show, add, pause, resume, config and remove', async () => {
   await ok('scheduler', 'add', 'evict-leader', '1');
   await ok('scheduler', 'pause', 'balance-region', '60');
   assert.match(await ok('scheduler', 'show'), /balance-region-scheduler +paused[\s\S]*evict-leader-scheduler/);
@@ -163,8 +163,8 @@ test('ctl scheduler: shown with their last word, added, paused, resumed, configu
   await fails(1, /between 1 and 100/, 'scheduler', 'config', 'balance-leader', 'batch=0');
 });
 
-test('ctl balance: what stores may do while PD is away is granted, shown and taken back', async () => {
-  assert.match(await ok('balance'), /nothing is granted/);
+test('ctl balance: grant, show and revoke', async () => {
+  assert.match(await ok('balance'), /no grants/);
   assert.match(await ok('balance', 'grant', 'orders', '--start-key', '7480', '--lease-seconds', '600'), /granted/);
   assert.match(await ok('balance', 'show'), /\norders +7480 +\(last\) +6 +600 s/);
   await fails(1, /moves_per_minute is not a number up to 600/, 'balance', 'grant', 'x', '--moves-per-minute', '601');
@@ -195,18 +195,18 @@ test('ctl config, member: shown and set; a wrong key is named', async () => {
   await fails(1, /no other member can take over/, 'member', 'leader', 'resign');
   await fails(1, /not found, pd: other/, 'member', 'delete', 'name', 'other');
   await fails(1, /no-such-key not found/, 'config', 'set', 'no-such-key', '1');
-  await fails(2, /no settings called "shedule", did you mean schedule\?/, 'config', 'show', 'shedule');
+  await fails(2, /unknown config section "shedule", did you mean schedule\?/, 'config', 'show', 'shedule');
   const near = /leader-schedul-limit not found, did you mean schedule\.leader-schedule-limit\?/;
   await fails(1, near, 'config', 'set', 'leader-schedul-limit', '1');
   await fails(1, /leader-schedule-limit must be a whole number/, 'config', 'set', 'leader-schedule-limit', 'many');
 });
 
-test('ctl: nobody there is one clear line', async () => {
+test('ctl: an unreachable PD is reported in one line', async () => {
   assert.equal(await runCli(['ctl', '--pd', '127.0.0.1:1', '--timeout', '1', 'store', 'list']), 1);
   assert.match(err, /ECONNREFUSED|refused/);
 });
 
-test('ctl: a placement driver that is away is asked once by a command, whatever else that wants to know', async () => {
+test('ctl: a command with several requests tries an unreachable PD member only once', async () => {
   let asked = 0;
   const away = createServer((socket) => {
     asked++;

@@ -1,4 +1,4 @@
-/** `tessera ctl`: asks a running cluster, and reads and writes raw keys, through the same client as everybody else. */
+/** `tessera ctl`: administers a running cluster and reads and writes raw keys, using the public client. */
 import { Command, Option } from 'commander';
 import { apiVersionOption, KEYSPACE_HELP } from '../options.ts';
 import { addSubcommands, type Subcommands } from '../subcommands.ts';
@@ -33,19 +33,19 @@ const SUBCOMMANDS: Subcommands = {
   'encryption-meta': async () => (await import('./files.ts')).encryptionMetaCommand(),
 };
 
-/** `argv`: what follows `ctl`. */
+/** `argv` holds the arguments after `ctl`. */
 export function ctlCommand(argv: readonly string[]): Promise<Command> {
   const ctl = new Command('ctl')
-    .description('inspect and steer a cluster, work with raw keys, look into the files of a store')
-    .option('--pd <endpoints>', 'placement driver endpoints, separated by commas', '127.0.0.1:2379')
-    .addOption(new Option('--format <format>', 'how results are printed').choices(['table', 'json']).default('table'))
+    .description('administer a cluster, read and write raw keys, and inspect the data files of a store')
+    .option('--pd <endpoints>', 'comma-separated placement driver (PD) endpoints', '127.0.0.1:2379')
+    .addOption(new Option('--format <format>', 'output format').choices(['table', 'json']).default('table'))
     .option('--json', 'short for --format json')
-    .option('--timeout <seconds>', 'give up after so many seconds', '10')
+    .option('--timeout <seconds>', 'request timeout in seconds', '10')
     .addOption(apiVersionOption())
     .option('--keyspace <name>', KEYSPACE_HELP)
-    .option('--ca-path <file>', 'certificate authority of the cluster (PEM): connect with TLS')
-    .option('--cert-path <file>', 'client certificate (PEM)')
-    .option('--key-path <file>', 'key of the client certificate (PEM)')
+    .option('--ca-path <file>', 'CA certificate of the cluster (PEM); enables TLS')
+    .option('--cert-path <file>', 'client certificate for mutual TLS (PEM)')
+    .option('--key-path <file>', 'private key of the client certificate (PEM)')
     .option('--token-file <file>', TOKEN_FILE_HELP)
     .hook('preAction', checkGlobalOptions);
   return addSubcommands(ctl, SUBCOMMANDS, argv);

@@ -1,4 +1,4 @@
-/** ctl over the files of a store that does not run, in the clear and encrypted. */
+/** Tests the offline `ctl` commands on plaintext and encrypted files of a stopped store. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -43,7 +43,9 @@ before(async () => {
   await writeFile(join(root, 'master'), `${'ab'.repeat(32)}\n`);
   keys = ['--data-dir', root, '--master-key', join(root, 'master')];
   const encryption = await Encryption.open(env, root, {
-    ...{ method: 'aes128-ctr', dataKeyRotationPeriodMs: 1e9, previousMasterKey: { type: 'plaintext', path: '' } },
+    method: 'aes128-ctr',
+    dataKeyRotationPeriodMs: 1e9,
+    previousMasterKey: { type: 'plaintext', path: '' },
     masterKey: { type: 'file', path: join(root, 'master') },
   });
   for (const [directory, disk] of [
@@ -51,7 +53,10 @@ before(async () => {
     ['secret', encryption.disk],
   ] as const) {
     const engine = await LsmEngine.open({
-      ...{ directory: join(root, directory, 'db'), disk, tasks: env.tasks, memtableBytes: 1 << 16 },
+      directory: join(root, directory, 'db'),
+      disk,
+      tasks: env.tasks,
+      memtableBytes: 1 << 16,
       blobs: { mode: 'normal', minBytes: 100, compression: 'none' },
     });
     const batch = new WriteBatch();
@@ -75,7 +80,7 @@ before(async () => {
 after(() => rm(root, { recursive: true }));
 
 for (const directory of ['plain', 'secret']) {
-  test(`ctl: ${directory} tables, blob files, manifest and raft log are listed and verified`, async () => {
+  test(`ctl: ${directory} SST files, blob files, manifest and raft log are listed and verified`, async () => {
     const more = directory === 'secret' ? keys : [];
     const db = join(root, directory, 'db');
     const names = await readdir(db);
@@ -109,7 +114,7 @@ for (const directory of ['plain', 'secret']) {
       JSON.parse(await ctl('--json', 'manifest', 'dump', db, ...more)).tables[0].smallest,
       toHex(utf8('gone')),
     );
-    assert.match(await ctl('manifest', 'verify', db, ...more), /ok, 1 tables, 1 blob files/);
+    assert.match(await ctl('manifest', 'verify', db, ...more), /ok, 1 SST files, 1 blob files/);
     const raft = join(root, directory, 'raft');
     assert.match(await ctl('raft-log', 'dump', raft, ...more), /region 7: entries 5\.\.5, last term 3, 5 bytes/);
     assert.match(await ctl('raft-log', 'verify', raft, ...more), /ok, 1 segments, 1 regions, 1 batches/);
@@ -120,7 +125,7 @@ for (const directory of ['plain', 'secret']) {
   });
 }
 
-test('ctl: keys of encryption are listed without the keys; what lacks its key says so', async () => {
+test('ctl: data keys are listed without key material, and a missing master key is reported', async () => {
   const listed = await ctl('encryption-meta', 'dump-key', ...keys);
   assert.match(listed, /^key 1: aes128-ctr, made .*, current\n$/);
   assert.equal(await runCli(['ctl', 'manifest', 'dump', join(root, 'secret', 'db')]), 1);
@@ -128,14 +133,14 @@ test('ctl: keys of encryption are listed without the keys; what lacks its key sa
   assert.equal(await runCli(['ctl', 'encryption-meta', 'dump-key']), 2);
 });
 
-test('ctl: a directory without an engine is no engine that is well', async () => {
+test('ctl: a directory without an engine fails verification', async () => {
   for (const command of ['dump', 'verify']) {
     assert.equal(await runCli(['ctl', 'manifest', command, root]), 1);
     assert.match(err, /holds no engine/);
   }
 });
 
-test('ctl: a table that is whole but not the one the manifest means is found', async () => {
+test('ctl: an intact SST file that does not match the manifest is detected', async () => {
   const db = join(root, 'swapped');
   const env = createNodeEnv({ log: silentLogger });
   const engine = await LsmEngine.open({ directory: db, disk: env.disk, tasks: env.tasks, automaticCompaction: false });
@@ -146,14 +151,14 @@ test('ctl: a table that is whole but not the one the manifest means is found', a
     await engine.flush();
   }
   await engine.close();
-  assert.match(await ctl('manifest', 'verify', db), /ok, 2 tables/);
+  assert.match(await ctl('manifest', 'verify', db), /ok, 2 SST files/);
   const [first = '', second = ''] = (await readdir(db)).filter((name) => name.endsWith('.sst')).sort();
   await writeFile(join(db, first), await readFile(join(db, second)));
   assert.equal(await runCli(['ctl', 'manifest', 'verify', db]), 1);
   assert.match(err, new RegExp(`${first}: SST file has keys outside the bounds in the manifest`));
 });
 
-test('ctl: a reader that has had enough ends a listing without a word', async () => {
+test('ctl: a listing stops silently when its pipe is closed', async () => {
   const env = createNodeEnv({ log: silentLogger });
   const db = join(root, 'long');
   const engine = await LsmEngine.open({ directory: db, disk: env.disk, tasks: env.tasks });
@@ -170,7 +175,7 @@ test('ctl: a reader that has had enough ends a listing without a word', async ()
   assert.equal(run.stderr, '');
 });
 
-test('ctl: a damaged table is named with the offset', async () => {
+test('ctl: a corrupt SST file is reported with the offset', async () => {
   const db = join(root, 'plain', 'db');
   const name = (await readdir(db)).find((file) => file.endsWith('.sst')) ?? '';
   const bytes = await readFile(join(db, name));
@@ -181,7 +186,7 @@ test('ctl: a damaged table is named with the offset', async () => {
   assert.match(err, new RegExp(`${name}.* at offset 0`));
 });
 
-test('ctl: of a damaged raft log all that can be read is listed, each damage with file and offset, and a torn end is told apart', async () => {
+test('ctl: a corrupt Raft log is listed as far as possible, and corruption is distinguished from a torn write', async () => {
   const env = createNodeEnv({ log: silentLogger });
   const directory = join(root, 'damaged');
   const log = await RaftLog.open(env, { directory, segmentBytes: 4096 });

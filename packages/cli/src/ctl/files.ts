@@ -1,6 +1,6 @@
 /**
- * ctl commands over the files of a store that does not run: tables, blob files, manifest, raft log, keys of encryption. Everything is read
- * through checksums; damage ends the command with file and offset.
+ * Offline `ctl` commands that inspect the files of a stopped store: SST files, blob files, the manifest, the Raft log
+ * and the encryption keys. All reads verify checksums. On corruption the command fails and reports the file and offset.
  */
 import { fromLatin1, latin1, silentLogger, TesseraError, toHex } from '@tessera/base';
 import {
@@ -28,20 +28,23 @@ interface KeyOptions {
   readonly masterKey?: string;
 }
 
-/** Listings have hex, as RocksDB's tools, or what people read. */
+/** Listings use hex by default, like RocksDB's tools. `escaped` selects the human-readable form. */
 interface DumpOptions extends KeyOptions {
   readonly escaped?: boolean;
 }
 
 function dumpCommand(about: string): Command {
-  return command('dump', about).option('--escaped', 'keys and values as ctl raw scan shows them, instead of hex');
+  return command('dump', about).option(
+    '--escaped',
+    'print keys and values in the escaped form of ctl raw scan instead of hex',
+  );
 }
 
 function keyText(key: Uint8Array, { escaped }: DumpOptions): string {
   return escaped === true ? escapeBytes(key) : toHex(key);
 }
 
-/** Longer values are cut in listings; JSON has them whole. */
+/** Listings truncate longer values. JSON output contains whole values. */
 const SHOWN_BYTES = 64;
 
 function shown(bytes: Uint8Array, options: DumpOptions = {}): string {
@@ -53,18 +56,20 @@ function wantsJson(self: Command): boolean {
   return isJson(self.optsWithGlobals<CtlOptions>());
 }
 
-/** The disk to read files of the store with: decrypting, when a master key is named. */
+/** Returns the disk for reading the store's files. It decrypts them if a master key is given. */
 async function diskOf({ dataDir, masterKey }: KeyOptions): Promise<Disk> {
   const { disk, random } = createNodeEnv({ log: silentLogger });
   if (masterKey === undefined) return new EncryptedDisk(disk, new KeyRing(), random, silentLogger);
-  if (dataDir === undefined) throw new UsageError('--master-key needs --data-dir, where key.dict is');
+  if (dataDir === undefined)
+    throw new UsageError('--master-key needs --data-dir, the directory that contains key.dict');
   const master = await loadMasterKey(disk, { type: 'file', path: masterKey });
   const keys = master && (await readKeyDictionary(disk, dataDir, master));
-  if (keys === undefined) throw new UsageError(`${dataDir} holds no key.dict`);
+  if (keys === undefined)
+    throw new UsageError(`${dataDir} contains no key.dict: check --data-dir and that the store is encrypted`);
   return new EncryptedDisk(disk, KeyRing.from(keys), random, silentLogger);
 }
 
-/** Runs `work` over the files; of one that is encrypted it says how to name the key. */
+/** Runs `work` on the files. If a file is encrypted and no key was given, the error names the missing options. */
 async function reading<T>(options: KeyOptions, work: (disk: Disk) => Promise<T>): Promise<T> {
   try {
     return await work(await diskOf(options));
@@ -79,7 +84,7 @@ const NUMBER_PROPERTIES =
 const TEXT_PROPERTIES =
   /^rocksdb\.(?:column\.family\.name|comparator|compression|compression_options|filter\.policy|merge\.operator|prefix\.extractor\.name|property\.collectors)$/;
 
-/** Numbers and texts as such, all else in hex. */
+/** Formats an SST property. Known numbers and strings are decoded, and all other values are shown in hex. */
 function propertyText(name: string, value: Uint8Array): string {
   if (TEXT_PROPERTIES.test(name)) return latin1(value);
   if (!NUMBER_PROPERTIES.test(name)) return shown(value);
@@ -89,11 +94,11 @@ function propertyText(name: string, value: Uint8Array): string {
 function command(name: string, about: string): Command {
   return new Command(name)
     .description(about)
-    .option('--data-dir <directory>', 'data directory of the store, for its key.dict')
-    .option('--master-key <file>', 'master key of an encrypted store');
+    .option('--data-dir <directory>', 'data directory of an encrypted store, which contains key.dict')
+    .option('--master-key <file>', 'master key file of an encrypted store');
 }
 
-/** An array of everything in the table, in hex: entries, then deletions of ranges, then one object of properties. */
+/** Prints an SST file as a JSON array with keys and values in hex: entries, range deletions, then the properties. */
 async function tableJson(file: string, options: DumpOptions & { properties?: boolean }): Promise<void> {
   const list = new JsonArrayPrinter();
   const table = await reading(options, (disk) =>
@@ -113,9 +118,9 @@ async function tableJson(file: string, options: DumpOptions & { properties?: boo
 }
 
 export function sstCommand(): Command {
-  const dump = dumpCommand('every entry of a table, and its properties')
-    .argument('<file>', 'NNNNNN.sst')
-    .option('--properties', 'properties only')
+  const dump = dumpCommand('print the entries and properties of an SST file')
+    .argument('<file>', 'path of an SST file (NNNNNN.sst)')
+    .option('--properties', 'print only the properties')
     .action(async (file: string, options: DumpOptions & { properties?: boolean }, self: Command) => {
       if (wantsJson(self)) return await tableJson(file, options);
       const show = ({ key, sequence, kind, blob, value }: InspectedEntry): void => {
@@ -131,20 +136,23 @@ export function sstCommand(): Command {
       }
       for (const [name, value] of table.properties) print(`# ${name} ${propertyText(name, value)}`);
     });
-  const verify = command('verify', 'reads a whole table: checksums and order')
-    .argument('<file>', 'NNNNNN.sst')
+  const verify = command('verify', 'verify the checksums and key order of an SST file')
+    .argument('<file>', 'path of an SST file (NNNNNN.sst)')
     .action(async (file: string, options: KeyOptions) => {
       const { entries, rangeDeletions, sizeBytes } = await reading(options, (disk) =>
         inspectTable(disk, file, () => {}),
       );
       print(`${file}: ok, ${entries} entries, ${rangeDeletions.length} range deletions, ${sizeBytes} bytes`);
     });
-  return new Command('sst').description('table files of the engine').addCommand(dump).addCommand(verify);
+  return new Command('sst')
+    .description('inspect the SST files of the storage engine')
+    .addCommand(dump)
+    .addCommand(verify);
 }
 
 export function blobCommand(): Command {
-  const dump = dumpCommand('every record of a blob file')
-    .argument('<file>', 'NNNNNN.blob')
+  const dump = dumpCommand('print the records of a blob file')
+    .argument('<file>', 'path of a blob file (NNNNNN.blob)')
     .action(async (file: string, options: DumpOptions, self: Command) => {
       const list = wantsJson(self) ? new JsonArrayPrinter() : undefined;
       await reading(options, (disk) =>
@@ -155,18 +163,21 @@ export function blobCommand(): Command {
       );
       list?.end();
     });
-  const verify = command('verify', 'reads a whole blob file: checksums and sums')
-    .argument('<file>', 'NNNNNN.blob')
+  const verify = command('verify', 'verify the checksums and totals of a blob file')
+    .argument('<file>', 'path of a blob file (NNNNNN.blob)')
     .action(async (file: string, options: KeyOptions) => {
       const { entries, sizeBytes, valueBytes } = await reading(options, (disk) => inspectBlobs(disk, file, () => {}));
       print(`${file}: ok, ${entries} records, ${valueBytes} bytes of values, ${sizeBytes} bytes`);
     });
-  return new Command('blob').description('blob files of the engine').addCommand(dump).addCommand(verify);
+  return new Command('blob')
+    .description('inspect the blob files of the storage engine')
+    .addCommand(dump)
+    .addCommand(verify);
 }
 
 export function manifestCommand(): Command {
-  const dump = dumpCommand('the tables and blob files that count')
-    .argument('<directory>', 'of the engine: db in the data directory')
+  const dump = dumpCommand('list the live SST files and blob files')
+    .argument('<directory>', 'storage engine directory (db in the data directory)')
     .action(async (directory: string, options: DumpOptions, self: Command) => {
       const manifest = await reading(options, (disk) => inspectManifest(disk, directory, false));
       const { lastSequence, flushedSequence, tables, blobs } = manifest;
@@ -191,32 +202,35 @@ export function manifestCommand(): Command {
         print(`${blob.number}.blob ${blob.sizeBytes} bytes, ${blob.entries} records, ${blob.liveBytes} bytes live`);
       }
     });
-  const verify = command('verify', 'reads every file that the manifest names: checksums, order, bounds')
-    .argument('<directory>', 'of the engine: db in the data directory')
+  const verify = command('verify', 'verify the checksums, key order and key bounds of every file in the manifest')
+    .argument('<directory>', 'storage engine directory (db in the data directory)')
     .action(async (directory: string, options: KeyOptions) => {
       const { tables, blobs } = await reading(options, (disk) => inspectManifest(disk, directory, true));
-      print(`${directory}: ok, ${tables.length} tables, ${blobs.length} blob files`);
+      print(`${directory}: ok, ${tables.length} SST files, ${blobs.length} blob files`);
     });
-  return new Command('manifest').description('what an engine consists of').addCommand(dump).addCommand(verify);
+  return new Command('manifest')
+    .description('inspect the manifest, which lists the files of the storage engine')
+    .addCommand(dump)
+    .addCommand(verify);
 }
 
-/** No damage: a start drops it. */
-function tellTorn({ torn }: InspectedRaftLog): void {
+/** Reports a torn batch at the end of the log. It is not corruption: a store discards it on startup. */
+function reportTornBatch({ torn }: InspectedRaftLog): void {
   if (torn !== undefined) print(`${torn.file}: a torn batch at offset ${torn.offset}, or one that is being written`);
 }
 
-function refuseDamaged({ damages }: InspectedRaftLog): void {
+function failIfCorrupt({ damages }: InspectedRaftLog): void {
   if (damages.length > 0) throw new TesseraError('KV:RaftLog:Corruption', damages.join('\n'));
 }
 
 export function raftLogCommand(): Command {
-  const list = command('dump', 'segments, and what each region has in the log')
-    .argument('<directory>', 'of the raft log: raft-engine in the data directory')
+  const list = command('dump', 'list the Raft log segments and the entries of each region')
+    .argument('<directory>', 'Raft log directory (raft-engine in the data directory)')
     .action(async (directory: string, options: KeyOptions, self: Command) => {
       const log = await reading(options, (disk) => inspectRaftLog(disk, directory));
       if (wantsJson(self)) {
         print(json(log));
-        return refuseDamaged(log);
+        return failIfCorrupt(log);
       }
       for (const { id, usedBytes, sizeBytes } of log.segments)
         print(`segment ${id}: ${usedBytes} of ${sizeBytes} bytes`);
@@ -225,38 +239,43 @@ export function raftLogCommand(): Command {
           firstIndex === undefined ? 'no entries' : `entries ${firstIndex}..${lastIndex}, last term ${lastTerm}`;
         print(`region ${region}: ${entries}, ${entryBytes} bytes, state ${stateBytes} bytes`);
       }
-      tellTorn(log);
-      refuseDamaged(log);
+      reportTornBatch(log);
+      failIfCorrupt(log);
     });
-  const verify = command('verify', 'reads every segment as a starting store does')
-    .argument('<directory>', 'of the raft log: raft-engine in the data directory')
+  const verify = command('verify', 'verify every Raft log segment, as a store does on startup')
+    .argument('<directory>', 'Raft log directory (raft-engine in the data directory)')
     .action(async (directory: string, options: KeyOptions) => {
       const log = await reading(options, (disk) => inspectRaftLog(disk, directory));
       const { segments, regions, nextSequence } = log;
-      tellTorn(log);
-      refuseDamaged(log);
+      reportTornBatch(log);
+      failIfCorrupt(log);
       print(`${directory}: ok, ${segments.length} segments, ${regions.length} regions, ${nextSequence - 1} batches`);
     });
-  return new Command('raft-log').description('the raft log').addCommand(list).addCommand(verify);
+  return new Command('raft-log').description('inspect the Raft log of a store').addCommand(list).addCommand(verify);
 }
 
 export function encryptionMetaCommand(): Command {
-  const keys = command('dump-key', 'the data keys, without the keys themselves').action(async (options: KeyOptions) => {
-    if (options.masterKey === undefined || options.dataDir === undefined) {
-      throw new UsageError('dump-key needs --data-dir and --master-key');
-    }
-    const { disk } = createNodeEnv({ log: silentLogger });
-    const master = await loadMasterKey(disk, { type: 'file', path: options.masterKey });
-    const found = master && (await readKeyDictionary(disk, options.dataDir, master));
-    if (found === undefined) throw new UsageError(`${options.dataDir} holds no key.dict`);
-    for (const { id, method, createdMs, exposed } of found.keys) {
-      const current = id === found.currentId ? ', current' : '';
-      print(`key ${id}: ${method}, made ${new Date(createdMs).toISOString()}${exposed ? ', exposed' : ''}${current}`);
-    }
-  });
+  const keys = command('dump-key', 'list the metadata of the data encryption keys, without the key material').action(
+    async (options: KeyOptions) => {
+      if (options.masterKey === undefined || options.dataDir === undefined) {
+        throw new UsageError('dump-key needs --data-dir and --master-key');
+      }
+      const { disk } = createNodeEnv({ log: silentLogger });
+      const master = await loadMasterKey(disk, { type: 'file', path: options.masterKey });
+      const found = master && (await readKeyDictionary(disk, options.dataDir, master));
+      if (found === undefined)
+        throw new UsageError(
+          `${options.dataDir} contains no key.dict: check --data-dir and that the store is encrypted`,
+        );
+      for (const { id, method, createdMs, exposed } of found.keys) {
+        const current = id === found.currentId ? ', current' : '';
+        print(`key ${id}: ${method}, made ${new Date(createdMs).toISOString()}${exposed ? ', exposed' : ''}${current}`);
+      }
+    },
+  );
   const file = new Command('dump-file')
-    .description('how files are encrypted')
-    .argument('<file...>')
+    .description('show the encryption method, key ID and IV of files')
+    .argument('<file...>', 'paths of the files to inspect')
     .action(async (paths: string[]) => {
       const { disk } = createNodeEnv({ log: silentLogger });
       for (const path of paths) {
@@ -269,5 +288,8 @@ export function encryptionMetaCommand(): Command {
         );
       }
     });
-  return new Command('encryption-meta').description('keys of encryption at rest').addCommand(keys).addCommand(file);
+  return new Command('encryption-meta')
+    .description('inspect the metadata of encryption at rest')
+    .addCommand(keys)
+    .addCommand(file);
 }

@@ -1,4 +1,7 @@
-/** `ctl flashback`: the keys of a running cluster as they were, in place. `ctl reset-ts`: the clock of the cluster, forward. `ctl hold-regions`, `ctl recover-volumes`: snapshots of volumes. */
+/**
+ * Recovery commands. `ctl flashback` reverts the keys of a running cluster in place, `ctl reset-ts` advances the TSO,
+ * and `ctl hold-regions` and `ctl recover-volumes` support backup and restore with volume snapshots.
+ */
 import { createInterface } from 'node:readline/promises';
 import { EMPTY_BYTES, prefixEnd } from '@tessera/base';
 import { Command } from 'commander';
@@ -20,40 +23,43 @@ interface FlashbackFlags extends KeyForm {
 export function flashbackCommand(): Command {
   return withKeyForm(
     new Command('flashback').description(
-      'transactional keys as they were at an earlier moment; they are out of use until it is done. The same command goes on after a crash',
+      'revert transactional keys to an earlier point in time; the keys are unavailable until it completes; run the command again to resume after an interruption',
     ),
     'the prefix',
   )
-    .option('--to <time>', MOMENT)
-    .option('--prefix <key>', 'only keys that begin with it')
-    .option('--yes', 'do not ask')
+    .option('--to <time>', `point in time to revert to: ${MOMENT}`)
+    .option('--prefix <key>', 'revert only the keys with this prefix')
+    .option('--yes', 'skip the confirmation prompt')
     .action(async (flags: FlashbackFlags, command: Command) => {
-      if (flags.to === undefined) throw new UsageError('--to is missing: the moment to go back to');
+      if (flags.to === undefined) throw new UsageError('--to is missing: specify the point in time to revert to');
       const version = momentOf('--to', flags.to, Date.now());
       const prefix = flags.prefix === undefined ? EMPTY_BYTES : await readKey(flags.prefix, flags);
       const what = prefix.length === 0 ? 'all transactional keys' : `keys that begin with ${shownKey(prefix, flags)}`;
-      if (flags.yes !== true) await ask(`Take ${what} back to ${timeText(version)}? What came after is undone.`);
+      if (flags.yes !== true) await ask(`Revert ${what} to ${timeText(version)}? All later changes will be undone.`);
       const { flashback } = await import('@tessera/backup');
       await withClient(command, async (client, options) => {
         const stop = new AbortController();
         const again = ctlLine(options, 'flashback', '--to', String(version));
-        const text = `stopped: regions refuse reads and writes until it is done, go on with "${again}" and the same --prefix`;
+        const text = `stopped: the regions reject reads and writes until the flashback completes; resume it with "${again}" and the same --prefix`;
         void stopSignal().then(() => stop.abort(new UsageError(text)));
         const bar = progressBar('flashback');
         await checkKeysExist(client, prefix, false, version);
         const startKey = client.world.withPrefix(prefix, false);
         const { regions, commitTs } = await flashback(client, {
-          ...{ version, signal: stop.signal, progress: bar.update },
+          version,
+          signal: stop.signal,
+          progress: bar.update,
           ...(prefix.length > 0 && { range: { startKey, endKey: prefixEnd(startKey) } }),
         }).finally(() => bar.stop());
         if (isJson(options)) print(json({ version, regions, commitTs }));
-        else print(`${regions} regions are as they were at ${timeText(version)}`);
+        else print(`${regions} regions reverted to ${timeText(version)}`);
       });
     });
 }
 
 async function ask(question: string): Promise<void> {
-  if (process.stdin.isTTY !== true) throw new UsageError(`${question} Nobody is here to answer: add --yes`);
+  if (process.stdin.isTTY !== true)
+    throw new UsageError(`${question} Standard input is not a terminal: add --yes to confirm`);
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   const answer = await lines.question(`${question} [y/N] `).finally(() => lines.close());
   if (!/^y(es)?$/i.test(answer.trim())) throw new UsageError('nothing was changed');
@@ -61,9 +67,9 @@ async function ask(question: string): Promise<void> {
 
 export function resetTsCommand(): Command {
   return new Command('reset-ts')
-    .description('moves the timestamps of the cluster forward, as after a restore from a cluster whose clock was ahead')
-    .argument('<timestamp>', 'the next timestamps are above it')
-    .option('--force', 'also by more than a day (pd-server.max-gap-reset-ts)')
+    .description('advance the timestamp oracle (TSO), for example after a restore from a cluster whose clock was ahead')
+    .argument('<timestamp>', 'all new timestamps will be greater than this one')
+    .option('--force', 'allow advancing by more than pd-server.max-gap-reset-ts (one day by default)')
     .action((tso: string, flags: { readonly force?: boolean }, command: Command) => {
       if (!/^\d{1,19}$/.test(tso))
         throw new UsageError(`a timestamp is a number such as 449500000000000000, got "${tso}"`);
@@ -75,7 +81,7 @@ export function resetTsCommand(): Command {
 
 export function holdRegionsCommand(): Command {
   return new Command('hold-regions')
-    .description('keeps all regions as they are until Ctrl-C: take snapshots of volumes meanwhile')
+    .description('suspend region changes until Ctrl-C, so that you can take volume snapshots')
     .action(async (_: object, command: Command) => {
       const { holdRegions } = await import('@tessera/backup');
       await withClient(command, async (client, options) => {
@@ -83,7 +89,7 @@ export function holdRegionsCommand(): Command {
         const { regions, ts } = held;
         if (isJson(options)) print(json({ regions, ts }));
         else {
-          print(`${regions} regions stay as they are until you press Ctrl-C. Take the snapshots now, PD's last.`);
+          print(`${regions} regions are held until you press Ctrl-C. Take the volume snapshots now, with PD's last.`);
           print(`To restore them: tessera ctl recover-volumes --to ${ts}`);
         }
         await Promise.race([stopSignal(), held.lost]).finally(() => held.release());
@@ -93,17 +99,18 @@ export function holdRegionsCommand(): Command {
 
 export function recoverVolumesCommand(): Command {
   return new Command('recover-volumes')
-    .description('after all volumes were restored from snapshots: makes one cluster of them, as of one moment')
-    .option('--to <time>', `before the first snapshot was taken: ${MOMENT}`)
+    .description('recover a cluster to one consistent point in time after restoring all its volumes from snapshots')
+    .option('--to <time>', `point in time to recover to, before the first snapshot was taken: ${MOMENT}`)
     .action(async (flags: { readonly to?: string }, command: Command) => {
-      if (flags.to === undefined) throw new UsageError('--to is missing: a moment before the first snapshot was taken');
+      if (flags.to === undefined)
+        throw new UsageError('--to is missing: specify a point in time before the first snapshot was taken');
       const to = momentOf('--to', flags.to, Date.now());
       const { recoverVolumes } = await import('@tessera/backup');
       await withClient(command, async (client, options) => {
         const { regions, removed } = await recoverVolumes(client, to);
         await withPd(command, async (api) => void (await api.delete('/admin/cluster/markers/snapshot-recovering')));
         if (isJson(options)) print(json({ regions, removed }));
-        else print(`${regions} regions are as of ${timeText(to)}. Now start all stores again.`);
+        else print(`${regions} regions recovered to ${timeText(to)}. Now restart all stores.`);
       });
     });
 }

@@ -10,7 +10,7 @@ afterEach(() => Object.assign(terminal, original));
 
 const hex = (text: string): Uint8Array => fromHex(text) as Uint8Array;
 
-test('escaped: text is as it is, all else as tikv-ctl writes it', () => {
+test('escaped: printable text is unchanged, and other bytes use the escapes of tikv-ctl', () => {
   for (const [bytes, shown] of [
     [utf8('user/1 "é" ключ 漢字'), 'user/1 "é" ключ 漢字'],
     [utf8('a\\b'), 'a\\\\b'],
@@ -26,7 +26,7 @@ test('escaped: text is as it is, all else as tikv-ctl writes it', () => {
   assert.deepEqual(unescapeBytes('\\xfF\\"\\\''), hex('FF2227'));
 });
 
-test('escaped: any bytes come back, on a terminal for ASCII too, and no two look the same', () => {
+test('escaped: arbitrary bytes round-trip, also on an ASCII terminal', () => {
   const bytes = fc.oneof(fc.uint8Array({ maxLength: 12 }), fc.string({ unit: 'binary' }).map(utf8));
   fc.assert(
     fc.property(bytes, fc.boolean(), (value, asciiOnly) => {
@@ -39,16 +39,16 @@ test('escaped: any bytes come back, on a terminal for ASCII too, and no two look
   );
 });
 
-test('escaped: what is no escape is refused with a word on how to write it', () => {
+test('escaped: an invalid escape is rejected with advice', () => {
   for (const wrong of ['\\', '\\q', '\\8', '\\400', '\\x1', 'a\\01']) {
     assert.throws(() => unescapeBytes(wrong), {
       name: 'UsageError',
-      message: /is no escape: write \\\\ for a backslash/,
+      message: /is not a valid escape: write \\\\ for a backslash/,
     });
   }
 });
 
-test('JSON: text stays text, other bytes come as hex under a name of their own, an option gives one form to all', () => {
+test('JSON: text stays text, binary data uses a separate hex field, and an option forces one form', () => {
   assert.deepEqual(jsonKey('key', utf8('a\\\u0001'), {}), { key: 'a\\\u0001' });
   assert.deepEqual(jsonKey('key', hex('00FF'), {}), { keyHex: '00FF' });
   assert.deepEqual(jsonKey('key', utf8('a'), { hex: true }), { key: '61' });
@@ -60,8 +60,8 @@ test('arguments: plain, hex or escaped, or from standard input', async () => {
   assert.deepEqual(await readKey('a\\001', { escaped: true }), hex('6101'));
   assert.deepEqual(await readKey('6101', { hex: true }), hex('6101'));
   await assert.rejects(readKey('61f', { hex: true }), { name: 'UsageError', message: '"61f" is not hex' });
-  await assert.rejects(readKey('a', { hex: true, escaped: true }), /--hex excludes --escaped/);
-  await assert.rejects(readKey('a\ufffd', {}), /had bytes that are not UTF-8/);
+  await assert.rejects(readKey('a', { hex: true, escaped: true }), /--hex cannot be combined with --escaped/);
+  await assert.rejects(readKey('a\ufffd', {}), /contains bytes that are not UTF-8/);
   const input = (bytes: Uint8Array): void => {
     terminal.read = async () => bytes;
   };
@@ -76,7 +76,7 @@ test('arguments: plain, hex or escaped, or from standard input', async () => {
   await assert.rejects(readValue('-', { escaped: true }), /standard input: the file is UTF-16/);
 });
 
-test('locale: UTF-8 unless its first variable that is set says another', () => {
+test('locale: the first variable that is set determines the encoding, and the default is UTF-8', () => {
   assert.equal(isUtf8Locale({}), true);
   assert.equal(isUtf8Locale({ LANG: 'de_DE.utf8' }), true);
   assert.equal(isUtf8Locale({ LANG: 'de_DE.UTF-8', LC_ALL: 'C' }), false);

@@ -1,10 +1,11 @@
 /**
- * Keys and values as people and programs write them. Both may be any bytes, and no form loses one:
+ * Text forms of keys and values. Both can contain arbitrary bytes, and both forms are lossless:
  *
- * - escaped, for people: text as it is, all else as `tikv-ctl` writes it: `\n`, `\t`, `\r`, `\\`, or a byte as three octal digits (`\001`);
- * - hex, for programs.
+ * - Escaped, for people. Printable text is unchanged, and other bytes use the escapes of `tikv-ctl`: `\n`, `\t`, `\r`,
+ *   `\\`, or three octal digits (`\001`).
+ * - Hex, for scripts.
  *
- * On the command line a key is plain text unless `--escaped` or `--hex` says how it is written, and `-` stands for standard input.
+ * On the command line, a key is plain text unless `--escaped` or `--hex` is given. `-` means standard input.
  */
 import { decodeTextFile, fromHex, toHex, utf8 } from '@tessera/base';
 import type { Command } from 'commander';
@@ -16,18 +17,18 @@ export interface KeyForm {
   readonly escaped?: boolean;
 }
 
-/** Adds the options of {@link KeyForm} for what the command calls `things`, such as "keys and values". */
+/** Adds the {@link KeyForm} options. `things` names what they apply to, such as "keys and values". */
 export function withKeyForm(command: Command, things: string): Command {
   return command
-    .option('--hex', `${things} in hex`)
-    .option('--escaped', `${things} escaped as in tables: \\n, \\\\, \\001 for the byte 1`);
+    .option('--hex', `use hex encoding for ${things}`)
+    .option('--escaped', `use escape sequences in ${things}: \\n, \\\\, \\001 for the byte 1`);
 }
 
-/** A blank at either end would be lost beside the edge of a table. */
+/** Leading and trailing spaces are escaped, because they would be invisible in padded columns. */
 const NOT_PLAIN = /\\|^ | $/g;
 const NOT_ASCII = /[^ -~]/gu;
 
-/** Undefined when `bytes` are not UTF-8. */
+/** Decodes `bytes` as UTF-8. Returns undefined if they are not valid UTF-8. */
 export function textOf(bytes: Uint8Array): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -36,11 +37,11 @@ export function textOf(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** The form for people. {@link unescapeBytes} gives the bytes back. */
+/** Returns the escaped form. {@link unescapeBytes} is the inverse. */
 export function escapeBytes(bytes: Uint8Array): string {
   const text = textOf(bytes);
   if (text === undefined) {
-    // Some characters of a binary key would look like text by accident.
+    // Escape byte by byte, because parts of a binary key could be valid UTF-8 by accident.
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
       .toString('latin1')
       .replace(/[^ -~]|\\|^ | $/g, (byte) => escapeCharacter(byte, 'latin1'));
@@ -51,10 +52,10 @@ export function escapeBytes(bytes: Uint8Array): string {
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '\\': '\\', '"': '"', "'": "'" };
 
-/** Reads what {@link escapeBytes} and `tikv-ctl` write, `\xFF` too. Throws {@link UsageError}. */
+/** Parses the output of {@link escapeBytes} and `tikv-ctl`, and also `\xFF` escapes. Throws {@link UsageError}. */
 export function unescapeBytes(text: string): Uint8Array {
   const bytes: number[] = [];
-  // A part of the text without a backslash, or one escape.
+  // Each match is one escape or a run of characters without a backslash.
   for (const [part, short, hexadecimal, digits] of text.matchAll(
     /\\(?:([nrt\\"'])|x([0-9a-fA-F]{2})|([0-3][0-7]{2}))|[^\\]+|\\.?.?.?/gsu,
   )) {
@@ -62,30 +63,32 @@ export function unescapeBytes(text: string): Uint8Array {
     else if (hexadecimal !== undefined) bytes.push(Number.parseInt(hexadecimal, 16));
     else if (digits !== undefined) bytes.push(Number.parseInt(digits, 8));
     else if (part.startsWith('\\')) {
-      throw new UsageError(`"${part}" is no escape: write \\\\ for a backslash, \\001 or \\x01 for the byte 1`);
+      throw new UsageError(
+        `"${part}" is not a valid escape: write \\\\ for a backslash, \\001 or \\x01 for the byte 1`,
+      );
     } else for (const byte of utf8(part)) bytes.push(byte);
   }
   return new Uint8Array(bytes);
 }
 
-/** `text` again, for those who take hex only. */
+/** Returns `text` unchanged if it is valid hex, and throws {@link UsageError} otherwise. */
 export function checkHex(text: string): string {
   if (fromHex(text) === undefined) throw new UsageError(`"${visible(text)}" is not hex`);
   return text;
 }
 
 function parse(text: string, { hex, escaped }: KeyForm): Uint8Array {
-  if (hex === true && escaped === true) throw new UsageError('--hex excludes --escaped');
+  if (hex === true && escaped === true) throw new UsageError('--hex cannot be combined with --escaped');
   if (escaped === true) return unescapeBytes(text);
   if (hex === true) return fromHex(checkHex(text)) as Uint8Array;
-  // What a shell passes on and is no UTF-8 has become this character on the way to us.
+  // Node replaces invalid UTF-8 in command-line arguments with U+FFFD, so the original bytes are lost.
   if (text.includes('\ufffd')) {
-    throw new UsageError(`"${visible(text)}" had bytes that are not UTF-8: write it with --escaped or --hex`);
+    throw new UsageError(`"${visible(text)}" contains bytes that are not UTF-8: write it with --escaped or --hex`);
   }
   return utf8(text);
 }
 
-/** A key of the command line. From standard input a line end behind it is no part of it. */
+/** Reads a key argument. A key from standard input excludes its trailing line ending. */
 export async function readKey(text: string, form: KeyForm): Promise<Uint8Array> {
   if (text !== '-') return parse(text, form);
   const bytes = await terminal.read();
@@ -95,7 +98,7 @@ export async function readKey(text: string, form: KeyForm): Promise<Uint8Array> 
   return bytes.subarray(0, end);
 }
 
-/** A value of the command line. From standard input it is every byte, unless it is written as hex or escaped. */
+/** Reads a value argument. A value from standard input keeps every byte, unless it is in hex or escaped form. */
 export async function readValue(text: string, form: KeyForm): Promise<Uint8Array> {
   if (text !== '-') return parse(text, form);
   const bytes = await terminal.read();
@@ -106,14 +109,14 @@ function lineOf(bytes: Uint8Array): string {
   return decodeTextFile(bytes, 'standard input').replace(/\r?\n$/, '');
 }
 
-/** For tables and listings. */
+/** Formats a key for tabular output and listings. */
 export function shownKey(bytes: Uint8Array, { hex }: KeyForm): string {
   return hex === true ? toHex(bytes) : escapeBytes(bytes);
 }
 
 /**
- * For JSON: `{ [name]: text }` for text, which JSON holds without loss, and `{ [name + "Hex"]: "FF" }` for all else; with an option the one form that it
- * names, for every key.
+ * Formats a key for JSON output: `{ [name]: text }` for valid UTF-8 and `{ [name + "Hex"]: "FF" }` otherwise. With
+ * `--hex` or `--escaped`, every key uses that form under `name`.
  */
 export function jsonKey(name: string, bytes: Uint8Array, { hex, escaped }: KeyForm): Record<string, string> {
   if (hex === true) return { [name]: toHex(bytes) };

@@ -1,4 +1,4 @@
-/** ctl in a cluster of API V2: keys are those of a keyspace, and whoever forgets to say so hears of it. */
+/** Tests `ctl` on an API V2 cluster: keys belong to a keyspace, and omitting the API version is an error. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { runCli } from '../cli.ts';
@@ -25,7 +25,7 @@ async function ctl(...args: string[]): Promise<number> {
   return await runCli(['ctl', '--pd', cluster.pdUrl, '--timeout', '60', ...args]);
 }
 
-test('ctl: keys of a keyspace are read, written and taken back', async () => {
+test('ctl: keys of a keyspace are read, written and flashed back', async () => {
   const here = ['--keyspace', 'DEFAULT'];
   assert.equal(await ctl(...here, 'raw', 'put', 'user/1', 'Ada'), 0, err);
   assert.equal(await ctl('--api-version', '2', 'raw', 'get', 'user/1'), 0, err);
@@ -50,12 +50,12 @@ test('ctl: the region of a key is that of its kind and keyspace', { timeout: 120
     assert.equal(await ctl('--json', '--keyspace', 'DEFAULT', 'region', 'key', ...args), 0, err);
     return (JSON.parse(out) as readonly { readonly start_key: string }[])[0]?.start_key ?? '';
   };
-  // PD parts regions at the borders of keyspaces.
+  // PD splits regions at keyspace boundaries.
   while (!(await startOf('--txn', 'user/1')).startsWith('78000000')) await ctl('tso');
   while (!(await startOf('user/1')).startsWith('72000000')) await ctl('tso');
 });
 
-test('ctl: without the API version nothing is done silently', async () => {
+test('ctl: commands without the API version fail instead of silently doing nothing', async () => {
   for (const command of [
     ['flashback', '--yes', '--prefix', 'order/', '--to', '1s'],
     ['watch', '--prefix', 'order/', '--count', '1'],

@@ -55,7 +55,7 @@ test('table: a long listing is printed while it is read', async () => {
   assert.equal(out.at(-1), 'N\n');
 });
 
-test('JSON: an array item by item has the text of the whole', async () => {
+test('JSON: a streamed array has the same text as the whole array', async () => {
   for (const items of [[], [{ a: 1n, b: ['x\ny'] }], [1, {}, [], 'a', { c: { d: null } }]]) {
     out = [];
     await printJsonArray(each<unknown>(items));

@@ -1,10 +1,10 @@
-/** Lists of any length: printed while they are read, as a table or as JSON. */
+/** Streams lists of any length to the output, in columns or as JSON. */
 import stringWidth from 'string-width';
 import { json, print, terminal, visible } from '../terminal.ts';
 
-/** So many rows are waited for to find the widths of columns. */
+/** The number of rows that are buffered to determine the column widths. */
 const MEASURED_ROWS = 1000;
-/** A longer cell moves the rest of its row, not every row. */
+/** A longer cell shifts the rest of its own row instead of widening the column. */
 const PADDED_WIDTH_MAX = 80;
 
 function widthOf(text: string): number {
@@ -34,7 +34,7 @@ class TablePrinter {
   }
 }
 
-/** Rows under headings, columns as wide as their widest cell. */
+/** Formats rows under headings. Each column is as wide as its widest cell. */
 export function table(headings: readonly string[], rows: readonly (readonly string[])[]): string {
   return new TablePrinter(headings).format([headings, ...rows]);
 }
@@ -55,7 +55,7 @@ export async function printTable(headings: readonly string[], rows: AsyncIterabl
   return count;
 }
 
-/** An array item by item, with the bytes that {@link json} gives for all of it. */
+/** Prints a JSON array item by item. The output is identical to that of {@link json} for the whole array. */
 export class JsonArrayPrinter {
   #count = 0;
 

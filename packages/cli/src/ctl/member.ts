@@ -1,4 +1,4 @@
-/** `ctl member`: the members of the placement driver, who leads them, and how that changes. The words are those of pd-ctl. */
+/** `ctl member`: manages PD membership and leadership. The command names match those of `pd-ctl`. */
 import { Command, InvalidArgumentError } from 'commander';
 import { json, print } from '../terminal.ts';
 import { table } from './listing.ts';
@@ -16,7 +16,7 @@ interface MemberJson {
 
 export function memberCommand(): Command {
   return new Command('member')
-    .description('members of the placement driver, who leads them, and how that changes')
+    .description('manage the members and the leader of the placement driver (PD)')
     .addCommand(showCommand(), { isDefault: true })
     .addCommand(leaderCommand())
     .addCommand(deleteCommand())
@@ -25,7 +25,7 @@ export function memberCommand(): Command {
 
 function showCommand(): Command {
   return new Command('show')
-    .description('all of them; what `member` alone does')
+    .description('list all PD members with their role and health (default subcommand)')
     .action((_, command: Command) => withPd(command, show));
 }
 
@@ -55,19 +55,19 @@ async function show(api: PdApi, options: CtlOptions): Promise<void> {
 
 function leaderCommand(): Command {
   const showLeader = new Command('show')
-    .description('the member that leads')
+    .description('show the PD leader')
     .action((_, command: Command) => withPd(command, async (api) => print(json(await api.get('/leader')))));
   const resign = new Command('resign')
-    .description('another member takes over the lead')
+    .description('make the PD leader step down so that another member takes over')
     .action((_, command: Command) => withPd(command, async (api) => api.report(await api.post('/leader/resign'))));
   const transfer = new Command('transfer')
-    .description('this member takes over the lead')
-    .argument('<name>')
+    .description('transfer PD leadership to a member')
+    .argument('<name>', 'member name')
     .action((name: string, _, command: Command) =>
       withPd(command, async (api) => api.report(await api.post(`/leader/transfer/${segment(name)}`))),
     );
   return new Command('leader')
-    .description('who leads, and who shall')
+    .description('show or transfer PD leadership')
     .addCommand(showLeader)
     .addCommand(resign)
     .addCommand(transfer);
@@ -76,23 +76,25 @@ function leaderCommand(): Command {
 function deleteCommand(): Command {
   const by = (what: 'name' | 'id'): Command =>
     new Command(what)
-      .description(`the member with this ${what}`)
-      .argument(`<${what}>`)
+      .description(`remove a PD member by ${what}`)
+      .argument(`<${what}>`, `member ${what}`)
       .action((value: string, _, command: Command) =>
         withPd(command, async (api) => api.report(await api.delete(`/members/${what}/${segment(value)}`))),
       );
   return new Command('delete')
-    .description('take a member out for good: its data is of no use afterwards')
+    .description('permanently remove a PD member; its data directory cannot be used again')
     .addCommand(by('name'))
     .addCommand(by('id'));
 }
 
 function priorityCommand(): Command {
   return new Command('leader_priority')
-    .description('the member with the highest priority leads, if it can; 0 for all: whoever leads')
-    .argument('<name>')
-    .argument('<priority>', 'a whole number', (text) => {
-      if (!/^-?\d{1,9}$/.test(text)) throw new InvalidArgumentError('A whole number.');
+    .description(
+      'set the leader priority of a PD member; the available member with the highest priority becomes the leader',
+    )
+    .argument('<name>', 'member name')
+    .argument('<priority>', 'leader priority, an integer; if all members have 0, none is preferred', (text) => {
+      if (!/^-?\d{1,9}$/.test(text)) throw new InvalidArgumentError('Expected an integer.');
       return Number(text);
     })
     .action((name: string, priority: number, _, command: Command) =>

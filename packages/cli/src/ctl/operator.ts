@@ -1,4 +1,4 @@
-/** `ctl operator`: what is being done to regions, what was done, and orders by hand. */
+/** `ctl operator`: lists running and finished scheduling operators, and creates and cancels them manually. */
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
 import { parseId, parsePositive, parseWord } from '../options.ts';
@@ -22,7 +22,7 @@ interface OperatorJson {
 
 export function operatorCommand(): Command {
   return new Command('operator')
-    .description('operators: what is being done to regions, and orders by hand')
+    .description('list, create and cancel scheduling operators, which move, split and merge regions')
     .addCommand(showCommand())
     .addCommand(checkCommand())
     .addCommand(historyCommand())
@@ -52,8 +52,8 @@ const POLICIES = ['scan', 'approximate', 'usekey'];
 
 function showCommand(): Command {
   return new Command('show')
-    .description('operators under way')
-    .option('--kind <kind>', `only of these kinds, separated by commas: ${KINDS.join(', ')}`, (text) =>
+    .description('list running operators')
+    .option('--kind <kind>', `filter by a comma-separated list of operator kinds: ${KINDS.join(', ')}`, (text) =>
       text.split(',').map(parseWord(KINDS)).join(','),
     )
     .action(({ kind }: { kind?: string }, command: Command) =>
@@ -66,8 +66,8 @@ function showCommand(): Command {
 
 function checkCommand(): Command {
   return new Command('check')
-    .description('the operator of a region, under way or the last one, with its steps')
-    .argument('<region>')
+    .description('show the running or most recent operator of a region, with its steps')
+    .argument('<region>', 'region ID')
     .action((region: string, _, command: Command) =>
       withPd(command, async (api, options) => {
         const operator = await api.get<OperatorJson>(`/operators/${parseId('region', region)}?object`);
@@ -85,8 +85,8 @@ function checkCommand(): Command {
 
 function historyCommand(): Command {
   return new Command('history')
-    .description('operators that ended in the last ten minutes, newest first')
-    .option('--limit <count>', 'at most so many', '50')
+    .description('list the operators that finished in the last ten minutes, newest first')
+    .option('--limit <count>', 'maximum number of operators to list', '50')
     .action(({ limit }: { limit: string }, command: Command) =>
       withPd(command, async (api, options) => {
         const wanted = parsePositive('--limit', limit);
@@ -97,22 +97,22 @@ function historyCommand(): Command {
 
 function removeCommand(): Command {
   return new Command('remove')
-    .description('cancel the operator of a region, or all of them')
-    .argument('[region]')
-    .option('--all', 'all that are under way')
+    .description('cancel the operator of a region, or all operators')
+    .argument('[region]', 'region ID')
+    .option('--all', 'cancel all running operators')
     .action((region: string | undefined, { all }: { all?: boolean }, command: Command) =>
       withPd(command, async (api) => {
-        if ((region === undefined) === (all !== true)) throw new UsageError('give the id of a region, or --all');
+        if ((region === undefined) === (all !== true)) throw new UsageError('specify either a region ID or --all');
         const path = region === undefined ? '' : `/${parseId('region', region)}`;
         api.report(await api.delete(`/operators${path}`));
       }),
     );
 }
 
-/** An order whose arguments are ids: the names of PD's fields in the order of the command line. */
-function order(name: string, description: string, ...fields: readonly string[]): Command {
-  const command = new Command(name).description(description).argument('<region>');
-  for (const field of fields) command.argument(`<${field.replace('_id', '').replaceAll('_', '-')}>`);
+/** Builds a command that creates an operator from IDs. `fields` are PD's field names, in command-line order. */
+function operatorFromIds(name: string, description: string, ...fields: readonly string[]): Command {
+  const command = new Command(name).description(description).argument('<region>', 'region ID');
+  for (const field of fields) command.argument(`<${field.replace('_id', '').replaceAll('_', '-')}>`, 'store ID');
   return command.action((...given: unknown[]) => {
     const self = given.at(-1) as Command;
     const ids = Object.fromEntries(
@@ -129,13 +129,22 @@ async function send(api: PdApi, body: Readonly<Record<string, unknown>>): Promis
 
 function addCommand(): Command {
   return new Command('add')
-    .description('order something by hand')
-    .addCommand(order('transfer-leader', 'let another store lead', 'to_store_id'))
-    .addCommand(order('transfer-peer', 'move a replica from one store to another', 'from_store_id', 'to_store_id'))
+    .description('create an operator manually')
+    .addCommand(
+      operatorFromIds('transfer-leader', 'transfer the leadership of a region to another store', 'to_store_id'),
+    )
+    .addCommand(
+      operatorFromIds(
+        'transfer-peer',
+        'move a replica of a region from one store to another',
+        'from_store_id',
+        'to_store_id',
+      ),
+    )
     .addCommand(transferRegionCommand())
-    .addCommand(order('add-peer', 'add a replica', 'store_id'))
-    .addCommand(order('add-learner', 'add a replica that does not vote', 'store_id'))
-    .addCommand(order('remove-peer', 'remove a replica', 'store_id'))
+    .addCommand(operatorFromIds('add-peer', 'add a replica of a region on a store', 'store_id'))
+    .addCommand(operatorFromIds('add-learner', 'add a learner (non-voting replica) of a region on a store', 'store_id'))
+    .addCommand(operatorFromIds('remove-peer', 'remove the replica of a region from a store', 'store_id'))
     .addCommand(splitCommand())
     .addCommand(mergeCommand())
     .addCommand(scatterCommand());
@@ -143,10 +152,14 @@ function addCommand(): Command {
 
 function transferRegionCommand(): Command {
   return new Command('transfer-region')
-    .description('move a region to just these stores')
-    .argument('<region>')
-    .argument('<stores...>')
-    .option('--roles <roles>', 'beside the stores, separated by commas: leader, voter, follower, learner', '')
+    .description('move the replicas of a region to exactly the given stores')
+    .argument('<region>', 'region ID')
+    .argument('<stores...>', 'IDs of the target stores')
+    .option(
+      '--roles <roles>',
+      'comma-separated role for each store, in the same order: leader, voter, follower or learner',
+      '',
+    )
     .action((region: string, stores: string[], { roles }: { roles: string }, command: Command) =>
       withPd(command, (api) =>
         send(api, {
@@ -161,10 +174,15 @@ function transferRegionCommand(): Command {
 
 function splitCommand(): Command {
   return new Command('split-region')
-    .description('split a region in its middle, or at keys')
-    .argument('<region>')
-    .option('--policy <policy>', 'scan, approximate or usekey', parseWord(POLICIES), 'approximate')
-    .option('--keys <keys>', 'hex, separated by commas, for usekey', '')
+    .description('split a region in half or at the given keys')
+    .argument('<region>', 'region ID')
+    .option(
+      '--policy <policy>',
+      'how to choose the split key: scan, approximate or usekey',
+      parseWord(POLICIES),
+      'approximate',
+    )
+    .option('--keys <keys>', 'comma-separated split keys in hex, for --policy usekey', '')
     .action((region: string, { policy, keys }: { policy: string; keys: string }, command: Command) =>
       withPd(command, (api) =>
         send(api, {
@@ -182,9 +200,9 @@ function splitCommand(): Command {
 
 function mergeCommand(): Command {
   return new Command('merge-region')
-    .description('make a region part of its neighbour')
-    .argument('<source>')
-    .argument('<target>')
+    .description('merge a region into an adjacent region')
+    .argument('<source>', 'ID of the region to merge')
+    .argument('<target>', 'ID of the adjacent region to merge it into')
     .action((source: string, target: string, _, command: Command) =>
       withPd(command, (api) =>
         send(api, {
@@ -198,9 +216,9 @@ function mergeCommand(): Command {
 
 function scatterCommand(): Command {
   return new Command('scatter-region')
-    .description('find a new place for a region')
-    .argument('<region>')
-    .option('--group <name>', 'evenly within this group', '')
+    .description('scatter the replicas of a region across the stores')
+    .argument('<region>', 'region ID')
+    .option('--group <name>', 'scatter group; regions in the same group are distributed evenly', '')
     .action((region: string, { group }: { group: string }, command: Command) =>
       withPd(command, (api) => send(api, { name: 'scatter-region', region_id: parseId('region', region), group })),
     );

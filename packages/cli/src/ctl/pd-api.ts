@@ -1,4 +1,4 @@
-/** The HTTP API of the placement driver, for the commands that are about scheduling: one request, JSON in and out. */
+/** A JSON client for PD's HTTP API, used by the administration commands. */
 import { fromUtf8, silentLogger, TesseraError } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import type { Command } from 'commander';
@@ -10,7 +10,7 @@ const V1 = '/pd/api/v1';
 /** A firewall may hide the status ports, which must not delay a command for long. */
 const STATUS_TIMEOUT_MS = 2000;
 
-/** PD said no: its own words. */
+/** PD rejected the request. The message is PD's own. */
 class RefusedError extends TesseraError {
   override name = 'RefusedError';
 
@@ -22,14 +22,14 @@ class RefusedError extends TesseraError {
 export class PdApi {
   readonly #options: CtlOptions;
   readonly #network = createNodeEnv({ log: silentLogger }).network;
-  /** The member that answered last: one that is away costs its time once, not with every request of a command. */
-  #answering: string | undefined;
+  /** The member that responded last. It is tried first, so an unreachable member delays a command only once. */
+  #lastEndpoint: string | undefined;
 
   constructor(options: CtlOptions) {
     this.#options = options;
   }
 
-  /** Another command for the same cluster, to be typed as it stands. */
+  /** Returns a ready-to-run `ctl` command line for the same cluster. */
   commandLine(...words: readonly string[]): string {
     return ctlLine(this.#options, ...words);
   }
@@ -78,13 +78,13 @@ export class PdApi {
     return this.#request<T>('DELETE', path, body);
   }
 
-  /** Asks the first endpoint that answers. What it answers is believed, also when that is a refusal. */
+  /** Tries the endpoints in order until one responds. That response is final, even if it is an error. */
   async #request<T>(method: string, path: string, body?: unknown): Promise<T> {
     const tls = tlsOptions(this.#options);
     const timeoutMs = timeoutOf(this.#options);
     let failure: unknown;
     const endpoints = new Set([
-      ...(this.#answering === undefined ? [] : [this.#answering]),
+      ...(this.#lastEndpoint === undefined ? [] : [this.#lastEndpoint]),
       ...parseEndpoints(this.#options.pd),
     ]);
     for (const endpoint of endpoints) {
@@ -102,7 +102,7 @@ export class PdApi {
           return undefined;
         });
       if (response === undefined) continue;
-      this.#answering = endpoint;
+      this.#lastEndpoint = endpoint;
       return this.#read<T>(path, response.status, response.body);
     }
     throw failure;
@@ -114,17 +114,20 @@ export class PdApi {
     try {
       value = text === '' ? undefined : JSON.parse(text, keepExact as Parameters<typeof JSON.parse>[1]);
     } catch {
-      throw new RefusedError(`${path}: PD answered ${status} with ${JSON.stringify(text.slice(0, 200))}`, status);
+      throw new RefusedError(
+        `${path}: PD returned HTTP ${status} with a body that is not JSON: ${JSON.stringify(text.slice(0, 200))}`,
+        status,
+      );
     }
     if (status >= 200 && status < 300) return value as T;
-    throw new RefusedError(typeof value === 'string' ? value : `${path}: PD answered ${status}`, status);
+    throw new RefusedError(typeof value === 'string' ? value : `${path}: PD returned HTTP ${status}`, status);
   }
 }
 
-// In every Node we run on; the library types of TypeScript do not have it yet.
+// Every supported Node version has `JSON.rawJSON`, but TypeScript's library types do not declare it yet.
 const rawJson = (JSON as unknown as { rawJSON: (text: string) => unknown }).rawJSON;
 
-/** A 64-bit id, as members have, is printed as it came: a number would be another one. */
+/** Preserves the digits of 64-bit integers such as member IDs, which a JavaScript number would round. */
 function keepExact(_: string, value: unknown, { source = '' }: { readonly source?: string }): unknown {
   return Number.isInteger(value) && !Number.isSafeInteger(value) && /^-?\d+$/.test(source) ? rawJson(source) : value;
 }
@@ -139,7 +142,7 @@ export async function withPd(
   await action(new PdApi(options), options);
 }
 
-/** Text as one part of a path. */
+/** Encodes `text` as one URL path segment. */
 export function segment(text: string | number): string {
   return encodeURIComponent(String(text));
 }

@@ -1,4 +1,4 @@
-/** `ctl config placement-rules`: which replicas which keys have, and where. Names and files are those of `pd-ctl`. */
+/** `ctl config placement-rules`: manages replica placement. Command names and file formats match those of `pd-ctl`. */
 import { concatBytes, decodeTextFile, prefixEnd, silentLogger, TesseraError, toHex, utf8 } from '@tessera/base';
 import { encodeBytes, tablePrefix } from '@tessera/codec';
 import { createNodeEnv } from '@tessera/env/node';
@@ -25,7 +25,7 @@ interface RuleQuery {
 
 export function placementRulesCommand(): Command {
   return new Command('placement-rules')
-    .description('which replicas the keys of a range have, and on which stores')
+    .description('manage placement rules, which control the number and location of replicas for key ranges')
     .addCommand(placeCommand())
     .addCommand(switchCommand('enable', true))
     .addCommand(switchCommand('disable', false))
@@ -38,7 +38,9 @@ export function placementRulesCommand(): Command {
 
 function switchCommand(name: string, value: boolean): Command {
   return new Command(name)
-    .description(value ? 'placement rules are obeyed' : 'only max-replicas and location-labels are obeyed')
+    .description(
+      value ? 'enable placement rules' : 'disable placement rules, so that only max-replicas and location-labels apply',
+    )
     .action((_, command: Command) =>
       withPd(command, async (api) => api.report(await api.post('/config', { [SWITCH]: value }))),
     );
@@ -46,7 +48,8 @@ function switchCommand(name: string, value: boolean): Command {
 
 function pathOf({ group, id, region, detail }: RuleQuery): string {
   if (region !== undefined) {
-    if (group !== undefined || id !== undefined) throw new UsageError('--region does not go with --group or --id');
+    if (group !== undefined || id !== undefined)
+      throw new UsageError('--region cannot be combined with --group or --id');
     return `${RULES}/region/${segment(region)}${detail === true ? '/detail' : ''}`;
   }
   if (group === undefined) {
@@ -58,22 +61,22 @@ function pathOf({ group, id, region, detail }: RuleQuery): string {
 
 function withQuery(command: Command): Command {
   return command
-    .option('--group <id>', 'rules of one group')
-    .option('--id <id>', 'one rule of the group')
-    .option('--region <id>', 'rules that hold for a region');
+    .option('--group <id>', 'select the rules of this group')
+    .option('--id <id>', 'select the rule with this ID (requires --group)')
+    .option('--region <id>', 'select the rules that apply to this region');
 }
 
 function showCommand(): Command {
-  return withQuery(new Command('show').description('the rules, in the order in which they apply'))
-    .option('--detail', 'with --region: which of its peers stand for which rule')
+  return withQuery(new Command('show').description('show placement rules in the order in which they apply'))
+    .option('--detail', 'with --region, also show which peers satisfy each rule')
     .action((query: RuleQuery, command: Command) =>
       withPd(command, async (api) => print(json(await api.get(pathOf(query))))),
     );
 }
 
 function loadCommand(): Command {
-  return withQuery(new Command('load').description('write the rules to a file, to be edited'))
-    .option('--out <file>', 'the file', 'rules.json')
+  return withQuery(new Command('load').description('write placement rules to a JSON file for editing'))
+    .option('--out <file>', 'output file', 'rules.json')
     .action((query: RuleQuery, command: Command) =>
       withPd(command, async (api) => {
         const found = await api.get<unknown>(pathOf(query));
@@ -85,12 +88,12 @@ function loadCommand(): Command {
 
 function saveCommand(): Command {
   return new Command('save')
-    .description('set the rules of a file; those with a count of 0 are deleted')
-    .option('--in <file>', 'the file', 'rules.json')
+    .description('apply the placement rules in a JSON file; rules with a count of 0 are deleted')
+    .option('--in <file>', 'input file', 'rules.json')
     .action((options: { in: string }, command: Command) =>
       withPd(command, async (api) => {
         const rules = await readJson(options.in);
-        if (!Array.isArray(rules)) throw new UsageError(`${options.in} must have a list of rules`);
+        if (!Array.isArray(rules)) throw new UsageError(`${options.in} must contain a JSON array of rules`);
         const operations = rules.map((rule: { count?: number }) => ({
           ...rule,
           action: (rule.count ?? 0) === 0 ? 'del' : 'add',
@@ -102,18 +105,18 @@ function saveCommand(): Command {
 
 function groupCommand(): Command {
   const show = new Command('show')
-    .description('all groups, or one')
-    .argument('[id]')
+    .description('show one rule group or all rule groups')
+    .argument('[id]', 'rule group ID')
     .action((id: string | undefined, _, command: Command) =>
       withPd(command, async (api) =>
         print(json(await api.get(id === undefined ? '/config/rule_groups' : `/config/rule_group/${segment(id)}`))),
       ),
     );
   const set = new Command('set')
-    .description('order a group among the others; true: it hides those before it')
-    .argument('<id>')
-    .argument('<index>')
-    .argument('<override>')
+    .description('set the index and the override flag of a rule group')
+    .argument('<id>', 'rule group ID')
+    .argument('<index>', 'position of the group; groups apply in ascending order')
+    .argument('<override>', 'true to override the groups that apply before this one, otherwise false')
     .action((id: string, index: string, override: string, _, command: Command) => {
       if (!/^-?\d{1,9}$/.test(index)) throw new UsageError(`index ${index} must be a whole number`);
       if (override !== 'true' && override !== 'false')
@@ -122,18 +125,18 @@ function groupCommand(): Command {
       return withPd(command, async (api) => api.report(await api.post('/config/rule_group', group)));
     });
   return new Command('rule-group')
-    .description('groups of rules')
+    .description('manage placement rule groups')
     .addCommand(show)
     .addCommand(set)
     .addCommand(deleteCommand());
 }
 
-/** Of a group with all of its rules. */
+/** Deletes a rule group and all its rules. */
 function deleteCommand(): Command {
   return new Command('delete')
-    .description('delete a group with its rules')
-    .argument('<id>')
-    .option('--regexp', 'all groups whose id matches')
+    .description('delete a rule group and all its rules')
+    .argument('<id>', 'rule group ID')
+    .option('--regexp', 'treat the ID as a regular expression and delete all matching groups')
     .action((id: string, { regexp }: { regexp?: boolean }, command: Command) =>
       withPd(command, async (api) =>
         api.report(await api.delete(`${BUNDLE}/${segment(id)}${regexp === true ? '?regexp' : ''}`)),
@@ -143,9 +146,9 @@ function deleteCommand(): Command {
 
 function bundleCommand(): Command {
   const get = new Command('get')
-    .description('a group with its rules')
-    .argument('<id>')
-    .option('--out <file>', 'write it to a file')
+    .description('show a rule group and its rules')
+    .argument('<id>', 'rule group ID')
+    .option('--out <file>', 'write the bundle to this file instead of standard output')
     .action((id: string, { out }: { out?: string }, command: Command) =>
       withPd(command, async (api) => {
         const bundle = await api.get(`${BUNDLE}/${segment(id)}`);
@@ -155,8 +158,8 @@ function bundleCommand(): Command {
       }),
     );
   const set = new Command('set')
-    .description('replace a group and its rules by those of a file')
-    .option('--in <file>', 'the file', 'group.json')
+    .description('replace a rule group and its rules with the bundle in a JSON file')
+    .option('--in <file>', 'input file', 'group.json')
     .action((options: { in: string }, command: Command) =>
       withPd(command, async (api) => {
         const bundle = (await readJson(options.in)) as { group_id?: unknown } | null;
@@ -165,8 +168,8 @@ function bundleCommand(): Command {
       }),
     );
   const load = new Command('load')
-    .description('write all groups with their rules to a file')
-    .option('--out <file>', 'the file', 'rules.json')
+    .description('write all rule groups and their rules to a JSON file')
+    .option('--out <file>', 'output file', 'rules.json')
     .action(({ out }: { out: string }, command: Command) =>
       withPd(command, async (api) => {
         await writeJson(out, await api.get(BUNDLE));
@@ -174,9 +177,9 @@ function bundleCommand(): Command {
       }),
     );
   const save = new Command('save')
-    .description('replace all groups and rules by those of a file')
-    .option('--in <file>', 'the file', 'rules.json')
-    .option('--partial', 'groups that the file does not name stay')
+    .description('replace all rule groups and rules with those in a JSON file')
+    .option('--in <file>', 'input file', 'rules.json')
+    .option('--partial', 'keep the groups that are not in the file')
     .action((options: { in: string; partial?: boolean }, command: Command) =>
       withPd(command, async (api) =>
         api.report(
@@ -185,7 +188,7 @@ function bundleCommand(): Command {
       ),
     );
   return new Command('rule-bundle')
-    .description('groups together with their rules, replaced as a whole')
+    .description('manage rule bundles: a rule group and its rules, which are replaced as a unit')
     .addCommand(get)
     .addCommand(set)
     .addCommand(deleteCommand())
@@ -221,14 +224,14 @@ interface Placing extends KeyForm {
 
 function placeCommand(): Command {
   return withKeyForm(
-    new Command('place').description('put the keys of a prefix, or a table of TiDB, on stores with some labels'),
+    new Command('place').description('place a key prefix or a TiDB table on the stores that have the given labels'),
     'the prefix',
   )
-    .argument('<name>', 'of the group that the rule is in: `rule-bundle delete NAME` takes it back')
-    .option('--prefix <prefix>', 'of the keys')
-    .option('--table <id>', 'rows and indexes of this table of TiDB', (text) => parseId('table', text))
-    .requiredOption('--labels <labels>', 'of the stores, such as zone=eu', parseLabels)
-    .option('--replicas <count>', 'how many', (text) => parsePositive('--replicas', text), 3)
+    .argument('<name>', 'name of the rule group to create; `rule-bundle delete NAME` removes it')
+    .option('--prefix <prefix>', 'key prefix to place')
+    .option('--table <id>', 'ID of the TiDB table whose rows and indexes to place', (text) => parseId('table', text))
+    .requiredOption('--labels <labels>', 'labels that the stores must have, such as zone=eu', parseLabels)
+    .option('--replicas <count>', 'number of replicas', (text) => parsePositive('--replicas', text), 3)
     .action((name: string, placing: Placing, command: Command) =>
       withPd(command, async (api, options) => {
         const { labels, replicas } = placing;
@@ -265,7 +268,7 @@ interface RuleRange {
 
 /** Returns the ranges in region keys. A keyspace has separate ranges for its transactional and its raw keys. */
 async function rangesOf(api: PdApi, options: CtlOptions, { prefix, table, ...form }: Placing): Promise<RuleRange[]> {
-  if ((prefix === undefined) === (table === undefined)) throw new UsageError('name the keys by --prefix or by --table');
+  if ((prefix === undefined) === (table === undefined)) throw new UsageError('specify either --prefix or --table');
   const key = table === undefined ? await readKey(prefix ?? '', form) : tablePrefix(table);
   const encoded = (id: string, start: Uint8Array): RuleRange => ({
     id,
@@ -281,7 +284,9 @@ async function rangesOf(api: PdApi, options: CtlOptions, { prefix, table, ...for
     return [txn, encoded('place-raw', concatBytes(await keyspacePrefixOf(api, options, false), key))];
   }
   if (key.length === 0 || prefixEnd(key).length === 0) {
-    throw new UsageError('for all keys, change max-replicas and the labels of the default rule');
+    throw new UsageError(
+      'the prefix has no upper bound: to place all keys, change max-replicas and the labels of the default rule',
+    );
   }
   const { 'key-type': keyType } = await api.get<Readonly<Record<string, string>>>('/config/pd-server');
   const isRaw = keyType === 'raw' && table === undefined;

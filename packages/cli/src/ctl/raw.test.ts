@@ -1,4 +1,4 @@
-/** ctl raw beside a store: every byte of keys and values comes back, in the forms for people and for programs. */
+/** Tests `ctl raw` against a store: keys and values round-trip in every output form. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { utf8 } from '@tessera/base';
@@ -31,7 +31,7 @@ async function raw(...args: string[]): Promise<string> {
   return out;
 }
 
-test('ctl raw: printable text is the same in every output, as ever', async () => {
+test('ctl raw: printable text is the same in every output format', async () => {
   await raw('raw', 'put', 'user/1', 'Ada');
   await raw('raw', 'put', 'user/2', '{"a":"x\\ny"}');
   assert.equal(await raw('raw', 'get', 'user/2'), '{"a":"x\\ny"}\n');
@@ -43,7 +43,7 @@ test('ctl raw: printable text is the same in every output, as ever', async () =>
   assert.deepEqual(JSON.parse(await raw('--json', 'raw', 'get', 'user/1')), { key: 'user/1', value: 'Ada' });
 });
 
-test('ctl raw: binary keys and values lose nothing, and what is printed can be given back', async () => {
+test('ctl raw: binary keys and values are printed losslessly, in a form that is valid input', async () => {
   await raw('raw', 'put', '--hex', '62FF00', '01FE');
   const shown = 'b\\377\\000';
   assert.match(
@@ -58,7 +58,7 @@ test('ctl raw: binary keys and values lose nothing, and what is printed can be g
   assert.deepEqual(JSON.parse(await raw('--json', 'raw', 'get', '--hex', '62ff00')), { key: '62ff00', value: '01FE' });
   terminal.read = async () => Buffer.from('62FF00', 'hex');
   assert.equal(await raw('raw', 'get', '-'), '\\001\\376\n');
-  assert.match(err, /^the value is not plain text: it is shown escaped/);
+  assert.match(err, /^the value is not plain text, so it is shown escaped/);
   await raw('raw', 'delete', '--escaped', shown);
   assert.equal(await runCli(['ctl', '--pd', cluster.pdUrl, 'raw', 'get', '--escaped', shown]), 1);
   assert.match(err, /key "b\\377\\000" not found/);
@@ -73,7 +73,7 @@ test('ctl raw: a value from standard input is stored to the last byte', async ()
   assert.match(err, /only one of key and value can come from standard input/);
 });
 
-test('ctl trace: the parts of each request; ctl slow-log: the same request afterwards', async () => {
+test('ctl trace shows the stages of each request, and ctl slow-log then lists the request', async () => {
   assert.match(
     await raw('trace', 'put', 'traced', 'x'),
     /^RawPut at .* ms, region \d+\n.*\n(.*\n)*? +commit +[\d.]+ +[\d.]+$/m,

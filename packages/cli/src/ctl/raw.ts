@@ -1,4 +1,4 @@
-/** ctl commands on raw keys, in the forms of `key-text.ts`. */
+/** `ctl raw`: commands for the raw key-value API. `key-text.ts` describes the text forms of keys and values. */
 import { prefixEnd, TesseraError } from '@tessera/base';
 import { Command, Option } from 'commander';
 import { UsageError } from '../failure.ts';
@@ -24,17 +24,17 @@ function keyCommand(name: string, description: string): Command {
 
 export function rawCommand(): Command {
   return new Command('raw')
-    .description('read and write raw keys')
+    .description('read and write keys with the raw key-value API (RawKV)')
     .addCommand(getCommand())
     .addCommand(putCommand())
     .addCommand(scanCommand())
     .addCommand(deleteCommand());
 }
 
-const KEY = 'text; - reads it from standard input';
+const KEY = 'key, or - to read it from standard input';
 
 function getCommand(): Command {
-  return keyCommand('get', 'the value of a key; exit code 1 when there is none')
+  return keyCommand('get', 'print the value of a key; the exit code is 1 if the key does not exist')
     .argument('<key>', KEY)
     .action(async (key: string, options: RawOptions, command: Command) => {
       const bytes = await readKey(key, options);
@@ -42,14 +42,14 @@ function getCommand(): Command {
         const value = await client.raw.get(bytes, rawOptions(options));
         if (value === undefined) throw new TesseraError('CLI:NotFound', `key "${shownKey(bytes, options)}" not found`);
         if (!isJson(output)) return printValue(value, options);
-        // As it was given, in the case of its digits too.
+        // Echo the key exactly as given, including the case of hex digits.
         const shown = key === '-' ? jsonKey('key', bytes, options) : { key };
         print(json({ ...shown, ...jsonKey('value', value, options) }));
       });
     });
 }
 
-/** What a terminal obeys or does not show, but for the ends of lines, which a value may have. U+200D joins emoji. */
+/** Matches control and invisible characters, except line endings, tabs and U+200D, which joins emoji. */
 const CONTROL = /\r(?!\n)|(?![\r\n\t\u200d])\p{C}/u;
 
 function printValue(value: Uint8Array, options: KeyForm): void {
@@ -58,14 +58,14 @@ function printValue(value: Uint8Array, options: KeyForm): void {
   const isPlain = text !== undefined && !CONTROL.test(text);
   print(isPlain ? text : shownKey(value, options));
   if (isPlain || asked) return;
-  terminal.err('the value is not plain text: it is shown escaped (--hex and --json are for programs)\n');
+  terminal.err('the value is not plain text, so it is shown escaped (use --hex or --json in scripts)\n');
 }
 
 function putCommand(): Command {
   return keyCommand('put', 'set the value of a key')
     .argument('<key>', KEY)
-    .argument('<value>', 'text; - reads it from standard input, to the last byte')
-    .option('--ttl <seconds>', 'let it expire; needs a store with enable-ttl')
+    .argument('<value>', 'value, or - to read it from standard input, including any trailing newline')
+    .option('--ttl <seconds>', 'time to live (TTL) in seconds; requires storage.enable-ttl on the stores')
     .action(async (key: string, value: string, options: RawOptions & { ttl?: string }, command: Command) => {
       const ttlSeconds = options.ttl === undefined ? undefined : parsePositive('--ttl', options.ttl);
       const put = { ...rawOptions(options), ...(ttlSeconds === undefined ? {} : { ttlSeconds }) };
@@ -80,7 +80,7 @@ function putCommand(): Command {
 }
 
 function deleteCommand(): Command {
-  return keyCommand('delete', 'remove a key; removing a missing key succeeds')
+  return keyCommand('delete', 'delete a key; succeeds even if the key does not exist')
     .argument('<key>', KEY)
     .action(async (key: string, options: RawOptions, command: Command) => {
       const bytes = await readKey(key, options);
@@ -103,7 +103,8 @@ interface ScanFlags extends RawOptions {
 async function scanRange(options: ScanFlags): Promise<{ start?: Uint8Array; end?: Uint8Array }> {
   const { prefix, start, end } = options;
   if (prefix !== undefined) {
-    if (start !== undefined || end !== undefined) throw new UsageError('--prefix excludes --start and --end');
+    if (start !== undefined || end !== undefined)
+      throw new UsageError('--prefix cannot be combined with --start or --end');
     const first = await readKey(prefix, options);
     const after = prefixEnd(first);
     return after.length === 0 ? { start: first } : { start: first, end: after };
@@ -116,13 +117,13 @@ async function scanRange(options: ScanFlags): Promise<{ start?: Uint8Array; end?
 }
 
 function scanCommand(): Command {
-  return keyCommand('scan', 'pairs in key order')
-    .option('--start <key>', 'from this key on')
-    .option('--end <key>', 'up to, not including, this key')
-    .option('--prefix <prefix>', 'keys that start with it')
-    .option('--limit <count>', 'at most so many', '100')
-    .option('--reverse', 'from the last key to the first')
-    .option('--keys-only', 'without values')
+  return keyCommand('scan', 'scan a range of key-value pairs in key order')
+    .option('--start <key>', 'start key (inclusive)')
+    .option('--end <key>', 'end key (exclusive)')
+    .option('--prefix <prefix>', 'scan only the keys with this prefix')
+    .option('--limit <count>', 'maximum number of keys to return', '100')
+    .option('--reverse', 'scan in descending key order')
+    .option('--keys-only', 'print keys without their values')
     .action(async (options: ScanFlags, command: Command) => {
       const keyOnly = options.keysOnly === true;
       const limit = parsePositive('--limit', options.limit);

@@ -1,4 +1,4 @@
-/** `ctl region hot`: where the traffic is. */
+/** `ctl region hot`: lists read and write hotspots. */
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
 import { json, print } from '../terminal.ts';
@@ -21,13 +21,15 @@ interface HotPeerJson {
 
 export function hotCommand(): Command {
   return new Command('hot')
-    .description(
-      'peers with much traffic, a second: read (told every 10 s by their stores), write (every minute, by leaders); or buckets, the busy parts of regions',
+    .description('list hot regions (hotspots) with their traffic per second')
+    .argument(
+      '<kind>',
+      'read (reported by stores every 10 s), write (reported by leaders every minute) or buckets (hot key ranges within regions)',
     )
-    .argument('<kind>')
     .action((kind: string, _, command: Command) => {
       if (kind === 'buckets') return showBuckets(command);
-      if (kind !== 'read' && kind !== 'write') throw new UsageError(`"${kind}" is neither read, write nor buckets`);
+      if (kind !== 'read' && kind !== 'write')
+        throw new UsageError(`unknown kind "${kind}": use read, write or buckets`);
       return withPd(command, async (api, options) => {
         const { as_peer } = await api.get<HotJson>(`/hotspot/regions/${kind}`);
         const peers = Object.values(as_peer).flatMap(({ statistics }) => statistics);
@@ -62,8 +64,14 @@ function showBuckets(command: Command): Promise<void> {
     if (isJson(options)) return print(json(byRegion));
     const rows = Object.entries(byRegion).flatMap(([region, buckets]) =>
       buckets.map((bucket) => [
-        ...[region, bucket.start_key || '(first)', bucket.end_key || '(last)', String(bucket.hot_degree)],
-        ...[kib(bucket.read_bytes), String(bucket.read_keys), kib(bucket.write_bytes), String(bucket.write_keys)],
+        region,
+        bucket.start_key || '(first)',
+        bucket.end_key || '(last)',
+        String(bucket.hot_degree),
+        kib(bucket.read_bytes),
+        String(bucket.read_keys),
+        kib(bucket.write_bytes),
+        String(bucket.write_keys),
       ]),
     );
     const amounts = ['READ/S', 'KEYS/S', 'WRITTEN/S', 'KEYS/S'];

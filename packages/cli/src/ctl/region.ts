@@ -1,4 +1,4 @@
-/** `ctl region`: where regions are, what is the matter with them, and moving them by hand. */
+/** `ctl region`: lists, diagnoses, splits and moves regions. */
 import { toHex } from '@tessera/base';
 import { encodedBytesEnd } from '@tessera/codec';
 import { Command } from 'commander';
@@ -34,7 +34,7 @@ interface ExplainJson {
 
 export function regionCommand(): Command {
   return new Command('region')
-    .description('regions: where they are, what is the matter with them, moving them by hand')
+    .description('list, diagnose, split and move regions')
     .addCommand(listCommand())
     .addCommand(showCommand())
     .addCommand(keyCommand())
@@ -53,8 +53,8 @@ const PAGE = 1024;
 
 function listCommand(): Command {
   return new Command('list')
-    .description('regions in key order')
-    .option('--limit <count>', 'at most so many', '1000')
+    .description('list regions in key order')
+    .option('--limit <count>', 'maximum number of regions to list', '1000')
     .action(async ({ limit }: { limit: string }, command: Command) => {
       const wanted = parsePositive('--limit', limit);
       await withPdClient(command, async (pd, options) => {
@@ -95,7 +95,7 @@ async function* scanRegions(pd: PdClient, limit: number): AsyncGenerator<Scanned
   }
 }
 
-/** Roles that are not plain voters are named; what lags or is silent is marked. */
+/** Formats a peer. Roles other than voter are named, `?` marks a pending peer and `!` a down peer. */
 function peerText(region: RegionJson, peer: RegionJson['peers'][number]): string {
   const role = peer.role_name === 'Voter' ? '' : `(${peer.role_name})`;
   const pending = region.pending_peers?.some(({ store_id }) => store_id === peer.store_id) === true ? '?' : '';
@@ -130,8 +130,8 @@ function printRegions(regions: readonly RegionJson[], options: CtlOptions): void
 
 function showCommand(): Command {
   return new Command('show')
-    .description('one region, by id')
-    .argument('<region>')
+    .description('show a region by ID')
+    .argument('<region>', 'region ID')
     .action((region: string, _, command: Command) =>
       withPd(command, async (api, options) => {
         printRegions([await api.get<RegionJson>(`/region/id/${parseId('region', region)}`)], options);
@@ -140,9 +140,9 @@ function showCommand(): Command {
 }
 
 function keyCommand(): Command {
-  return withKeyForm(new Command('key').description('the region that holds a key'), 'the key')
-    .argument('<key>', 'text; - reads it from standard input')
-    .option('--txn', 'a key of transactions, not of a raw pair')
+  return withKeyForm(new Command('key').description('show the region that contains a key'), 'the key')
+    .argument('<key>', 'key, or - to read it from standard input')
+    .option('--txn', 'treat the key as a transactional key instead of a raw key')
     .action((key: string, form: KeyForm & { txn?: boolean }, command: Command) =>
       withPd(command, async (api, options) => {
         const [hex] = await regionKeysOf(api, options, [await readKey(key, form)], form.txn === true);
@@ -153,11 +153,11 @@ function keyCommand(): Command {
 
 function storeCommand(): Command {
   return new Command('store')
-    .description('regions of a store')
-    .argument('<store>')
+    .description('list the regions that have a replica on a store')
+    .argument('<store>', 'store ID')
     .option(
       '--type <type>',
-      'all, leader, learner or pending',
+      'filter by replica type: all, leader, learner or pending',
       parseWord(['all', 'leader', 'learner', 'pending']),
       'all',
     )
@@ -173,9 +173,9 @@ const TOPS = ['size', 'keys', 'writeflow', 'readflow', 'version', 'confver', 'cp
 
 function topCommand(): Command {
   return new Command('top')
-    .description(`the regions with most: ${TOPS.join(', ')}`)
-    .argument('<what>', 'one of these', parseWord(TOPS))
-    .option('--limit <count>', 'at most so many', '16')
+    .description('list the top regions by size, key count, traffic, epoch or CPU usage')
+    .argument('<what>', `metric to sort by: ${TOPS.join(', ')}`, parseWord(TOPS))
+    .option('--limit <count>', 'maximum number of regions to list', '16')
     .action((what: string, { limit }: { limit: string }, command: Command) =>
       withPd(command, async (api, options) => {
         const path = `/regions/${segment(what)}?limit=${parsePositive('--limit', limit)}`;
@@ -199,8 +199,8 @@ const CHECKS = [
 
 function checkCommand(): Command {
   return new Command('check')
-    .description(`regions with something the matter: ${CHECKS.join(', ')}`)
-    .argument('<what>', 'one of these', parseWord(CHECKS))
+    .description('list unhealthy regions, such as those with missing or down replicas')
+    .argument('<what>', `condition to check for: ${CHECKS.join(', ')}`, parseWord(CHECKS))
     .action((what: string, _, command: Command) =>
       withPd(command, async (api, options) => {
         printRegions((await api.get<{ regions: RegionJson[] }>(`/regions/check/${what}`)).regions, options);
@@ -210,8 +210,8 @@ function checkCommand(): Command {
 
 function explainCommand(): Command {
   return new Command('explain')
-    .description('what the placement driver does about a region, would do, or why it does nothing')
-    .argument('<region>')
+    .description('explain how PD is scheduling a region, how it would schedule it, or why it takes no action')
+    .argument('<region>', 'region ID')
     .action((region: string, _, command: Command) =>
       withPd(command, async (api, options) => {
         const answer = await api.get<ExplainJson>(`/regions/explain/${parseId('region', region)}`);
@@ -225,20 +225,23 @@ function explainCommand(): Command {
 }
 
 function splitCommand(): Command {
-  const command = new Command('split').description('split at keys; or, with --region, a region in its middle');
+  const command = new Command('split').description(
+    'split regions at the given keys, or split one region in half with --region',
+  );
   return withKeyForm(command, 'keys')
-    .argument('[keys...]')
-    .option('--txn', 'the keys are transactional keys, not raw keys')
-    .option('--region <id>', 'this region, where its store finds the middle')
+    .argument('[keys...]', 'keys to split at')
+    .option('--txn', 'treat the keys as transactional keys instead of raw keys')
+    .option('--region <id>', 'ID of the region to split in half')
     .option(
       '--policy <policy>',
-      'how the middle is found: scan or approximate',
+      'how the store finds the middle key: scan or approximate',
       parseWord(['scan', 'approximate']),
       'approximate',
     )
     .action((keys: string[], flags: KeyForm & { region?: string; policy: string; txn?: boolean }, command: Command) =>
       withPd(command, async (api, options) => {
-        if (keys.length > 0 === (flags.region !== undefined)) throw new UsageError('give keys, or --region');
+        if (keys.length > 0 === (flags.region !== undefined))
+          throw new UsageError('specify either split keys or --region');
         if (flags.region !== undefined) {
           if (options.keyspace !== undefined || flags.txn === true) {
             throw new UsageError('--keyspace and --txn apply to keys, and cannot be combined with --region');
@@ -271,15 +274,15 @@ function isEncoded(key: Uint8Array): boolean {
 
 function scatterCommand(): Command {
   return new Command('scatter')
-    .description('spread regions evenly over the stores: some by id, or all of a range of keys')
-    .argument('[regions...]')
-    .option('--start <key>', 'regions from this key (hex) on')
-    .option('--end <key>', 'up to this key (hex)')
-    .option('--group <name>', 'evenly within this group', '')
+    .description('distribute regions evenly across the stores, selected by ID or by key range')
+    .argument('[regions...]', 'region IDs')
+    .option('--start <key>', 'start of the key range, in hex')
+    .option('--end <key>', 'end of the key range, in hex')
+    .option('--group <name>', 'scatter group; regions in the same group are distributed evenly', '')
     .action((regions: string[], flags: { start?: string; end?: string; group: string }, command: Command) =>
       withPd(command, async (api, options) => {
         const range = flags.start !== undefined || flags.end !== undefined;
-        if (regions.length > 0 === range) throw new UsageError('give ids of regions, or --start and --end');
+        if (regions.length > 0 === range) throw new UsageError('specify either region IDs or --start and --end');
         const chosen = range
           ? { start_key: checkHex(flags.start ?? ''), end_key: checkHex(flags.end ?? '') }
           : { region_ids: regions.map((region) => parseId('region', region)) };
@@ -296,9 +299,9 @@ function scatterCommand(): Command {
 
 function transferLeaderCommand(): Command {
   return new Command('transfer-leader')
-    .description('let another store lead a region')
-    .argument('<region>')
-    .argument('<store>')
+    .description('transfer the leadership of a region to another store')
+    .argument('<region>', 'region ID')
+    .argument('<store>', 'store ID')
     .action((region: string, store: string, _, command: Command) =>
       withPd(command, async (api) => {
         const ids = { region_id: parseId('region', region), to_store_id: parseId('store', store) };
@@ -310,9 +313,9 @@ function transferLeaderCommand(): Command {
 function transferPeerCommand(): Command {
   return new Command('transfer-peer')
     .description('move a replica of a region from one store to another')
-    .argument('<region>')
-    .argument('<from>')
-    .argument('<to>')
+    .argument('<region>', 'region ID')
+    .argument('<from>', 'ID of the source store')
+    .argument('<to>', 'ID of the target store')
     .action((region: string, from: string, to: string, _, command: Command) =>
       withPd(command, async (api) => {
         const ids = {

@@ -1,4 +1,4 @@
-/** `ctl replication-mode`: whether a write counts with a majority, or when two data centres have it. */
+/** `ctl replication-mode`: selects whether a write commits on a majority of replicas or in two data centres. */
 import { Command } from 'commander';
 import { json, print } from '../terminal.ts';
 import { withPd } from './pd-api.ts';
@@ -17,17 +17,19 @@ interface StatusJson {
   };
 }
 
-/** What a write needs in each state. */
+/** Explanations of the DR auto-sync states. */
 const MEANINGS: Readonly<Record<string, string>> = {
-  sync: 'both data centres have every write that was answered',
-  async_wait: 'one data centre is away: writes wait until all stores of the other know',
-  async: 'one data centre goes on alone: the other lacks its writes',
-  sync_recover: 'the other data centre is catching up: it is not complete yet',
+  sync: 'both data centres have every acknowledged write',
+  async_wait: 'one data centre is unavailable; writes wait until all stores in the other one are notified',
+  async: 'one data centre is serving alone, and its writes are not replicated to the other',
+  sync_recover: 'the other data centre is catching up and does not have all writes yet',
 };
 
 export function replicationModeCommand(): Command {
   return new Command('replication-mode')
-    .description('whether a write counts with a majority, or when two data centres have it (DR auto-sync)')
+    .description(
+      'show or set the replication mode: majority, or DR auto-sync for disaster recovery across two data centres',
+    )
     .addCommand(showCommand(), { isDefault: true })
     .addCommand(drCommand())
     .addCommand(majorityCommand());
@@ -35,14 +37,14 @@ export function replicationModeCommand(): Command {
 
 function showCommand(): Command {
   return new Command('show')
-    .description('the mode and its state; what `replication-mode` alone does')
+    .description('show the replication mode and its state (default subcommand)')
     .action((_, command: Command) =>
       withPd(command, async (api, options) => {
         const status = await api.get<StatusJson>('/replication_mode/status');
         if (isJson(options)) return print(json(status));
-        if (status.mode !== MODE) return print('majority: a write counts when most replicas have it');
+        if (status.mode !== MODE) return print('majority: a write is committed when a majority of replicas has it');
         const { label_key: label, state, total_regions: total, synced_regions: synced = 0 } = status[MODE];
-        const progress = total === undefined ? '' : `, ${synced} of ${total} regions are`;
+        const progress = total === undefined ? '' : `, ${synced} of ${total} regions are in sync`;
         print(`${MODE} by the label ${label}\n${state}: ${MEANINGS[state] ?? ''}${progress}`);
       }),
     );
@@ -50,10 +52,12 @@ function showCommand(): Command {
 
 function drCommand(): Command {
   return new Command(MODE)
-    .description('a write counts when both data centres have it; one that is left alone goes on')
-    .requiredOption('--label <key>', 'label of the stores that names their data centre')
-    .requiredOption('--primary <value>', 'of the data centre with the majority of voters')
-    .requiredOption('--dr <value>', 'of the other one')
+    .description(
+      'commit a write when both data centres have it; fall back to asynchronous replication if one is unavailable',
+    )
+    .requiredOption('--label <key>', 'key of the store label that identifies the data centre')
+    .requiredOption('--primary <value>', 'label value of the primary data centre, which has the majority of voters')
+    .requiredOption('--dr <value>', 'label value of the disaster recovery (DR) data centre')
     .action(({ label, primary, dr }: { label: string; primary: string; dr: string }, command: Command) =>
       withPd(command, async (api) => {
         const body = { 'replication-mode': MODE, [MODE]: { 'label-key': label, primary, dr } };
@@ -64,7 +68,7 @@ function drCommand(): Command {
 
 function majorityCommand(): Command {
   return new Command('majority')
-    .description('a write counts when most replicas have it, wherever they are')
+    .description('commit a write when a majority of replicas has it, regardless of their location')
     .action((_, command: Command) =>
       withPd(command, async (api) =>
         api.report(await api.post('/config/replication-mode', { 'replication-mode': 'majority' })),

@@ -1,4 +1,4 @@
-/** `ctl scheduler`: the schedulers, what each is doing, and switching them. */
+/** `ctl scheduler`: lists, adds, removes, pauses and configures PD's schedulers. */
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
 import { parseId, parsePositive } from '../options.ts';
@@ -13,7 +13,7 @@ interface DiagnosticJson {
   readonly summary: string;
 }
 
-/** What follows the name, as the fields of the request; `?` marks one that may be left out. */
+/** The arguments of each scheduler, as request field names. `?` marks an optional argument. */
 const FIELDS: Readonly<Record<string, readonly string[]>> = {
   'balance-leader-scheduler': [],
   'balance-region-scheduler': [],
@@ -33,14 +33,14 @@ const FIELDS: Readonly<Record<string, readonly string[]>> = {
 const KINDS = Object.entries(FIELDS)
   .map(([name, fields]) => [name, ...fields.map((field) => field.toUpperCase())].join(' '))
   .join(', ');
-/** Others are text. */
+/** The numeric fields. All other fields are strings. */
 const NUMBERS: readonly string[] = ['store_id', 'limit'];
 
 function bodyOf(name: string, values: readonly string[]): Record<string, unknown> {
   const fields = FIELDS[name] ?? ['store_id?'];
   const needed = fields.filter((field) => !field.endsWith('?')).length;
   if (values.length < needed || values.length > fields.length) {
-    throw new UsageError(`${name} takes ${fields.length === 0 ? 'nothing' : fields.join(' ')}`);
+    throw new UsageError(`${name} takes ${fields.length === 0 ? 'no arguments' : fields.join(' ')}`);
   }
   const pairs = values.map((value, i) => {
     const field = (fields[i] ?? '').replace('?', '');
@@ -51,7 +51,7 @@ function bodyOf(name: string, values: readonly string[]): Record<string, unknown
 
 export function schedulerCommand(): Command {
   return new Command('scheduler')
-    .description('schedulers: what they are doing, switching them')
+    .description('list, add, remove, pause and configure PD schedulers')
     .addCommand(showCommand())
     .addCommand(addCommand())
     .addCommand(removeCommand())
@@ -68,7 +68,7 @@ function fullName(name: string): string {
 
 function showCommand(): Command {
   return new Command('show')
-    .description('every scheduler with what its last run came to')
+    .description('list all schedulers with their status and the result of their last run')
     .action((_, command: Command) =>
       withPd(command, async (api, options) => {
         const names = [
@@ -91,8 +91,8 @@ function showCommand(): Command {
 function addCommand(): Command {
   return new Command('add')
     .description(`add a scheduler: ${KINDS}`)
-    .argument('<name>')
-    .argument('[values...]')
+    .argument('<name>', 'scheduler name; the -scheduler suffix is optional')
+    .argument('[values...]', 'arguments of the scheduler')
     .action((name: string, values: string[], _, command: Command) =>
       withPd(command, async (api) => api.report(await api.post('/schedulers', bodyOf(fullName(name), values)))),
     );
@@ -100,9 +100,9 @@ function addCommand(): Command {
 
 function removeCommand(): Command {
   return new Command('remove')
-    .description('remove a scheduler, or one store of it')
-    .argument('<name>')
-    .argument('[store]')
+    .description('remove a scheduler, or remove one store from it')
+    .argument('<name>', 'scheduler name; the -scheduler suffix is optional')
+    .argument('[store]', 'ID of the store to remove from the scheduler')
     .action((name: string, store: string | undefined, _, command: Command) =>
       withPd(command, async (api) => {
         const suffix = store === undefined ? '' : `-${parseId('store', store)}`;
@@ -113,9 +113,9 @@ function removeCommand(): Command {
 
 function pauseCommand(): Command {
   return new Command('pause')
-    .description('let a scheduler (or all) rest for some seconds')
-    .argument('<name>')
-    .argument('<seconds>')
+    .description('pause a scheduler; the name "all" pauses every scheduler')
+    .argument('<name>', 'scheduler name; the -scheduler suffix is optional')
+    .argument('<seconds>', 'duration of the pause')
     .action((name: string, seconds: string, _, command: Command) =>
       withPd(command, async (api) => {
         api.report(
@@ -127,8 +127,8 @@ function pauseCommand(): Command {
 
 function resumeCommand(): Command {
   return new Command('resume')
-    .description('end the rest of a scheduler (or all)')
-    .argument('<name>')
+    .description('resume a paused scheduler; the name "all" resumes every scheduler')
+    .argument('<name>', 'scheduler name; the -scheduler suffix is optional')
     .action((name: string, _, command: Command) =>
       withPd(command, async (api) =>
         api.report(await api.post(`/schedulers/${segment(fullName(name))}`, { delay: 0 })),
@@ -138,9 +138,9 @@ function resumeCommand(): Command {
 
 function configCommand(): Command {
   return new Command('config')
-    .description('settings of a scheduler, such as balance-leader; with key=value they are changed')
-    .argument('<name>')
-    .argument('[settings...]')
+    .description('show or change the configuration of a scheduler, such as balance-leader')
+    .argument('<name>', 'scheduler name; the -scheduler suffix is optional')
+    .argument('[settings...]', 'settings to change, as key=value')
     .action((name: string, settings: string[], _, command: Command) =>
       withPd(command, async (api) => {
         const path = `/scheduler-config/${segment(fullName(name))}`;

@@ -1,4 +1,4 @@
-/** What every ctl command shares: the connection its global options describe, and whether it prints JSON. */
+/** Shared by all `ctl` commands: the connection and the output format that the global options select. */
 import { decodePemFile, fromUtf8, silentLogger } from '@tessera/base';
 import type { Client, ConnectOptions } from '@tessera/client';
 import type { TlsOptions } from '@tessera/env';
@@ -8,7 +8,7 @@ import { commandLine } from '../hint.ts';
 import { readInput } from '../input.ts';
 import { keysOf, parseEndpoints } from '../options.ts';
 
-/** For PD's gRPC services. */
+/** The client for PD's gRPC services. */
 export type PdClient = Client['pd'];
 
 export interface CtlOptions {
@@ -28,7 +28,7 @@ export function isJson({ format, json: wanted }: CtlOptions): boolean {
   return format === 'json' || wanted === true;
 }
 
-/** Another command for the same cluster, to be typed as it stands. */
+/** Returns a ready-to-run `ctl` command line for the same cluster. */
 export function ctlLine(options: CtlOptions, ...words: readonly string[]): string {
   const { pd, caPath, certPath, keyPath, tokenFile, keyspace } = options;
   const apiVersion = options.apiVersion === '1' ? undefined : options.apiVersion;
@@ -40,25 +40,26 @@ export function ctlLine(options: CtlOptions, ...words: readonly string[]): strin
   return commandLine(['ctl', '--pd', pd, ...more, ...words]);
 }
 
-/** Milliseconds. */
+/** Returns `--timeout` in milliseconds. */
 export function timeoutOf({ timeout }: CtlOptions): number {
   const timeoutMs = Number(timeout) * 1000;
   if (timeoutMs > 0) return timeoutMs;
   throw new UsageError(`--timeout must be a positive number of seconds, got "${timeout}"`);
 }
 
-export const TOKEN_FILE_HELP = 'token of a user, where the cluster has some (default: $TESSERA_TOKEN)';
+export const TOKEN_FILE_HELP =
+  'file with the authentication token, for clusters with security.users enabled (default: $TESSERA_TOKEN)';
 
 /**
- * Of the user that this program acts for; undefined: none. It comes from a file or the environment, never from the command line,
- * which everybody on the machine can read.
+ * Returns the authentication token, or undefined if there is none. It is read from a file or the environment, never
+ * from the command line, which every user of the machine can read.
  */
 export function tokenOf({ tokenFile }: Pick<CtlOptions, 'tokenFile'>): string | undefined {
   const text = tokenFile === undefined ? process.env['TESSERA_TOKEN'] : fromUtf8(readInput('token', tokenFile));
   return text?.trim() || undefined;
 }
 
-/** The same for HTTP. */
+/** Returns the HTTP header that carries the authentication token, if there is one. */
 export function tokenHeader(options: Pick<CtlOptions, 'tokenFile'>): Record<string, string> {
   const token = tokenOf(options);
   return token === undefined ? {} : { authorization: `Bearer ${token}` };
@@ -71,12 +72,12 @@ export function tlsOptions({
 }: Pick<CtlOptions, 'caPath' | 'certPath' | 'keyPath'>): TlsOptions | undefined {
   if (caPath === undefined && certPath === undefined && keyPath === undefined) return undefined;
   if ((certPath === undefined) !== (keyPath === undefined)) {
-    throw new UsageError('--cert-path and --key-path belong together');
+    throw new UsageError('--cert-path and --key-path must be used together');
   }
   const read = (path: string | undefined, what: string, kind: 'CERTIFICATE' | 'PRIVATE KEY') =>
     path === undefined ? undefined : decodePemFile(readInput(what, path), path, kind);
   const material = {
-    ca: read(caPath, 'certificate authority', 'CERTIFICATE'),
+    ca: read(caPath, 'CA certificate', 'CERTIFICATE'),
     cert: read(certPath, 'certificate', 'CERTIFICATE'),
     key: read(keyPath, 'key', 'PRIVATE KEY'),
   };
@@ -99,7 +100,7 @@ function clientSettings(options: CtlOptions): ClientSettings {
   return { ...settings, ...(tls && { tls }), ...(token !== undefined && { token }) };
 }
 
-/** Connects, runs `action`, and closes whatever happened. */
+/** Connects, runs `action`, and closes the client even if `action` fails. */
 export async function withClient(
   command: Command,
   action: (client: Client, options: CtlOptions) => Promise<void>,
@@ -107,12 +108,12 @@ export async function withClient(
 ): Promise<void> {
   const options = command.optsWithGlobals<CtlOptions>();
   const settings = { ...clientSettings(options), ...keysOf(options), ...more };
-  // Only here: commands that ask PD need none of it.
+  // Imported lazily, because commands that only call PD do not need the client.
   const { connect } = await import('@tessera/client');
   const client = await connect(settings);
   try {
     await action(client, options);
-    // Locks that are left behind hold up log backups and whoever watches.
+    // Locks that are left behind would block log backups and watches.
     await client.drain();
   } finally {
     await client.close();
@@ -122,8 +123,8 @@ export async function withClient(
 const V2_MODES: ReadonlySet<number | undefined> = new Set([0x72, 0x78]);
 
 /**
- * Keys as API V1 has them lie nowhere in a cluster of V2, and what goes by ranges would do nothing with them, without a word. A read is refused.
- * `prefix` may also be a whole key of V2.
+ * Fails if the command uses API V1 keys on an API V2 cluster. A range operation would silently match nothing there,
+ * whereas the point read issued here is rejected. `prefix` may also be a complete V2 key, which is not checked.
  */
 export async function checkKeysExist(client: Client, prefix: Uint8Array, isRaw: boolean, ts?: bigint): Promise<void> {
   const isWhole = V2_MODES.has(prefix[0]) && (prefix[1] ?? 0) === 0;
@@ -132,7 +133,7 @@ export async function checkKeysExist(client: Client, prefix: Uint8Array, isRaw: 
   else await (await client.snapshot(ts)).get(prefix);
 }
 
-/** As {@link withClient}, for what PD's gRPC services answer. */
+/** Like {@link withClient}, but connects only to PD's gRPC services. */
 export async function withPdClient(
   command: Command,
   action: (pd: PdClient, options: CtlOptions) => Promise<void>,

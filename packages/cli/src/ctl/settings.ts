@@ -1,4 +1,4 @@
-/** `ctl config`: settings of the placement driver that change while it runs. */
+/** `ctl config`: shows and changes PD's configuration at runtime. */
 import { nearestKey, TesseraError } from '@tessera/base';
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
@@ -14,36 +14,36 @@ const SECTIONS: Readonly<Record<string, string>> = {
   'cluster-version': '/config/cluster-version',
 };
 
-function refuseSection(section: string, error: unknown): never {
+function rejectSection(section: string, error: unknown): never {
   const near = nearestKey(section, Object.keys(SECTIONS));
   const isUnknown = error instanceof TesseraError && error.code === 'CLI:PdRefused' && SECTIONS[section] === undefined;
   if (!isUnknown || near === undefined) throw error;
-  throw new UsageError(`there are no settings called "${section}", did you mean ${near}?`);
+  throw new UsageError(`unknown config section "${section}", did you mean ${near}?`);
 }
 
 export function configCommand(): Command {
   const show = new Command('show')
-    .description('settings: schedule and replication, or one of all, schedule, replication, pd-server, cluster-version')
-    .argument('[section]')
+    .description('show the PD configuration; by default, the schedule and replication sections')
+    .argument('[section]', 'section to show: all, schedule, replication, pd-server or cluster-version')
     .action((section: string | undefined, _, command: Command) =>
       withPd(command, async (api) => {
         if (section !== undefined) {
           const path = SECTIONS[section] ?? `/config/${segment(section)}`;
-          return print(json(await api.get(path).catch((error: unknown) => refuseSection(section, error))));
+          return print(json(await api.get(path).catch((error: unknown) => rejectSection(section, error))));
         }
         const { schedule, replication } = await api.get<Record<string, unknown>>('/config');
         print(json({ schedule, replication }));
       }),
     );
   const set = new Command('set')
-    .description('change a setting, such as leader-schedule-limit 8 or location-labels zone,host')
-    .argument('<key>')
-    .argument('<value>')
+    .description('change a PD setting, such as leader-schedule-limit 8 or location-labels zone,host')
+    .argument('<key>', 'config key')
+    .argument('<value>', 'new value')
     .action((key: string, value: string, _, command: Command) =>
       withPd(command, async (api) => api.report(await api.post('/config', { [key]: value }))),
     );
   return new Command('config')
-    .description('settings of the placement driver, in force at once and kept')
+    .description('show and change the PD configuration at runtime; changes apply immediately and are persisted')
     .addCommand(show)
     .addCommand(set)
     .addCommand(placementRulesCommand());

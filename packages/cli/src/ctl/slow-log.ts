@@ -1,4 +1,4 @@
-/** `ctl slow-log`: the slow requests of all stores together. */
+/** `ctl slow-log`: merges the slow logs of all stores. */
 import { fromUtf8, silentLogger, TesseraError } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';
@@ -8,7 +8,7 @@ import { table } from './listing.ts';
 import { withPd } from './pd-api.ts';
 import { isJson, timeoutOf, tlsOptions, tokenHeader } from './session.ts';
 
-/** As GET /slow-log of a store has it. */
+/** An entry in a store's response to `GET /slow-log`. */
 interface SlowJson {
   readonly time: number;
   readonly type: string;
@@ -25,9 +25,9 @@ interface StoresJson {
 
 export function slowLogCommand(): Command {
   return new Command('slow-log')
-    .description('slow requests of all stores, newest first, with what they cost')
-    .option('--minutes <count>', 'not older than that', '60')
-    .option('--limit <count>', 'so many at most', '20')
+    .description('list the slow requests of all stores with their latency breakdown, newest first')
+    .option('--minutes <count>', 'maximum age of the requests in minutes', '60')
+    .option('--limit <count>', 'maximum number of requests to list', '20')
     .action(({ minutes, limit }: { minutes: string; limit: string }, command: Command) =>
       withPd(command, async (api, options) => {
         const since = Date.now() - parsePositive('--minutes', minutes) * 60_000;
@@ -55,7 +55,10 @@ export function slowLogCommand(): Command {
         });
         const answers = await Promise.all(asked);
         if (failed > 0 && failed === stores.length)
-          throw new TesseraError('CLI:NoAnswer', 'no store tells its slow requests');
+          throw new TesseraError(
+            'CLI:NoAnswer',
+            'no store returned its slow log: check that the status addresses are reachable',
+          );
         const found = answers
           .flat()
           .sort((a, b) => b.time - a.time)

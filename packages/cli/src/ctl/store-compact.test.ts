@@ -10,7 +10,7 @@ import { someFreePort } from '../ports.ts';
 import { terminal } from '../terminal.ts';
 import { startOneStore } from '../testing/one-store.ts';
 
-test('ctl store compact: room comes back, rows stay; an unknown store or one that is away is named', async (t) => {
+test('ctl store compact: reclaims disk space, keeps rows, and reports an unknown or unreachable store', async (t) => {
   const cluster = await startOneStore();
   const client = await connect({ pdEndpoints: [cluster.pdUrl] });
   const original = { ...terminal };
@@ -38,7 +38,7 @@ test('ctl store compact: room comes back, rows stay; an unknown store or one tha
   await client.raw.batchPut(keys.map((key) => [key, randomBytes(4096)] as const));
   const first = await compact('all');
   assert.equal(first.code, 0, first.err);
-  const [, id = ''] = /^store (\d+) is compacted, after [\d.]+ s\n$/.exec(first.out) ?? [];
+  const [, id = ''] = /^store (\d+) compacted in [\d.]+ s\n$/.exec(first.out) ?? [];
   assert.ok(tableBytes() > 800_000, String(tableBytes()));
 
   await client.raw.batchDelete(keys.slice(1));
@@ -54,11 +54,11 @@ test('ctl store compact: room comes back, rows stay; an unknown store or one tha
 
   const unknown = await compact('9999');
   assert.equal(unknown.code, 1);
-  assert.match(unknown.err, /there is no store 9999; known are \d+/);
+  assert.match(unknown.err, /store 9999 does not exist; the stores are \d+/);
 
   await client.pd.putStore({ id: 9999, address: `127.0.0.1:${await someFreePort('127.0.0.1')}`, version: '8.5.4' });
   const away = await compact('all');
   assert.equal(away.code, 1);
-  assert.match(away.out, /is compacted/);
-  assert.match(away.err, /store 9999 has not compacted write: .*\n.*not compacted: store 9999/);
+  assert.match(away.out, /compacted in/);
+  assert.match(away.err, /store 9999 has not compacted write: .*\n.*compaction failed on store 9999/);
 });

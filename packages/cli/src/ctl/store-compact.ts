@@ -1,25 +1,29 @@
-/** `ctl store compact`: one store after the other, so that the others keep their disks for requests. */
+/**
+ * `ctl store compact`: compacts one store at a time, so that the other stores keep their disk bandwidth for requests.
+ */
 import { describeError, TesseraError } from '@tessera/base';
 import { Command } from 'commander';
 import { parseId, parseWord } from '../options.ts';
 import { json, print, terminal } from '../terminal.ts';
 import { isJson, withClient } from './session.ts';
 
-/** `write` first: with the versions that it collects go their values in `default`. */
+/** `write` is compacted first, because garbage-collecting its versions also deletes their values in `default`. */
 const FAMILIES = ['write', 'default', 'lock', 'raft'];
 
 export function compactCommand(): Command {
   return new Command('compact')
-    .description('rewrite all tables of a store now: what is deleted or collected gives its room back')
-    .argument('<store>', 'an id, or all')
-    .option('--cf <family>', `only one of ${FAMILIES.join(', ')}`, parseWord(FAMILIES))
+    .description(
+      'run a manual compaction of all SST files to reclaim the disk space of deleted and garbage-collected data',
+    )
+    .argument('<store>', 'store ID, or "all" to compact every store in turn')
+    .option('--cf <family>', `compact only this column family: ${FAMILIES.join(', ')}`, parseWord(FAMILIES))
     .action(async (store: string, { cf }: { cf?: string }, command: Command) => {
       const named = store === 'all' ? undefined : parseId('store', store);
       const { compactStore } = await import('@tessera/backup');
       await withClient(command, async (client, options) => {
         const known = (await client.pd.getAllStores({ excludeTombstoneStores: true })).map(({ id }) => id);
         if (named !== undefined && !known.includes(named)) {
-          throw new TesseraError('CLI:NotFound', `there is no store ${named}; known are ${known.join(', ')}`);
+          throw new TesseraError('CLI:NotFound', `store ${named} does not exist; the stores are ${known.join(', ')}`);
         }
         const done: { store: number; seconds: number }[] = [];
         const failed: number[] = [];
@@ -37,10 +41,11 @@ export function compactCommand(): Command {
           }
           const seconds = Math.round((performance.now() - startMs) / 100) / 10;
           done.push({ store: id, seconds });
-          if (!isJson(options)) print(`store ${id} is compacted, after ${seconds} s`);
+          if (!isJson(options)) print(`store ${id} compacted in ${seconds} s`);
         }
         if (isJson(options)) print(json(done));
-        if (failed.length > 0) throw new TesseraError('CLI:NoAnswer', `not compacted: store ${failed.join(', ')}`);
+        if (failed.length > 0)
+          throw new TesseraError('CLI:NoAnswer', `compaction failed on store ${failed.join(', ')}`);
       });
     });
 }

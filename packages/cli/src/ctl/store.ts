@@ -1,4 +1,4 @@
-/** `ctl store`: the stores, and what is set for them. */
+/** `ctl store`: lists, configures and decommissions stores. */
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
 import { parseId, parseLabels, parseNumber, parseWord } from '../options.ts';
@@ -43,7 +43,7 @@ interface ProgressJson {
 
 export function storeCommand(): Command {
   return new Command('store')
-    .description('stores: their states, and what is set for them')
+    .description('list, configure, compact and decommission stores')
     .addCommand(listCommand())
     .addCommand(showCommand())
     .addCommand(deleteCommand())
@@ -76,8 +76,8 @@ function shape({ store, status }: StoreJson) {
 
 function listCommand(): Command {
   return new Command('list')
-    .description('every store: state, leaders, regions, room')
-    .option('--tombstones', 'with those that are gone')
+    .description('list all stores with their state, leader and region counts, and free disk space')
+    .option('--tombstones', 'include removed (Tombstone) stores')
     .action(({ tombstones }: { tombstones?: boolean }, command: Command) =>
       withPd(command, async (api, options) => {
         const query = tombstones === true ? '?state=0,1,2' : '';
@@ -108,8 +108,8 @@ function listCommand(): Command {
 
 function showCommand(): Command {
   return new Command('show')
-    .description('all that the placement driver knows of a store')
-    .argument('<store>')
+    .description('show the metadata and statistics that PD has for a store')
+    .argument('<store>', 'store ID')
     .action((store: string, _, command: Command) =>
       withPd(command, async (api) => print(json(await api.get(`/store/${parseId('store', store)}`)))),
     );
@@ -117,9 +117,9 @@ function showCommand(): Command {
 
 function deleteCommand(): Command {
   return new Command('delete')
-    .description('take a store out of service: its regions move away, then it becomes a Tombstone')
-    .argument('<store>')
-    .option('--force', 'the store will never come back, not even for its data')
+    .description('decommission a store: PD moves its regions to other stores and then marks it as Tombstone')
+    .argument('<store>', 'store ID')
+    .option('--force', 'declare the store physically destroyed; it can never rejoin, even to recover its data')
     .action((store: string, { force }: { force?: boolean }, command: Command) =>
       withPd(command, async (api) => {
         const id = parseId('store', store);
@@ -131,8 +131,8 @@ function deleteCommand(): Command {
 
 function cancelDeleteCommand(): Command {
   return new Command('cancel-delete')
-    .description('put a store that is being removed back into service')
-    .argument('<store>')
+    .description('cancel the decommissioning of a store and return it to service')
+    .argument('<store>', 'store ID')
     .action((store: string, _, command: Command) =>
       withPd(command, async (api) => api.report(await api.post(`/store/${parseId('store', store)}/state?state=Up`))),
     );
@@ -140,8 +140,8 @@ function cancelDeleteCommand(): Command {
 
 function progressCommand(): Command {
   return new Command('progress')
-    .description('how far the stores are that are being removed, or one of them')
-    .argument('[store]')
+    .description('show the progress of store decommissioning')
+    .argument('[store]', 'store ID (default: all stores that are being removed)')
     .action((store: string | undefined, _, command: Command) =>
       withPd(command, async (api, options) => {
         const id = store === undefined ? undefined : parseId('store', store);
@@ -164,17 +164,17 @@ function progressCommand(): Command {
 
 function labelCommand(): Command {
   return new Command('label')
-    .description('set labels of a store, such as zone=z1,host=h1')
-    .argument('<store>')
-    .argument('[labels]', 'key=value, separated by commas')
+    .description('set the labels of a store, such as zone=z1,host=h1')
+    .argument('<store>', 'store ID')
+    .argument('[labels]', 'comma-separated labels, as key=value')
     .option('--replace', 'remove all other labels')
-    .option('--remove <key>', 'remove this label')
+    .option('--remove <key>', 'remove the label with this key')
     .action(
       (store: string, labels: string | undefined, flags: { replace?: boolean; remove?: string }, command: Command) =>
         withPd(command, async (api) => {
           const path = `/store/${parseId('store', store)}/label`;
           if ((labels === undefined) === (flags.remove === undefined)) {
-            throw new UsageError('give labels as key=value, or --remove <key>');
+            throw new UsageError('specify either labels as key=value or --remove <key>');
           }
           if (flags.remove !== undefined) return api.report(await api.delete(path, flags.remove));
           api.report(
@@ -186,10 +186,10 @@ function labelCommand(): Command {
 
 function weightCommand(): Command {
   return new Command('weight')
-    .description('share of leaders and of data that a store shall have, 1 is even')
-    .argument('<store>')
-    .argument('<leader>')
-    .argument('<region>')
+    .description("set the weights that determine a store's share of leaders and data; the default weight is 1")
+    .argument('<store>', 'store ID')
+    .argument('<leader>', 'leader weight')
+    .argument('<region>', 'region weight')
     .action((store: string, leader: string, region: string, _, command: Command) =>
       withPd(command, async (api) => {
         const weights = { leader: parseNumber('leader', leader), region: parseNumber('region', region) };
@@ -200,10 +200,14 @@ function weightCommand(): Command {
 
 function limitCommand(): Command {
   return new Command('limit')
-    .description('regions a minute that may be added to and removed from a store; shows them without a rate')
-    .argument('[store]', 'an id, or all')
-    .argument('[rate]')
-    .option('--type <type>', 'add-peer or remove-peer only', parseWord(['add-peer', 'remove-peer']))
+    .description('set the rate limit for adding and removing replicas on a store; without arguments, show the limits')
+    .argument('[store]', 'store ID, or "all"')
+    .argument('[rate]', 'maximum number of replicas per minute')
+    .option(
+      '--type <type>',
+      'set only one of the limits: add-peer or remove-peer',
+      parseWord(['add-peer', 'remove-peer']),
+    )
     .action((store: string | undefined, rate: string | undefined, { type }: { type?: string }, command: Command) =>
       withPd(command, async (api, options) => {
         if (store !== undefined && rate !== undefined) {
@@ -211,7 +215,8 @@ function limitCommand(): Command {
           const path = store === 'all' ? '/stores/limit' : `/store/${parseId('store', store)}/limit`;
           return api.report(await api.post(path, body));
         }
-        if (store !== undefined) throw new UsageError('a rate is missing');
+        if (store !== undefined)
+          throw new UsageError('the rate is missing: specify a store and a rate, or omit both to show the limits');
         const limits = await api.get<Record<string, Record<string, number>>>('/stores/limit');
         if (isJson(options)) return print(json(limits));
         const rows = Object.entries(limits).map(([id, each]) => [
@@ -226,7 +231,7 @@ function limitCommand(): Command {
 
 function removeTombstoneCommand(): Command {
   return new Command('remove-tombstone')
-    .description('forget the stores that are Tombstone')
+    .description('delete the records of all Tombstone stores')
     .action((_, command: Command) =>
       withPd(command, async (api) => api.report(await api.delete('/stores/remove-tombstone'))),
     );

@@ -28,8 +28,8 @@ export function tableCommand(): Command {
   table
     .command('check')
     .description(
-      'Verify that rows and secondary indexes agree and that unique constraints hold. It is safe while applications ' +
-        'write. The exit code is 1 if a problem remains.',
+      'verify that rows and secondary indexes agree and that unique constraints hold; it is safe while applications ' +
+        'write, and the exit code is 1 if a problem remains',
     )
     .argument('[tables...]', 'names of the tables (default: all tables)')
     .option('--repair', 'add missing index entries and remove stale and dangling ones; rows are never changed')

@@ -1,4 +1,4 @@
-/** `ctl trace`: one operation, and where each of its requests spent its time, on whichever store. */
+/** `ctl trace`: runs one operation and prints the server-side latency breakdown of each of its requests. */
 import type { Client, RequestTrace } from '@tessera/client';
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
@@ -7,9 +7,12 @@ import { type KeyForm, readKey, readValue, withKeyForm } from './key-text.ts';
 import { table } from './listing.ts';
 import { isJson, withClient } from './session.ts';
 
-/** A store tells of a request right after its answer; a transaction's last requests come after its end. */
+/**
+ * A store sends a trace just after the response, and a transaction sends its last requests after it has returned. The
+ * command therefore waits until no new trace has arrived for this long.
+ */
 const QUIET_MS = 100;
-const TELLS_MS_MAX = 2000;
+const TRACE_WAIT_MS_MAX = 2000;
 
 interface TraceOptions extends KeyForm {
   readonly txn?: boolean;
@@ -19,7 +22,7 @@ const OPERATIONS = ['get', 'put', 'delete'] as const;
 type Operation = (typeof OPERATIONS)[number];
 type Pair = readonly [key: Uint8Array, value: Uint8Array];
 
-/** Of `put` keys and values by turns, else keys. */
+/** Parses the arguments: alternating keys and values for `put`, and only keys otherwise. */
 async function pairsOf(what: Operation, texts: readonly string[], options: TraceOptions): Promise<readonly Pair[]> {
   if (texts.filter((text) => text === '-').length > 1) {
     throw new UsageError('only one of the keys and values can come from standard input');
@@ -60,14 +63,15 @@ async function runTxn(client: Client, what: Operation, pairs: readonly Pair[]): 
 export function traceCommand(): Command {
   return withKeyForm(
     new Command('trace')
-      .description('do one thing with keys, and show the way of each request through its store')
-      .argument('<operation>', OPERATIONS.join(', '))
-      .argument('<keys...>', 'text; of put keys and values by turns; - reads one from standard input')
-      .option('--txn', 'in one transaction, instead of on raw keys'),
+      .description('run one operation and show the server-side latency breakdown of each request')
+      .argument('<operation>', `operation to trace: ${OPERATIONS.join(', ')}`)
+      .argument('<keys...>', 'keys, or alternating keys and values for put; - reads one of them from standard input')
+      .option('--txn', 'run the operation in a transaction instead of on raw keys'),
     'keys and values',
   ).action(async (operation: string, texts: readonly string[], options: TraceOptions, command: Command) => {
     const what = OPERATIONS.find((one) => one === operation);
-    if (what === undefined) throw new UsageError(`the operation is ${OPERATIONS.join(', ')}, not "${operation}"`);
+    if (what === undefined)
+      throw new UsageError(`unknown operation "${operation}": use one of ${OPERATIONS.join(', ')}`);
     const pairs = await pairsOf(what, texts, options);
     const traces: RequestTrace[] = [];
     const onTrace = (trace: RequestTrace): void => void traces.push(trace);
@@ -80,7 +84,7 @@ export function traceCommand(): Command {
         await untilQuiet(traces);
         traces.sort((a, b) => a.timeMs - b.timeMs);
         if (isJson(output)) print(json(traces));
-        else if (traces.length === 0) print('the stores tell nothing of their requests');
+        else if (traces.length === 0) print('the stores returned no traces');
         else print(shownAll(traces, tookMs));
       },
       { onTrace },
@@ -92,13 +96,13 @@ async function untilQuiet(traces: readonly RequestTrace[]): Promise<void> {
   const wait = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, QUIET_MS));
   const startedMs = performance.now();
   for (let heard = -1; heard !== traces.length || traces.length === 0; ) {
-    if (performance.now() - startedMs > TELLS_MS_MAX) return;
+    if (performance.now() - startedMs > TRACE_WAIT_MS_MAX) return;
     heard = traces.length;
     await wait();
   }
 }
 
-/** With more than one request it matters when each came. Clocks of stores may differ. */
+/** Formats the traces. Several requests are shown with their arrival times, which are subject to clock skew. */
 function shownAll(traces: readonly RequestTrace[], tookMs: number): string {
   const [first] = traces;
   if (traces.length === 1 || first === undefined) return traces.map((trace) => shown(trace)).join('');

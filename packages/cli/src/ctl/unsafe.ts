@@ -1,4 +1,7 @@
-/** `ctl unsafe`: regions that lost their quorum for good are given back, without what only the lost stores had. Names are those of `pd-ctl`. */
+/**
+ * `ctl unsafe`: recovers regions that have permanently lost their quorum. Writes that only the failed stores had are
+ * lost. The command names match those of `pd-ctl`.
+ */
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
 import { parseId, parsePositive } from '../options.ts';
@@ -24,26 +27,33 @@ interface RemoveOptions {
 
 export function unsafeCommand(): Command {
   return new Command('unsafe')
-    .description('the way back when most replicas of a region are lost for good')
+    .description("recover from quorum loss, when a majority of a region's replicas is permanently lost")
     .addCommand(removeCommand());
 }
 
 function removeCommand(): Command {
   return new Command('remove-failed-stores')
-    .description('go on without these stores, and without what only they had; they must never come back')
-    .argument('[stores]', 'their ids, separated by commas')
-    .option('--timeout <seconds>', 'give up after', (text) => parsePositive('timeout', text), 300)
+    .description(
+      'recover from quorum loss by permanently removing failed stores; acknowledged writes may be lost, and the stores must never be restarted',
+    )
+    .argument('[stores]', 'comma-separated IDs of the failed stores')
+    .option(
+      '--timeout <seconds>',
+      'abort the recovery after this many seconds',
+      (text) => parsePositive('timeout', text),
+      300,
+    )
     .option(
       '--plan-execution-timeout <seconds>',
-      'tell a store again after',
+      'resend the recovery plan to a store that has not completed it after this many seconds',
       (text) => parsePositive('plan-execution-timeout', text),
       60,
     )
-    .option('--disable-paranoid-check', 'make empty regions also where some peer has data')
-    .option('--auto-detect', 'every store that the placement driver does not know is lost')
+    .option('--disable-paranoid-check', 'create empty regions even in key ranges for which a peer still has data')
+    .option('--auto-detect', 'treat every store that is unknown to PD as failed')
     .action((stores: string | undefined, options: RemoveOptions, command: Command) => {
       if ((stores === undefined) !== (options.autoDetect === true)) {
-        throw new UsageError('name the stores that are lost, or use --auto-detect');
+        throw new UsageError('specify either the IDs of the failed stores or --auto-detect');
       }
       const body = {
         ...(stores !== undefined && { stores: stores.split(',').map((id) => parseId('store', id.trim())) }),
@@ -59,7 +69,7 @@ function removeCommand(): Command {
 }
 
 function showCommand(): Command {
-  return new Command('show').description('how far it is').action((_, command: Command) =>
+  return new Command('show').description('show the progress of the recovery').action((_, command: Command) =>
     withPd(command, async (api, options) => {
       const stages = await api.get<readonly StageJson[]>(`${PATH}/show`);
       print(isJson(options) ? json(stages) : stages.map(textOf).join('\n'));
@@ -77,6 +87,6 @@ function textOf({ info, time, actions = {}, details = [] }: StageJson): string {
 
 function abortCommand(): Command {
   return new Command('abort')
-    .description('end it; what stores have begun they finish')
+    .description('abort the recovery; stores finish the steps that they have already started')
     .action((_, command: Command) => withPd(command, async (api) => api.report(await api.post(`${PATH}/abort`, {}))));
 }

@@ -1,4 +1,4 @@
-/** `ctl user`: who may do what in the cluster. Changes hold within seconds, on all servers. */
+/** `ctl user`: manages users, permissions and tokens. Changes take effect on all servers within seconds. */
 import { fromHex, toHex } from '@tessera/base';
 import { Command, Option } from 'commander';
 import { UsageError } from '../failure.ts';
@@ -10,7 +10,7 @@ import { isJson } from './session.ts';
 
 interface GrantJson {
   readonly role: string;
-  /** In hex. */
+  /** The key prefix in hex. */
   readonly prefix: string;
 }
 
@@ -30,7 +30,7 @@ interface Rights extends KeyForm {
 
 export function userCommand(): Command {
   return new Command('user')
-    .description('users of the cluster, what they may do, and their tokens (security.users)')
+    .description('manage users, permissions and tokens for authentication and authorization (security.users)')
     .addCommand(listCommand(), { isDefault: true })
     .addCommand(addCommand())
     .addCommand(changeCommand())
@@ -38,7 +38,7 @@ export function userCommand(): Command {
     .addCommand(tokenCommand());
 }
 
-/** An option that may come again with other prefixes; without one it is for all keys. */
+/** Builds a repeatable option that collects key prefixes. Without a value, the option applies to all keys. */
 function prefixes(flags: string, about: string): Option {
   return new Option(flags, about)
     .preset('')
@@ -48,10 +48,23 @@ function prefixes(flags: string, about: string): Option {
 function withRights(command: Command): Command {
   return withKeyForm(
     command
-      .addOption(prefixes('--read [prefix]', 'may read all keys, or those that begin with this; may be repeated'))
-      .addOption(prefixes('--write [prefix]', 'may read and write them; may be repeated'))
-      .option('--admin', 'may do everything')
-      .option('--common-name <name...>', 'common names of client certificates that need no token'),
+      .addOption(
+        prefixes(
+          '--read [prefix]',
+          'grant read access to the keys with this prefix, or to all keys if it is omitted; repeatable',
+        ),
+      )
+      .addOption(
+        prefixes(
+          '--write [prefix]',
+          'grant read and write access to the keys with this prefix, or to all keys if it is omitted; repeatable',
+        ),
+      )
+      .option('--admin', 'grant the admin role, which allows all operations')
+      .option(
+        '--common-name <name...>',
+        'common names (CN) of client certificates that authenticate as this user without a token',
+      ),
     'prefixes',
   );
 }
@@ -67,22 +80,24 @@ async function grantsOf(rights: Rights): Promise<GrantJson[]> {
 }
 
 function listCommand(): Command {
-  return withKeyForm(new Command('list').description('all of them; what `user` alone does'), 'prefixes').action(
-    (form: KeyForm, command: Command) =>
-      withPd(command, async (api, options) => {
-        const users = await api.get<UserJson[]>('/users');
-        if (isJson(options)) return print(json(users));
-        if (users.length === 0) return print('there are no users');
-        const rows = users.map(({ name, grants, common_names: names, tokens }) => [
-          name,
-          grants.map((grant) => shownGrant(grant, form)).join(', '),
-          names.join(', '),
-          tokens
-            .map(({ id, created_ms: createdMs }) => `${id} (${new Date(createdMs).toISOString().slice(0, 10)})`)
-            .join(', '),
-        ]);
-        print(table(['NAME', 'MAY', 'COMMON NAMES', 'TOKENS'], rows));
-      }),
+  return withKeyForm(
+    new Command('list').description('list all users with their permissions and token IDs (default subcommand)'),
+    'prefixes',
+  ).action((form: KeyForm, command: Command) =>
+    withPd(command, async (api, options) => {
+      const users = await api.get<UserJson[]>('/users');
+      if (isJson(options)) return print(json(users));
+      if (users.length === 0) return print('there are no users');
+      const rows = users.map(({ name, grants, common_names: names, tokens }) => [
+        name,
+        grants.map((grant) => shownGrant(grant, form)).join(', '),
+        names.join(', '),
+        tokens
+          .map(({ id, created_ms: createdMs }) => `${id} (${new Date(createdMs).toISOString().slice(0, 10)})`)
+          .join(', '),
+      ]);
+      print(table(['NAME', 'MAY', 'COMMON NAMES', 'TOKENS'], rows));
+    }),
   );
 }
 
@@ -92,11 +107,13 @@ function shownGrant({ role, prefix }: GrantJson, form: KeyForm): string {
 
 function addCommand(): Command {
   return withRights(
-    new Command('add').description('a new user; prints its token, which is shown only once').argument('<name>'),
+    new Command('add')
+      .description('create a user and print its token, which is shown only once')
+      .argument('<name>', 'user name'),
   ).action((name: string, rights: Rights, command: Command) =>
     withPd(command, async (api, options) => {
       const grants = await grantsOf(rights);
-      if (grants.length === 0) throw new UsageError('say what the user may do: --read, --write or --admin');
+      if (grants.length === 0) throw new UsageError("specify the user's permissions with --read, --write or --admin");
       const body = { name, grants, common_names: rights.commonName ?? [] };
       const made = await api.post<{ id: string; token: string }>('/users', body);
       print(isJson(options) ? json(made) : made.token);
@@ -106,12 +123,14 @@ function addCommand(): Command {
 
 function changeCommand(): Command {
   return withRights(
-    new Command('change').description('other rights in place of those that a user has').argument('<name>'),
+    new Command('change')
+      .description('replace the permissions or the certificate common names of a user')
+      .argument('<name>', 'user name'),
   ).action((name: string, rights: Rights, command: Command) =>
     withPd(command, async (api) => {
       const grants = await grantsOf(rights);
       if (grants.length === 0 && rights.commonName === undefined) {
-        throw new UsageError('say what to change: --read, --write, --admin or --common-name');
+        throw new UsageError('specify what to change with --read, --write, --admin or --common-name');
       }
       const body = {
         ...(grants.length > 0 && { grants }),
@@ -124,8 +143,8 @@ function changeCommand(): Command {
 
 function removeCommand(): Command {
   return new Command('remove')
-    .description('a user with all its tokens')
-    .argument('<name>')
+    .description('delete a user and revoke all its tokens')
+    .argument('<name>', 'user name')
     .action((name: string, _, command: Command) =>
       withPd(command, async (api) => api.report(await api.delete(`/users/${segment(name)}`))),
     );
@@ -133,8 +152,8 @@ function removeCommand(): Command {
 
 function tokenCommand(): Command {
   const add = new Command('add')
-    .description('one more token, such as in place of one that is to be removed; shown only once')
-    .argument('<name>')
+    .description('create an additional token, for example for token rotation; it is shown only once')
+    .argument('<name>', 'user name')
     .action((name: string, _, command: Command) =>
       withPd(command, async (api, options) => {
         const made = await api.post<{ id: string; token: string }>(`/users/${segment(name)}/tokens`);
@@ -142,11 +161,14 @@ function tokenCommand(): Command {
       }),
     );
   const remove = new Command('remove')
-    .description('a token, by its id: the middle part of the token, which the list shows')
-    .argument('<name>')
-    .argument('<id>')
+    .description('revoke a token')
+    .argument('<name>', 'user name')
+    .argument('<id>', 'token ID: the middle part of the token, which ctl user list shows')
     .action((name: string, id: string, _, command: Command) =>
       withPd(command, async (api) => api.report(await api.delete(`/users/${segment(name)}/tokens/${segment(id)}`))),
     );
-  return new Command('token').description('tokens of a user').addCommand(add).addCommand(remove);
+  return new Command('token')
+    .description('create and revoke the authentication tokens of a user')
+    .addCommand(add)
+    .addCommand(remove);
 }

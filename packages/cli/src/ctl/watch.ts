@@ -1,4 +1,4 @@
-/** `ctl watch`: changes as they happen, a line each. */
+/** `ctl watch`: streams changes, one per line. */
 import { EMPTY_BYTES } from '@tessera/base';
 import type { RawChange, Watch, WatchOptions } from '@tessera/client';
 import { Command, Option } from 'commander';
@@ -20,17 +20,23 @@ interface WatchFlags extends KeyForm {
 const LOGICAL_BITS = 18n;
 
 export function watchCommand(): Command {
-  return withKeyForm(new Command('watch').description('changes as they happen, until Ctrl-C'), 'keys and values')
-    .option('--prefix <key>', 'only keys that begin with it')
-    .option('--from <moment>', `begin there: a token of --json, or ${MOMENT}`)
-    .option('--raw', 'raw pairs in place of transactions')
+  return withKeyForm(
+    new Command('watch').description('stream changes to keys until Ctrl-C (change data capture)'),
+    'keys and values',
+  )
+    .option('--prefix <key>', 'watch only the keys with this prefix')
+    .option('--from <moment>', `start position: a resume token from the --json output, or ${MOMENT}`)
+    .option('--raw', 'watch raw keys instead of transactional keys')
     .addOption(
-      new Option('--order <order>', 'of commits over all keys, a moment late, or of each key, at once')
+      new Option(
+        '--order <order>',
+        'delivery order: commit orders all keys by commit timestamp, with a short delay; key delivers immediately, ordered per key',
+      )
         .choices(['commit', 'key'])
         .default('commit'),
     )
-    .option('--previous', 'also what was replaced')
-    .option('--count <changes>', 'end after so many', (text: string) => parsePositive('--count', text))
+    .option('--previous', 'include the previous value of each key')
+    .option('--count <changes>', 'exit after this many changes', (text: string) => parsePositive('--count', text))
     .action(async (flags: WatchFlags, command: Command) => {
       const prefix = flags.prefix === undefined ? EMPTY_BYTES : await readKey(flags.prefix, flags);
       const options: WatchOptions = {
@@ -64,7 +70,7 @@ function line(change: RawChange, form: KeyForm): string {
   return `${time}${change.kind.padEnd(6)}  ${shownKey(change.key, form)}${value}${before}`;
 }
 
-/** One object a line, for programs that read on while it goes on. */
+/** Formats a change as one line of JSON, so that scripts can process the stream incrementally. */
 function jsonLine(change: RawChange, token: string | undefined, form: KeyForm): string {
   const { kind } = change;
   if ('start' in change) {

@@ -13,7 +13,7 @@ export interface OneStore {
   close(): Promise<void>;
 }
 
-/** `settings` are the store's. */
+/** `settings` override the store's config. */
 export async function startOneStore(settings: Parameters<typeof defaultStoreConfig>[0] = {}): Promise<OneStore> {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-cli-'));
   const env = createNodeEnv({ log: silentLogger });
