@@ -1,4 +1,5 @@
-# The tessera program in an image: `npm pack`, then `docker build -f etc/docker/Dockerfile --build-arg PACKAGE=tessera-kv-VERSION.tgz -t tessera .`
+# Builds a Tessera image. Run `npm pack`, and then
+# `docker build -f etc/docker/Dockerfile --build-arg PACKAGE=tessera-kv-VERSION.tgz -t tessera .`
 FROM node:24-slim
 ARG PACKAGE
 COPY ${PACKAGE} /tmp/tessera.tgz
@@ -7,9 +8,9 @@ RUN npm install --global --omit=dev --no-audit --no-fund /tmp/tessera.tgz \
  && install -d -o node -g node /data
 USER node
 VOLUME /data
-# A placement driver serves clients on 2379, a store on 20160 and its status pages on 20180.
+# PD serves clients on 2379. A store serves clients on 20160 and its status API on 20180.
 EXPOSE 2379 20160 20180
-# glibc keeps a heap for each thread, and what is free in one serves no other.
+# Limit malloc arenas: glibc creates one per thread, and free memory in one cannot be reused by another.
 ENV MALLOC_ARENA_MAX=2
 ENTRYPOINT ["tessera"]
 CMD ["--help"]

@@ -1,5 +1,5 @@
 # A placement driver and three stores: `docker compose -f etc/docker/compose.yaml up`.
-# Clients find the stores by the names that the stores advertise, so a client runs in the same network, as in
+# Clients connect to the host names that the stores advertise, so they must run in the same network. For example:
 #   docker compose -f etc/docker/compose.yaml run --rm pd ctl --pd pd:2379 raw put hello world
 name: tessera
 
@@ -9,7 +9,7 @@ x-store: &store
     pd:
       condition: service_healthy
   restart: unless-stopped
-  # Longer than server.graceful-shutdown-timeout (20 s), in which a store finishes open calls and writes its memory out.
+  # Must exceed server.graceful-shutdown-timeout (20 s), during which a store drains requests and flushes memtables.
   stop_grace_period: 40s
 
 services:

@@ -1,8 +1,9 @@
 # A placement driver and three stores: `kubectl create namespace tessera && kubectl apply -n tessera -f etc/kubernetes/tessera.yaml`.
-# Set `image` to one made with etc/docker/Dockerfile. Clients inside of the cluster connect to tessera-pd:2379.
+# Set `image` to an image built from etc/docker/Dockerfile. Clients inside the cluster connect to tessera-pd:2379.
 #
-# Growing: `kubectl scale -n tessera statefulset/tessera-store --replicas 5`. Shrinking: first `tessera ctl store delete ID` for the last
-# store, until `tessera ctl store list` says Tombstone; then scale. A disruption takes one store at a time, so two of three replicas stay.
+# To scale out, run `kubectl scale -n tessera statefulset/tessera-store --replicas 5`. To scale in, first run
+# `tessera ctl store delete ID` for the last store and wait until `tessera ctl store list` shows Tombstone.
+# Voluntary disruptions evict one store at a time, so two of three replicas remain available.
 apiVersion: v1
 kind: Service
 metadata:
@@ -20,7 +21,7 @@ metadata:
   labels: { app.kubernetes.io/name: tessera, app.kubernetes.io/component: store }
 spec:
   clusterIP: None
-  # Stores must find each other while they start.
+  # Stores must be able to resolve each other before they are ready.
   publishNotReadyAddresses: true
   selector: { app.kubernetes.io/name: tessera, app.kubernetes.io/component: store }
   ports:
@@ -34,7 +35,7 @@ metadata:
   labels: { app.kubernetes.io/name: tessera, app.kubernetes.io/component: pd }
 spec:
   serviceName: tessera-pd
-  # The placement driver has one member. Its directory is the cluster: keep its volume.
+  # PD has a single member. Its volume holds the cluster metadata, so do not delete it.
   replicas: 1
   selector:
     matchLabels: { app.kubernetes.io/name: tessera, app.kubernetes.io/component: pd }
@@ -106,7 +107,7 @@ spec:
             - --advertise-status-addr=$(POD).tessera-store:20180
             - --pd=tessera-pd:2379
             - --data-dir=/data/store
-            # Replicas of a region never share a host: two stores on one node count as one.
+            # Replicas of a region never share a host. Two stores on one node count as one host.
             - --labels=host=$(NODE)
           env:
             - name: POD
@@ -121,7 +122,7 @@ spec:
           startupProbe: { httpGet: { path: /status, port: status }, periodSeconds: 2, failureThreshold: 300 }
           readinessProbe: { httpGet: { path: /status, port: status }, periodSeconds: 5 }
           livenessProbe: { tcpSocket: { port: grpc }, periodSeconds: 10, failureThreshold: 12 }
-          # A store keeps its process within three quarters of the memory limit (memory-usage-limit).
+          # A store limits its memory use to 75% of the container limit (memory-usage-limit).
           resources: { requests: { cpu: "1", memory: 4Gi }, limits: { memory: 4Gi } }
           volumeMounts:
             - { name: data, mountPath: /data }

@@ -1,5 +1,6 @@
-# Prometheus for a cluster: start it with --config.file=prometheus.yml. Write the addresses of your placement drivers in both places. If the
-# cluster has users, give Prometheus one (docs/operations/authentication.md), its token in the file tessera.token, and take the # from the lines with it.
+# Prometheus configuration for a cluster. Start Prometheus with --config.file=prometheus.yml, and enter the addresses
+# of your PD members in both jobs. If authentication is enabled, create a user for Prometheus
+# (docs/operations/authentication.md), save its token in tessera.token, and uncomment the authorization lines.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -8,7 +9,7 @@ rule_files:
   - alerts.yml
 
 scrape_configs:
-  # Every store that the placement driver knows, found anew each half minute.
+  # Stores are discovered through PD every 30 seconds.
   - job_name: tikv
     # authorization: { type: Bearer, credentials_file: tessera.token }
     http_sd_configs:

@@ -1,4 +1,7 @@
-/** The console in a real browser: every page on a real cluster, by keyboard, checked for accessibility; and a cluster of 10,000 regions. */
+/**
+ * Tests the console in a real browser: every page on a real cluster, keyboard use, accessibility, and a cluster of
+ * 10,000 regions.
+ */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -36,9 +39,9 @@ after(async () => {
   killAll();
 });
 
-/** Whatever the page says on its own, or asks others for, fails the test. */
+/** Opens a page and records page errors and requests to other hosts in `complaints`. */
 async function open(address: string, complaints: string[], width = 1280): Promise<Page> {
-  // Playwright's own scripts, axe among them, would be refused by the page's policy.
+  // The page's content security policy would block Playwright's own scripts, including axe.
   const context = await browser.newContext({ bypassCSP: true, viewport: { width, height: 800 } });
   const page = await context.newPage();
   page.on('pageerror', (error) => complaints.push(error.message));
@@ -86,7 +89,7 @@ test('console: a key is found, and changed once that is allowed, by keyboard alo
   await value.waitFor();
   assert.equal(await value.inputValue(), 'Ada');
   assert.equal(await value.isEditable(), false);
-  await page.getByRole('link', { name: 'allow it in the settings' }).press('Enter');
+  await page.getByRole('link', { name: 'enable writes in the settings' }).press('Enter');
   await page.getByLabel('dashboard.allow-writes').press('t');
   await page.getByRole('button', { name: 'Save' }).press('Enter');
   await page.getByText('Saved.').waitFor();
@@ -117,7 +120,7 @@ test('console: the versions of a transactional key, and the lock that a transact
   const versions = page.getByRole('region', { name: 'Versions' });
   await versions.getByText('<b>one</b>', { exact: true }).waitFor();
   assert.equal(await versions.locator('tbody tr').count(), 2);
-  await page.getByText(/^Transaction \d+ has locked it/).waitFor();
+  await page.getByText(/^Locked by transaction \d+ since/).waitFor();
   await page.getByRole('link', { name: 'Locks' }).click();
   await page.getByRole('region', { name: 'Locks' }).getByText('PessimisticLock').waitFor();
   await holder.rollback();
@@ -135,16 +138,19 @@ test('console: the busy keys among 10,000 regions are seen, and lead to their re
   });
   const complaints: string[] = [];
   const page = await open(`${cluster.url}/dashboard/#/heat`, complaints);
-  const busiest = page.getByRole('region', { name: 'The busiest keys' }).locator('tbody tr').first();
+  const busiest = page.getByRole('region', { name: 'Hot regions' }).locator('tbody tr').first();
   await busiest.getByText('k07777 … k07778').waitFor();
   await busiest.getByRole('link', { name: 'Regions' }).click();
-  await page.getByRole('region', { name: 'Regions' }).getByRole('link', { name: '7778', exact: true }).click();
-  await page.getByText('What the checkers say').waitFor();
+  await page
+    .getByRole('region', { name: 'Regions', exact: true })
+    .getByRole('link', { name: '7778', exact: true })
+    .click();
+  await page.getByText('Checker result').waitFor();
   assert.deepEqual(complaints, []);
   await page.context().close();
 });
 
-test('console: in a cluster with users it asks for a token, and forgets it with the tab', options, async () => {
+test('console: in a cluster with users it requires a token and keeps it only for the tab', options, async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-login-'));
   const tokenFile = join(directory, 'cluster.token');
   await writeFile(tokenFile, 'c'.repeat(40));
@@ -156,7 +162,7 @@ test('console: in a cluster with users it asks for a token, and forgets it with 
     const [, address = ''] = await pd.waitFor(/^ready: pd (\S+),/m);
     const complaints: string[] = [];
     const page = await open(`${address}/dashboard/#/settings`, complaints);
-    const field = page.getByLabel('Your token');
+    const field = page.getByLabel('Token', { exact: true });
     await field.fill('wrong');
     await field.press('Enter');
     await page.getByText('the token is wrong or was removed').waitFor();

@@ -1,13 +1,13 @@
 /**
- * A flame graph: each frame is as wide as its share of the whole, callers above what they call. Frames are buttons, so that they can be
- * chosen by keyboard and read aloud; those that nobody could hit are left out.
+ * A flame graph. The width of a frame is its share of the total, and callers are drawn above their callees. Frames are
+ * buttons, so they work with keyboards and screen readers. Frames too narrow to click are omitted.
  */
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { Frame } from '../src/api.ts';
 import { bytes, plural } from './format.ts';
 
-/** Of the width that is shown. */
+/** Minimum width of a frame, as a fraction of the visible width. */
 const LEAST_SHARE = 0.002;
 const MOST_DEPTH = 100;
 
@@ -18,7 +18,7 @@ interface Box {
   readonly width: number;
 }
 
-/** As far as the names lead. */
+/** Follows `names` down from the root and returns the frames up to the first name that is missing. */
 function follow(root: Frame, names: readonly string[]): readonly Frame[] {
   const path = [root];
   for (const name of names) {
@@ -29,7 +29,7 @@ function follow(root: Frame, names: readonly string[]): readonly Frame[] {
   return path;
 }
 
-/** The boxes of each line below `path`, whose last frame fills the width. */
+/** Computes the boxes of each level below `path`, whose last frame fills the width. */
 function layOut(path: readonly Frame[]): Box[][] {
   const top = path.at(-1);
   if (top === undefined) return [];
@@ -50,14 +50,14 @@ function layOut(path: readonly Frame[]): Box[][] {
   return lines;
 }
 
-/** The same function has the same colour everywhere. */
+/** Derives the hue from the name, so that a function has the same colour everywhere. */
 function hueOf(name: string): number {
   let hash = 0;
   for (const char of name) hash = (hash * 31 + (char.codePointAt(0) ?? 0)) % 9973;
   return 10 + (hash % 50);
 }
 
-/** Time in functions themselves, wherever they were called from. */
+/** Returns the self time (or self memory) of each function, summed over all call sites. */
 function ownValues(root: Frame): { readonly name: string; readonly value: number }[] {
   const own = new Map<string, number>();
   const stack = [root];
@@ -71,7 +71,7 @@ function ownValues(root: Frame): { readonly name: string; readonly value: number
 }
 
 export function FlameGraph({ root, isBytes }: { readonly root: Frame; readonly isBytes: boolean }): JSX.Element {
-  /** Names from the root to the frame that fills the width: they outlive the data, which is renewed. */
+  /** The names from the root to the zoomed frame. Unlike frames, names remain valid when the data is refreshed. */
   const [names, setNames] = useState<readonly string[]>([]);
   const path = useMemo(() => follow(root, names), [root, names]);
   const setPath = (to: readonly Frame[]): void => setNames(to.slice(1).map(({ name }) => name));
@@ -96,7 +96,7 @@ export function FlameGraph({ root, isBytes }: { readonly root: Frame; readonly i
           </button>
         ))}
       </div>
-      <section class="flame" aria-label={`Flame graph, ${plural(lines.length, 'line')}`}>
+      <section class="flame" aria-label={`Flame graph, ${plural(lines.length, 'level')}`}>
         {lines.map((line, depth) => (
           <div key={depth} class="line">
             {line.map(({ frame, path: to, left, width }) => (
@@ -114,7 +114,7 @@ export function FlameGraph({ root, isBytes }: { readonly root: Frame; readonly i
           </div>
         ))}
       </section>
-      <h2>Most {isBytes ? 'memory' : 'time'} in the functions themselves</h2>
+      <h2>Top functions by self {isBytes ? 'memory' : 'time'}</h2>
       <ol>
         {own.map(({ name, value }) => (
           <li key={name}>

@@ -1,6 +1,6 @@
-/** Numbers, sizes and times for people, the same in every browser. */
+/** Human-readable numbers, sizes and times, independent of the browser's locale. */
 
-/** Between a number and its unit, which stay on one line. */
+/** A non-breaking space, which keeps a number and its unit on one line. */
 const NEXT = '\u00a0';
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
 
@@ -14,7 +14,7 @@ export function bytes(amount: number): string {
   return `${short(value)}${NEXT}${UNITS[unit]}`;
 }
 
-/** Three digits at most, while that is no lie. */
+/** Rounds to about three digits, but never rounds a nonzero value to zero. */
 function short(value: number): string {
   if (value === 0) return '0';
   if (value < 0.1) return '<0.1';
@@ -37,13 +37,13 @@ export function plural(number: number, one: string, many = `${one}s`): string {
 
 const two = (value: number): string => String(value).padStart(2, '0');
 
-/** For the axis of hours that everybody knows the day of. */
+/** Formats a time as HH:MM, for chart axes. */
 export function hour(ms: number): string {
   const at = new Date(ms);
   return `${two(at.getHours())}:${two(at.getMinutes())}`;
 }
 
-/** Of the browser's place; with the day, unless that is today. */
+/** Formats a time in the browser's time zone. The date is included unless it is today. */
 export function time(ms: number, withSeconds = true): string {
   const at = new Date(ms);
   const clock = `${two(at.getHours())}:${two(at.getMinutes())}${withSeconds ? `:${two(at.getSeconds())}` : ''}`;
@@ -51,7 +51,7 @@ export function time(ms: number, withSeconds = true): string {
   return isToday ? clock : `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())} ${clock}`;
 }
 
-/** As fields for times take it. */
+/** Formats a time for a `datetime-local` input. */
 export function localTime(ms: number): string {
   const at = new Date(ms);
   const day = `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`;

@@ -1,4 +1,4 @@
-/** What was busy when: read and written bytes and keys over six hours, by key. */
+/** The heat map page: bytes and keys read and written over the last six hours, by key range. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Busy, BusyRange, Heat } from '../src/api.ts';
@@ -17,7 +17,7 @@ const METRICS = [
   { value: 'readKeys', text: 'Keys read' },
 ];
 const EVERY_MS = 15_000;
-/** A store reports its regions once a minute. */
+/** Number of one-minute columns from which the hottest regions are computed. */
 const RECENT_COLUMNS = 10;
 
 export function HeatPage({ route }: { readonly route: Route }): JSX.Element {
@@ -32,12 +32,12 @@ export function HeatPage({ route }: { readonly route: Route }): JSX.Element {
         <Choice label="Show" value={metric} options={METRICS} onChange={(value) => go(route, { metric: value })} />
         {from === '' && to === '' ? null : (
           <button type="button" onClick={() => go(route, { from: undefined, to: undefined })}>
-            All keys again
+            Reset zoom
           </button>
         )}
       </div>
       <State live={live} />
-      {from === '' && to === '' ? <AskedMost /> : null}
+      {from === '' && to === '' ? <HotKeys /> : null}
       {data === undefined ? null : (
         <>
           <Picture heat={data} isBytes={isBytes} onZoom={(start, end) => go(route, { from: start, to: end })} />
@@ -51,7 +51,7 @@ export function HeatPage({ route }: { readonly route: Route }): JSX.Element {
 interface PictureProps {
   readonly heat: Heat;
   readonly isBytes: boolean;
-  /** To a range of keys, in hex. */
+  /** Called with the key range to zoom into, in hex. */
   readonly onZoom: (start: string, end: string) => void;
 }
 
@@ -74,7 +74,7 @@ function Picture({ heat, isBytes, onZoom }: PictureProps): JSX.Element {
     return cell(columnAt(heat, x), Math.floor(y * rows));
   };
   const zoom = ({ row, rowEnd }: Area): void => {
-    // One row is no picture: take some of what is around it.
+    // A single row would show nothing useful, so include its neighbours.
     const around = rowEnd - row > 1 ? 0 : Math.ceil(rows / 10);
     onZoom(heat.keys[Math.max(0, row - around)] ?? '', heat.keys[Math.min(rows, rowEnd + around)] ?? '');
   };
@@ -99,7 +99,7 @@ function Picture({ heat, isBytes, onZoom }: PictureProps): JSX.Element {
         // biome-ignore lint/a11y/noNoninteractiveTabindex: arrow keys move from cell to cell
         tabIndex={0}
         role="application"
-        aria-label="Heat map: arrow keys move, Enter shows the keys around more closely"
+        aria-label="Heat map: use the arrow keys to move and Enter to zoom in"
         aria-describedby="heat-cell"
         onKeyDown={onKeyDown}
         onPointerDown={(event) => {
@@ -127,7 +127,7 @@ function Picture({ heat, isBytes, onZoom }: PictureProps): JSX.Element {
       </p>
       <p id="heat-cell" class="cell" aria-live="polite">
         {area === undefined
-          ? 'Point at a place to see its keys. Drag over keys to see them more closely. The last two minutes are still filling.'
+          ? 'Hover over a cell to see its key range. Drag to zoom in. Data for the last two minutes is incomplete.'
           : null}
         {area === undefined ? null : <Cell heat={heat} area={area} isBytes={isBytes} onZoom={() => zoom(area)} />}
       </p>
@@ -174,26 +174,26 @@ function Cell(props: {
       <strong>{rate(mean, isBytes)}</strong> from {time(fromMs, false)} to {time(toMs, false)}:{' '}
       <code>{showRange(start, end)}</code> <a href={linkTo('regions', { from: start, to: end })}>Regions</a>{' '}
       <button type="button" onClick={onZoom}>
-        Closer
+        Zoom in
       </button>
     </>
   );
 }
 
-/** Regions are large: this says which of their keys it is. */
-function AskedMost(): JSX.Element | null {
+/** Lists the hot key ranges within regions, which are finer than the rows of the heat map. */
+function HotKeys(): JSX.Element | null {
   const live = useLive<Busy>('api/busy', EVERY_MS);
   const { data } = live;
   if (data === undefined) return <State live={live} />;
   return (
     <>
-      <Sources sources={data.sources} what="busy keys" />
+      <Sources sources={data.sources} what="hot keys" />
       {data.ranges.length === 0 ? null : (
         <>
-          <h2>Asked for most in the last minute</h2>
-          <Table label="Asked for most in the last minute" heads={['Keys', 'Requests', 'Share', 'Kind', '']}>
+          <h2>Hot keys in the last minute</h2>
+          <Table label="Hot keys in the last minute" heads={['Keys', 'Requests', 'Share', 'Type', '']}>
             {data.ranges.map((range) => (
-              <AskedRow key={range.first} range={range} />
+              <HotKeyRow key={range.first} range={range} />
             ))}
           </Table>
           <h2>By region, over time</h2>
@@ -203,7 +203,7 @@ function AskedMost(): JSX.Element | null {
   );
 }
 
-function AskedRow({ range }: { readonly range: BusyRange }): JSX.Element {
+function HotKeyRow({ range }: { readonly range: BusyRange }): JSX.Element {
   const [first, last] = [shorten(show(range.first)), shorten(show(range.last))];
   const [regionId, ...others] = range.regionIds;
   return (
@@ -234,10 +234,10 @@ function Busiest({ heat, isBytes }: { readonly heat: Heat; readonly isBytes: boo
   const rows = busiest(heat, RECENT_COLUMNS, 8);
   return (
     <>
-      <h2>The busiest regions of the last ten minutes</h2>
-      {rows.length === 0 ? <p class="note">Nothing was busy.</p> : null}
+      <h2>Hot regions in the last ten minutes</h2>
+      {rows.length === 0 ? <p class="note">No traffic.</p> : null}
       {rows.length === 0 ? null : (
-        <Table label="The busiest keys" heads={['Keys', 'Traffic', 'Share', '']}>
+        <Table label="Hot regions" heads={['Keys', 'Traffic', 'Share', '']}>
           {rows.map(({ row, rowEnd, rate: amount, share }) => {
             const [start, end] = [heat.keys[row] ?? '', heat.keys[rowEnd] ?? ''];
             return (

@@ -1,7 +1,7 @@
-/** Draws a heat map: time from left to right, keys from top to bottom, brighter is busier. */
+/** Draws a heat map: time runs from left to right, keys from top to bottom, and brighter means more traffic. */
 import type { Heat } from '../src/api.ts';
 
-/** Dark to bright, so that it reads the same for people who see colours differently. */
+/** The palette runs from dark to bright, so that it also works for colour-blind readers. */
 const STOPS: readonly (readonly [number, number, number])[] = [
   [9, 11, 30],
   [59, 15, 112],
@@ -26,13 +26,16 @@ function colourOf(share: number): readonly [number, number, number] {
   return [mix(0), mix(1), mix(2)];
 }
 
-/** Where a column begins, from 0 to 1: old columns are longer than new ones. The one behind the last begins at 1. */
+/**
+ * Returns the horizontal position at which a column starts, from 0 to 1. Older columns are wider than newer ones. The
+ * index after the last column maps to 1.
+ */
 export function placeOf({ startsMs, endsMs }: Heat, column: number): number {
   const [firstMs, lastMs] = [startsMs[0] ?? 0, endsMs.at(-1) ?? 0];
   return ((startsMs[column] ?? lastMs) - firstMs) / Math.max(1, lastMs - firstMs);
 }
 
-/** The column at a place. */
+/** Returns the column at a horizontal position. */
 export function columnAt(heat: Heat, place: number): number {
   const behind = heat.startsMs.findIndex((_, column) => placeOf(heat, column) > place);
   return (behind === -1 ? heat.startsMs.length : behind) - 1;
@@ -40,7 +43,10 @@ export function columnAt(heat: Heat, place: number): number {
 
 const MINUTE_MS = 60_000;
 
-/** One pixel for each minute and row; the style sheet stretches it. Steps of ten look alike, so that quiet parts are seen beside busy ones. */
+/**
+ * Paints one pixel per minute and row; the style sheet stretches the canvas. The scale is logarithmic, so that light
+ * traffic remains visible next to hot spots.
+ */
 export function paint(canvas: HTMLCanvasElement, heat: Heat): void {
   const { rates, keys, startsMs, endsMs } = heat;
   const [width, height] = [Math.round(((endsMs.at(-1) ?? 0) - (startsMs[0] ?? 0)) / MINUTE_MS), keys.length - 1];
@@ -60,7 +66,7 @@ export function paint(canvas: HTMLCanvasElement, heat: Heat): void {
   context.putImageData(image, 0, 0);
 }
 
-/** Rows from `row` to `rowEnd`, which are about equally busy. */
+/** A run of rows, from `row` to `rowEnd`, with similar traffic. */
 export interface BusyKeys {
   readonly row: number;
   readonly rowEnd: number;
@@ -68,10 +74,10 @@ export interface BusyKeys {
   readonly share: number;
 }
 
-/** Neighbours whose traffic differs by no more than this factor are one busy range. */
+/** Adjacent rows whose traffic differs by at most this factor form one hot range. */
 const ALIKE = 3;
 
-/** The busiest rows over the last `columns` columns, with their share of everything. */
+/** Returns the hottest rows of the last `columns` columns, with their share of the total traffic. */
 export function busiest(heat: Heat, columns: number, most: number): BusyKeys[] {
   const recent = heat.rates.slice(-columns);
   const rows = Array.from({ length: heat.keys.length - 1 }, (_, row) => {

@@ -1,4 +1,4 @@
-/** Where people type a key: as text, with escapes or in hex, of raw pairs or of transactions. */
+/** An input for a raw or transactional key, written as text, with escapes or in hex. */
 import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import type { KeyMode } from '../src/api.ts';
@@ -7,16 +7,16 @@ import { messageOf } from './live.ts';
 import { Select } from './parts.tsx';
 
 export const MODES = [
-  { value: 'raw', text: 'raw pairs' },
-  { value: 'txn', text: 'transactions' },
+  { value: 'raw', text: 'raw' },
+  { value: 'txn', text: 'transactional' },
 ] as const;
 
 export function KeyField(props: {
   readonly label: string;
   readonly button: string;
-  /** Absent: people choose. */
+  /** If absent, the user selects the mode. */
   readonly mode?: KeyMode;
-  /** The key in hex. */
+  /** Called with the key in hex. */
   readonly onKey: (key: string, mode: KeyMode) => void;
 }): JSX.Element {
   const id = useId();
@@ -40,13 +40,13 @@ export function KeyField(props: {
         <input id={id} value={text} spellcheck={false} onInput={(event) => setText(event.currentTarget.value)} />
       </span>
       <Select
-        label="written as"
+        label="Encoding"
         value={encoding}
         options={ENCODINGS.map((value) => ({ value, text: value }))}
         onChange={(value) => setEncoding(value as Encoding)}
       />
       {props.mode === undefined ? (
-        <Select label="of" value={mode} options={MODES} onChange={(value) => setMode(value as KeyMode)} />
+        <Select label="API" value={mode} options={MODES} onChange={(value) => setMode(value as KeyMode)} />
       ) : null}
       <button type="submit">{props.button}</button>
       {error === '' ? null : <span role="alert">{error}</span>}

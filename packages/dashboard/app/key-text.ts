@@ -1,4 +1,7 @@
-/** Keys and values are bytes, in hex between us and the placement driver. People see text where it is text, and escapes elsewhere. */
+/**
+ * Converts keys and values between hex, which PD's API uses, and the displayed forms: text where the bytes are
+ * printable, and escapes otherwise.
+ */
 
 export type Encoding = 'text' | 'escaped' | 'hex';
 export const ENCODINGS: readonly Encoding[] = ['text', 'escaped', 'hex'];
@@ -7,7 +10,7 @@ function bytesOf(hex: string): Uint8Array {
   return Uint8Array.from(hex.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
 }
 
-/** A byte order mark is a part of the value, and would be lost with an edit. */
+/** Keeps a byte order mark, because it is part of the value and an edit must not drop it. */
 const PLAIN = new TextDecoder('utf-8', { ignoreBOM: true });
 const STRICT = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 
@@ -15,17 +18,17 @@ function hexOf(bytes: Iterable<number>): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0').toUpperCase()).join('');
 }
 
-// Control characters, and those that change the direction or the place of what follows.
+// Control characters, and characters that change the direction or position of the following text.
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Co}\p{Zl}\p{Zp}\\]/u;
 
-/** As `tessera ctl` shows them: text as it is, other bytes as `\xFF`. */
+/** Formats bytes as `tessera ctl` does: text unchanged, and other bytes as `\xFF`. */
 export function show(hex: string): string {
   const bytes = bytesOf(hex);
   try {
     const text = STRICT.decode(bytes);
     if (!HIDDEN.test(text)) return text;
   } catch {
-    // Not text.
+    // The bytes are not valid UTF-8.
   }
   return escaped(bytes);
 }
@@ -42,7 +45,7 @@ export function format(hex: string, encoding: Encoding): string {
   return encoding === 'escaped' ? escaped(bytesOf(hex)) : PLAIN.decode(bytesOf(hex));
 }
 
-/** Is it text that survives an edit? */
+/** Returns whether the bytes can be edited as text without loss. */
 export function isText(hex: string): boolean {
   try {
     return !/[^\P{Cc}\n\t]/u.test(STRICT.decode(bytesOf(hex)));
@@ -53,19 +56,19 @@ export function isText(hex: string): boolean {
 
 const SHORT: Readonly<Record<string, number>> = { n: 10, r: 13, t: 9, '\\': 92, '"': 34, "'": 39 };
 
-/** Back to hex; throws when the text is not of that encoding. */
+/** Converts text to hex. Throws if the text is not valid in the encoding. */
 export function parse(text: string, encoding: Encoding): string {
   if (encoding === 'text') return hexOf(new TextEncoder().encode(text));
   if (encoding === 'hex') {
     const digits = text.replace(/\s/g, '');
-    if (!/^([0-9a-f]{2})*$/i.test(digits)) throw new Error('hex has two digits from 0 to F for each byte');
+    if (!/^([0-9a-f]{2})*$/i.test(digits)) throw new Error('invalid hex: use two digits (0-9, A-F) per byte');
     return digits.toUpperCase();
   }
   const parts = text.match(/\\x[0-9a-fA-F]{2}|\\[0-7]{3}|\\[nrt\\"']|[^\\]+|\\/g) ?? [];
   return parts
     .map((part) => {
       if (!part.startsWith('\\')) return hexOf(new TextEncoder().encode(part));
-      if (part === '\\') throw new Error('a backslash is written \\\\, another byte \\x00 or \\000');
+      if (part === '\\') throw new Error('invalid escape: write a backslash as \\\\ and other bytes as \\x00 or \\000');
       const [, kind = ''] = part;
       if (kind === 'x') return part.slice(2).toUpperCase();
       return hexOf([SHORT[kind] ?? Number.parseInt(part.slice(1), 8) & 0xff]);
@@ -76,7 +79,10 @@ export function parse(text: string, encoding: Encoding): string {
 const GROUP = 8;
 const FULL = 0xff;
 
-/** As keys of transactions stand in the borders of regions: groups of eight bytes, each with a byte that says how many are padding. */
+/**
+ * Encodes a transactional key in the memcomparable format of region boundaries: groups of eight bytes, each followed by
+ * a marker that gives the amount of padding.
+ */
 export function toBorder(hex: string): string {
   const bytes = bytesOf(hex);
   const encoded: number[] = [];
@@ -88,7 +94,7 @@ export function toBorder(hex: string): string {
   return hexOf(encoded);
 }
 
-/** The key in such a border; undefined when it is none. */
+/** Decodes a memcomparable region boundary. Returns undefined if it is not in that format. */
 function fromBorder(hex: string): string | undefined {
   const bytes = bytesOf(hex);
   if (bytes.length === 0 || bytes.length % (GROUP + 1) !== 0) return undefined;
@@ -102,12 +108,12 @@ function fromBorder(hex: string): string | undefined {
   return hexOf(key);
 }
 
-/** A border of a region, as the key that people know. */
+/** Formats a region boundary as a user key. */
 function showBorder(hex: string): string {
   return shorten(show(fromBorder(hex) ?? hex));
 }
 
-/** A range of keys between borders of regions, which may be empty. */
+/** Formats the key range between two region boundaries. An empty boundary means unbounded. */
 export function showRange(start: string, end: string): string {
   if (start === '' && end === '') return 'all keys';
   if (start === '') return `before ${showBorder(end)}`;

@@ -1,4 +1,4 @@
-/** One key: its value to read and to change, its versions, and who has locked it. */
+/** The details of one key: its editable value, its MVCC versions and its lock. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { KeyChange, KeyDetail } from '../src/api.ts';
@@ -20,7 +20,7 @@ export function KeyView({ hex, query, place, isWritable, onClose }: Props): JSX.
   const live = useLive<KeyDetail>(`api/keys/${hex}?${query}`, 3000);
   const { data } = live;
   return (
-    <section class="card" aria-label="One key">
+    <section class="card" aria-label="Key details">
       <h2>
         <code>{shorten(show(hex), 80)}</code>{' '}
         <button type="button" onClick={onClose}>
@@ -31,13 +31,13 @@ export function KeyView({ hex, query, place, isWritable, onClose }: Props): JSX.
       {data === undefined ? null : (
         <>
           <p class="quiet">
-            {data.found ? bytes(data.valueBytes) : 'There is no such key'}, in{' '}
+            {data.found ? bytes(data.valueBytes) : 'Key not found'}, in{' '}
             <a href={linkTo('regions', { id: data.regionId })}>region {data.regionId}</a>
             {data.ttlSeconds === undefined ? null : `, expires in ${span(data.ttlSeconds * 1000)}`}
           </p>
           {data.lock === undefined ? null : (
             <p class="note warn">
-              Transaction {data.lock.startTs} has locked it since {time(data.lock.startedMs)} ({data.lock.kind}). Its
+              Locked by transaction {data.lock.startTs} since {time(data.lock.startedMs)} ({data.lock.kind}). Its
               primary key is <code>{shorten(show(data.lock.primary))}</code>.
             </p>
           )}
@@ -53,7 +53,7 @@ type ValueProps = Pick<Props, 'place' | 'isWritable'> & { readonly detail: KeyDe
 
 function Value({ detail, place, isWritable }: ValueProps): JSX.Element {
   const [encoding, setEncoding] = useState<Encoding>(isText(detail.value) ? 'text' : 'escaped');
-  /** The value that the text was made from. */
+  /** The stored value from which the editor's text was derived. */
   const [base, setBase] = useState(detail.value);
   const [text, setText] = useState(format(detail.value, encoding));
   const [said, setSaid] = useState('');
@@ -64,7 +64,7 @@ function Value({ detail, place, isWritable }: ValueProps): JSX.Element {
     setText(format(detail.value, shown));
   };
   const isNew = detail.value !== base;
-  // Somebody has written it. Whoever is in the middle of an edit keeps it.
+  // Another client has changed the value. Show the new value, unless the user has unsaved edits.
   useEffect(() => {
     if (isNew && text === format(base, encoding)) takeNew();
   });
@@ -98,7 +98,7 @@ function Value({ detail, place, isWritable }: ValueProps): JSX.Element {
   return (
     <>
       <Choice
-        label="Value as"
+        label="Value encoding"
         value={encoding}
         options={ENCODINGS.filter((value) => value !== 'text' || isText(detail.value)).map((value) => ({
           value,
@@ -114,7 +114,7 @@ function Value({ detail, place, isWritable }: ValueProps): JSX.Element {
         value={text}
         onInput={(event) => setText(event.currentTarget.value)}
       />
-      {isWhole ? null : <p class="quiet">These are its first {bytes(detail.value.length / 2)}.</p>}
+      {isWhole ? null : <p class="quiet">Only the first {bytes(detail.value.length / 2)} are shown.</p>}
       {isWritable ? (
         <p class="controls">
           <button type="button" disabled={!isWhole} onClick={save}>
@@ -126,15 +126,15 @@ function Value({ detail, place, isWritable }: ValueProps): JSX.Element {
         </p>
       ) : (
         <p class="quiet">
-          To change keys here,{' '}
-          <a href={linkTo('settings', { find: 'dashboard.allow-writes' })}>allow it in the settings</a>.
+          To edit keys,{' '}
+          <a href={linkTo('settings', { find: 'dashboard.allow-writes' })}>enable writes in the settings</a>.
         </p>
       )}
       {isNew && said === '' ? (
         <p class="note warn">
-          The value has changed meanwhile.{' '}
+          The value has changed since you started editing.{' '}
           <button type="button" onClick={takeNew}>
-            Show the new one
+            Load the new value
           </button>
         </p>
       ) : null}
@@ -149,7 +149,7 @@ function Versions({ versions }: { readonly versions: NonNullable<KeyDetail['vers
       <h3>Versions</h3>
       {versions.length === 0 ? <p class="note">None.</p> : null}
       {versions.length === 0 ? null : (
-        <Table label="Versions" heads={['Committed', 'Kind', 'Value', 'Commit timestamp', 'Start timestamp']}>
+        <Table label="Versions" heads={['Committed', 'Type', 'Value', 'Commit timestamp', 'Start timestamp']}>
           {versions.map((version) => (
             <tr key={version.commitTs}>
               <th scope="row">{time(version.committedMs)}</th>

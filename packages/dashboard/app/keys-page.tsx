@@ -1,4 +1,4 @@
-/** Keys and values: pages of them, one with its versions and locks, and changes where the settings allow them. */
+/** The key browser: pages of keys and values, the details of one key, and editing if the settings allow it. */
 import type { JSX } from 'preact';
 import type { KeyMode, KeyPage, KeySpaces } from '../src/api.ts';
 import { bytes, time } from './format.ts';
@@ -30,7 +30,7 @@ function Keys({ route, spaces }: { readonly route: Route; readonly spaces: KeySp
     <>
       <div class="controls">
         <Choice
-          label="Kind"
+          label="API"
           value={mode}
           options={MODES}
           onChange={(value) => go(route, { mode: value, from: '', key: undefined })}
@@ -55,7 +55,7 @@ function Keys({ route, spaces }: { readonly route: Route; readonly spaces: KeySp
           onClose={() => go(route, { key: undefined })}
         />
       )}
-      <State live={live} empty={data?.pairs.length === 0 ? 'There are no keys from here on.' : undefined} />
+      <State live={live} empty={data?.pairs.length === 0 ? 'No keys in this range.' : undefined} />
       {data === undefined || data.pairs.length === 0 ? null : (
         <Table label="Keys" heads={['Key', 'Value', 'Size']}>
           {data.pairs.map((pair) => (

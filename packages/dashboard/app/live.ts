@@ -1,16 +1,16 @@
-/** How pages get their data: asked for again and again while somebody looks, and changes with the header that only we can send. */
+/** Data access for the pages: polling while the page is visible, and writes with the CSRF protection header. */
 import { useEffect, useState } from 'preact/hooks';
 import { CHANGE_HEADER } from '../src/api.ts';
 import { authorization, refused } from './login.tsx';
 
 export interface Live<T> {
-  /** The last answer, also while the next one is on its way or does not come. */
+  /** The last successful response. It is kept while the next request is in flight or fails. */
   readonly data: T | undefined;
-  /** Why the last question was not answered. */
+  /** The error of the last request, if it failed. */
   readonly error: string | undefined;
 }
 
-/** A question may take this share of the time: a large cluster is asked less often. */
+/** Maximum fraction of the time spent waiting for responses. A large, slow cluster is therefore polled less often. */
 const BUSY_SHARE = 0.05;
 const TIMEOUT_MS = 20_000;
 
@@ -25,16 +25,16 @@ async function ask<T>(path: string, init: RequestInit = {}): Promise<T> {
     answer = text;
   }
   if (response.status === 401) refused(String(answer));
-  if (!response.ok) throw new Error(typeof answer === 'string' && answer !== '' ? answer : `status ${response.status}`);
+  if (!response.ok) throw new Error(typeof answer === 'string' && answer !== '' ? answer : `HTTP ${response.status}`);
   return answer as T;
 }
 
 export function messageOf(error: unknown): string {
-  if (error instanceof TypeError) return 'the placement driver does not answer';
+  if (error instanceof TypeError) return 'cannot reach the placement driver';
   return error instanceof Error ? error.message : String(error);
 }
 
-/** `path` is below `/dashboard/`; undefined asks nothing. */
+/** Polls `path`, which is relative to `/dashboard/`. If `path` is undefined, no request is sent. */
 export function useLive<T>(path: string | undefined, everyMs = 5000): Live<T> {
   const [state, setState] = useState<Live<T>>({ data: undefined, error: undefined });
   useEffect(() => {
@@ -46,7 +46,7 @@ export function useLive<T>(path: string | undefined, everyMs = 5000): Live<T> {
     let stopped = false;
     const look = async (): Promise<void> => {
       const startMs = performance.now();
-      // Nobody looks: ask when somebody does.
+      // Skip the request while the tab is hidden. `onShown` polls as soon as it is visible again.
       if (!document.hidden) {
         try {
           const data = await ask<T>(path);

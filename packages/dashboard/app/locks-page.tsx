@@ -1,4 +1,4 @@
-/** Who waits for whom, and which transactions hold locks. */
+/** The locks page: lock waits, and the locks that transactions hold. */
 import type { JSX } from 'preact';
 import type { KeySpaces, Locks } from '../src/api.ts';
 import { span, time } from './format.ts';
@@ -34,10 +34,10 @@ export function LocksPage({ route }: { readonly route: Route }): JSX.Element {
       {data === undefined ? null : (
         <>
           <Sources sources={data.silent} what="locks" />
-          <h2>Who waits for whom</h2>
-          {data.waits.length === 0 ? <p class="note">Nobody waits.</p> : null}
+          <h2>Lock waits</h2>
+          {data.waits.length === 0 ? <p class="note">No transaction is waiting for a lock.</p> : null}
           {data.waits.length === 0 ? null : (
-            <Table label="Who waits for whom" heads={['Transaction', 'Waits for', 'Key', 'For', 'Store']}>
+            <Table label="Lock waits" heads={['Transaction', 'Blocked by', 'Key', 'Wait time', 'Store']}>
               {data.waits.map((wait) => (
                 <tr key={`${wait.transaction} ${wait.key}`}>
                   <th scope="row">{wait.transaction}</th>
@@ -54,7 +54,7 @@ export function LocksPage({ route }: { readonly route: Route }): JSX.Element {
           <h2>Locks</h2>
           {data.locks.length === 0 ? <p class="note">No transaction holds a lock.</p> : null}
           {data.locks.length === 0 ? null : (
-            <Table label="Locks" heads={['Key', 'Kind', 'Transaction', 'Began', 'Primary key']}>
+            <Table label="Locks" heads={['Key', 'Type', 'Transaction', 'Started', 'Primary key']}>
               {data.locks.map((lock) => (
                 <tr key={`${lock.key} ${lock.startTs}`}>
                   <th scope="row">{keyLink(lock.key)}</th>
@@ -66,7 +66,7 @@ export function LocksPage({ route }: { readonly route: Route }): JSX.Element {
               ))}
             </Table>
           )}
-          {data.isPart ? <p class="quiet">There are more regions than were looked at.</p> : null}
+          {data.isPart ? <p class="quiet">The list is incomplete: not all regions were scanned.</p> : null}
         </>
       )}
     </>

@@ -1,12 +1,12 @@
 /**
- * Who looks at the console, where the cluster has users. The token stays in this tab: in no address, no cookie, and not on disk once the
- * tab is closed.
+ * Authentication for clusters with users. The token is kept in the tab's session storage. It never appears in a URL or
+ * a cookie, and it is discarded when the tab is closed.
  */
 import type { JSX } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
 
 const PLACE = 'token';
-/** Hears why nobody is logged in any more. */
+/** Called with the reason when the session ends. */
 let onRefused: (why: string) => void = () => undefined;
 
 export function authorization(): Record<string, string> {
@@ -14,13 +14,13 @@ export function authorization(): Record<string, string> {
   return token === null ? {} : { authorization: `Bearer ${token}` };
 }
 
-/** The cluster does not know who asks. */
+/** Discards the token and shows the login form with the given reason. */
 export function refused(why: string): void {
   sessionStorage.removeItem(PLACE);
   onRefused(why);
 }
 
-/** Why the page asks for a token; undefined while it needs none. */
+/** Returns the reason why a login is required, or undefined if none is. */
 export function useRefusal(): [string | undefined, (why: string | undefined) => void] {
   const [why, setWhy] = useState<string>();
   useEffect(() => {
@@ -40,7 +40,7 @@ export function Login(props: { readonly why: string; readonly onDone: () => void
   return (
     <form class="login" onSubmit={submit}>
       <p role="alert">{props.why}</p>
-      <label for={id}>Your token</label>
+      <label for={id}>Token</label>
       <input
         id={id}
         type="password"
@@ -52,7 +52,7 @@ export function Login(props: { readonly why: string; readonly onDone: () => void
         Log in
       </button>
       <p class="note">
-        An administrator makes one with <code>tessera ctl user add</code>. It is forgotten when you close this tab.
+        An administrator can create a token with <code>tessera ctl user add</code>. Closing this tab logs you out.
       </p>
     </form>
   );

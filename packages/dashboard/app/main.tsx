@@ -1,4 +1,4 @@
-/** The console's frame: the pages, and which one is shown. */
+/** The console's layout: the navigation and the current page. */
 import { type ComponentType, type JSX, render } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { HeatPage } from './heat-page.tsx';
@@ -24,7 +24,7 @@ const PAGES: readonly [Page, ...Page[]] = [
   { name: '', title: 'Overview', Content: OverviewPage },
   { name: 'heat', title: 'Heat map', Content: HeatPage },
   { name: 'regions', title: 'Regions', Content: RegionsPage },
-  { name: 'moves', title: 'Moves', Content: MovesPage },
+  { name: 'moves', title: 'Operators', Content: MovesPage },
   { name: 'keys', title: 'Keys', Content: KeysPage },
   { name: 'locks', title: 'Locks', Content: LocksPage },
   { name: 'slow', title: 'Slow requests', Content: SlowPage },
@@ -41,16 +41,16 @@ function Console(): JSX.Element {
   const isFirst = useRef(true);
   useEffect(() => {
     document.title = `${title} – Tessera console`;
-    // A reader's voice begins where the new page does.
+    // Move the focus to the heading, so that screen readers start at the new page.
     if (!isFirst.current) heading.current?.focus();
     isFirst.current = false;
-    // On a phone not all pages are in sight.
+    // On a phone, the navigation bar does not show all links at once.
     link.current?.scrollIntoView({ block: 'nearest', inline: 'center' });
   }, [title]);
   return (
     <>
       <button type="button" class="skip" onClick={() => heading.current?.focus()}>
-        To the content
+        Skip to content
       </button>
       <header>
         <a class="brand" href={linkTo('')}>

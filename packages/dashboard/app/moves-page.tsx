@@ -1,4 +1,4 @@
-/** What PD does with regions: operators that run, those that ended, and what each scheduler says. */
+/** The operators page: running operators, finished operators and the status of each scheduler. */
 import type { JSX } from 'preact';
 import type { Operators } from '../src/api.ts';
 import { useLive } from './live.ts';
@@ -12,22 +12,24 @@ export function MovesPage(): JSX.Element {
   return (
     <>
       <State live={live} />
-      {data.standstill === undefined ? null : <p class="note warn">Nothing is moved: {data.standstill}.</p>}
-      <h2>Under way</h2>
+      {data.standstill === undefined ? null : <p class="note warn">Scheduling is inactive: {data.standstill}.</p>}
+      <h2>Running</h2>
       {data.running.length === 0 ? (
-        <p class="note">Nothing moves.</p>
+        <p class="note">No operators are running.</p>
       ) : (
-        <OperatorTable label="Under way" rows={data.running} />
+        <OperatorTable label="Running" rows={data.running} />
       )}
-      <h2>The last ten minutes</h2>
-      {data.finished.length === 0 ? <p class="note">Nothing has moved.</p> : null}
-      {data.finished.length === 0 ? null : <OperatorTable label="The last ten minutes" rows={data.finished} />}
+      <h2>Finished in the last ten minutes</h2>
+      {data.finished.length === 0 ? <p class="note">No operators have finished.</p> : null}
+      {data.finished.length === 0 ? null : (
+        <OperatorTable label="Finished in the last ten minutes" rows={data.finished} />
+      )}
       <h2>Schedulers</h2>
-      <Table label="Schedulers" heads={['Scheduler', 'State', 'What its last run came to']}>
+      <Table label="Schedulers" heads={['Scheduler', 'State', 'Result of the last run']}>
         {data.schedulers.map(({ name, status, summary }) => (
           <tr key={name}>
             <th scope="row">{name}</th>
-            <td>{status === 'pending' ? 'nothing to do' : status}</td>
+            <td>{status === 'pending' ? 'idle' : status}</td>
             <td>{summary}</td>
           </tr>
         ))}

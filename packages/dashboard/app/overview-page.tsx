@@ -1,4 +1,4 @@
-/** The first page: is it healthy, what is wrong and what to do about it, how full and how busy are the stores. */
+/** The overview page: cluster health, problems with their remedies, and the disk usage and traffic of each store. */
 import type { JSX } from 'preact';
 import type { Leaving, Overview, Problem, StoreRow } from '../src/api.ts';
 import { bytes, count, plural, rate, span, time } from './format.ts';
@@ -7,16 +7,16 @@ import { Meter, State, Table } from './parts.tsx';
 import { linkTo } from './route.ts';
 import { TrafficChart } from './traffic-chart.tsx';
 
-const LEVELS = { bad: 'Act now', warn: 'Look at it', info: 'Under way' } as const;
+const LEVELS = { bad: 'Critical', warn: 'Warning', info: 'Info' } as const;
 const STATES: Readonly<Record<StoreRow['state'], string>> = {
   Up: 'Up',
-  Disconnected: 'Silent',
+  Disconnected: 'Disconnected',
   Down: 'Down',
   Offline: 'Being removed',
   Tombstone: 'Removed',
 };
 
-/** Two missed reports. */
+/** The duration of two missed store heartbeats. */
 const SILENT_MS = 20_000;
 
 export function OverviewPage(): JSX.Element {
@@ -33,15 +33,15 @@ export function OverviewPage(): JSX.Element {
       <Problems problems={data.problems} />
       <dl class="tiles">
         <Tile name="Stores up" value={`${up} of ${stores.length}`} />
-        <Tile name="Data" value={bytes(sum((store) => store.usedBytes))} more="with all replicas" />
+        <Tile name="Data" value={bytes(sum((store) => store.usedBytes))} more="including replicas" />
         <Tile
           name="Disks"
           value={capacity === 0 ? '–' : bytes(capacity)}
           more={`${bytes(sum((s) => s.availableBytes))} free`}
         />
-        <Tile name="Regions" value={count(regions)} more={plural(data.runningOperators, 'move')} />
+        <Tile name="Regions" value={count(regions)} more={plural(data.runningOperators, 'operator')} />
         <Tile name="Read" value={rate(sum((store) => store.readBytes))} />
-        <Tile name="Written" value={rate(sum((store) => store.writtenBytes))} more="with all replicas" />
+        <Tile name="Written" value={rate(sum((store) => store.writtenBytes))} more="including replicas" />
       </dl>
       <h2>Traffic</h2>
       <TrafficChart traffic={traffic} />
@@ -75,9 +75,9 @@ function Tile({
 }
 
 function Problems({ problems }: { readonly problems: readonly Problem[] }): JSX.Element {
-  if (problems.length === 0) return <p class="note good">All is well. Nothing needs you.</p>;
+  if (problems.length === 0) return <p class="note good">The cluster is healthy.</p>;
   return (
-    <ul class="problems" aria-label="What is wrong">
+    <ul class="problems" aria-label="Problems">
       {problems.map(({ level, what, todo, link }) => (
         <li key={what} class={level}>
           <b>{LEVELS[level]}</b>
@@ -123,14 +123,14 @@ function Stores({ stores }: { readonly stores: readonly StoreRow[] }): JSX.Eleme
   );
 }
 
-/** Why is it not empty yet? */
+/** Shows the progress of a store's removal and why regions remain on it. */
 function LeavingStore({ id, leaving }: { readonly id: number; readonly leaving: Leaving }): JSX.Element {
   const { done, reasons, mibPerSecond, leftSeconds, isSample } = leaving;
   const speed =
-    leftSeconds === undefined ? 'nothing moves' : `${rate(mibPerSecond * 2 ** 20)}, ${span(leftSeconds * 1000)} left`;
+    leftSeconds === undefined ? 'no progress' : `${rate(mibPerSecond * 2 ** 20)}, ${span(leftSeconds * 1000)} left`;
   return (
     <section>
-      <h2>Why store {id} is not empty yet</h2>
+      <h2>Removal of store {id}</h2>
       <Meter share={done} text={`${Math.floor(done * 100)} % moved; ${speed}`} />
       <ul>
         {reasons.map(({ why, regions, example }) => (
@@ -139,7 +139,7 @@ function LeavingStore({ id, leaving }: { readonly id: number; readonly leaving: 
           </li>
         ))}
       </ul>
-      {isSample ? <p class="quiet">Of 100 of its regions.</p> : null}
+      {isSample ? <p class="quiet">Based on a sample of 100 regions.</p> : null}
     </section>
   );
 }

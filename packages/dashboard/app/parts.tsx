@@ -1,9 +1,9 @@
-/** Pieces that several pages are made of. */
+/** Components that several pages share. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useId } from 'preact/hooks';
 import type { Live } from './live.ts';
 
-/** What is asked for is not here yet, or does not come any more. */
+/** Shows the loading, error or empty state of a polled request. */
 export function State({
   live,
   empty,
@@ -14,7 +14,7 @@ export function State({
   if (live.error !== undefined) {
     return (
       <p class="note bad" role="alert">
-        {live.data === undefined ? '' : 'This is old: '}
+        {live.data === undefined ? '' : 'Showing stale data: '}
         {live.error}
       </p>
     );
@@ -23,16 +23,16 @@ export function State({
   return empty === undefined ? null : <p class="note">{empty}</p>;
 }
 
-/** A table that scrolls in its own box where the screen is narrow. */
+/** A table that scrolls in its own box on narrow screens. */
 export function Table(props: {
   readonly label: string;
   readonly heads: readonly (string | JSX.Element)[];
   readonly children: ComponentChildren;
-  /** On a phone the cells of a row are below each other. */
+  /** Whether the cells of a row are stacked vertically on a phone. */
   readonly isStacked?: boolean;
 }): JSX.Element {
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: people without a mouse scroll it with the arrow keys
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users scroll it with the arrow keys
     <section class="scroll" tabIndex={0} aria-label={props.label}>
       <table class={props.isStacked === true ? 'stacked' : undefined}>
         <thead>
@@ -76,7 +76,7 @@ export function Select(props: {
   );
 }
 
-/** One of a few, all in sight. */
+/** A radio group for a small number of options. */
 export function Choice(props: {
   readonly label: string;
   readonly value: string;
@@ -97,7 +97,7 @@ export function Choice(props: {
   );
 }
 
-/** How full something is. `share`: 0 to 1. */
+/** A usage bar. `share` ranges from 0 to 1. */
 export function Meter({ share, text }: { readonly share: number; readonly text: string }): JSX.Element {
   return (
     <span class="meter">

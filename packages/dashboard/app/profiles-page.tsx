@@ -1,4 +1,4 @@
-/** What a store or the placement driver did with its time and memory within the last day, as a flame graph. */
+/** The flame graph page: CPU and heap profiles of a store or of PD from the last day. */
 import type { JSX } from 'preact';
 import type { Flame, Overview } from '../src/api.ts';
 import { FlameGraph } from './flame-graph.tsx';
@@ -8,7 +8,7 @@ import { Choice, Select, State } from './parts.tsx';
 import { go, type Route } from './route.ts';
 
 const KINDS = [
-  { value: 'cpu', text: 'Time' },
+  { value: 'cpu', text: 'CPU' },
   { value: 'heap', text: 'Memory' },
 ];
 const SPANS = [
@@ -35,18 +35,18 @@ export function ProfilesPage({ route }: { readonly route: Route }): JSX.Element 
     <>
       <div class="controls">
         <Select
-          label="Of"
+          label="Server"
           value={store}
           options={[
             ...(stores ?? []).map(({ id }) => ({ value: String(id), text: `store ${id}` })),
-            { value: '0', text: 'the placement driver' },
+            { value: '0', text: 'placement driver' },
           ]}
           onChange={(value) => go(route, { store: value })}
         />
-        <Choice label="What" value={kind} options={KINDS} onChange={(value) => go(route, { kind: value })} />
-        <Choice label="During" value={minutes} options={SPANS} onChange={(value) => go(route, { minutes: value })} />
+        <Choice label="Profile" value={kind} options={KINDS} onChange={(value) => go(route, { kind: value })} />
+        <Choice label="Duration" value={minutes} options={SPANS} onChange={(value) => go(route, { minutes: value })} />
         <span class="field">
-          <label for="profiles-until">until</label>
+          <label for="profiles-until">Until</label>
           <input
             id="profiles-until"
             type="datetime-local"
@@ -65,19 +65,21 @@ export function ProfilesPage({ route }: { readonly route: Route }): JSX.Element 
 
 function Graph({ flame, kind }: { readonly flame: Flame; readonly kind: string }): JSX.Element {
   const { state, why, root, found, used } = flame;
-  if (state === 'older') return <p class="note">This store is of an older version that keeps no profiles.</p>;
-  if (state !== 'ok') return <p class="note warn">No answer: {why}.</p>;
+  if (state === 'older') return <p class="note">This store runs an older version that does not record profiles.</p>;
+  if (state !== 'ok') return <p class="note warn">Failed to load profiles: {why}.</p>;
   if (root.value === 0) {
     const when =
-      kind === 'heap' ? 'Memory is sampled every half hour, unless the heap is large.' : 'Each minute makes one.';
-    return <p class="note">There are no profiles of this time. {when}</p>;
+      kind === 'heap'
+        ? 'Memory is sampled every half hour, unless the heap is large.'
+        : 'A CPU profile is recorded every minute.';
+    return <p class="note">No profiles exist for this period. {when}</p>;
   }
   return (
     <>
       <FlameGraph root={root} isBytes={kind === 'heap'} />
       {used < found ? (
         <p class="quiet">
-          From {used} of {found} profiles, evenly over the time.
+          Based on {used} of {found} profiles, sampled evenly over the period.
         </p>
       ) : null}
     </>

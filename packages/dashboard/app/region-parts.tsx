@@ -1,11 +1,11 @@
-/** How regions and their operators look on every page. */
+/** Components that display regions and their operators. */
 import type { JSX } from 'preact';
 import type { OperatorRow, PeerCell } from '../src/api.ts';
 import { span, time } from './format.ts';
 import { Table } from './parts.tsx';
 import { linkTo } from './route.ts';
 
-/** The stores of a region: the leader's is filled, one that lags or is silent says so. */
+/** Shows the stores of a region's peers. The leader is highlighted, and pending or down peers are labelled. */
 export function Peers({ peers }: { readonly peers: readonly PeerCell[] }): JSX.Element {
   return (
     <span class="peers">
@@ -21,8 +21,8 @@ export function Peers({ peers }: { readonly peers: readonly PeerCell[] }): JSX.E
 
 const STATES: Readonly<Record<OperatorRow['state'], string>> = {
   running: 'Running',
-  success: 'Done',
-  timeout: 'Too slow',
+  success: 'Succeeded',
+  timeout: 'Timed out',
   cancelled: 'Cancelled',
   replaced: 'Replaced',
 };
@@ -35,7 +35,7 @@ export function OperatorTable({
   readonly rows: readonly OperatorRow[];
 }): JSX.Element {
   return (
-    <Table label={label} heads={['Region', 'What', 'State', 'Began', 'Took', 'Why']}>
+    <Table label={label} heads={['Region', 'Operator', 'State', 'Started', 'Duration', 'Reason']}>
       {rows.map((row) => (
         <tr key={`${row.regionId} ${row.startedMs}`}>
           <th scope="row">

@@ -1,4 +1,4 @@
-/** Where replicas and leaders are, and why a region does not move. */
+/** The regions page: where replicas and leaders are placed, and why a region is or is not being scheduled. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { KeyMode, Overview, RegionDetail, RegionList } from '../src/api.ts';
@@ -41,14 +41,14 @@ export function RegionsPage({ route }: { readonly route: Route }): JSX.Element {
           value={of('state')}
           options={[
             { value: '', text: 'all' },
-            { value: 'troubled', text: 'not as they should be' },
+            { value: 'troubled', text: 'unhealthy' },
           ]}
           onChange={(state) => go(route, { state })}
         />
-        <Select label="Order" value={of('sort')} options={SORTS} onChange={(sort) => go(route, { sort })} />
+        <Select label="Sort" value={of('sort')} options={SORTS} onChange={(sort) => go(route, { sort })} />
         <KeyField label="Region of key" button="Find" onKey={(key, mode) => find(route, key, mode)} />
       </div>
-      <State live={live} empty={data?.matching === 0 ? 'No region is like that.' : undefined} />
+      <State live={live} empty={data?.matching === 0 ? 'No regions match.' : undefined} />
       {data === undefined || data.matching === 0 ? null : (
         <>
           <p class="quiet">
@@ -56,7 +56,7 @@ export function RegionsPage({ route }: { readonly route: Route }): JSX.Element {
             {of('from') === '' && of('to') === '' ? null : (
               <>
                 {' '}
-                with <code>{showRange(of('from'), of('to'))}</code>{' '}
+                in the range <code>{showRange(of('from'), of('to'))}</code>{' '}
                 <button type="button" onClick={() => go(route, { from: '', to: '' })}>
                   All keys
                 </button>
@@ -124,13 +124,13 @@ function Detail({ id, onClose }: { readonly id: string; readonly onClose: () => 
             <Peers peers={data.peers} /> <code>{showRange(data.startKey, data.endKey)}</code>
           </p>
           <p>
-            <strong>What the checkers say: </strong>
+            <strong>Checker result: </strong>
             {data.verdict}
           </p>
           <p class="quiet">
             Epoch {data.epoch}, term {data.term}
           </p>
-          {data.lastOperator === undefined ? null : <OperatorTable label="Last move" rows={[data.lastOperator]} />}
+          {data.lastOperator === undefined ? null : <OperatorTable label="Last operator" rows={[data.lastOperator]} />}
         </>
       )}
     </section>

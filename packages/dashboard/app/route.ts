@@ -1,4 +1,4 @@
-/** Where we are: `#/regions?store=3`. Everything that a page shows is in its address, so that it can be sent to somebody. */
+/** The current route, such as `#/regions?store=3`. The URL holds all view state, so that a view can be shared. */
 import { useEffect, useState } from 'preact/hooks';
 
 export interface Route {
@@ -23,7 +23,7 @@ export function useRoute(): Route {
 
 export type Params = Readonly<Record<string, string | number | undefined>>;
 
-/** Empty and absent values are left out. */
+/** Builds a link to a page. Empty and undefined parameters are omitted. */
 export function linkTo(page: string, params: Params = {}): string {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(params)) {
@@ -32,12 +32,12 @@ export function linkTo(page: string, params: Params = {}): string {
   return query.size === 0 ? `#/${page}` : `#/${page}?${query}`;
 }
 
-/** As {@link go}, for what changes with each key that is pressed: the way back leaves it out. */
+/** Like {@link go}, but adds no history entry. Use it for parameters that change with every keystroke. */
 export function adjust({ page, params }: Route, changes: Params): void {
   location.replace(linkTo(page, { ...Object.fromEntries(params), ...changes }));
 }
 
-/** The same page with other parameters. */
+/** Navigates to the current page with changed parameters. */
 export function go({ page, params }: Route, changes: Params): void {
   location.hash = linkTo(page, { ...Object.fromEntries(params), ...changes });
 }

@@ -1,4 +1,4 @@
-/** Settings of the placement driver and of the stores that can be changed while they run. */
+/** The settings page: the settings of PD and of the stores that can be changed online. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Setting, StoreSettings } from '../src/api.ts';
@@ -21,7 +21,7 @@ export function SettingsPage({ route }: { readonly route: Route }): JSX.Element 
     <>
       <div class="controls">
         <Choice
-          label="Of"
+          label="Component"
           value={isOfStores ? 'stores' : 'pd'}
           options={OWNERS}
           onChange={(value) => go(route, { of: value })}
@@ -61,15 +61,15 @@ function OfStores({ find }: { readonly find: string }): JSX.Element {
 interface SettingsProps {
   readonly settings: readonly Setting[];
   readonly find: string;
-  /** Where changes go. */
+  /** The API path to which changes are posted. */
   readonly path: string;
 }
 
 function Settings({ settings, find, path }: SettingsProps): JSX.Element {
   const shown = settings.filter(({ key, about }) => `${key} ${about}`.toLowerCase().includes(find.toLowerCase()));
-  if (shown.length === 0) return <p class="note">No setting is like that.</p>;
+  if (shown.length === 0) return <p class="note">No settings match.</p>;
   return (
-    <Table label="Settings" heads={['Setting', 'Meaning', 'Value', 'Default']} isStacked>
+    <Table label="Settings" heads={['Setting', 'Description', 'Value', 'Default']} isStacked>
       {shown.map((setting) => (
         <Row key={setting.key} setting={setting} path={path} />
       ))}

@@ -1,4 +1,4 @@
-/** The slowest requests of all stores, or of one. */
+/** The slow request page, for all stores or for one. */
 import type { JSX } from 'preact';
 import type { SlowRequest, SlowRequests } from '../src/api.ts';
 import { span, time } from './format.ts';
@@ -17,7 +17,7 @@ const SPANS = [
 export function SlowPage({ route }: { readonly route: Route }): JSX.Element {
   const minutes = route.params.get('minutes') ?? '10';
   const store = route.params.get('store') ?? '';
-  // Whole minutes: with every answer another address would ask again at once.
+  // Round to whole minutes. Otherwise every response would change the URL and trigger another request.
   const since = (Math.floor(Date.now() / 60_000) - Number(minutes)) * 60_000;
   const live = useLive<SlowRequests>(`api/slow?since=${since}&limit=500&store=${Number(store) || 0}`, 5000);
   const { data } = live;
@@ -25,7 +25,7 @@ export function SlowPage({ route }: { readonly route: Route }): JSX.Element {
   return (
     <>
       <div class="controls">
-        <Choice label="The last" value={minutes} options={SPANS} onChange={(value) => go(route, { minutes: value })} />
+        <Choice label="Period" value={minutes} options={SPANS} onChange={(value) => go(route, { minutes: value })} />
         <Select
           label="Store"
           value={store}
@@ -42,15 +42,15 @@ export function SlowPage({ route }: { readonly route: Route }): JSX.Element {
           <Sources sources={data.sources} what="slow requests" />
           {requests.length === 0 ? (
             <p class="note">
-              No request took as long as <code>slow-log-threshold</code>, which is a second unless you change it in the{' '}
+              No request exceeded <code>slow-log-threshold</code> (one second by default). You can change it in the{' '}
               <a href={linkTo('settings')}>settings</a>.
             </p>
           ) : null}
           {requests.length === 0 ? null : (
             <Table
-              label="The slowest first"
+              label="Slowest requests"
               isStacked
-              heads={['Took', 'What took the time', 'Request', 'Key', 'When', 'Store', 'Region', 'In numbers']}
+              heads={['Duration', 'Main cause', 'Request', 'Key', 'Time', 'Store', 'Region', 'Details']}
             >
               {requests.map((request, i) => (
                 <Row key={i} request={request} />
@@ -63,18 +63,18 @@ export function SlowPage({ route }: { readonly route: Route }): JSX.Element {
   );
 }
 
-/** Parts of a request's way that do not overlap, in words. */
+/** Descriptions of the non-overlapping stages of a request. */
 const PARTS: Readonly<Record<string, string>> = {
-  latchWaitMs: 'waited for other requests of the same keys',
-  lockWaitMs: 'waited for a lock of another transaction',
-  throttleMs: 'held back, because compactions are behind',
-  proposeMs: 'waited for other work of the store',
-  commitMs: 'waited for other stores',
-  applyMs: 'writing to the engine',
-  snapshotMs: 'waited until its region had a sure leader',
-  scheduleWaitMs: 'waited for other long reads',
-  blockReadMs: 'reading the disk',
-  processMs: 'the work itself',
+  latchWaitMs: 'latch wait (other requests on the same keys)',
+  lockWaitMs: 'lock wait (another transaction)',
+  throttleMs: 'flow control (compaction backlog)',
+  proposeMs: 'propose wait (busy store)',
+  commitMs: 'Raft replication',
+  applyMs: 'applying to the storage engine',
+  snapshotMs: 'snapshot wait (confirming the leader)',
+  scheduleWaitMs: 'queued after other long reads',
+  blockReadMs: 'disk reads',
+  processMs: 'processing',
 };
 
 function longestPart(details: SlowRequest['details']): string {
@@ -82,9 +82,9 @@ function longestPart(details: SlowRequest['details']): string {
   const part = (name: string): number => numbers.get(name) ?? 0;
   const [longest] = Object.keys(PARTS).sort((a, b) => part(b) - part(a));
   if (longest === undefined || part(longest) === 0) return '';
-  // Both run beside each other: the disk here holds up a write only when it took as long.
+  // Replication and the local sync run concurrently, so the disk is the cause only if the sync took about as long.
   const isDisk = longest === 'commitMs' && part('persistMs') > 0.9 * part('commitMs');
-  return isDisk ? 'waited for the sync of a disk' : (PARTS[longest] ?? '');
+  return isDisk ? 'disk sync' : (PARTS[longest] ?? '');
 }
 
 function Row({ request }: { readonly request: SlowRequest }): JSX.Element {

@@ -1,4 +1,4 @@
-/** Stores that did not answer a question, and what that means. */
+/** Lists the stores that did not respond to a request, with the reason. */
 import type { JSX } from 'preact';
 import type { SourceState } from '../src/api.ts';
 
@@ -9,14 +9,14 @@ export function Sources(props: {
   const missing = props.sources.filter(({ state }) => state !== 'ok');
   if (missing.length === 0) return null;
   return (
-    <ul class="problems" aria-label="Stores that did not answer">
+    <ul class="problems" aria-label="Stores that did not respond">
       {missing.map(({ storeId, state, why }) => (
         <li key={storeId} class={state === 'older' ? 'info' : 'warn'}>
           <b>Store {storeId}</b>
           <span>
             {state === 'older'
-              ? `is of an older version that does not tell its ${props.what}.`
-              : `did not answer: ${why ?? ''}.`}
+              ? `runs an older version that does not report ${props.what}.`
+              : `did not respond: ${why ?? ''}.`}
           </span>
         </li>
       ))}

@@ -1,4 +1,4 @@
-/** Bytes a second over the last six hours. */
+/** A chart of read and write throughput over the last six hours. */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import UPlot from 'uplot';
@@ -7,11 +7,11 @@ import type { Overview } from '../src/api.ts';
 import { bytes, hour, rate, time } from './format.ts';
 
 const HEIGHT = 180;
-/** Steps of the axes: round times, and amounts that are round in KiB and MiB. */
+/** Tick intervals of the axes: round times, and powers of two for bytes. */
 const TIME_STEPS = [60, 300, 900, 1800, 3600];
 const BYTE_STEPS = Array.from({ length: 50 }, (_, i) => 2 ** i);
 
-/** A colour of the style sheet, as it is now in light or dark. */
+/** Resolves a colour of the style sheet for the current light or dark theme. */
 function colour(name: string): string {
   const probe = document.createElement('i');
   probe.className = `ink-${name}`;
@@ -59,19 +59,19 @@ export function TrafficChart({ traffic }: { readonly traffic: Overview['traffic'
     const element = host.current;
     if (element === null) return;
     const dark = matchMedia('(prefers-color-scheme: dark)');
-    const anew = (): void => {
+    const redraw = (): void => {
       const data = plot.current?.data;
       plot.current?.destroy();
       plot.current = draw(element);
       if (data !== undefined) plot.current.setData(data);
     };
-    anew();
+    redraw();
     const observer = new ResizeObserver(() => plot.current?.setSize({ width: element.clientWidth, height: HEIGHT }));
     observer.observe(element);
-    dark.addEventListener('change', anew);
+    dark.addEventListener('change', redraw);
     return () => {
       observer.disconnect();
-      dark.removeEventListener('change', anew);
+      dark.removeEventListener('change', redraw);
       plot.current?.destroy();
     };
   }, []);
@@ -79,6 +79,6 @@ export function TrafficChart({ traffic }: { readonly traffic: Overview['traffic'
     plot.current?.setData([traffic.times.map((ms) => ms / 1000), [...traffic.read], [...traffic.written]]);
   }, [traffic]);
   return (
-    <div class="chart" ref={host} role="img" aria-label="Bytes read and written a second over the last six hours" />
+    <div class="chart" ref={host} role="img" aria-label="Bytes read and written per second over the last six hours" />
   );
 }

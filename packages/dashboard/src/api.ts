@@ -1,21 +1,21 @@
 /**
- * What the console asks of the placement driver, under `/dashboard/api`: the answers as they are in JSON. Keys and values are in hex,
- * times are Unix milliseconds, timestamps of transactions are decimal texts, since JSON numbers of browsers have 53 bits.
+ * The JSON types of the console's API under `/dashboard/api`. Keys and values are in hex and times are Unix
+ * milliseconds. Transaction timestamps are decimal strings, because JavaScript numbers have only 53 bits.
  */
 
-/** Changes are made with this header: a page of somebody else cannot send it. */
+/** Write requests must carry this header, which a page of another origin cannot send. */
 export const CHANGE_HEADER = 'x-tessera-console';
 
 export interface Overview {
   readonly clusterId: string;
   readonly version: string;
   readonly nowMs: number;
-  /** The worst first. */
+  /** Sorted by severity, most severe first. */
   readonly problems: readonly Problem[];
   readonly stores: readonly StoreRow[];
   readonly regions: number;
   readonly runningOperators: number;
-  /** Bytes a second at each time, oldest first, until a minute ago. */
+  /** Bytes per second at each time, oldest first. The last minute is excluded. */
   readonly traffic: {
     readonly times: readonly number[];
     readonly read: readonly number[];
@@ -27,7 +27,7 @@ export interface Problem {
   readonly level: 'bad' | 'warn' | 'info';
   readonly what: string;
   readonly todo: string;
-  /** The page that shows more, such as `#/regions?store=3`. */
+  /** A link to the page with the details, such as `#/regions?store=3`. */
   readonly link?: string;
 }
 
@@ -42,51 +42,51 @@ export interface StoreRow {
   readonly usedBytes: number;
   readonly regions: number;
   readonly leaders: number;
-  /** A second. */
+  /** Bytes per second. */
   readonly readBytes: number;
   readonly writtenBytes: number;
   readonly slowScore: number;
   readonly startedMs: number;
   readonly silentMs: number;
-  /** Of a store that is being removed. */
+  /** Present while the store is being removed. */
   readonly leaving?: Leaving;
 }
 
 export interface Leaving {
-  /** 0 to 1. */
+  /** Progress, from 0 to 1. */
   readonly done: number;
   readonly mibPerSecond: number;
   readonly leftSeconds?: number;
-  /** Why its regions are still there, the most frequent first. */
+  /** The reasons why regions remain on the store, most frequent first. */
   readonly reasons: readonly { readonly why: string; readonly regions: number; readonly example: number }[];
-  /** There are more regions than were looked at. */
+  /** Whether the reasons are based on only a sample of the store's regions. */
   readonly isSample: boolean;
 }
 
 export interface Heat {
   readonly startsMs: readonly number[];
   readonly endsMs: readonly number[];
-  /** One more than there are rows; the last is '' where the keys end. */
+  /** The row boundaries, one more than there are rows. The last is '' at the end of the key space. */
   readonly keys: readonly string[];
-  /** By column, then row; a second. */
+  /** Rates per second, indexed by column and then by row. */
   readonly rates: readonly (readonly number[])[];
 }
 
-/** Keys between which many requests were. */
+/** A key range that received many requests. */
 export interface BusyRange {
-  /** In hex, as their users write them; both were asked for. */
+  /** The first and last sampled user key of the range, in hex. Both are inclusive. */
   readonly first: string;
   readonly last: string;
-  /** Requests a second. */
+  /** Requests per second. */
   readonly rate: number;
-  /** Of all requests. */
+  /** The fraction of all requests that fell into this range. */
   readonly share: number;
-  /** Of these requests. */
+  /** The fraction of the range's requests that were reads. */
   readonly reads: number;
   readonly regionIds: readonly number[];
 }
 
-/** What was asked for most in the last minute, the busiest first. */
+/** The hot key ranges of the last minute, hottest first. */
 export interface Busy {
   readonly ranges: readonly BusyRange[];
   readonly sources: readonly SourceState[];
@@ -105,7 +105,7 @@ export interface RegionRow {
   readonly peers: readonly PeerCell[];
   readonly sizeMib: number;
   readonly keys: number;
-  /** A second. */
+  /** Bytes per second. */
   readonly readBytes: number;
   readonly writtenBytes: number;
 }
@@ -138,7 +138,7 @@ export interface RegionDetail extends RegionRow {
 export interface Operators {
   readonly standstill?: string;
   readonly running: readonly OperatorRow[];
-  /** The newest first. */
+  /** Newest first. */
   readonly finished: readonly OperatorRow[];
   readonly schedulers: readonly { readonly name: string; readonly status: string; readonly summary: string }[];
 }
@@ -146,7 +146,7 @@ export interface Operators {
 export interface KeySpaces {
   /** Whether keys can be changed here (`dashboard.allow-writes`). */
   readonly writable: boolean;
-  /** Empty under API V1, where there are none. */
+  /** Empty under API V1, which has no keyspaces. */
   readonly keyspaces: readonly { readonly id: number; readonly name: string }[];
 }
 
@@ -154,16 +154,16 @@ export type KeyMode = 'raw' | 'txn';
 
 export interface Pair {
   readonly key: string;
-  /** Cut when it is long. */
+  /** Truncated if it is long. */
   readonly value: string;
   readonly valueBytes: number;
-  /** Instead of a value: a transaction has locked the key. */
+  /** Present instead of a value if a transaction has locked the key. */
   readonly lock?: LockInfo;
 }
 
 export interface KeyPage {
   readonly pairs: readonly Pair[];
-  /** Where the next page begins; absent at the end. */
+  /** The start key of the next page. Absent on the last page. */
   readonly next?: string;
 }
 
@@ -194,7 +194,7 @@ export interface KeyDetail {
   readonly valueBytes: number;
   /** Seconds until a raw value expires. */
   readonly ttlSeconds?: number;
-  /** Of a transactional key, the newest first. */
+  /** The MVCC versions of a transactional key, newest first. */
   readonly versions?: readonly KeyVersion[];
   readonly lock?: LockInfo;
 }
@@ -203,7 +203,7 @@ export interface KeyChange {
   readonly mode: KeyMode;
   readonly keyspace?: number;
   readonly key: string;
-  /** Absent: the key is deleted. */
+  /** If absent, the key is deleted. */
   readonly value?: string;
 }
 
@@ -216,13 +216,13 @@ export interface Locks {
     readonly key: string;
     readonly waitedMs: number;
   }[];
-  /** Stores that did not answer, and why. */
+  /** The stores that did not respond, with the reason. */
   readonly silent: readonly SourceState[];
-  /** There are more regions than were looked at. */
+  /** Whether the scan stopped before the last region. */
   readonly isPart: boolean;
 }
 
-/** How a store answered a question for its status port. */
+/** The outcome of a request to a store's status port. */
 export interface SourceState {
   readonly storeId: number;
   readonly state: 'ok' | 'older' | 'unreachable';
@@ -241,7 +241,7 @@ export interface SlowRequest {
 }
 
 export interface SlowRequests {
-  /** The slowest first. */
+  /** Slowest first. */
   readonly requests: readonly SlowRequest[];
   readonly sources: readonly SourceState[];
 }
@@ -252,13 +252,13 @@ export interface Frame {
   readonly children?: readonly Frame[];
 }
 
-/** What a server did within some time: its profiles of each minute and thread, added up. */
+/** The sum of a server's per-minute, per-thread profiles over a period. */
 export interface Flame {
   readonly state: SourceState['state'];
   readonly why?: string;
-  /** Its children are the threads. */
+  /** The children of the root are the threads. */
   readonly root: Frame;
-  /** Profiles that there are in that time, and how many of them were added up. */
+  /** The number of profiles in the period (`found`) and the number that were summed (`used`). */
   readonly found: number;
   readonly used: number;
 }
@@ -270,12 +270,12 @@ export interface Setting {
   readonly initial: string;
   readonly kind: string;
   readonly choices?: readonly string[];
-  /** Stores where it has another value. */
+  /** The stores on which the setting has a different value. */
   readonly others?: readonly { readonly storeId: number; readonly value: string }[];
 }
 
 export interface StoreSettings {
-  /** As the first store that answered has them. */
+  /** The values are those of the first store that responded. */
   readonly settings: readonly Setting[];
   readonly sources: readonly SourceState[];
 }

@@ -1,6 +1,6 @@
 /**
- * Builds the console's files from `app`: one script and one style sheet, beside the page and the icon as they are. What was built is kept under
- * `node_modules/.cache` by what went into it, so that a checkout builds once for each change.
+ * Builds the console from `app`: one script and one style sheet, plus unchanged copies of the page and the icon. The
+ * output is cached in `node_modules/.cache` under a hash of the inputs, so a checkout builds once per change.
  */
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,9 +12,9 @@ const APP = 'packages/dashboard/app';
 const KEPT = join(ROOT, 'node_modules/.cache/tessera-console');
 
 export interface BuiltConsole {
-  /** The text of each file by its name. */
+  /** The content of each file, by name. */
   readonly files: Readonly<Record<string, string>>;
-  /** What went into them, below the root of the repository: libraries come with licences. */
+  /** The input files, relative to the repository root. Packaging uses them to collect the licences of libraries. */
   readonly inputs: readonly string[];
 }
 
@@ -35,14 +35,14 @@ function keyOfSources(): string {
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name))
     .sort();
-  // The libraries are those of the lock file; this file says how they are put together.
+  // The lock file determines the library versions, and this file determines the build options.
   for (const path of [...sources, join(ROOT, 'package-lock.json'), fileURLToPath(import.meta.url)]) {
     hash.update(`${path.slice(ROOT.length)}\0`).update(readFileSync(path));
   }
   return hash.digest('hex').slice(0, 32);
 }
 
-/** In the place of older ones. A checkout that cannot be written to builds each time. */
+/** Caches a build and removes older ones. A read-only checkout builds every time. */
 function keep(name: string, text: string): void {
   try {
     mkdirSync(KEPT, { recursive: true });
@@ -51,7 +51,7 @@ function keep(name: string, text: string): void {
     writeFileSync(half, text);
     renameSync(half, join(KEPT, name));
   } catch {
-    // It is there all the same.
+    // The cache is optional; the build itself succeeded.
   }
 }
 
@@ -66,7 +66,7 @@ async function build(): Promise<BuiltConsole> {
     minify: true,
     format: 'esm',
     platform: 'browser',
-    // Those of the last three years.
+    // Browsers of the last three years.
     target: ['chrome120', 'firefox121', 'safari17.2'],
     jsx: 'automatic',
     jsxImportSource: 'preact',

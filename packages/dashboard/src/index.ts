@@ -1,7 +1,8 @@
 /**
- * The console: the pages that the placement driver serves under `/dashboard`. Their sources are in `app`; this is the server's side: the
- * built files. The published package has them built in: `tools/package/bundle.ts` puts them in the place of `build.ts`. In a checkout
- * they are built when somebody first asks after a change.
+ * Provides the built files of the console, which PD serves under `/dashboard`. The sources are in `app`.
+ *
+ * The published package embeds the files: `tools/package/bundle.ts` substitutes them for `build.ts`. In a checkout,
+ * they are built on the first request after a change.
  */
 import { type ConsoleFile, packFiles } from './pack.ts';
 
@@ -9,7 +10,7 @@ export type { ConsoleFile } from './pack.ts';
 
 let files: Promise<ReadonlyMap<string, ConsoleFile>> | undefined;
 
-/** By name: `index.html` and what it needs. Rejects when they cannot be built; the next call tries again. */
+/** Returns `index.html` and its assets by name. Rejects if the build fails; the next call retries. */
 export function consoleFiles(): Promise<ReadonlyMap<string, ConsoleFile>> {
   files ??= import('./build.ts')
     .then(async ({ buildConsole }) => packFiles((await buildConsole()).files))

@@ -1,13 +1,13 @@
-/** Built files as they are sent: with their type, a name of their content, and a compressed form. */
+/** Prepares built files for serving by adding a content type, a content hash and a gzipped copy. */
 import { createHash } from 'node:crypto';
 import { constants, gzipSync } from 'node:zlib';
 
 export interface ConsoleFile {
-  /** As in the header `content-type`. */
+  /** The value of the `content-type` header. */
   readonly type: string;
   readonly bytes: Uint8Array;
   readonly gzipped: Uint8Array;
-  /** Changes with the content. */
+  /** A hash of the content, used as the ETag. */
   readonly hash: string;
 }
 

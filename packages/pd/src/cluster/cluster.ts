@@ -1,6 +1,6 @@
 /**
- * The TiKV cluster that this PD looks after: bootstrap, cluster record, stores, regions, ids, pushes to stores.
- * Services call it; it owns no socket.
+ * The state of the cluster that this PD manages: bootstrap, the cluster record, stores, regions, IDs and commands to
+ * stores. The services call this class; it owns no socket.
  */
 import { describeError, fromLatin1, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -30,11 +30,11 @@ export interface ClusterOptions {
   readonly clusterId: bigint;
   readonly rules: () => StoreRules & { readonly maxReplicas: number };
   readonly temporary: TemporarySettings;
-  /** While it is valid nobody else leads. */
+  /** The leader lease. While it is valid, no other member can be the leader. */
   readonly lease: { readonly isValid: boolean };
 }
 
-/** New regions of one split request; TiKV asks for ten at most. */
+/** Maximum number of new regions per split request. TiKV requests at most ten. */
 const MAX_SPLIT_COUNT = 10_000;
 
 export interface SplitIds {
@@ -49,7 +49,7 @@ export class Cluster {
   readonly drains: DrainProgress;
   readonly heat = new Heat();
   readonly hotBuckets = new HotBuckets();
-  /** What was read and written where, for the console. */
+  /** Read and write traffic by key range, for the console. */
   readonly traffic = new HeatMap();
   readonly #options: ClusterOptions;
   #record: metapb.Cluster | undefined;
@@ -79,12 +79,12 @@ export class Cluster {
     return readU64(this.#options.storage.get(this.#options.keys.bootstrapTime));
   }
 
-  /** {@link NOT_BOOTSTRAPPED} until there is a cluster. */
+  /** {@link NOT_BOOTSTRAPPED} until the cluster is bootstrapped. */
   get missing(): Failure | undefined {
     return this.#record === undefined ? NOT_BOOTSTRAPPED : undefined;
   }
 
-  /** Takes the first store and the first region, once. The arguments were checked by {@link invalidBootstrap}. */
+  /** Bootstraps the cluster with its first store and region. {@link invalidBootstrap} has validated the arguments. */
   async bootstrap(store: metapb.Store, region: metapb.Region): Promise<Failure | undefined> {
     const { storage, keys, clock, clusterId, rules } = this.#options;
     return storage.change(async () => {
@@ -93,8 +93,8 @@ export class Cluster {
       if (failure !== undefined) return failure;
       const record = { id: clusterId, maxPeerCount: rules().maxReplicas };
       const storeBytes = metapb.Store.encode(this.stores.merged(store));
-      // The region is durable before the record that says there is one.
-      if (!(await this.regions.begin(region))) return unknown('the first region could not be stored');
+      // The region must be durable before the record that marks the cluster as bootstrapped.
+      if (!(await this.regions.begin(region))) return unknown('failed to persist the first region');
       await storage.write([
         { key: keys.cluster, value: metapb.Cluster.encode(record) },
         { key: keys.bootstrapTime, value: u64Bytes(BigInt(Math.floor(clock.wallMs())) * 1_000_000n) },
@@ -119,13 +119,13 @@ export class Cluster {
     });
   }
 
-  /** A heartbeat that leaves an offline store without regions ends it. */
+  /** Handles a store heartbeat. Offline stores that have no regions left become tombstones. */
   storeHeartbeat(stats: pdpb.StoreStats): Failure | metapb.Store {
     const store = this.stores.heartbeat(stats);
     if (store instanceof Failure) return store;
     this.heat.storeReported(stats);
     for (const regionId of stats.damagedRegionsId) {
-      this.#options.log.error?.('store reports a damaged region', { store: stats.storeId, region: regionId });
+      this.#options.log.error?.('store reports a corrupt region', { store: stats.storeId, region: regionId });
     }
     void this.buryEmptyStores();
     return store.meta;
@@ -148,17 +148,20 @@ export class Cluster {
     return failure;
   }
 
-  /** Stores that left service and hold nothing any more become tombstones. Never rejects. */
+  /** Turns offline stores that have no regions left into tombstones. Never rejects. */
   async buryEmptyStores(): Promise<void> {
     for (const { meta } of this.stores.all()) {
       if (meta.state !== metapb.StoreState.Offline || this.regions.countOn(meta.id) > 0) continue;
       await this.stores.becomeTombstone(meta.id).catch((error: unknown) => {
-        this.#options.log.warn?.('store not buried', { store: meta.id, error: describeError(error) });
+        this.#options.log.warn?.('failed to mark an empty offline store as tombstone', {
+          store: meta.id,
+          error: describeError(error),
+        });
       });
     }
   }
 
-  /** Ids for `count` new regions with as many peers as the region of the request. */
+  /** Allocates IDs for `count` new regions, each with as many peers as the region in the request. */
   async askSplit(region: metapb.Region | undefined, count: number): Promise<Failure | readonly SplitIds[]> {
     const failure = this.missing ?? this.regions.checkSplit(region);
     if (failure !== undefined || region === undefined) return failure ?? NOT_BOOTSTRAPPED;
@@ -172,7 +175,7 @@ export class Cluster {
     });
   }
 
-  /** Asks the leader of a region to split it at the keys (latin1). False when it cannot be asked now. */
+  /** Sends the region's leader a command to split at the keys (latin1). Returns false if the leader is unreachable. */
   pushSplit(regionId: number, keys: readonly string[]): boolean {
     const region = this.regions.tree.byId(regionId);
     if (region?.leader === undefined) return false;
@@ -188,7 +191,7 @@ export class Cluster {
 /** pdpb.CheckPolicy.USEKEY. */
 const POLICY_USE_KEY = 2;
 
-/** Why a bootstrap request is malformed; undefined when it is not. */
+/** Returns why a bootstrap request is malformed, or undefined if it is valid. */
 export function invalidBootstrap(request: pdpb.BootstrapRequest): string | undefined {
   const { store, region } = request;
   if (store === undefined) return 'missing store meta for bootstrap';

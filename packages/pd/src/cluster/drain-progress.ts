@@ -1,12 +1,12 @@
 /**
- * How far stores on their way out are: what they held when PD first saw them so, what is left, how fast it shrinks. In memory: after a restart of PD
- * the count begins anew.
+ * Tracks the removal of offline stores: their initial size, the remaining size and the rate of progress. The state is
+ * only in memory, so the measurement starts over after a PD restart.
  */
 import * as metapb from '@tessera/proto/metapb';
 import type { RegionTree } from './region-tree.ts';
 import type { Stores } from './stores.ts';
 
-/** Speed is what happened within this time: shorter jumps about, longer remembers what is over. */
+/** The window over which the rate is measured. A shorter one would fluctuate, and a longer one would be stale. */
 const WINDOW_MS = 600_000;
 
 interface Sample {
@@ -20,10 +20,10 @@ interface Drain {
 }
 
 export interface Progress {
-  /** 0 to 1. */
+  /** Progress, from 0 to 1. */
   readonly done: number;
   readonly mibPerSecond: number;
-  /** Undefined while nothing moves. */
+  /** The estimated remaining time. Undefined while there is no progress. */
   readonly leftSeconds: number | undefined;
 }
 
@@ -37,7 +37,7 @@ export class DrainProgress {
     this.#tree = tree;
   }
 
-  /** Now and then, by the owner's clock. */
+  /** Takes a sample. The owner calls this periodically. */
   sample(nowMs: number): void {
     const leaving = this.#stores.all().filter(({ meta }) => meta.state === metapb.StoreState.Offline);
     for (const id of this.#drains.keys()) if (!leaving.some(({ meta }) => meta.id === id)) this.#drains.delete(id);

@@ -1,4 +1,4 @@
-/** Outcomes that PD reports in `header.error` with gRPC OK: values, never thrown. */
+/** Errors that PD reports in `header.error` with gRPC status OK. They are returned as values and never thrown. */
 import * as pdpb from '@tessera/proto/pdpb';
 
 export class Failure {

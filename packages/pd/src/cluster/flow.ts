@@ -1,4 +1,4 @@
-/** Traffic of a store, region or peer, and from where on it is hot. */
+/** The traffic of a store, region or peer, and the thresholds for hot traffic. */
 
 export type HotKind = 'read' | 'write';
 
@@ -8,7 +8,7 @@ export interface Flow {
   readonly queries: number;
 }
 
-/** Below these, a second, nothing is hot (TiKV PD's). */
+/** The minimum rates per second that count as hot. The values are TiKV PD's. */
 export const READ_MIN: Flow = { bytes: 8192, keys: 128, queries: 128 };
 export const WRITE_MIN: Flow = { bytes: 1024, keys: 32, queries: 32 };
 

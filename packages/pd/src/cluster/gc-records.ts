@@ -1,19 +1,22 @@
-/** The records behind {@link Gc}: barriers as TiKV PD writes service safe points, and the transactions that TiDB servers report. */
+/**
+ * The stored records of {@link Gc}: barriers in the format of TiKV PD's service safe points, and the transaction
+ * timestamps that TiDB servers report.
+ */
 import { fromUtf8, latin1 } from '@tessera/base';
 
 export interface Barrier {
   readonly id: string;
   readonly ts: bigint;
-  /** Unix seconds; undefined never. */
+  /** In Unix seconds. Undefined means that the barrier never expires. */
   readonly expiresAt: number | undefined;
 }
 
-/** The txn safe point as the old API names it. */
+/** The service ID under which the old API exposes the txn safe point. */
 export const GC_WORKER = 'gc_worker';
-/** What the protocol writes for "never". */
+/** The protocol's value for "never expires". */
 export const FOREVER = 2n ** 63n - 1n;
 
-/** TiKV PD's JSON. 64-bit numbers exceed what JSON.stringify can write, hence by hand. */
+/** Formats a barrier as TiKV PD's JSON. It is built manually because JSON.stringify cannot write 64-bit integers. */
 export function formatBarrier(id: string, ts: bigint, expiresAt: number | undefined): string {
   const expiry = expiresAt === undefined ? FOREVER.toString() : expiresAt.toString();
   return `{"service_id":${JSON.stringify(id)},"expired_at":${expiry},"safe_point":${ts}}`;
@@ -33,7 +36,7 @@ export function parseBarrier(bytes: Uint8Array): Barrier | undefined {
   };
 }
 
-/** How TiKV PD keeps the gc safe point of one keyspace. */
+/** Formats the GC safe point of one keyspace as TiKV PD stores it. */
 export function formatGcSafePoint(keyspaceId: number, safePoint: bigint): string {
   return `{"keyspace_id":${keyspaceId},"safe_point":${safePoint}}`;
 }
@@ -44,7 +47,7 @@ export function parseGcSafePoint(bytes: Uint8Array): { keyspaceId: number; safeP
   return { keyspaceId: Number(keyspaceId), safePoint: BigInt(safePoint) };
 }
 
-/** Undefined when the bytes are absent or no decimal number of 64 bits. */
+/** Returns undefined if the bytes are absent or are not a 64-bit decimal number. */
 export function readDecimal(bytes: Uint8Array | undefined): bigint | undefined {
   const digits = bytes === undefined ? '' : latin1(bytes);
   if (!/^\d{1,20}$/.test(digits)) return undefined;

@@ -1,13 +1,16 @@
 /**
- * Safe points of garbage collection. One model behind both APIs:
+ * Safe points for MVCC garbage collection. The old and the new API share one model:
  *
- *     gc_safe_point <= txn_safe_point <= min(barriers)
+ *      gc_safe_point <= txn_safe_point <= min(barriers)
  *
- * txn safe point: reads below it are refused by clients. gc safe point: versions below it may be deleted by stores.
- * Barriers (new API) and service safe points (old API, same records under TiKV PD's paths) hold the txn safe point
- * back until they run out. "gc_worker" among the services is the txn safe point itself as the old API names it.
- * TiDB servers before the new API write the start of their oldest transaction to etcd themselves; it holds back as a barrier does.
- * State is read from the key-value store each time: it is small, and nothing can go stale.
+ * Clients reject reads below the txn safe point. Stores may delete versions below the GC safe point.
+ *
+ * Barriers (new API) and service safe points (old API) are the same records, stored under TiKV PD's paths. They hold
+ * back the txn safe point until they expire. The service "gc_worker" is the old API's name for the txn safe point
+ * itself. TiDB servers that predate the new API write the start timestamp of their oldest transaction to etcd, and that
+ * value acts as a barrier too.
+ *
+ * The state is small, so it is read from the key-value store on every call and cannot become stale.
  */
 import { latin1 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -24,7 +27,7 @@ import {
 } from './gc-records.ts';
 import { type Keys, tidbKeys } from './keys.ts';
 
-/** The same for the whole cluster (`undefined`) or for one keyspace with its own GC. */
+/** The scope of GC state: the whole cluster (`undefined`), or the ID of a keyspace with its own GC. */
 export type GcScope = number | undefined;
 
 export interface GcState {
@@ -35,12 +38,12 @@ export interface GcState {
 
 export interface ServiceSafePoint {
   readonly serviceId: string;
-  /** Seconds; {@link FOREVER} when it never runs out. */
+  /** {@link FOREVER} if the safe point never expires. */
   readonly ttlSeconds: bigint;
   readonly safePoint: bigint;
 }
 
-/** A client that makes up ids must not fill the store. */
+/** This limit keeps a client that generates IDs from filling PD's storage. */
 const MAX_BARRIERS = 10_000;
 const MAX_ID_BYTES = 512;
 
@@ -55,11 +58,11 @@ export class Gc {
     this.#clock = clock;
   }
 
-  /** `now`: barriers that have run out are left out. */
+  /** Returns the current state, without expired barriers. */
   state(scope: GcScope): GcState {
     const gcSafePoint = readHex(this.#storage.get(`${this.#keys.gcRoot(scope)}/safe_point`));
     const saved = readHex(this.#storage.get(`${this.#keys.gcRoot(scope)}/txn_safe_point`));
-    // TiDB before the new API moves its key without asking PD; clients obey that key.
+    // TiDB versions that predate the new API advance this key without calling PD, and clients enforce it.
     const told = readDecimal(this.#storage.get(tidbKeys(scope).savedSafePoint)) ?? 0n;
     return {
       gcSafePoint,
@@ -86,7 +89,7 @@ export class Gc {
     return barriers;
   }
 
-  /** Moves the txn safe point to `target`, or as far as a barrier lets it. */
+  /** Advances the txn safe point to `target`, or as far as the barriers allow. */
   advanceTxn(
     scope: GcScope,
     target: bigint,
@@ -107,7 +110,7 @@ export class Gc {
     });
   }
 
-  /** What keeps the txn safe point below `target`; undefined when nothing does. */
+  /** Returns what holds the txn safe point below `target`, or undefined if nothing does. */
   #blocker(state: GcState, scope: GcScope, target: bigint): Blocker | Failure | undefined {
     const blockers = [...state.barriers, ...this.globalBarriers()].map(
       ({ id, ts }): Blocker => ({ ts, what: `GC barrier ${JSON.stringify(id)} at ts ${ts}` }),
@@ -115,7 +118,7 @@ export class Gc {
     const prefix = tidbKeys(scope).minStartTsPrefix;
     for (const { key, value } of this.#storage.list(prefix)) {
       const ts = readDecimal(value);
-      // A value that nobody can read may stand for a transaction that is under way.
+      // An unparsable value may represent a running transaction, so it is not safe to advance.
       if (ts === undefined) return unknown(`${key} is not a timestamp`);
       if (ts > 0n)
         blockers.push({ ts, what: `the oldest transaction of TiDB ${key.slice(prefix.length)} at ts ${ts}` });
@@ -124,7 +127,10 @@ export class Gc {
     return first !== undefined && first.ts < target ? first : undefined;
   }
 
-  /** Writes what has changed. Clients read the txn safe point from TiDB's key, which a keyspace has of its own. */
+  /**
+   * Writes the values that have changed. Clients read the txn safe point from TiDB's key, of which each keyspace has
+   * its own.
+   */
   async #saveTxn(scope: GcScope, safePoint: bigint, more: readonly Write[] = []): Promise<void> {
     const writes = [
       ...more,
@@ -134,7 +140,7 @@ export class Gc {
     if (writes.length > 0) await this.#storage.write(writes);
   }
 
-  /** TiKV PD keeps the one of a keyspace elsewhere than that of the cluster, and stores watch it there. */
+  /** TiKV PD stores a keyspace's GC safe point under a separate key, which stores watch, so that key is written too. */
   #writesOfGc(scope: GcScope, safePoint: bigint): Write[] {
     const writes: Write[] = [{ key: `${this.#keys.gcRoot(scope)}/safe_point`, value: safePoint.toString(16) }];
     if (scope !== undefined) {
@@ -143,7 +149,7 @@ export class Gc {
     return writes;
   }
 
-  /** Moves the gc safe point to exactly `target`. */
+  /** Advances the GC safe point to exactly `target`. */
   advanceGc(scope: GcScope, target: bigint): Promise<Failure | { readonly before: bigint; readonly after: bigint }> {
     return this.#storage.change(async () => {
       const state = this.state(scope);
@@ -162,8 +168,8 @@ export class Gc {
   }
 
   /**
-   * The old call: only ever raises, and takes the txn safe point with it, but never beyond a barrier. Returns the
-   * value in force.
+   * The old API. It only raises the GC safe point, together with the txn safe point, and never beyond a barrier.
+   * Returns the resulting value.
    */
   updateGcSafePoint(safePoint: bigint, scope?: GcScope): Promise<Failure | bigint> {
     return this.#storage.change(async () => {
@@ -177,7 +183,7 @@ export class Gc {
     });
   }
 
-  /** Holds the txn safe point at or below `ts` for `ttlSeconds` ({@link FOREVER} never ends). */
+  /** Holds the txn safe point at or below `ts` for `ttlSeconds`. A TTL of {@link FOREVER} never expires. */
   setBarrier(scope: GcScope | 'global', id: string, ts: bigint, ttlSeconds: bigint): Promise<Failure | Barrier> {
     return this.#storage.change(async () => {
       const invalid = this.#invalidBarrier(scope, id, ts, ttlSeconds);
@@ -209,7 +215,7 @@ export class Gc {
     );
   }
 
-  /** Undefined when there was none. */
+  /** Deletes a barrier and returns it, or returns undefined if it did not exist. */
   deleteBarrier(scope: GcScope | 'global', id: string): Promise<Barrier | undefined> {
     return this.#storage.change(async () => {
       const key = this.#barrierKey(scope, id);
@@ -222,13 +228,13 @@ export class Gc {
 
   #barrierKey(scope: GcScope | 'global', id: string): string {
     const prefix = scope === 'global' ? this.#keys.globalBarrierPrefix : this.#barrierPrefix(scope);
-    // Ids are text of clients: any UTF-8. Keys are latin1 strings of its bytes.
+    // Clients may use any UTF-8 string as an ID. Storage keys are latin1 strings of those bytes.
     return prefix + Buffer.from(id, 'utf8').toString('latin1');
   }
 
   /**
-   * The old call. Sets (or with `ttlSeconds` <= 0 removes) the safe point of a service and returns the lowest of all.
-   * A new one below that minimum is not stored.
+   * The old API. Sets the safe point of a service, or removes it if `ttlSeconds` <= 0, and returns the minimum over all
+   * services. A safe point below the current minimum is not stored.
    */
   updateService(
     serviceId: string,
@@ -266,29 +272,29 @@ export class Gc {
     return this.minService(scope);
   }
 
-  /** The lowest safe point of all services, gc_worker (the txn safe point, for good) among them. */
+  /** Returns the lowest safe point of all services, including gc_worker (the txn safe point, which never expires). */
   minService(scope?: GcScope): ServiceSafePoint {
     const state = this.state(scope);
     const barrier = lowest(state.barriers);
-    // At a tie it is the service that holds gc_worker back.
+    // On a tie, report the service, because it is what holds gc_worker back.
     if (barrier !== undefined && barrier.ts <= state.txnSafePoint) {
       return { serviceId: barrier.id, ttlSeconds: this.ttlOf(barrier), safePoint: barrier.ts };
     }
     return { serviceId: GC_WORKER, ttlSeconds: FOREVER, safePoint: state.txnSafePoint };
   }
 
-  /** All service safe points as the old API lists them: the barriers, and gc_worker at the end. */
+  /** Returns all service safe points as the old API lists them: the barriers, followed by gc_worker. */
   services(scope?: GcScope): Barrier[] {
     const { barriers, txnSafePoint } = this.state(scope);
     return [...barriers, { id: GC_WORKER, ts: txnSafePoint, expiresAt: undefined }];
   }
 
-  /** Seconds left. */
+  /** Returns the remaining TTL in seconds. */
   ttlOf(barrier: Barrier): bigint {
     return barrier.expiresAt === undefined ? FOREVER : BigInt(Math.max(0, barrier.expiresAt - this.#nowSeconds()));
   }
 
-  /** Keyspaces whose metadata says `gc_management_type = keyspace_level` keep their own state. */
+  /** Returns the keyspaces with their own GC state (`gc_management_type = keyspace_level`). */
   keyspacesWithOwnGc(): number[] {
     const prefix = `${this.#keys.root}/keyspaces/gc/`;
     const ids = new Set<number>();
@@ -297,7 +303,7 @@ export class Gc {
   }
 
   #expiry(ttlSeconds: bigint): number | undefined {
-    // Beyond a million years is never; unix seconds stay exact numbers.
+    // Treat more than a million years as infinite, so that the expiry time remains a safe integer.
     return ttlSeconds > 31_536_000_000_000n ? undefined : this.#nowSeconds() + Number(ttlSeconds);
   }
 
@@ -308,7 +314,7 @@ export class Gc {
 
 interface Blocker {
   readonly ts: bigint;
-  /** Says in words why garbage is not collected. */
+  /** A description of what blocks garbage collection. */
   readonly what: string;
 }
 
@@ -326,5 +332,5 @@ function max(a: bigint, b: bigint): bigint {
   return a > b ? a : b;
 }
 
-/** What the protocol names when it means the whole cluster. */
+/** The keyspace ID by which the protocol refers to the whole cluster. */
 export const NULL_KEYSPACE = 0xffff_ffff;

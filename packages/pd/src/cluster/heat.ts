@@ -1,7 +1,7 @@
 /**
- * How hot peers and stores are, over several reports: reads as stores tell them every 10 s, writes as leaders tell them every minute. Rates are
- * smoothed, so that a short burst moves nothing, and a peer counts for how many reports it has been hot. In memory: what a restart forgets is told
- * again soon.
+ * Tracks the load of peers and stores over several reports. Stores report reads every 10 s, and leaders report writes
+ * every minute. Rates are smoothed so that a short burst triggers no scheduling, and each peer has a hot degree that
+ * counts its hot reports. The state is only in memory, because heartbeats rebuild it soon after a restart.
  */
 import type * as pdpb from '@tessera/proto/pdpb';
 import { exceeds, type Flow, type HotKind, READ_MIN, WRITE_MIN } from './flow.ts';
@@ -10,20 +10,20 @@ import { type RegionInfo, readQueries, writeQueries } from './region-info.ts';
 export interface HeatEntry {
   readonly storeId: number;
   readonly regionId: number;
-  /** A second. */
+  /** Rates per second. */
   readonly flow: Flow;
-  /** Reports in which it was hot, less those in which it was not. */
+  /** The number of reports in which the peer was hot, minus those in which it was not. */
   readonly degree: number;
 }
 
 export const NO_FLOW: Flow = { bytes: 0, keys: 0, queries: 0 };
-/** Weight of the newest report: after three, nine tenths of a change are believed. */
+/** The weight of the newest report. After three reports, the average reflects 90 % of a change. */
 const NEWEST = 0.6;
-/** A peer that was hot for long cools down no slower than this. */
+/** Caps the degree, which bounds how long a peer takes to cool down. */
 const MAX_DEGREE = 30;
-/** Shorter reports say more of the clock than of the traffic. */
+/** Reports that cover a shorter interval are ignored, because clock granularity would distort their rates. */
 const MIN_SECONDS = 3;
-/** Of one store and kind; beyond, new ones wait until others have cooled down. */
+/** Maximum number of tracked peers per store and kind. Further peers are ignored until others cool down. */
 const MAX_PEERS = 10_000;
 
 function mix(old: Flow | undefined, now: Flow): Flow {
@@ -48,7 +48,7 @@ export class Heat {
   };
   readonly #stores: Readonly<Record<HotKind, Map<number, Flow>>> = { read: new Map(), write: new Map() };
 
-  /** All that a store serves. */
+  /** Returns the total load of a store. */
   storeFlow(kind: HotKind, storeId: number): Flow {
     return this.#stores[kind].get(storeId) ?? NO_FLOW;
   }
@@ -61,7 +61,7 @@ export class Heat {
     return this.#peers[kind].get(storeId)?.get(regionId);
   }
 
-  /** What the region is asked at the peer that is asked most: a leader that has just moved is known by the old one's reports. */
+  /** Returns the flow of the region's busiest peer. After a leader transfer, that is still the previous leader. */
   regionFlow(kind: HotKind, { meta }: RegionInfo): Flow {
     let most = NO_FLOW;
     for (const { storeId } of meta.peers) {
@@ -71,7 +71,7 @@ export class Heat {
     return most;
   }
 
-  /** A store's heartbeat: all of its reads and writes, and which regions are read much. */
+  /** Records a store heartbeat, which has the store's total reads and writes and its read-hot regions. */
   storeReported(stats: pdpb.StoreStats): void {
     const { storeId, interval, queryStats } = stats;
     const seconds = (interval?.endTimestamp ?? 0) - (interval?.startTimestamp ?? 0);
@@ -80,18 +80,18 @@ export class Heat {
     const written = { bytes: stats.bytesWritten, keys: stats.keysWritten, queries: writeQueries(queryStats) };
     this.#stores.read.set(storeId, mix(this.#stores.read.get(storeId), scaled(read, seconds)));
     this.#stores.write.set(storeId, mix(this.#stores.write.get(storeId), scaled(written, seconds)));
-    const told = new Set<number>();
+    const reported = new Set<number>();
     for (const { regionId, readBytes, readKeys, queryStats: queries } of stats.peerStats) {
-      told.add(regionId);
+      reported.add(regionId);
       const flow = scaled({ bytes: readBytes, keys: readKeys, queries: readQueries(queries) }, seconds);
       this.#note('read', storeId, regionId, flow);
     }
-    // Stores name only what is read much.
+    // Stores report only hot peers, so a peer that is missing from the report has cooled down.
     for (const { regionId } of this.peersOf('read', storeId))
-      if (!told.has(regionId)) this.#note('read', storeId, regionId, NO_FLOW);
+      if (!reported.has(regionId)) this.#note('read', storeId, regionId, NO_FLOW);
   }
 
-  /** A region's heartbeat: every member writes what its leader writes. */
+  /** Records a region heartbeat. Every peer has the same write load as the leader. */
   regionReported({ meta, stats }: RegionInfo): void {
     const { writtenBytes, writtenKeys, writeQueries: queries, seconds } = stats;
     if (seconds < MIN_SECONDS) return;
@@ -99,7 +99,7 @@ export class Heat {
     for (const { storeId } of meta.peers) this.#note('write', storeId, meta.id, flow);
   }
 
-  /** The region is no more. */
+  /** Removes a region that no longer exists. */
   forget(regionId: number, storeIds: Iterable<number>): void {
     for (const storeId of storeIds) {
       this.#peers.read.get(storeId)?.delete(regionId);

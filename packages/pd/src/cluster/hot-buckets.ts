@@ -1,15 +1,16 @@
 /**
- * Which parts of regions are hot: stores that divide their regions into buckets report what happens in each (`ReportBuckets`). As TiKV PD's
- * `pkg/statistics/buckets`: a bucket's degree rises with each report in which much happened there, and falls with each other one. New buckets
- * take over the degree of those in whose place they are. Only what is warm is kept.
+ * Tracks the hot parts of regions. Stores that divide regions into buckets report the traffic of each
+ * (`ReportBuckets`). As in TiKV PD's `pkg/statistics/buckets`, a bucket's degree rises with each hot report and falls
+ * with each cold one, and a new bucket inherits the degree of the buckets that it overlaps. Only regions with a nonzero
+ * degree are kept.
  */
 import { latin1 } from '@tessera/base';
 import type { Buckets } from '@tessera/proto/metapb';
 
 const DEGREE_MAX = 20;
-/** A second, from which on it is much. */
-const MUCH = { readBytes: 8192, readKeys: 128, writeBytes: 1024, writeKeys: 32 };
-/** Regions with warm buckets; far more than a cluster has at a time. */
+/** The rates per second above which a bucket is hot. */
+const HOT_RATES = { readBytes: 8192, readKeys: 128, writeBytes: 1024, writeKeys: 32 };
+/** Maximum number of tracked regions, far more than are hot at once in any cluster. */
 const REGIONS_MAX = 100_000;
 const USUAL_PERIOD_MS = 10_000;
 
@@ -18,7 +19,7 @@ export interface HotBucket {
   readonly startKey: string;
   readonly endKey: string;
   readonly degree: number;
-  /** These a second. */
+  /** This and the following fields are rates per second. */
   readonly readBytes: number;
   readonly readKeys: number;
   readonly writeBytes: number;
@@ -36,10 +37,14 @@ export class HotBuckets {
     const buckets = keys.slice(1).map((end, i) => {
       const rate = (amounts: readonly number[] | undefined): number => Math.floor((amounts?.[i] ?? 0) / seconds);
       const rates = {
-        ...{ readBytes: rate(stats?.readBytes), readKeys: rate(stats?.readKeys) },
-        ...{ writeBytes: rate(stats?.writeBytes), writeKeys: rate(stats?.writeKeys) },
+        readBytes: rate(stats?.readBytes),
+        readKeys: rate(stats?.readKeys),
+        writeBytes: rate(stats?.writeBytes),
+        writeKeys: rate(stats?.writeKeys),
       };
-      const isHot = (Object.keys(MUCH) as (keyof typeof MUCH)[]).some((name) => rates[name] > MUCH[name]);
+      const isHot = (Object.keys(HOT_RATES) as (keyof typeof HOT_RATES)[]).some(
+        (name) => rates[name] > HOT_RATES[name],
+      );
       const range = { startKey: latin1(keys[i] ?? NO_KEY), endKey: latin1(end) };
       const degree = Math.max(0, ...before.filter((old) => overlap(old, range)).map((old) => old.degree));
       return { ...range, ...rates, degree: isHot ? Math.min(DEGREE_MAX, degree + 1) : Math.max(0, degree - 1) };
@@ -50,7 +55,7 @@ export class HotBuckets {
     } else this.#byRegion.delete(regionId);
   }
 
-  /** Those of a degree, by region; of all regions when none is named. */
+  /** Returns the buckets with at least `degree`, by region. An empty `regionIds` selects all regions. */
   hot(degree: number, regionIds: ReadonlySet<number>): ReadonlyMap<number, readonly HotBucket[]> {
     const found = new Map<number, readonly HotBucket[]>();
     for (const [id, { buckets }] of this.#byRegion) {
@@ -61,7 +66,7 @@ export class HotBuckets {
     return found;
   }
 
-  /** Of the regions that were there before a split or a merge. */
+  /** Returns the buckets that other regions had in this range before a split or merge. */
   #overlapping(startKey: string, endKey: string): HotBucket[] {
     const range = { startKey, endKey };
     return [...this.#byRegion.values()].flatMap(({ buckets }) => buckets.filter((bucket) => overlap(bucket, range)));

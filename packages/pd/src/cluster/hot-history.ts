@@ -1,6 +1,7 @@
 /**
- * Which peers were hot, in samples of `schedule.hot-regions-write-interval`, for `schedule.hot-regions-reserved-days`: so that somebody who comes after the peak
- * can see it. A sample has the hottest peers only, and lies in PD's own state: about 10 KiB each.
+ * The history of hot peers, for investigating a peak afterwards. A sample is taken every
+ * `schedule.hot-regions-write-interval` and kept for `schedule.hot-regions-reserved-days`. It contains only the hottest
+ * peers and takes about 10 KiB of PD's replicated state.
  */
 import { fromUtf8 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -11,11 +12,11 @@ import type { HotKind } from './flow.ts';
 import { type HotPeer, hotPeers } from './hot-peers.ts';
 import type { Keys } from './keys.ts';
 
-/** Of each kind in a sample. */
+/** Maximum number of peers of each kind (read, write) per sample. */
 const MAX_PEERS = 32;
 const DAY_MS = 86_400_000;
 
-/** Named as TiKV PD's JSON has it; times in Unix milliseconds. */
+/** The field names are those of TiKV PD's JSON. Times are in Unix milliseconds. */
 export interface HotRecord {
   readonly update_time: number;
   readonly region_id: number;
@@ -49,7 +50,7 @@ export class HotHistory {
     this.#sampledMs = parts.clock.monotonicMs();
   }
 
-  /** Takes a sample when one is due, and drops what is too old. */
+  /** Takes a sample if one is due, and deletes expired samples. */
   tick(): void {
     const { clock, storage, keys, config } = this.#parts;
     const days = config()['schedule.hot-regions-reserved-days'];
@@ -85,7 +86,7 @@ export class HotHistory {
     });
   }
 
-  /** In order of time; both ends belong to it. */
+  /** Returns the records between two times, both inclusive, in chronological order. */
   between(fromMs: number, toMs: number): HotRecord[] {
     const { storage, keys } = this.#parts;
     return storage

@@ -1,6 +1,7 @@
 /**
- * Which peers are hot now: what writes cost every member, as leaders' heartbeats say, and what reads cost the store that serves
- * them, as its own heartbeats say. Computed when asked; nothing is kept between reports.
+ * Finds the peers that are hot now. Write load comes from the leaders' region heartbeats and applies to every peer.
+ * Read load comes from the heartbeat of the store that serves the reads. The result is computed on demand from the last
+ * reports.
  */
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
@@ -14,7 +15,7 @@ export interface HotPeer {
   readonly region: RegionInfo;
   readonly isLeader: boolean;
   readonly isLearner: boolean;
-  /** A second. */
+  /** This and the next two fields are rates per second. */
   readonly bytes: number;
   readonly keys: number;
   readonly queries: number;
@@ -23,8 +24,8 @@ export interface HotPeer {
 }
 
 /**
- * Was the region hot by its leader's last report, or by what any of its stores says of its reads? `statsOf` is what a store last
- * reported.
+ * Returns whether the region was hot in its leader's last report, or read-hot in the last report of any of its stores.
+ * `statsOf` returns a store's last report.
  */
 export function isHotRegion(
   { meta, stats }: RegionInfo,
@@ -35,27 +36,27 @@ export function isHotRegion(
   if (exceeds(written, seconds, WRITE_MIN)) return true;
   if (exceeds({ bytes: readBytes, keys: readKeys, queries: reads }, seconds, READ_MIN)) return true;
   return meta.peers.some(({ storeId }) => {
-    const told = statsOf(storeId);
-    const peer = told?.peerStats.find(({ regionId }) => regionId === meta.id);
+    const report = statsOf(storeId);
+    const peer = report?.peerStats.find(({ regionId }) => regionId === meta.id);
     if (peer === undefined) return false;
     const flow = { bytes: peer.readBytes, keys: peer.readKeys, queries: readQueries(peer.queryStats) };
-    return exceeds(flow, (told?.interval?.endTimestamp ?? 0) - (told?.interval?.startTimestamp ?? 0), READ_MIN);
+    return exceeds(flow, (report?.interval?.endTimestamp ?? 0) - (report?.interval?.startTimestamp ?? 0), READ_MIN);
   });
 }
 
-/** What a hot peer does a second. */
+/** Called for each hot peer with its rates per second. */
 export type HotVisitor = (storeId: number, region: RegionInfo, flow: Flow, atSeconds: number) => void;
 
 const isHot = ({ bytes, keys, queries }: Flow, least: Flow): boolean =>
   bytes >= least.bytes || keys >= least.keys || queries >= least.queries;
 
-/** In no order, and without an object for each: a cluster may have tens of thousands. */
+/** Visits the hot peers in no particular order. It avoids building a list, because there may be tens of thousands. */
 export function eachHotPeer(kind: HotKind, tree: RegionTree, stores: readonly StoreInfo[], visit: HotVisitor): void {
   if (kind === 'write') writtenPeers(tree, visit);
   else readPeers(tree, stores, visit);
 }
 
-/** Most bytes first. */
+/** Returns the hot peers, sorted by descending byte rate. */
 export function hotPeers(kind: HotKind, tree: RegionTree, stores: readonly StoreInfo[]): HotPeer[] {
   const all: HotPeer[] = [];
   eachHotPeer(kind, tree, stores, (storeId, region, flow, atSeconds) => {

@@ -1,13 +1,13 @@
 /**
- * Unique ids for stores, regions, peers and operators, out of a durable window: a restart skips what is left of it,
- * so an id is never given twice.
+ * Allocates unique IDs for stores, regions, peers and operators from a persisted window. A restart skips the rest of
+ * the window, so no ID is allocated twice.
  */
 import { type PdStorage, readU64, u64Bytes } from '../state/pd-storage.ts';
 import type { Keys } from './keys.ts';
 
-/** As TiKV PD: ids are not scarce, syncs are. */
+/** The window size, as in TiKV PD. Wasting IDs is cheaper than syncing often. */
 const WINDOW = 1000;
-/** The next window is fetched when so few are left. */
+/** The next window is persisted when fewer than this many IDs remain. */
 const RESERVE = 100;
 
 export class IdAllocator {
@@ -24,16 +24,16 @@ export class IdAllocator {
     this.#last = this.#end;
   }
 
-  /** All ids up to here may have been given. */
+  /** The end of the window. Any ID up to this one may have been allocated. */
   get end(): number {
     return this.#end;
   }
 
-  /** A new id at once, or undefined while the next window is being made durable. */
+  /** Returns a new ID immediately, or undefined while the next window is being persisted. */
   take(): number | undefined {
     if (this.#end - this.#last < RESERVE && !this.#extending) {
       this.#extending = true;
-      // After a failure the next caller tries again.
+      // After a failure, the next caller retries.
       const done = (): void => {
         this.#extending = false;
       };
@@ -42,7 +42,7 @@ export class IdAllocator {
     return this.#last < this.#end ? ++this.#last : undefined;
   }
 
-  /** When it resolves, so many {@link take} calls find an id, unless others are faster. */
+  /** Extends the window so that `count` calls of {@link take} succeed, unless other callers take the IDs first. */
   async ensure(count: number): Promise<void> {
     if (this.#last + count > this.#end) await this.#extend(count);
   }
@@ -56,16 +56,16 @@ export class IdAllocator {
     });
   }
 
-  /** Later ids are above `id`; they never go back. */
+  /** Ensures that all later IDs are greater than `id`. */
   async skipTo(id: number): Promise<void> {
     if (id > this.#last) await this.allocate(id - this.#last);
   }
 
-  /** The last of `count` consecutive new ids. */
+  /** Allocates `count` consecutive IDs and returns the last one. */
   async allocate(count: number): Promise<number> {
     if (this.#last + count > this.#end) {
       await this.#extend(count);
-      // Others may have taken the window while the promise settled.
+      // Other callers may have used up the window in the meantime.
       return this.allocate(count);
     }
     this.#last += count;

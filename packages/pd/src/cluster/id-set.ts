@@ -1,20 +1,20 @@
 /**
- * A set of ids of which one can be picked at random: they lie in an array, and a table says where each is. The table is an array of
- * numbers with open addressing, which takes a third of the memory of a Map and no time of the garbage collector. Ids that follow each
- * other lie side by side in it.
+ * A set of IDs that supports picking a random element. The IDs are stored in an array, and a hash table maps each to
+ * its position. The hash table is a typed array with open addressing, which takes a third of the memory of a Map and
+ * adds no garbage collection work. Consecutive IDs occupy adjacent slots.
  */
 const SLOTS_MIN = 16;
 
 export class IdSet {
   readonly #ids: number[] = [];
-  /** Positions in `#ids`, from 1; 0 is free. At most two thirds are taken. */
+  /** One-based positions in `#ids`; 0 marks a free slot. The load factor is at most two thirds. */
   #slots = new Int32Array(SLOTS_MIN);
 
   get size(): number {
     return this.#ids.length;
   }
 
-  /** In no order. Borrowed until the next change. */
+  /** The IDs in no particular order. The array is valid until the next change. */
   get ids(): readonly number[] {
     return this.#ids;
   }
@@ -39,7 +39,9 @@ export class IdSet {
     this.#free(slot);
   }
 
-  /** Where the id is, or would be. `position`: of one that is not in `#ids` at this moment. */
+  /**
+   * Returns the slot that holds the ID, or would hold it. `position` identifies an ID that was just popped from `#ids`.
+   */
   #slotOf(id: number, position = -1): number {
     const mask = this.#slots.length - 1;
     let slot = id & mask;
@@ -50,7 +52,7 @@ export class IdSet {
     }
   }
 
-  /** Moves back what stood behind it only because it was taken. */
+  /** Frees a slot and shifts back the entries that were displaced by it (backward-shift deletion). */
   #free(slot: number): void {
     const mask = this.#slots.length - 1;
     let hole = slot;

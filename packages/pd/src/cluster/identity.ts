@@ -1,16 +1,19 @@
-/** The identity of this PD: the cluster id, made once and stored, and the member id, which follows from the name. */
+/**
+ * The identity of this PD: the cluster ID, which is generated once and stored, and the member ID, which is derived from
+ * the name.
+ */
 import { crc32c, utf8 } from '@tessera/base';
 import type { Clock, Random } from '@tessera/env';
 import type { MvccKv } from '../state/mvcc-kv.ts';
 import { type PdStorage, readU64, u64Bytes } from '../state/pd-storage.ts';
 import { CLUSTER_ID_KEY } from './keys.ts';
 
-/** Undefined in a cluster that has had no leader yet. */
+/** Returns undefined if the cluster has never had a leader. */
 export function readClusterId(kv: MvccKv): bigint | undefined {
   return readU64(kv.get(CLUSTER_ID_KEY)?.value);
 }
 
-/** (Unix seconds << 32) + 32 random bits, as TiKV PD makes them. */
+/** Loads or generates the cluster ID. As in TiKV PD, it is (Unix seconds << 32) plus 32 random bits. */
 export async function loadClusterId(storage: PdStorage, clock: Clock, random: Random): Promise<bigint> {
   const stored = readClusterId(storage.log.state.kv);
   if (stored !== undefined) return stored;
@@ -19,7 +22,7 @@ export async function loadClusterId(storage: PdStorage, clock: Clock, random: Ra
   return clusterId;
 }
 
-/** The same after every restart, different for different names or tokens; never 0. */
+/** Derives a nonzero member ID that is stable across restarts and differs between names and between tokens. */
 export function memberIdOf(name: string, token: string): bigint {
   const text = utf8(`${token}/${name}`);
   return (BigInt(crc32c(text)) << 32n) | BigInt(crc32c(text, 0, text.length, 0x7065_6572)) | 1n;

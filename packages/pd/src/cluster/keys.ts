@@ -1,15 +1,18 @@
-/** Where PD keeps its own state in the key-value store: the keys of TiKV's PD (its `pkg/utils/keypath`), as latin1 strings. */
+/** The keys of PD's own state in the key-value store, as latin1 strings. They follow TiKV PD's `pkg/utils/keypath`. */
 
 export const CLUSTER_ID_KEY = '/pd/cluster_id';
 export const GLOBAL_CONFIG_PATH = '/global/config/';
 
 export const MAX_KEYSPACE_ID = 0xff_ffff;
 
-/** Keys outside of PD's own that TiDB and its clients write and read; a keyspace has its own ones. Values are decimal text. */
+/**
+ * The keys outside PD's prefix that TiDB and its clients use. Each keyspace has its own. The values are decimal
+ * strings.
+ */
 export function tidbKeys(keyspaceId: number | undefined): {
-  /** The txn safe point: reads below it fail in the client. */
+  /** The txn safe point. Clients reject reads below it. */
   readonly savedSafePoint: string;
-  /** Below it each TiDB server keeps the start of its oldest transaction. */
+  /** Each TiDB server stores the start timestamp of its oldest transaction under this prefix. */
   readonly minStartTsPrefix: string;
 } {
   const root = keyspaceId === undefined ? '' : `/keyspaces/tidb/${keyspaceId}`;
@@ -30,7 +33,7 @@ export class Keys {
     return `${this.root}/leader`;
   }
 
-  /** metapb.Cluster; its presence means bootstrapped. */
+  /** A metapb.Cluster record, whose presence marks the cluster as bootstrapped. */
   get cluster(): string {
     return `${this.root}/raft`;
   }
@@ -60,7 +63,7 @@ export class Keys {
     return `${this.storeWeightPrefix}${pad(id, 20)}/${what}`;
   }
 
-  /** JSON of the limits that differ from the default, by store id. */
+  /** The store limits that differ from the default, as JSON by store ID. */
   get storeLimits(): string {
     return `${this.root}/schedule/store_limits`;
   }
@@ -93,7 +96,7 @@ export class Keys {
     return `${this.root}/region_label/`;
   }
 
-  /** What schedulers have learned, as JSON by name. */
+  /** The learned state of schedulers, as JSON by scheduler name. */
   get schedulerMemoryPrefix(): string {
     return `${this.root}/scheduler_memory/`;
   }
@@ -102,7 +105,7 @@ export class Keys {
     return `${this.root}/hot_region/`;
   }
 
-  /** By Unix time. */
+  /** The key of the hot region sample taken at a Unix time. */
   hotHistory(wallMs: number): string {
     return `${this.hotHistoryPrefix}${pad(Math.max(0, Math.floor(wallMs)), 16)}`;
   }
@@ -132,12 +135,12 @@ export class Keys {
     return `${this.root}/config`;
   }
 
-  /** Present while a cluster is being restored to a moment from its log backup. */
+  /** Present during a point-in-time restore from a log backup. */
   get pitrRestoreMode(): string {
     return `${this.root}/cluster/markers/pitr-restore-mode`;
   }
 
-  /** JSON of the task of maintenance that runs. */
+  /** The current maintenance task, as JSON. */
   get maintenance(): string {
     return `${this.root}/maintenance_task`;
   }
@@ -154,17 +157,17 @@ export class Keys {
     return `${this.root}/replication_mode/${mode}`;
   }
 
-  /** JSON of the settings that hold for a while, with the times of their ends. */
+  /** The temporary settings with their expiry times, as JSON. */
   get temporaryConfig(): string {
     return `${this.root}/config_ttl`;
   }
 
-  /** GC state of the whole cluster (`undefined`: the unified one) or of a keyspace with its own. */
+  /** The root of the GC state of the whole cluster (`undefined`), or of a keyspace with its own GC. */
   gcRoot(keyspaceId?: number): string {
     return keyspaceId === undefined ? `${this.root}/gc` : `${this.root}/keyspaces/gc/${pad(keyspaceId, 8)}`;
   }
 
-  /** Where TiKV PD has the gc safe points of keyspaces with their own GC. */
+  /** The prefix under which TiKV PD stores the GC safe points of keyspaces with their own GC. */
   get keyspaceGcSafePointPrefix(): string {
     return `${this.root}/keyspaces/gc_safe_point/`;
   }

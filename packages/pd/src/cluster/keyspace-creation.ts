@@ -1,6 +1,6 @@
 /**
- * Making a keyspace: it stays disabled until regions meet at its borders, so that no client sees a region that reaches beyond it. The
- * split checker orders the splits; this only waits for them.
+ * Creates a keyspace. It stays disabled until regions are split at its boundaries, so that no client sees a region that
+ * extends beyond the keyspace. The split checker requests the splits; this module only waits for them.
  */
 import { type Clock, sleep } from '@tessera/env';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
@@ -20,7 +20,7 @@ interface Context {
   readonly closing: AbortSignal;
 }
 
-/** `timeout`: the stores did not split in time, and there is no such keyspace. */
+/** Returns `timeout` if the stores did not split in time. In that case the keyspace is removed again. */
 export async function createKeyspace(
   context: Context,
   name: string,
@@ -28,7 +28,7 @@ export async function createKeyspace(
   id?: number,
 ): Promise<Failure | keyspacepb.KeyspaceMeta | 'timeout'> {
   const { keyspaces, scheduling, settings } = context;
-  // Without stores that report, nobody can split anything: the checker does it when they are there.
+  // While scheduling is inactive, no split can happen, so do not wait. The checker splits the regions later.
   const waits = settings.current['keyspace.wait-region-split'] && scheduling.standstill === undefined;
   if (!waits) return keyspaces.create(name, config, keyspacepb.KeyspaceState.ENABLED, id);
   const meta = await keyspaces.create(name, config, keyspacepb.KeyspaceState.DISABLED, id);

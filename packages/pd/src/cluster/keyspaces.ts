@@ -10,11 +10,11 @@ import { GROUP_KEY, MetaServiceGroups } from './meta-service-groups.ts';
 
 const DEFAULT_KEYSPACE = 'DEFAULT';
 const NAME = /^[-A-Za-z0-9_]{1,20}$/;
-/** Config of a keyspace is a handful of switches. */
+/** A keyspace's config is expected to have only a few entries. */
 const MAX_CONFIG_ENTRIES = 100;
 
 const { ENABLED, DISABLED, ARCHIVED, TOMBSTONE } = keyspacepb.KeyspaceState;
-/** From a state to those it may change to; staying is always allowed. */
+/** The allowed state transitions. Setting the current state again is always allowed. */
 const TRANSITIONS: ReadonlyMap<number, readonly number[]> = new Map([
   [ENABLED, [DISABLED]],
   [DISABLED, [ENABLED, ARCHIVED]],
@@ -39,7 +39,7 @@ export class Keyspaces {
     this.#clock = clock;
   }
 
-  /** Creates `DEFAULT` and the others named, where they are missing. */
+  /** Creates `DEFAULT` and the named keyspaces if they do not exist. */
   async ensure(names: readonly string[]): Promise<void> {
     for (const name of [DEFAULT_KEYSPACE, ...names]) {
       if (this.byName(name) === undefined) await this.create(name, new Map());
@@ -62,7 +62,7 @@ export class Keyspaces {
     return id === undefined ? undefined : this.byId(Number(Buffer.from(id).toString('latin1')));
   }
 
-  /** From `startId` on, by id; `limit` 0 is all. */
+  /** Returns the keyspaces from `startId` on, sorted by ID. A `limit` of 0 means no limit. */
   all(startId = 0, limit = 0): keyspacepb.KeyspaceMeta[] {
     const kv = this.#storage.log.state.kv;
     const prefix = this.#keys.keyspaceMetaPrefix;
@@ -70,7 +70,7 @@ export class Keyspaces {
     return typeof result === 'string' ? [] : result.kvs.map(({ value }) => this.#read(value));
   }
 
-  /** The id of the first keyspace from `fromId` on; undefined when there is none. */
+  /** Returns the ID of the first keyspace at or after `fromId`, or undefined if there is none. */
   nextId(fromId: number): number | undefined {
     const prefix = this.#keys.keyspaceMetaPrefix;
     const result = this.#storage.log.state.kv.range({
@@ -82,12 +82,12 @@ export class Keyspaces {
     return key === undefined ? undefined : Number.parseInt(key.slice(prefix.length), 10);
   }
 
-  /** Does the keyspace run its own garbage collection? */
+  /** Returns whether the keyspace runs its own garbage collection. */
   hasOwnGc(meta: keyspacepb.KeyspaceMeta): boolean {
     return meta.config.get('gc_management_type') === 'keyspace_level';
   }
 
-  /** `state`: DISABLED while its regions are still to be split. */
+  /** Creates a keyspace. Pass DISABLED as `state` if its regions must be split first. */
   create(
     name: string,
     config: ReadonlyMap<string, string>,
@@ -106,7 +106,7 @@ export class Keyspaces {
         return new Failure(pdpb.ErrorType.DUPLICATED_ENTRY, `keyspace already exists: ${wantedId}`);
       }
       const id = wantedId ?? (name === DEFAULT_KEYSPACE ? 0 : this.#freeId());
-      if (id > MAX_KEYSPACE_ID) return unknown('no keyspace id is left');
+      if (id > MAX_KEYSPACE_ID) return unknown('cannot create a keyspace: all keyspace IDs are in use');
       const now = Math.floor(this.#clock.wallMs() / 1000);
       const group = this.metaServices.pick();
       const settings = new Map([...config].filter(([key]) => key !== GROUP_KEY));
@@ -128,7 +128,7 @@ export class Keyspaces {
     return last === undefined ? 1 : Number.parseInt(last.slice(prefix.length), 10) + 1;
   }
 
-  /** Of a keyspace that nobody could use yet. */
+  /** Removes a keyspace that has never been enabled. */
   async remove(meta: keyspacepb.KeyspaceMeta): Promise<void> {
     await this.#storage.change(() =>
       this.#storage.write([
@@ -155,7 +155,7 @@ export class Keyspaces {
     });
   }
 
-  /** Undefined values remove a key. */
+  /** Changes a keyspace's config. An undefined value removes the key. */
   setConfig(id: number, changes: ReadonlyMap<string, string | undefined>): Promise<Failure | keyspacepb.KeyspaceMeta> {
     return this.#storage.change(async () => {
       const meta = this.byId(id);
@@ -172,7 +172,7 @@ export class Keyspaces {
     });
   }
 
-  /** `oldGroup`: of services for its metadata, that it belonged to. */
+  /** `oldGroup` is the meta-service group to which the keyspace belonged before. */
   async #save(
     meta: Omit<keyspacepb.KeyspaceMetaInit, 'config'> & { readonly config: ReadonlyMap<string, string> },
     id: number,

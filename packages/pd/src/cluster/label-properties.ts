@@ -1,4 +1,7 @@
-/** Properties that people give to labels of stores (`config set label-property`). One has a meaning: stores with a `reject-leader` label lead nothing. */
+/**
+ * Properties attached to store labels (`config set label-property`). Only `reject-leader` has an effect: stores with
+ * such a label hold no leaders.
+ */
 import { fromUtf8 } from '@tessera/base';
 import { type Labelled, labelOf } from '../placement/rule.ts';
 import type { PdStorage } from '../state/pd-storage.ts';
@@ -19,12 +22,12 @@ export class LabelProperties {
     if (saved !== undefined) this.#all = JSON.parse(fromUtf8(saved)) as Properties;
   }
 
-  /** As TiKV PD shows them: labels by property. */
+  /** The labels by property, in the format that TiKV PD returns. */
   get all(): Properties {
     return this.#all;
   }
 
-  /** Sets or deletes one. */
+  /** Adds a label to a property, or removes it. */
   async change(
     property: string,
     label: { readonly key: string; readonly value: string },

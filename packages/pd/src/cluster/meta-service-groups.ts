@@ -1,14 +1,15 @@
 /**
- * Services outside of the placement driver that keep metadata of keyspaces, in groups, as TiKV PD's meta-service groups: this only says which
- * keyspace belongs to which group, and where a group is reached. A new keyspace gets the enabled group that has fewest.
+ * TiKV PD's meta-service groups: external services that store the metadata of keyspaces. PD only records which keyspace
+ * belongs to which group, and the addresses of each group. A new keyspace is assigned to the enabled group with the
+ * fewest keyspaces.
  */
 import { fromUtf8 } from '@tessera/base';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
 import type { Keys } from './keys.ts';
 
-/** In the config of a keyspace. */
+/** The key in a keyspace's config that names its group. */
 export const GROUP_KEY = 'meta_service_group_id';
-/** Shown there, and not kept. */
+/** This key is added to a keyspace's config in responses, but is not stored. */
 const ADDRESSES_KEY = 'meta_service_group_addrs';
 
 export interface MetaServiceStatus {
@@ -55,7 +56,10 @@ export class MetaServiceGroups {
     return { key: this.#keyOf(id, 'status'), value: JSON.stringify({ ...this.statusOf(id), ...changes }) };
   }
 
-  /** Undefined addresses remove a group; `isUsed` says whether a keyspace belongs to one. Answers why not, if not. */
+  /**
+   * Sets the addresses of groups; undefined removes a group. `isUsed` returns whether any keyspace belongs to a group.
+   * Returns an error message if the change is rejected.
+   */
   patch(
     changes: ReadonlyMap<string, string | undefined>,
     isUsed: (id: string) => boolean,
@@ -73,7 +77,7 @@ export class MetaServiceGroups {
     });
   }
 
-  /** False: there is no such group. */
+  /** Returns false if the group does not exist. */
   setStatus(id: string, changes: Partial<MetaServiceStatus>): Promise<boolean> {
     return this.#storage.change(async () => {
       if (!this.all().has(id)) return false;
@@ -82,20 +86,20 @@ export class MetaServiceGroups {
     });
   }
 
-  /** For a new keyspace; undefined when no group is enabled. */
+  /** Selects the group for a new keyspace, or returns undefined if no group is enabled. */
   pick(): string | undefined {
     const enabled = [...this.all().keys()].filter((id) => this.statusOf(id).enabled);
     const count = (id: string): number => this.statusOf(id).assignment_count;
     return enabled.sort((a, b) => count(a) - count(b))[0];
   }
 
-  /** Why a keyspace cannot move there; undefined when it can. */
+  /** Returns why a keyspace cannot move to the group, or undefined if it can. */
   refuses(id: string): string | undefined {
     if (!this.all().has(id)) return 'unknown meta-service group';
     return this.statusOf(id).enabled ? undefined : 'meta-service group is disabled';
   }
 
-  /** What is to be written with a keyspace that moves from one group to another. */
+  /** Returns the writes that update the counts when a keyspace moves from one group to another. */
   moved(from: string | undefined, to: string | undefined): Write[] {
     if (from === to) return [];
     const left = from === undefined ? 0 : this.statusOf(from).assignment_count;
@@ -105,13 +109,13 @@ export class MetaServiceGroups {
     ];
   }
 
-  /** The config of a keyspace as it is shown. */
+  /** Returns a keyspace's config as it appears in responses. */
   shown(config: ReadonlyMap<string, string>): Map<string, string> {
     const addresses = config.has(GROUP_KEY) ? this.all().get(config.get(GROUP_KEY) ?? '') : undefined;
     return new Map([...this.kept(config), ...(addresses === undefined ? [] : [[ADDRESSES_KEY, addresses] as const])]);
   }
 
-  /** The config of a keyspace as it is written. */
+  /** Returns a keyspace's config as it is stored. */
   kept(config: ReadonlyMap<string, string>): Map<string, string> {
     return new Map([...config].filter(([key]) => key !== ADDRESSES_KEY));
   }

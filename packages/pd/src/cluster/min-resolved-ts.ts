@@ -1,6 +1,6 @@
 /**
- * The minimum resolved timestamp of the cluster: reads at or below it see everything. Stores report theirs each
- * second; the minimum is saved when it has grown, so that it never goes back over a restart.
+ * The minimum resolved timestamp of the cluster. Reads at or below it see all committed data. Stores report theirs
+ * every second, and the minimum is persisted whenever it advances, so that it never regresses after a restart.
  */
 import type { Clock } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
@@ -9,9 +9,9 @@ import type { Keys } from './keys.ts';
 import type { RegionTree } from './region-tree.ts';
 import type { StoreInfo, Stores } from './stores.ts';
 
-/** What PD says of a store whose timestamp means nothing. */
+/** The value that PD reports for a store that does not count towards the minimum. */
 const NONE = 2n ** 64n - 1n;
-/** Longer than that after a start no more leaders are waited for. */
+/** Maximum time after startup to wait for all region leaders to report. */
 const LEADERS_LATE_MS = 300_000;
 
 export class MinResolvedTs {
@@ -34,14 +34,14 @@ export class MinResolvedTs {
     this.#saved = readHex(storage.get(this.#key));
   }
 
-  /** 0n before anything was reported. */
+  /** The cluster's minimum, or 0n before the first report. */
   get cluster(): bigint {
     return this.#saved;
   }
 
   /**
-   * What the store reported; 0n before it did. A store that leads no region has nothing to resolve and reports no progress, so it must
-   * not count: it would hold the minimum back for ever. The same holds for TiFlash and for what is gone.
+   * Returns the store's last reported value, or 0n if it has not reported. A store without leaders reports no progress
+   * and would hold the minimum back forever, so it is excluded. TiFlash and tombstone stores are excluded too.
    */
   of(store: StoreInfo | undefined): bigint {
     if (store === undefined || store.meta.state === metapb.StoreState.Tombstone) return NONE;
@@ -49,7 +49,7 @@ export class MinResolvedTs {
     return this.#tree.byStore.loadOf(store.meta.id).leaders === 0 ? NONE : store.minResolvedTs;
   }
 
-  /** Saves the minimum when it has grown. */
+  /** Persists the minimum if it has advanced. */
   save(): void {
     if (this.#saving || !this.#knowsLeaders()) return;
     let current = NONE;
@@ -65,7 +65,10 @@ export class MinResolvedTs {
     });
   }
 
-  /** After a start of PD, a store whose regions have not reported yet looks as if it led nothing. */
+  /**
+   * After PD starts, a store whose regions have not reported yet appears to have no leaders and would be wrongly
+   * excluded.
+   */
   #knowsLeaders(): boolean {
     if (this.#clock.monotonicMs() - this.#startedMs >= LEADERS_LATE_MS) return true;
     const known = this.#stores.all().reduce((sum, { meta }) => sum + this.#tree.byStore.loadOf(meta.id).leaders, 0);

@@ -1,7 +1,8 @@
 /**
- * The most frequent message of all, read without decoding it: a region whose leader has nothing to say but what was read and written.
- * Its amounts go into what is known of the region. Everything else is left to the ordinary way, also what is merely unusual.
- * HOT: a million regions send one each minute; no allocation but the reader.
+ * The fast path for PD's most frequent message: a region heartbeat in which only the statistics have changed. It reads
+ * the wire format directly and updates the known region in place. Any other heartbeat, even a merely unusual one, takes
+ * the normal path.
+ * HOT: a million regions each send one per minute. Only the reader is allocated.
  */
 import { Reader } from '@tessera/proto';
 import type * as metapb from '@tessera/proto/metapb';
@@ -16,7 +17,7 @@ import {
   writeQueries,
 } from './region-info.ts';
 
-/** Fields of `pdpb.RegionHeartbeatRequest` and what is in it, with their wire types. */
+/** The tags (field number and wire type) of `pdpb.RegionHeartbeatRequest` and its nested messages. */
 const HEADER = 10;
 const REGION = 18;
 const LEADER = 26;
@@ -43,7 +44,7 @@ type Amounts = { -readonly [K in keyof RegionStats]: number };
 
 export class QuietHeartbeat {
   readonly #byId: (id: number) => RegionInfo | undefined;
-  /** What the message says: valid until the next one. */
+  /** The values of the last message read. They are valid until the next call of {@link read}. */
   clusterId = 0n;
   leaderStore = 0;
   #peers = 0;
@@ -53,7 +54,7 @@ export class QuietHeartbeat {
     this.#byId = byId;
   }
 
-  /** The region, if the message says nothing new of it. */
+  /** Parses a heartbeat. Returns the known region if only its statistics have changed, and undefined otherwise. */
   read(bytes: Uint8Array): RegionInfo | undefined {
     const said = this.said;
     said.writtenBytes = said.readBytes = said.writtenKeys = said.readKeys = 0;
@@ -95,7 +96,9 @@ export class QuietHeartbeat {
     reader.leave(outer);
   }
 
-  /** Undefined: it is not as it was. The version of its epoch grows with each change of its keys. */
+  /**
+   * Returns undefined if the region has changed. Keys are not compared, because a range change increments the epoch.
+   */
   #region(reader: Reader): RegionInfo | undefined {
     const outer = reader.enter();
     let known: RegionInfo | undefined;
@@ -118,7 +121,7 @@ export class QuietHeartbeat {
     return this.#peers === known?.meta.peers.length && !known.meta.isInFlashback ? known : undefined;
   }
 
-  /** The id of the peer. */
+  /** Returns the leader's peer ID. */
   #leader(reader: Reader): number {
     const outer = reader.enter();
     let id = 0;
@@ -132,7 +135,7 @@ export class QuietHeartbeat {
     return id;
   }
 
-  /** False: it is none. */
+  /** Reads a statistics field. Returns false if the tag is not one. */
   #amount(tag: number, reader: Reader): boolean {
     const said = this.said;
     if (tag === BYTES_WRITTEN) said.writtenBytes = reader.uint64();
@@ -171,7 +174,7 @@ export class QuietHeartbeat {
     this.said.readQueries = readQueries(queries);
   }
 
-  /** What {@link read} found becomes what is known of the region; answers by how many MiB it has grown. */
+  /** Applies the statistics from {@link read} to the region, and returns its growth in MiB. */
   apply(region: RegionInfo): number {
     const [said, known] = [this.said, region.stats as Amounts];
     known.writtenBytes = said.writtenBytes;
@@ -183,7 +186,7 @@ export class QuietHeartbeat {
     known.readQueries = said.readQueries;
     known.seconds = said.seconds;
     known.reportedSeconds = said.reportedSeconds;
-    // A leader that has not measured its region says nothing: what it said before holds.
+    // A leader that has not measured its region reports no size, so keep the previous one.
     if (said.approximateSizeMib === 0) return 0;
     const grownMib = said.approximateSizeMib - known.approximateSizeMib;
     known.approximateSizeMib = said.approximateSizeMib;

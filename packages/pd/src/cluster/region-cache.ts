@@ -1,6 +1,7 @@
 /**
- * The regions that a member knows, whoever leads: the tree that answers lookups, their metadata on disk, and the order of their changes.
- * The leader hears of them from stores, the others from the leader (members/region-sync.ts). So a new leader knows them all at once.
+ * The regions that a PD member knows, whether or not it is the leader: the lookup tree, the metadata on disk, and the
+ * change history. The leader learns about regions from stores, and followers learn from the leader
+ * (members/region-sync.ts), so a new leader knows all regions immediately.
  */
 import { type Logger, latin1 } from '@tessera/base';
 import type { Clock, Disk } from '@tessera/env';
@@ -15,17 +16,20 @@ export interface RegionCacheOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly directory: string;
-  /** Encoded `metapb.Region` that the replicated state of an earlier release holds; taken over by a member that has stored none itself. */
+  /**
+   * Encoded `metapb.Region` records from the replicated state of an earlier release. A member without a region file
+   * imports them.
+   */
   readonly old: Map<number, Uint8Array>;
 }
 
-/** Traffic is told to other members in steps of a thousand bytes, as TiKV PD does by default (flow-round-by-digit). */
+/** Traffic changes are synced to other members in steps of 1,000 bytes, TiKV PD's default (flow-round-by-digit). */
 const FLOW_STEP = 1000;
 
 export class RegionCache {
   readonly tree: RegionTree;
   readonly history: RegionHistory;
-  /** Regions that stores had news of, and those whose metadata went to the disk for it. */
+  /** Counts the region changes that stores reported, and those that required a disk write. */
   readonly events = { changed: 0, stored: 0 };
   readonly #storage: RegionStorage;
 
@@ -56,25 +60,25 @@ export class RegionCache {
     return cache;
   }
 
-  /** This member leads from now on: stores report anew, and changes are numbered here. */
+  /** Called when this member becomes the leader. Regions must report again, and this member numbers the changes. */
   lead(term: number): void {
     this.tree.forgetReports();
     this.history.lead(term);
   }
 
-  /** Metadata of a received message, to be kept. */
+  /** Copies the metadata of a received message so that it can be retained. */
   own(meta: metapb.Region): RegionMeta {
     return own(this.tree, meta);
   }
 
-  /** What a store says of a region. */
+  /** Records a region that a store has reported. */
   put(region: RegionInfo): PutResult {
     const result = this.#put(region);
     if (result.kind === 'put' && isNews(result.previous, region)) this.changed(region.meta.id);
     return result;
   }
 
-  /** Other members are to hear of the region. */
+  /** Records a change to the region, to be synced to the other members. */
   changed(id: number): void {
     this.events.changed++;
     this.history.record(id, this.tree.size);
@@ -93,7 +97,7 @@ export class RegionCache {
     return result;
   }
 
-  /** What the leader says of a region, which holds whatever this member has heard before. */
+  /** Records a region from the PD leader. It overrides anything that this member knew before. */
   copy(region: RegionInfo): void {
     const known = this.tree.byId(region.meta.id);
     const isSame = known !== undefined && sameRegion(known.meta, region.meta);
@@ -104,7 +108,7 @@ export class RegionCache {
     this.#put(next);
   }
 
-  /** Forgets a region; a live one comes back with its next heartbeat. */
+  /** Removes a region. If it still exists, its next heartbeat adds it again. */
   remove(id: number): RegionInfo | undefined {
     const region = this.#remove(id);
     if (region !== undefined) this.history.record(id, this.tree.size);
@@ -117,12 +121,12 @@ export class RegionCache {
     return region;
   }
 
-  /** The leader knows no region with this id. */
+  /** Removes a region that the PD leader no longer knows. */
   copyRemoval(id: number): void {
     this.#remove(id);
   }
 
-  /** Resolves when all that is known is durable. False: the disk does not take it. */
+  /** Resolves when all regions are durable, or with false if the write failed. */
   flush(): Promise<boolean> {
     return this.#storage.flush();
   }
@@ -136,7 +140,7 @@ function own(tree: RegionTree, meta: metapb.Region): RegionMeta {
   return new RegionMeta(meta, tree.shared(latin1(meta.startKey)), tree.shared(latin1(meta.endKey)));
 }
 
-/** Is there something that another member would answer differently without? */
+/** Returns whether the change would affect the responses of other members. */
 function isNews(previous: RegionInfo | undefined, region: RegionInfo): boolean {
   if (previous === undefined || previous.meta !== region.meta || previous.leader?.id !== region.leader?.id) return true;
   if (previous.buckets !== region.buckets) return true;

@@ -1,4 +1,4 @@
-/** The states of regions that operators look for (`/pd/api/v1/regions/check/...`), each as a question about one region. */
+/** The region states that `/pd/api/v1/regions/check/...` lists, each as a predicate on one region. */
 import * as metapb from '@tessera/proto/metapb';
 import type { PdConfig } from '../config/items.ts';
 import type { RuleSet } from '../placement/rule-set.ts';
@@ -9,7 +9,7 @@ export interface CheckContext {
   /** How many peers the region should have. */
   readonly replicasOf: (region: RegionInfo) => number;
   readonly stores: Stores;
-  /** MiB; above it a region should have been split, below the other it might be merged. */
+  /** A region above the oversized limits should have been split. One below `undersizedMib` may be merged. */
   readonly oversizedMib: number;
   readonly oversizedKeys: number;
   readonly undersizedMib: number;
@@ -24,7 +24,7 @@ export function regionCheckContext(config: PdConfig, stores: Stores, rules: Rule
   const byRules = config['replication.enable-placement-rules'];
   return {
     replicasOf: (region) => {
-      // None: the region is about to be split.
+      // No rule applies to a region that is about to be split at a rule boundary.
       const wanted = byRules ? rules.applied(region) : [];
       return wanted.reduce((sum, { count }) => sum + count, 0) || maxReplicas;
     },

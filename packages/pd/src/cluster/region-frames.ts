@@ -1,4 +1,4 @@
-/** Reads the frames of the file of regions (region-storage.ts) up to the first that is not whole. */
+/** Reads the frames of the region file (region-storage.ts), up to the first incomplete or corrupt one. */
 import { crc32c } from '@tessera/base';
 import type { DiskFile } from '@tessera/env';
 
@@ -10,10 +10,10 @@ export class Frames {
   readonly #file: DiskFile;
   readonly #sizeBytes: number;
   #buffer = Buffer.alloc(READ_BYTES);
-  /** Of the file: what the buffer begins with, and how much of it is read. */
+  /** The file offset of the buffer's start, and the number of valid bytes in the buffer. */
   #start = 0;
   #length = 0;
-  /** Behind the last good frame. */
+  /** The file offset after the last valid frame. */
   position = 0;
 
   constructor(file: DiskFile, sizeBytes: number) {
@@ -21,7 +21,7 @@ export class Frames {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** Borrowed until the next call. */
+  /** Returns the next frame's payload, which is valid until the next call. */
   async next(): Promise<Uint8Array | undefined> {
     if (this.position === 0) {
       if (!(await this.#has(MAGIC.length)) || !this.#buffer.subarray(0, MAGIC.length).equals(MAGIC)) return undefined;
@@ -37,7 +37,7 @@ export class Frames {
     return this.#buffer.subarray(at + FRAME_HEADER_BYTES, end);
   }
 
-  /** Has `count` bytes from `position` in the buffer, if the file has them. */
+  /** Loads `count` bytes from `position` into the buffer. Returns false if the file is too short. */
   async #has(count: number): Promise<boolean> {
     const at = this.position - this.#start;
     if (at + count <= this.#length) return true;

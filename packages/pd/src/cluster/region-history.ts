@@ -1,54 +1,58 @@
 /**
- * Which regions changed, and in what order: a ring of ids under growing indexes, from which members that were away hear what is new.
+ * The history of region changes: a ring buffer of region IDs with increasing indexes, from which lagging members catch
+ * up.
  *
- * The leader of each term numbers from the start of that term's range, and the others note its changes under its numbers. So an index
- * says what a member has seen, whoever led then: if the present leader has seen the change before it, it knows all that followed.
- * HOT: {@link record} once for each change.
+ * Each term has its own range of indexes. The term's leader numbers changes from the start of that range, and followers
+ * record them under the same numbers. An index therefore identifies what a member has seen, regardless of who was the
+ * leader then: if the current leader has the preceding change, it also has all later ones.
+ * HOT: {@link record} runs once per change.
  */
 
-/** A term has so many indexes: a million changes a second for an hour. Terms up to 2 million fit into a safe integer. */
+/**
+ * Indexes per term, enough for a million changes per second for an hour. Terms up to 2 million fit into a safe integer.
+ */
 const TERM_INDEXES = 2 ** 32;
 const CAPACITY_MIN = 1 << 14;
 
 export class RegionHistory {
   #indexes = new Float64Array(CAPACITY_MIN);
   #ids = new Float64Array(CAPACITY_MIN);
-  /** Position of the oldest; they wrap around. */
+  /** The position of the oldest entry in the ring. */
   #first = 0;
   #count = 0;
   #next: number;
-  /** Hears of every change. */
+  /** Called after every change. */
   onChange: () => void = () => undefined;
 
   constructor(next: number) {
     this.#next = next;
   }
 
-  /** The index of the change to come: all before it are seen. */
+  /** The index of the next change. All earlier changes have been seen. */
   get next(): number {
     return this.#next;
   }
 
-  /** This member leads from now on. */
+  /** Called when this member becomes the leader. */
   lead(term: number): void {
     this.#next = Math.max(this.#next, term * TERM_INDEXES);
-    // So that who has heard of this term, but of no change in it, is known to be up to date.
+    // Record a marker, so that a member that has seen this term but no change in it is recognized as up to date.
     this.record(0, 0);
   }
 
-  /** The leader has told everything anew, up to here: what happened before is not known in its order. */
+  /** Discards the history after a full sync from the leader, and continues at `index`. */
   restart(index: number): void {
     this.#count = 0;
     this.#next = index;
   }
 
-  /** The leader has no more changes before this one. */
+  /** Continues at `index`, before which the leader has no further changes. */
   skipTo(index: number): void {
     if (index < this.#next) this.restart(index);
     else this.#next = index;
   }
 
-  /** `regions`: how many there are; it is not worth it to remember more changes than that. */
+  /** Records a change. `regions` is the total number of regions; a longer history would cost more than a full sync. */
   record(id: number, regions: number): void {
     const capacity = this.#ids.length;
     if (this.#count === capacity) {
@@ -64,7 +68,7 @@ export class RegionHistory {
     this.onChange();
   }
 
-  /** Can somebody who has seen all before `index` be told the rest? */
+  /** Returns whether a member that has seen all changes before `index` can catch up from this history. */
   reaches(index: number): boolean {
     return index === this.#next || this.#has(index - 1) || this.#has(index);
   }
@@ -74,7 +78,10 @@ export class RegionHistory {
     return position < this.#count && this.#indexes[this.#at(position)] === index;
   }
 
-  /** Ids of the changes from `index` on, at most `limit`, and the index behind them. An id may come more than once; 0 is none. */
+  /**
+   * Returns the region IDs of up to `limit` changes from `index` on, and the index after them. An ID may repeat, and 0
+   * is a marker.
+   */
   from(index: number, limit: number): { readonly ids: readonly number[]; readonly next: number } {
     const ids: number[] = [];
     let position = this.#search(index);
@@ -87,7 +94,7 @@ export class RegionHistory {
     return (this.#first + position) % this.#ids.length;
   }
 
-  /** The position of the first with this index or a greater one. */
+  /** Returns the position of the first entry at or after `index`. */
   #search(index: number): number {
     let low = 0;
     let high = this.#count;

@@ -1,6 +1,7 @@
 /**
- * What PD knows of a region: its durable metadata and what its leader's heartbeats say. There may be a million of them, so they
- * share what they can: keys with their neighbours, epochs with each other, the leader with the list of peers.
+ * What PD knows about a region: its durable metadata and the state from its leader's heartbeats. There may be a million
+ * regions, so they share objects where possible: boundary keys with their neighbours, epochs with each other, and the
+ * leader with the peer list.
  */
 import { fromLatin1, latin1 } from '@tessera/base';
 import * as metapb from '@tessera/proto/metapb';
@@ -11,15 +12,18 @@ export interface RegionInfo {
   /** Latin1; `endKey` undefined is the end of the key space. */
   readonly startKey: string;
   readonly endKey: string | undefined;
-  /** Undefined until a heartbeat names it. */
+  /** Undefined until a heartbeat reports the leader. */
   readonly leader: metapb.Peer | undefined;
-  /** Raft term of the leader that reported; 0 unknown. */
+  /** The Raft term of the reporting leader, or 0 if it is unknown. */
   readonly term: number;
   readonly downPeers: readonly pdpb.PeerStats[];
   readonly pendingPeers: readonly metapb.Peer[];
   readonly stats: RegionStats;
   readonly buckets: metapb.Buckets | undefined;
-  /** Its leader has told this member since it leads; else it is known from the disk, from another member or by a split. */
+  /**
+   * Whether the region has sent a heartbeat since this member became the leader. If not, it is known only from disk,
+   * from another member or from a split report.
+   */
   readonly isReported: boolean;
 }
 
@@ -28,15 +32,15 @@ export interface RegionStats {
   readonly readBytes: number;
   readonly writtenKeys: number;
   readonly readKeys: number;
-  /** MiB; at least 1 once reported, 0 before. */
+  /** At least 1 once it has been reported, and 0 before. */
   readonly approximateSizeMib: number;
   readonly approximateKeys: number;
   readonly approximateKvSizeMib: number;
   readonly cpuUsage: number;
-  /** Requests that write, and those that read. */
+  /** The numbers of write and read requests. */
   readonly writeQueries: number;
   readonly readQueries: number;
-  /** That the traffic belongs to; 0 before the first report. */
+  /** The length of the interval that the traffic covers, or 0 before the first report. */
   readonly seconds: number;
   /** Unix time of the report. */
   readonly reportedSeconds: number;
@@ -66,13 +70,13 @@ export function sameRange(a: RegionInfo, b: RegionInfo): boolean {
   return a.startKey === b.startKey && a.endKey === b.endKey;
 }
 
-/** Has `outer` all keys of `inner`? */
+/** Returns whether the range of `outer` contains the range of `inner`. */
 export function covers(outer: RegionInfo, inner: RegionInfo): boolean {
   if (outer.startKey > inner.startKey) return false;
   return outer.endKey === undefined || (inner.endKey !== undefined && inner.endKey <= outer.endKey);
 }
 
-/** Most peers are plain voters: what they all have costs nothing. */
+/** A compact peer for the common case of a plain voter. The constant fields are getters and take no memory. */
 export class Voter implements metapb.Peer {
   readonly id: number;
   readonly storeId: number;
@@ -96,24 +100,29 @@ function ownPeer(peer: metapb.Peer): metapb.Peer {
   return isPlain ? new Voter(peer.id, peer.storeId) : peer;
 }
 
-/** Metadata that PD keeps: keys are strings, which cost a third of arrays of bytes and are made such when somebody wants to see them. */
+/**
+ * Region metadata as PD retains it. Keys are strings, which take a third of the memory of byte arrays, and are
+ * converted on access.
+ */
 export class RegionMeta implements metapb.Region {
   readonly id: number;
   readonly start: string;
-  /** '': the end of all keys. */
+  /** An empty string means the end of the key space. */
   readonly end: string;
   readonly regionEpoch: metapb.RegionEpoch | undefined;
   readonly peers: readonly metapb.Peer[];
   readonly isInFlashback: boolean;
   readonly flashbackStartTs: bigint;
 
-  /** `peers` must be owned. `start` and `end` are what `meta` says, in strings that others may have, too. */
+  /**
+   * `peers` must be owned. `start` and `end` are the region's keys, as strings that may be shared with other regions.
+   */
   constructor(meta: Omit<metapb.Region, 'startKey' | 'endKey' | 'encryptionMeta'>, start: string, end: string) {
     this.id = meta.id;
     this.start = start;
     this.end = end;
     this.regionEpoch = meta.regionEpoch === undefined ? undefined : sharedEpoch(meta.regionEpoch);
-    // Also because an array that grew by one after the other has room for many more.
+    // The copy also drops the spare capacity of an array that was built by appending.
     this.peers = meta.peers.map(ownPeer);
     this.isInFlashback = meta.isInFlashback;
     this.flashbackStartTs = meta.flashbackStartTs;
@@ -127,7 +136,7 @@ export class RegionMeta implements metapb.Region {
     return fromLatin1(this.end);
   }
 
-  /** Stores do not encrypt what they tell PD. */
+  /** Stores do not encrypt the metadata that they send to PD. */
   get encryptionMeta(): undefined {
     return undefined;
   }
@@ -136,7 +145,7 @@ export class RegionMeta implements metapb.Region {
 const EPOCHS = 4096;
 const epochs: (metapb.RegionEpoch | undefined)[] = new Array(EPOCHS).fill(undefined);
 
-/** Most regions have one of a few epochs. */
+/** Interns an epoch. Most regions have one of a few epochs. */
 function sharedEpoch(epoch: metapb.RegionEpoch): metapb.RegionEpoch {
   const slot = (epoch.version * 31 + epoch.confVer) % EPOCHS;
   const known = epochs[slot];
@@ -148,7 +157,7 @@ function sharedEpoch(epoch: metapb.RegionEpoch): metapb.RegionEpoch {
 const NO_PEERS: readonly metapb.Peer[] = [];
 const NO_DOWN_PEERS: readonly pdpb.PeerStats[] = [];
 
-/** A region known by its metadata only, and perhaps the id of its leader. `meta` must be owned. */
+/** Creates a region from its metadata and, optionally, its leader's peer ID. `meta` must be owned. */
 export function regionFromMeta(meta: metapb.Region, leader = 0): RegionInfo {
   const isOwn = meta instanceof RegionMeta;
   const start = isOwn ? meta.start : latin1(meta.startKey);
@@ -172,13 +181,13 @@ function peerOf({ peers }: metapb.Region, id: number): metapb.Peer | undefined {
   return undefined;
 }
 
-/** An owned copy of a message that borrows from a received chunk. */
+/** Returns an owned copy of a message that references a receive buffer. */
 export function ownRegion(meta: metapb.RegionInit): RegionMeta {
   const own = metapb.Region.decode(metapb.Region.encode(meta));
   return new RegionMeta(own, latin1(own.startKey), latin1(own.endKey));
 }
 
-/** Why the region cannot be right; undefined when it can. */
+/** Returns why the region metadata is invalid, or undefined if it is valid. */
 export function invalidRegion(meta: metapb.Region | undefined): string | undefined {
   if (meta === undefined) return 'region is missing';
   if (meta.id === 0) return 'region id is zero';
@@ -218,7 +227,7 @@ export function regionFromHeartbeat(request: pdpb.RegionHeartbeatRequest, meta: 
 
 const NO_INTERVAL = { startTimestamp: 0, endTimestamp: 0 };
 
-/** As TiKV PD sums them. */
+/** Sums the read queries as TiKV PD does. */
 export function readQueries(stats: pdpb.QueryStats | undefined): number {
   return stats === undefined ? 0 : stats.get + stats.scan + stats.coprocessor;
 }
@@ -229,12 +238,12 @@ export function writeQueries(stats: pdpb.QueryStats | undefined): number {
   return put + deleted + deleteRange + prewrite + acquirePessimisticLock + commit + rollback;
 }
 
-/** A region that reported is never shown as empty of size: 1 MiB at least, as PD counts. */
+/** Converts a reported size to MiB. As in TiKV PD, the minimum is 1, because 0 means "not reported". */
 export function toMib(sizeBytes: number): number {
   return Math.max(1, Math.round(sizeBytes / (1 << 20)));
 }
 
-/** Is it the same metadata in other objects? */
+/** Returns whether two metadata objects have equal content. */
 export function sameRegion(a: metapb.Region, b: metapb.Region): boolean {
   const epochA = epochOf(a);
   const epochB = epochOf(b);

@@ -1,4 +1,7 @@
-/** ScatterRegion for many regions: starts the operators, and tries again for those that could not be scattered at once. */
+/**
+ * Implements ScatterRegion for many regions: starts the operators, and retries the regions that cannot be scattered at
+ * once.
+ */
 import { type Clock, sleep } from '@tessera/env';
 import type { Metrics } from '../metrics.ts';
 import type { Coordinator } from '../schedule/coordinator.ts';
@@ -6,16 +9,16 @@ import type { Cluster } from './cluster.ts';
 import type { IdAllocator } from './id-allocator.ts';
 
 const PAUSE_MS = 200;
-/** As PD: what does not go by then fails for good. */
+/** As in TiKV PD, a region that has not been scattered after this many rounds fails. */
 const MAX_ROUNDS = 30;
 const DEFAULT_ROUNDS = 5;
-/** Those that find none in the first round find some in the next. */
+/** The number of peer IDs to reserve in advance. A region that gets no ID in one round gets one in the next. */
 const IDS = 100;
 
 export interface ScatterOutcome {
-  /** Of the regions asked for: scattered, or lying well already. */
+  /** The percentage of the requested regions that were scattered or needed no move. */
   readonly percentage: number;
-  /** Region id to why not. */
+  /** The failure reasons, by region ID. */
   readonly failures: ReadonlyMap<number, string>;
 }
 
@@ -45,7 +48,7 @@ export async function scatterRegions(
       context.metrics.schedule.scattered(why === undefined);
       if (why === undefined) failures.delete(id);
       else failures.set(id, why);
-      // What PD has never heard of does not appear by waiting for it.
+      // Do not retry a region that PD does not know.
       return why !== undefined && context.cluster.regions.tree.byId(id) !== undefined;
     });
   }

@@ -1,15 +1,15 @@
 /**
- * SplitRegions: asks the leaders of the regions that contain the keys to split there, and waits until the keys are
- * region boundaries, for a bounded number of rounds.
+ * Implements SplitRegions: sends split commands to the leaders of the regions that contain the keys, and waits for a
+ * bounded number of rounds until the keys are region boundaries.
  */
 import { latin1 } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
 import type { Cluster } from './cluster.ts';
 
-/** One round asks once and then looks this often. Stores that can split do so within a few hundred milliseconds. */
+/** Each round sends the commands once and then polls. A healthy store splits within a few hundred milliseconds. */
 const ROUND_MS = 1000;
-const LOOK_MS = 50;
-/** Clients name a limit of rounds; theirs counts up to this. */
+const POLL_MS = 50;
+/** The upper bound for the retry limit that clients specify. */
 const MAX_ROUNDS = 10;
 const DEFAULT_ROUNDS = 3;
 
@@ -28,8 +28,8 @@ export async function splitRegions(
   const rounds = Math.min(MAX_ROUNDS, retryLimit > 0 ? retryLimit : DEFAULT_ROUNDS);
   for (let round = 0; round < rounds && !allDone(cluster, keys); round++) {
     if (!askLeaders(cluster, keys)) break;
-    for (let waited = 0; waited < ROUND_MS && !allDone(cluster, keys); waited += LOOK_MS) {
-      await sleep(clock, LOOK_MS, closing);
+    for (let waited = 0; waited < ROUND_MS && !allDone(cluster, keys); waited += POLL_MS) {
+      await sleep(clock, POLL_MS, closing);
     }
   }
   const regionIds: number[] = [];
@@ -49,7 +49,7 @@ function allDone(cluster: Cluster, keys: readonly string[]): boolean {
   return keys.every((key) => isBoundary(cluster, key));
 }
 
-/** False when no leader could be asked: waiting would be in vain. */
+/** Sends the split commands. Returns false if no leader was reachable, in which case waiting is pointless. */
 function askLeaders(cluster: Cluster, keys: readonly string[]): boolean {
   const byRegion = new Map<number, string[]>();
   for (const key of keys) {

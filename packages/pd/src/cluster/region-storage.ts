@@ -1,9 +1,10 @@
 /**
- * The metadata of all regions, and who led them last, on this member's disk, beside the replicated journal: a log of what became of them,
- * written anew when most of it is out of date. Format: docs/internals/formats/pd-regions.md.
+ * Stores the metadata and last leader of all regions on this member's disk, separately from the replicated journal. The
+ * file is a log of region changes that is rewritten when it has too many obsolete records. The format is described in
+ * docs/internals/formats/pd-regions.md.
  *
- * It is a memory, not a promise: changes are written a second later, and what a crash loses comes back with the next heartbeats. A
- * fault of the disk is reported and tried again; nothing else waits for it.
+ * The file is a cache and gives no durability guarantee: changes are written a second later, and the next heartbeats
+ * restore whatever a crash loses. A disk error is logged and retried, and blocks nothing else.
  */
 import { crc32c, describeError, type Logger } from '@tessera/base';
 import { type Clock, type Disk, type DiskFile, makeDurableDirectory, type Timer } from '@tessera/env';
@@ -22,14 +23,14 @@ export interface StoredRegion {
 export interface RegionSource {
   readonly size: number;
   byId(id: number): StoredRegion | undefined;
-  /** In the order of their keys, from the one that contains `from`. */
+  /** Iterates in key order, starting with the region that contains `from`. */
   scan(from: string): Iterable<StoredRegion>;
 }
 
 export interface RegionSink {
-  /** `leader`: the id of the peer that led last; 0 unknown. */
+  /** `leader` is the peer ID of the last known leader, or 0 if it is unknown. */
   region(meta: RegionMeta, leader: number): void;
-  /** The same key, as regions that are there may have it. */
+  /** Returns an equal key string that an existing region already holds, or `key` itself. */
   shared(key: string): string;
   removed(id: number): void;
 }
@@ -40,24 +41,27 @@ export interface RegionStorageOptions {
   readonly log: Logger;
   readonly directory: string;
   readonly regions: RegionSource;
-  /** How far this member has followed the others, see RegionHistory. */
+  /** Returns this member's position in the region history. See RegionHistory. */
   readonly index: () => number;
 }
 
-/** Regions of one frame: written and read in a millisecond or two. */
+/** Maximum number of regions per frame. A frame takes a millisecond or two to write or read. */
 const FRAME_REGIONS = 512;
-/** Changes of so long are written and synced together. */
+/** Changes within this interval are written and synced together. */
 const WRITE_MS = 1000;
 const RETRY_MS = 10_000;
-/** The file is written anew when it holds so many records for each region, and as many more: those out of order take long to read. */
+/**
+ * The file is rewritten when it has more than `RECORDS_PER_REGION` records per region plus `RECORDS_MIN`, because
+ * out-of-order records are slow to load.
+ */
 const RECORDS_PER_REGION = 1.25;
 const RECORDS_MIN = 20_000;
 
-/** Fields of a frame. */
+/** The field tags of a frame. */
 const REGION_TAG = (1 << 3) | 2;
 const REMOVED_TAG = 2 << 3;
 const INDEX_TAG = 3 << 3;
-/** Of the region that follows. */
+/** The leader of the region in the next field. */
 const LEADER_TAG = 4 << 3;
 
 export class RegionStorage {
@@ -66,7 +70,7 @@ export class RegionStorage {
   #file: DiskFile | undefined;
   #fileSizeBytes = 0;
   #records = 0;
-  /** Regions that are not on the disk as they are. */
+  /** The IDs of the regions whose records on disk are out of date. */
   readonly #changed = new Set<number>();
   #timer: Timer | undefined;
   #writing: Promise<boolean> | undefined;
@@ -78,7 +82,10 @@ export class RegionStorage {
     this.#path = `${options.directory}/regions`;
   }
 
-  /** Hands all that is there to `sink`. `index` is what {@link RegionStorageOptions.index} said then; undefined: there was nothing. */
+  /**
+   * Loads all stored regions into `sink`. `index` is the saved value of {@link RegionStorageOptions.index}, or
+   * undefined if there is no file.
+   */
   static async open(
     options: RegionStorageOptions,
     sink: RegionSink,
@@ -104,13 +111,14 @@ export class RegionStorage {
       this.#fileSizeBytes = sizeBytes;
       return index;
     }
-    log.warn?.('the end of the stored regions cannot be read: heartbeats will tell', {
+    log.warn?.('the end of the region file is corrupt; heartbeats will restore the missing regions', {
       file: this.#path,
       offset: frames.position,
       lostBytes: sizeBytes - frames.position,
     });
     await file.close();
-    // What follows the last good frame has changed since; so have regions whose removal was lost.
+    // Changes and removals after the last valid frame are lost. Schedule a rewrite, and return index 0 to force a full
+    // sync.
     this.changed(0);
     return 0;
   }
@@ -141,7 +149,7 @@ export class RegionStorage {
     return index;
   }
 
-  /** The region is not what it was, or is no more. HOT. */
+  /** Marks a region as changed or removed. HOT. */
   changed(id: number): void {
     this.#changed.add(id);
     if (this.#timer === undefined && this.#writing === undefined) this.#writeIn(this.#isFaulty ? RETRY_MS : WRITE_MS);
@@ -155,7 +163,7 @@ export class RegionStorage {
     });
   }
 
-  /** Resolves when all changes so far are durable. False: the disk does not take them. */
+  /** Resolves when all changes so far are durable, or with false if the write failed. */
   async flush(): Promise<boolean> {
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -168,7 +176,7 @@ export class RegionStorage {
     const isWritten = await this.#attempt(async () => {
       while (this.#changed.size > 0) {
         if (this.#file === undefined || this.#records > RECORDS_PER_REGION * this.#options.regions.size + RECORDS_MIN) {
-          await this.#writeAnew();
+          await this.#rewrite();
         } else {
           await this.#writeChanged(this.#file);
         }
@@ -185,11 +193,12 @@ export class RegionStorage {
     const { log } = this.#options;
     try {
       await work();
-      if (this.#isFaulty) log.info?.('regions are stored again', { file: this.#path });
+      if (this.#isFaulty) log.info?.('writes to the region file have recovered', { file: this.#path });
       this.#isFaulty = false;
       return true;
     } catch (error) {
-      if (!this.#isFaulty) log.warn?.('regions cannot be stored', { file: this.#path, error: describeError(error) });
+      if (!this.#isFaulty)
+        log.warn?.('failed to write the region file; retrying', { file: this.#path, error: describeError(error) });
       this.#isFaulty = true;
       return false;
     }
@@ -221,8 +230,8 @@ export class RegionStorage {
     this.#records += ids.length;
   }
 
-  /** What changes meanwhile is written behind it. */
-  async #writeAnew(): Promise<void> {
+  /** Rewrites the whole file. Changes that happen in the meantime are appended afterwards. */
+  async #rewrite(): Promise<void> {
     const { disk, directory, regions, index } = this.#options;
     const changed = [...this.#changed];
     this.#changed.clear();
@@ -272,7 +281,7 @@ export class RegionStorage {
   }
 }
 
-/** One frame: its checksum, its length, its fields. */
+/** Builds one frame, which consists of a checksum, a length and the fields. */
 class FrameWriter {
   readonly #writer = new Writer(1 << 16);
 

@@ -1,6 +1,6 @@
 /**
- * The regions that PD knows: by id and ordered by start key. Never two that overlap: putting a region removes those
- * it overlaps, unless one of them is newer (then the region is stale and refused).
+ * The regions that PD knows, indexed by ID and by start key. Regions never overlap: inserting a region removes those
+ * that it overlaps, unless one of them is newer, in which case the inserted region is rejected as stale.
  */
 import { OrderedMap } from '../state/ordered-map.ts';
 import { epochOf, type RegionInfo, sameRange } from './region-info.ts';
@@ -8,7 +8,7 @@ import { StoreIndex } from './store-index.ts';
 
 export type PutResult =
   | { readonly kind: 'stale'; readonly reason: string }
-  /** `removed` are regions that the new one replaced, without its own former self. */
+  /** `removed` lists the other regions that the new one has replaced. */
   | { readonly kind: 'put'; readonly previous: RegionInfo | undefined; readonly removed: readonly RegionInfo[] };
 
 const NONE: readonly RegionInfo[] = [];
@@ -29,13 +29,17 @@ export class RegionTree {
     return this.#reported;
   }
 
-  /** This member leads from now on: what it knows is from others, or from before. */
+  /**
+   * Marks all regions as not reported. Called when this member becomes the leader, because its knowledge may be stale.
+   */
   forgetReports(): void {
     for (const region of this.#byId.values()) (region as { isReported: boolean }).isReported = false;
     this.#reported = 0;
   }
 
-  /** `key`, or the same one that a region has already: neighbours share the key between them. */
+  /**
+   * Returns an equal key string that a region already holds, or `key` itself, so that neighbours share their boundary.
+   */
   shared(key: string): string {
     const last = this.#byStart.last;
     if (last?.endKey === key) return last.endKey;
@@ -93,7 +97,7 @@ export class RegionTree {
       }
     }
     if (previous?.meta === region.meta) return { kind: 'put', previous: this.#update(previous, region), removed: NONE };
-    if (previous === undefined ? this.#isBehindAll(region) : sameRange(previous, region)) {
+    if (previous === undefined ? this.#isAfterAll(region) : sameRange(previous, region)) {
       this.#replace(previous, region);
       return { kind: 'put', previous, removed: NONE };
     }
@@ -109,7 +113,7 @@ export class RegionTree {
     return { kind: 'put', previous, removed };
   }
 
-  /** Most of what is told of a region is the same: what lives long stays where it is. Answers how it was. */
+  /** Updates a region in place, so that the long-lived object is reused, and returns a copy of its previous state. */
   #update(known: RegionInfo, region: RegionInfo): RegionInfo {
     const before = { ...known };
     Object.assign(known, region);
@@ -118,8 +122,8 @@ export class RegionTree {
     return before;
   }
 
-  /** So it is when regions are read in order. */
-  #isBehindAll(region: RegionInfo): boolean {
+  /** Returns whether the region comes after all known ones, which is the case when regions are loaded in order. */
+  #isAfterAll(region: RegionInfo): boolean {
     const { last } = this.#byStart;
     return last?.endKey !== undefined && region.startKey >= last.endKey;
   }

@@ -1,4 +1,4 @@
-/** Regions as the leader hears of them from stores: heartbeats and split reports become what this member knows. */
+/** Applies the region heartbeats and split reports that the PD leader receives from stores to the region cache. */
 import { latin1 } from '@tessera/base';
 import * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
@@ -16,15 +16,17 @@ import {
 } from './region-info.ts';
 import type { RegionTree } from './region-tree.ts';
 
-/** About a kilobyte each: what one PD can hold in memory. */
+/** Maximum number of regions. Each takes about a kilobyte of PD's memory. */
 const MAX_REGIONS = 2_000_000;
 
 export class Regions {
   readonly tree: RegionTree;
   readonly #cache: RegionCache;
-  /** Hears of every region that a heartbeat put into the tree. */
+  /** Called for every region that a heartbeat has put into the tree. */
   onHeartbeat: (previous: RegionInfo | undefined, region: RegionInfo) => void = () => undefined;
-  /** Hears of every region that left the tree, before {@link onHeartbeat} of the one that took its place, if one did. */
+  /**
+   * Called for every region that leaves the tree, before {@link onHeartbeat} for the region that replaces it, if any.
+   */
   onRemoved: (region: RegionInfo, by: RegionInfo | undefined) => void = () => undefined;
 
   constructor(cache: RegionCache) {
@@ -32,13 +34,13 @@ export class Regions {
     this.tree = cache.tree;
   }
 
-  /** The first region of a cluster. False: it could not be made durable. */
+  /** Adds the first region of a cluster. Returns false if it could not be persisted. */
   async begin(meta: metapb.Region): Promise<boolean> {
     this.#put(regionFromMeta(this.#cache.own(meta)));
     return await this.#cache.flush();
   }
 
-  /** Takes in what a store says of a region that is as it was. HOT. */
+  /** Applies a heartbeat in which only the statistics have changed. HOT. */
   quiet(region: RegionInfo, message: QuietHeartbeat): void {
     if (flowDiffers(region.stats, message.said)) this.#cache.changed(region.meta.id);
     const grownMib = message.apply(region);
@@ -46,7 +48,7 @@ export class Regions {
     this.onHeartbeat(region, region);
   }
 
-  /** The text of a failure is for the answer; the region is then ignored. */
+  /** Applies a heartbeat. On failure, the heartbeat is ignored and the failure is returned for the response. */
   heartbeat(request: pdpb.RegionHeartbeatRequest): Failure | undefined {
     const problem =
       invalidRegion(request.region) ?? (request.leader === undefined ? 'region has no leader' : undefined);
@@ -54,12 +56,12 @@ export class Regions {
     if (problem !== undefined || meta === undefined) return unknown(`invalid region heartbeat: ${problem ?? ''}`);
     const known = this.tree.byId(meta.id);
     const unchanged = known !== undefined && sameRegion(known.meta, meta);
-    // An unchanged region keeps its own metadata: no copy of keys for the most frequent message.
+    // An unchanged region keeps its metadata object, which avoids copying keys for the most frequent message.
     const owned = unchanged ? known.meta : this.#cache.own(meta);
-    const told = regionFromHeartbeat(request, owned);
-    // A leader that has not measured its region says 0: what the last one said holds.
-    const stats = request.approximateSize > 0 ? told.stats : withSizeOf(known, told.stats);
-    const region = { ...told, stats, buckets: bucketsOf(known, told) };
+    const reported = regionFromHeartbeat(request, owned);
+    // A leader that has not measured its region reports size 0, so keep the previous size.
+    const stats = request.approximateSize > 0 ? reported.stats : withSizeOf(known, reported.stats);
+    const region = { ...reported, stats, buckets: bucketsOf(known, reported) };
     const result = this.#put(region);
     if (result instanceof Failure) return result;
     this.onHeartbeat(result.previous, region);
@@ -76,7 +78,10 @@ export class Regions {
     return result;
   }
 
-  /** After a split: the parts, known before their first heartbeats. The leader stays on its store. */
+  /**
+   * Records the regions of a split before their first heartbeats. Their leaders are assumed to be on the parent
+   * leader's store.
+   */
   split(parts: readonly metapb.Region[]): Failure | undefined {
     for (const part of parts) {
       const problem = invalidRegion(part);
@@ -89,13 +94,13 @@ export class Regions {
       const known = this.tree.byId(meta.id);
       if (known !== undefined && epochOf(known.meta).version >= epochOf(meta).version) continue;
       const leader = known?.leader ?? meta.peers.find((peer) => peer.storeId === leaderStore);
-      // A heartbeat may have been faster; then the part is stale, which is no fault.
+      // If a heartbeat arrived first, this part is stale, which is not an error.
       this.#put({ ...regionFromMeta(meta), leader, term: known?.term ?? 0 });
     }
     return undefined;
   }
 
-  /** May the region of the request be split: is it what we know, or newer? */
+  /** Checks that the region in a split request is at least as new as the one that PD knows. */
   checkSplit(meta: metapb.Region | undefined): Failure | undefined {
     const problem = invalidRegion(meta);
     if (meta === undefined || problem !== undefined) return unknown(`invalid region: ${problem ?? ''}`);
@@ -118,7 +123,7 @@ export class Regions {
     this.#cache.put({ ...known, buckets: metapb.Buckets.decode(metapb.Buckets.encode(buckets)) });
   }
 
-  /** Forgets a region, here and on disk; a live one comes back with its next heartbeat. */
+  /** Removes a region from memory and disk. If it still exists, its next heartbeat adds it again. */
   drop(id: number): boolean {
     const region = this.#cache.remove(id);
     if (region === undefined) return false;
@@ -126,15 +131,15 @@ export class Regions {
     return true;
   }
 
-  /** Regions with a peer on the store. */
+  /** Returns the number of regions with a peer on the store. */
   countOn(storeId: number): number {
     return this.tree.byStore.loadOf(storeId).regions;
   }
 }
 
-/** Those of a region whose range has changed are told anew. */
-function bucketsOf(known: RegionInfo | undefined, told: RegionInfo): metapb.Buckets | undefined {
-  return known?.startKey === told.startKey && known.endKey === told.endKey ? known.buckets : undefined;
+/** Keeps the known buckets unless the region's range has changed. In that case the store reports new ones. */
+function bucketsOf(known: RegionInfo | undefined, reported: RegionInfo): metapb.Buckets | undefined {
+  return known?.startKey === reported.startKey && known.endKey === reported.endKey ? known.buckets : undefined;
 }
 
 function withSizeOf(known: RegionInfo | undefined, stats: RegionStats): RegionStats {

@@ -1,18 +1,21 @@
 /**
- * Which regions a store leads, follows and learns, with counts and sizes: kept up with every region that the tree takes
- * or drops, so that schedulers pick at random and read loads without a pass over all regions.
+ * Indexes regions by store and role, with counts and sizes. The region tree updates it on every change, so schedulers
+ * can pick random regions and read store loads without scanning all regions.
  */
 import * as metapb from '@tessera/proto/metapb';
 import { IdSet } from './id-set.ts';
 import type { RegionInfo } from './region-info.ts';
 
-/** How a peer stands on its store. A pending peer is in its own set whatever its role; a leader never is. */
+/**
+ * The category of a peer on its store. A pending peer counts as `pending` regardless of its role, unless it is the
+ * leader.
+ */
 export type Standing = 'leader' | 'follower' | 'learner' | 'pending';
 
 export interface StoreLoad {
   readonly leaders: number;
   readonly leaderSizeMib: number;
-  /** With the led ones and the learners. */
+  /** The number of peers of all roles, including leaders and learners. */
   readonly regions: number;
   readonly regionSizeMib: number;
   readonly learners: number;
@@ -56,12 +59,12 @@ export class StoreIndex {
     return { leaders: sets.leader.size, leaderSizeMib, regions, regionSizeMib, learners, witnesses, pending };
   }
 
-  /** Borrowed until the tree changes; in no order. */
+  /** Returns region IDs in no particular order. The array is valid until the tree changes. */
   regionsOf(storeId: number, standing: Standing): readonly number[] {
     return this.#entries.get(storeId)?.sets[standing].ids ?? NOTHING;
   }
 
-  /** HOT: once a heartbeat. Most change nothing but a size. */
+  /** HOT: runs once per heartbeat. Most heartbeats change only the size. */
   replace(old: RegionInfo | undefined, next: RegionInfo): void {
     if (old !== undefined && sameStanding(old, next)) {
       const growthMib = next.stats.approximateSizeMib - old.stats.approximateSizeMib;
@@ -76,7 +79,7 @@ export class StoreIndex {
     this.#count(old, -1);
   }
 
-  /** The size of the region is another, and nothing else. */
+  /** Applies a change in the region's size alone. */
   grow(region: RegionInfo, growthMib: number): void {
     for (const peer of region.meta.peers) {
       const entry = this.#entry(peer.storeId);

@@ -1,6 +1,6 @@
 /**
- * What operators of the cluster set for single stores: weights and limits. Durable under TiKV PD's keys where it has any; a
- * store without a record has the defaults.
+ * The per-store settings that administrators control: weights and limits. They are persisted under TiKV PD's keys where
+ * such keys exist. A store without a record has the defaults.
  */
 import { fromUtf8 } from '@tessera/base';
 import type { TemporarySettings } from '../config/temporary.ts';
@@ -45,7 +45,7 @@ export class StoreSettings {
     return this.#weights.get(storeId) ?? EVEN;
   }
 
-  /** Regions a minute, in force now. */
+  /** Returns the effective limits, in regions per minute. */
   limitsOf(storeId: number): StoreRates {
     const { values } = this.#temporary;
     const own = this.#limits.get(storeId);
@@ -56,7 +56,7 @@ export class StoreSettings {
     return { 'add-peer': rate('add-peer'), 'remove-peer': rate('remove-peer') };
   }
 
-  /** Without limits that hold for a while only: what PD shows. */
+  /** Returns the limits without temporary overrides. These are the ones that PD displays. */
   lastingLimitsOf(storeId: number): StoreRates {
     return { ...this.#defaults(), ...this.#limits.get(storeId) };
   }
@@ -80,7 +80,7 @@ export class StoreSettings {
     });
   }
 
-  /** Of a store that is gone for good. */
+  /** Deletes the settings of a permanently removed store. */
   async forget(storeId: number): Promise<void> {
     await this.#storage.change(async () => {
       if (this.#weights.has(storeId)) {

@@ -1,13 +1,13 @@
 /**
- * Reads the metadata of a region into what is kept of it, without a message and views of its keys in between: a million of them are read
- * when a member starts. HOT.
+ * Decodes region metadata directly into its retained form, without an intermediate message or key views. A member may
+ * load a million regions at startup. HOT.
  */
 import { latin1 } from '@tessera/base';
 import type { Reader } from '@tessera/proto';
 import * as metapb from '@tessera/proto/metapb';
 import { RegionMeta, Voter } from './region-info.ts';
 
-/** Fields of `metapb.Region` with their wire types. */
+/** The tags (field number and wire type) of `metapb.Region`. */
 const ID = 8;
 const START = 18;
 const END = 26;
@@ -26,7 +26,7 @@ const parts = {
   flashbackStartTs: 0n,
 };
 
-/** To the limit of `reader`. `shared` gives the same key, as others may have it. */
+/** Reads up to the limit of `reader`. `shared` interns a key string. */
 export function readRegion(reader: Reader, shared: (key: string) => string): RegionMeta {
   parts.id = 0;
   parts.regionEpoch = undefined;
@@ -57,7 +57,7 @@ function readKey(reader: Reader): string {
   return key;
 }
 
-/** Most are plain voters, and made as such at once. */
+/** Reads a peer. Most peers are plain voters, which are created directly in their compact form. */
 function readPeer(reader: Reader): metapb.Peer {
   const outer = reader.enter();
   const start = reader.position;

@@ -1,6 +1,6 @@
 /**
- * The stores of the cluster: durable metadata, and what heartbeats say (in memory only: after a restart a store is
- * Disconnected until it reports).
+ * The stores of the cluster: their durable metadata and their heartbeat state. The latter is only in memory, so after a
+ * PD restart a store is Disconnected until it reports.
  */
 import { PROCESS_LABEL } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -18,9 +18,9 @@ import { compareVersions, formatVersion, isCompatible, parseVersion, type Versio
 export interface StoreInfo {
   readonly meta: metapb.Store;
   readonly stats: pdpb.StoreStats | undefined;
-  /** Wall clock of the last heartbeat; 0 none since PD started. */
+  /** The wall-clock time of the last heartbeat, or 0 if there has been none since PD started. */
   readonly lastHeartbeatMs: number;
-  /** Monotonic time of the last heartbeat, or of PD's start: what ages are measured from. */
+  /** The monotonic time of the last heartbeat, or of PD's start. Timeouts are measured from it. */
   readonly seenMs: number;
   /** The free space in the most recent heartbeats, oldest first. */
   readonly recentAvailableBytes: readonly number[];
@@ -32,14 +32,14 @@ export interface StoreRules {
   readonly maxStoreDownTimeMs: number;
   readonly strictlyMatchLabel: boolean;
   readonly locationLabels: readonly string[];
-  /** Of stores that have none of their own. */
+  /** The default limits for stores that have none of their own. */
   readonly storeLimits: StoreRates;
 }
 
-/** Labels of TiKV: what survives in file paths and HTTP queries. */
+/** TiKV's label syntax, which is safe in file paths and HTTP queries. */
 const LABEL_KEY = /^\$?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/;
 const LABEL_VALUE = /^[-A-Za-z0-9_./]*$/;
-/** Sanity: PD holds all stores in memory and answers them in one message. */
+/** Sanity limits, because PD keeps all stores in memory and returns them in one message. */
 const MAX_LABELS = 64;
 const MAX_STORES = 10_000;
 /** Five minutes at the default heartbeat interval, which outlasts the temporary files of a compaction or a snapshot. */
@@ -52,7 +52,7 @@ export class Stores {
   readonly #rules: () => StoreRules;
   readonly #stores = new Map<number, StoreInfo>();
   readonly settings: StoreSettings;
-  /** Hears of every store whose heartbeat brings it up. */
+  /** Called when a heartbeat changes a store's state to Up. */
   onUp: () => void = () => undefined;
 
   constructor(storage: PdStorage, keys: Keys, clock: Clock, rules: () => StoreRules, temporary: TemporarySettings) {
@@ -81,7 +81,7 @@ export class Stores {
     return this.#stores.get(id);
   }
 
-  /** As scheduling sees them: without tombstones, by id. */
+  /** Returns the stores as scheduling sees them: without tombstones, sorted by ID. */
   views(): StoreView[] {
     return this.all()
       .filter(({ meta }) => meta.state !== metapb.StoreState.Tombstone)
@@ -112,7 +112,7 @@ export class Stores {
     };
   }
 
-  /** By id. */
+  /** Returns all stores, sorted by ID. */
   all(): StoreInfo[] {
     return [...this.#stores.values()].sort((a, b) => a.meta.id - b.meta.id);
   }
@@ -135,12 +135,15 @@ export class Stores {
     return this.mayLive(store) && store.lastHeartbeatMs !== 0 ? 'Up' : 'Disconnected';
   }
 
-  /** False: silent for long, whatever its state. One that this placement driver has not led long enough to hear may live. */
+  /**
+   * Returns false if the store has missed heartbeats, regardless of its state. Right after this member becomes the
+   * leader, it returns true for all stores.
+   */
   mayLive(store: StoreInfo): boolean {
     return this.#clock.monotonicMs() - store.seenMs <= DISCONNECTED_AFTER_MS;
   }
 
-  /** What is wrong with a store that wants to register; undefined when nothing. Inside a change. */
+  /** Returns why a store may not register, or undefined if it may. Must be called inside a storage change. */
   check(meta: metapb.Store): Failure | undefined {
     if (meta.id === 0) return unknown('invalid put store: id is zero');
     if (meta.address === '') return unknown('invalid put store: address is empty');
@@ -178,7 +181,10 @@ export class Stores {
       : unknown(`label configuration is incorrect, missing: ${missing.join(', ')}`);
   }
 
-  /** The record of a store that registers: labels merged, state of a known store kept. In which process it runs is what it says now. */
+  /**
+   * Builds the record of a registering store. Labels are merged and a known store keeps its state, but the process
+   * label always comes from the request.
+   */
   merged(meta: metapb.Store): metapb.StoreInit {
     const known = this.#stores.get(meta.id)?.meta;
     const labels = known?.labels.filter(({ key }) => key !== PROCESS_LABEL) ?? [];
@@ -200,14 +206,14 @@ export class Stores {
     });
   }
 
-  /** Inside a change. */
+  /** Must be called inside a storage change. */
   async save(meta: metapb.StoreInit): Promise<void> {
     const value = metapb.Store.encode(meta);
     await this.#storage.write([{ key: this.#keys.store(meta.id ?? 0), value }]);
     this.#remember(metapb.Store.decode(value));
   }
 
-  /** After a bootstrap that wrote the record itself. */
+  /** Adds a store whose record the bootstrap has already written. */
   restored(bytes: Uint8Array): void {
     this.#remember(metapb.Store.decode(bytes));
   }
@@ -233,7 +239,7 @@ export class Stores {
   reportMinResolvedTs(id: number, ts: bigint): Failure | undefined {
     const store = this.#stores.get(id);
     if (store === undefined) return unknown(`store ${id} not found`);
-    // Also a lower one: a region may have come to the store whose timestamp is behind.
+    // Accept a lower value too, because a region with an older resolved timestamp may have moved to the store.
     this.#stores.set(id, { ...store, minResolvedTs: ts });
     return undefined;
   }
@@ -292,7 +298,7 @@ export class Stores {
     });
   }
 
-  /** Sets labels; an empty value removes one. `replace`: drops all others. */
+  /** Sets labels. An empty value removes a label, and `replace` removes all labels that are not listed. */
   async setLabels(
     id: number,
     labels: readonly metapb.StoreLabelInit[],
@@ -318,7 +324,7 @@ function checkLabels(labels: readonly metapb.StoreLabelInit[]): Failure | undefi
   return undefined;
 }
 
-/** Keys ignore case, as in PD; an empty value removes the label. */
+/** Keys are case-insensitive, as in TiKV PD. An empty value removes the label. */
 function mergeLabels(
   base: readonly metapb.StoreLabelInit[],
   changes: readonly metapb.StoreLabelInit[],

@@ -1,15 +1,15 @@
 /**
- * The timestamp oracle. A timestamp is (physical milliseconds, 18 bits of logical counter).
+ * The timestamp oracle. A timestamp consists of physical milliseconds and an 18-bit logical counter.
  *
  * Invariants:
- * - Every granted timestamp is greater than every one granted before, by this process or an earlier one.
- * - `physical` never reaches `limitMs`, the end of the window that is durable; a restart begins at that end. So
- *   no timestamp can be granted twice, whatever the wall clock does.
- * - Nothing is granted without a valid lease of the leader, so that no other leader has granted a later one before.
- * - `physical` follows the wall clock. When the wall is behind (it stepped back), only an exhausted counter moves
- *   `physical`, and at most at the speed of the monotonic clock: clients cannot drive it into the future.
+ * - Every granted timestamp is greater than all that were granted before, by this process or an earlier one.
+ * - No timestamp is granted at or beyond `limitMs`, the end of the persisted window, and a restart begins at that
+ *   limit. No timestamp can therefore be granted twice, regardless of the wall clock.
+ * - Nothing is granted without a valid leader lease, so no other leader can have granted a later timestamp.
+ * - `physical` follows the wall clock. If the wall clock has stepped back, `physical` advances only when the counter is
+ *   exhausted, and no faster than the monotonic clock, so clients cannot drive it into the future.
  *
- * Requests that cannot be served wait in order for the window to be saved or for the next millisecond.
+ * Requests that cannot be served wait in FIFO order for the window to be saved or for the next millisecond.
  * HOT: a granted request allocates nothing.
  */
 import { assert } from '@tessera/base';
@@ -17,26 +17,24 @@ import type { Clock, Timer } from '@tessera/env';
 
 export const LOGICAL_BITS = 18;
 const LOGICAL_LIMIT = 1 << LOGICAL_BITS;
-/** Requests that wait. One holds an object or two; client-go sends one at a time per stream. */
+/** Maximum number of waiting requests. Each holds an object or two, and client-go sends one at a time per stream. */
 const MAX_WAITING = 65_536;
 
-/** For how long nobody else can lead. */
+/** The leader lease, during which no other member can become the leader. */
 export interface TsoLease {
-  /** Monotonic. */
+  /** The expiry time on the monotonic clock. */
   readonly untilMs: number;
-  /** Runs `done` when that is decided. */
+  /** Renews the lease and calls `done` with whether this member is still the leader. */
   confirm(done: (leads: boolean) => void): void;
 }
 
 export interface TsoOptions {
   readonly clock: Clock;
-  /** Absent: for good. */
+  /** If absent, leadership never expires. */
   readonly lease?: TsoLease;
-  /** How far ahead the durable window reaches (tso-save-interval). */
+  /** How far ahead the persisted window extends (tso-save-interval). */
   readonly saveIntervalMs: number;
-  /**
-   * Makes `limitMs` durable, then calls `done`. Called again only after that. `done(false)`: it could not be.
-   */
+  /** Persists `limitMs` and calls `done` with whether it succeeded. It is not called again before `done`. */
   readonly save: (limitMs: number, done: (saved: boolean) => void) => void;
   readonly onEvent?: (event: TsoEvent) => void;
 }
@@ -51,9 +49,9 @@ export interface TsoConsumer {
   refused(reason: TsoError): void;
 }
 
-/** A jump beyond is reported: the clock was set by hand or is broken. */
+/** A larger clock jump is reported, because the clock was either set manually or is faulty. */
 const CLOCK_JUMP_MS = 10_000;
-/** The window ends this long before PD gives up on a failed save and tries again. */
+/** The delay before a failed save is retried. */
 const SAVE_RETRY_MS = 100;
 
 export class Tso {
@@ -70,17 +68,17 @@ export class Tso {
   #waiting: { count: number; consumer: TsoConsumer }[] = [];
   #timer: Timer | undefined;
 
-  /** `savedLimitMs`: the durable end of the last window; 0 on a new cluster. */
+  /** `savedLimitMs` is the persisted end of the last window, or 0 in a new cluster. */
   constructor(options: TsoOptions, savedLimitMs: number) {
     this.#options = options;
     this.#clock = options.clock;
-    // Nothing at or beyond the saved limit was ever granted, everything before it may have been.
+    // No timestamp at or beyond the saved limit was ever granted, but any earlier one may have been.
     this.#limitMs = savedLimitMs;
     this.#physicalMs = Math.max(savedLimitMs, Math.floor(options.clock.wallMs()));
     this.#changedMs = options.clock.monotonicMs();
   }
 
-  /** The largest timestamp granted so far is at or before this. For GetMinTS and metrics. */
+  /** An upper bound for the physical part of all granted timestamps. Used by GetMinTS and metrics. */
   get physicalMs(): number {
     return this.#physicalMs;
   }
@@ -89,12 +87,12 @@ export class Tso {
     return this.#limitMs;
   }
 
-  /** Makes a window durable before somebody asks. */
+  /** Persists a window ahead of the first request. */
   prepare(): void {
     this.#saveWindow();
   }
 
-  /** Grants `count` timestamps, at once or when that becomes possible. */
+  /** Grants `count` timestamps, immediately or as soon as possible. */
   request(count: number, consumer: TsoConsumer): void {
     if (this.#stopped) consumer.refused('stopped');
     else if (count < 1 || count >= LOGICAL_LIMIT) consumer.refused('count');
@@ -106,7 +104,7 @@ export class Tso {
     else this.#waiting.push({ count, consumer });
   }
 
-  /** False: not now. The code that makes it possible calls `#serve`. */
+  /** Returns false if the request must wait. The code that removes the obstacle then calls `#serve`. */
   #grant(count: number, consumer: TsoConsumer): boolean {
     const nowMs = this.#clock.monotonicMs();
     if (this.#options.lease !== undefined && nowMs >= this.#options.lease.untilMs) {
@@ -133,7 +131,7 @@ export class Tso {
     return true;
   }
 
-  /** Moves `physical` with the wall clock or, when the counter is used up, with the monotonic clock. */
+  /** Advances `physical` with the wall clock or, if the counter is exhausted, with the monotonic clock. */
   #advance(count: number, nowMs: number): void {
     const wallMs = Math.floor(this.#clock.wallMs());
     const aheadMs = wallMs - this.#physicalMs;
@@ -153,7 +151,7 @@ export class Tso {
     this.#changedMs = nowMs;
   }
 
-  /** Whoever waits is served when the lease holds again; when it is lost, {@link stop} follows. */
+  /** Serves the waiting requests once the lease is renewed. If leadership is lost, {@link stop} is called instead. */
   #confirmLease(lease: TsoLease): void {
     if (this.#confirming) return;
     this.#confirming = true;
@@ -197,7 +195,7 @@ export class Tso {
   }
 
   /**
-   * Moves the oracle so that the next timestamp is after (`physicalMs`, `logical`). False when it is already there.
+   * Advances the oracle so that the next timestamp is after (`physicalMs`, `logical`). Returns false if it already is.
    */
   reset(physicalMs: number, logical: number): boolean {
     if (physicalMs < this.#physicalMs || (physicalMs === this.#physicalMs && logical <= this.#logical)) return false;

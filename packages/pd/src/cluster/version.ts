@@ -1,16 +1,22 @@
-/** Versions of stores, and the version of the cluster: the lowest of them. A feature is used when that version has it. */
+/**
+ * Store versions and the cluster version, which is the lowest of them. A feature is enabled when the cluster version
+ * supports it.
+ */
 
 export interface Version {
   readonly major: number;
   readonly minor: number;
   readonly patch: number;
-  /** Text after `-`; empty for a release. */
+  /** The suffix after `-`. Empty for a release. */
   readonly preRelease: string;
 }
 
 export const ZERO_VERSION: Version = { major: 0, minor: 0, patch: 0, preRelease: '' };
 
-/** Semantic version with or without a leading `v`; an empty text is 1.0.0, as PD reads it. Undefined when malformed. */
+/**
+ * Parses a semantic version with an optional leading `v`, or returns undefined. As in TiKV PD, an empty string is
+ * 1.0.0.
+ */
 export function parseVersion(text: string): Version | undefined {
   if (text === '') return { major: 1, minor: 0, patch: 0, preRelease: '' };
   const match = /^v?(\d{1,9})\.(\d{1,9})\.(\d{1,9})(?:-([0-9A-Za-z.-]+))?(?:\+[0-9A-Za-z.-]+)?$/.exec(text);
@@ -32,7 +38,7 @@ export function compareVersions(a: Version, b: Version): number {
   return a.preRelease < b.preRelease ? -1 : 1;
 }
 
-/** A store of `version` may join a cluster at `cluster`: newer, or another patch of the same minor version. */
+/** A store may join if its version is not older than the cluster's, or differs only in the patch level. */
 export function isCompatible(cluster: Version, version: Version): boolean {
   if (compareVersions(cluster, version) <= 0) return true;
   return cluster.major === version.major && cluster.minor === version.minor;

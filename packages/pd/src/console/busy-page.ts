@@ -1,4 +1,4 @@
-/** What all stores noted of the keys that they are asked for, as ranges: a part of the heat map's page. */
+/** Aggregates the request keys that all stores have sampled into hot ranges, for the heat map page. */
 import type { Busy } from '@tessera/dashboard/api';
 import type { Router } from '../http/router.ts';
 import { busyRanges, type KeySample } from './busy-ranges.ts';

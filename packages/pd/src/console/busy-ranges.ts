@@ -1,6 +1,7 @@
 /**
- * Finds the narrow ranges that most requests are for, among keys that stores noted (`packages/store/src/busy-keys`): from all keys it goes down to those
- * that begin alike, as long as these are most of what is there.
+ * Finds the narrow key ranges that receive most requests, from the keys that stores sample
+ * (`packages/store/src/busy-keys`). The search starts with all keys and descends into longer common prefixes as long as
+ * those account for most of the traffic.
  */
 import type { BusyRange } from '@tessera/dashboard/api';
 
@@ -9,24 +10,24 @@ export interface KeySample {
   readonly key: string;
   readonly regionId: number;
   readonly reads: boolean;
-  /** Requests a second that it stands for. */
+  /** The number of requests per second that this sample represents. */
   readonly rate: number;
 }
 
-/** Of all requests: less is not worth a row. */
+/** Minimum fraction of all requests that a range needs to be listed. */
 const SHARE_MIN = 0.1;
-/** Of a range: its parts are shown instead when they are nearly all of it. */
+/** A range is replaced by its large subranges if they cover at least this fraction of its requests. */
 const COVERED_MIN = 0.7;
-/** Fewer say nothing of where the others are. */
+/** Fewer samples than this are not representative. */
 const SAMPLES_MIN = 10;
 
-/** The busiest first. */
+/** Returns the hot ranges, hottest first. */
 export function busyRanges(samples: readonly KeySample[]): readonly BusyRange[] {
   if (samples.length < SAMPLES_MIN) return [];
   const sorted = [...samples].sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
   const all = rateOf(sorted);
   const found: KeySample[][] = [];
-  /** Of the last one found. */
+  /** The end index in `sorted` of the last range found. */
   let end = -1;
   const look = (part: KeySample[], start: number): void => {
     const parts = [...Map.groupBy(part, byNext(part)).values()];
@@ -54,14 +55,14 @@ function startsOf(parts: readonly KeySample[][], start: number): readonly (reado
   });
 }
 
-/** How far two keys in hex have the same bytes. */
+/** Returns the length, in hex digits, of the common byte prefix of two keys. */
 function sameLength(a: string, b: string): number {
   let at = 0;
   while (at < a.length && a.slice(at, at + 2) === b.slice(at, at + 2)) at += 2;
   return at;
 }
 
-/** `cart/0999` and `cart/1000`: nothing has to lie between them. */
+/** Returns whether two keys may be adjacent, such as `cart/0999` and `cart/1000`. */
 function areNeighbours(one: KeySample | undefined, next: KeySample | undefined): boolean {
   const [a, b] = [one?.key ?? '', next?.key ?? ''];
   const at = sameLength(a, b);
@@ -72,7 +73,7 @@ function rateOf(part: readonly KeySample[]): number {
   return part.reduce((sum, { rate }) => sum + rate, 0);
 }
 
-/** What a key has up to the first byte in which those of `part`, which are sorted, differ. */
+/** Returns a function that truncates a key after the first byte in which the sorted keys of `part` differ. */
 function byNext(part: readonly KeySample[]): (sample: KeySample) => string {
   const same = sameLength(part[0]?.key ?? '', part.at(-1)?.key ?? '');
   return ({ key }) => key.slice(0, same + 2);

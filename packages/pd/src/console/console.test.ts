@@ -38,7 +38,7 @@ async function beat(f: Fixture, stats: Partial<pdpb.StoreStatsInit> = {}, storeI
   await f.call(PD.StoreHeartbeat, { stats: { storeId, capacity: 1000, available: 900, ...stats } });
 }
 
-test('console: the page and what it needs are served from here, small, and checked by their tags', async () => {
+test('console: the page and its assets are served locally, compressed and with ETags', async () => {
   const f = await Fixture.bootstrapped();
   assert.deepEqual([(await ask(f, '')).status, (await ask(f, '')).headers?.['location']], [308, '/dashboard/']);
   const page = await ask(f, '/');
@@ -58,7 +58,7 @@ test('console: the page and what it needs are served from here, small, and check
   await f.close();
 });
 
-test('console: a page of somebody else can neither change nor read anything', async () => {
+test('console: a page of another origin can neither write nor read', async () => {
   const f = await Fixture.bootstrapped();
   const body = JSON.stringify({ 'schedule.merge-schedule-limit': 3 });
   const foreign = await ask(f, '/api/settings', { method: 'POST', body });
@@ -83,7 +83,7 @@ test('console: a page of somebody else can neither change nor read anything', as
   await f.close();
 });
 
-test('console: says what is wrong and what to do, in words', async () => {
+test('console: describes problems and their remedies', async () => {
   const f = await Fixture.start({ 'replication.max-replicas': 1 });
   const problems = async (): Promise<string[]> =>
     (await api<Overview>(f, 'overview')).problems.map(({ level, what, todo }) => `${level}: ${what} ${todo}`);
@@ -99,22 +99,22 @@ test('console: says what is wrong and what to do, in words', async () => {
 
   await beat(f, { available: 50, slowScore: 90 });
   assert.deepEqual(await problems(), [
-    'bad: The disk of Store 1 (127.0.0.1:20160) is 95 % full. It gets no more replicas. Add a store, give it a larger disk, or delete data.',
-    'warn: Store 1 (127.0.0.1:20160) answers slowly (score 90 of 100). Look at its slow requests and its disk. It is given no leaders meanwhile.',
+    'bad: The disk of Store 1 (127.0.0.1:20160) is 95 % full. It receives no new replicas. Add a store, enlarge the disk, or delete data.',
+    'warn: Store 1 (127.0.0.1:20160) is slow (slow score 90 of 100). Check its slow requests and its disk. It receives no leaders until it recovers.',
   ]);
   await beat(f);
   await f.pass(60_000);
   const silent = await problems();
   assert.match(silent[0] ?? '', /^bad: 1 region cannot be read or written/);
-  assert.match(silent[1] ?? '', /^warn: Store 1 .* has not reported for 60 seconds. Start it again/);
+  assert.match(silent[1] ?? '', /^warn: Store 1 .* has sent no heartbeat for 60 seconds. Restart it/);
 
   await beat(f);
   await f.http('/pd/api/v1/config', 'POST', { 'halt-scheduling': true });
-  assert.match((await problems())[0] ?? '', /^warn: Nothing is moved or repaired: scheduling is halted/);
+  assert.match((await problems())[0] ?? '', /^warn: Regions are not being balanced or repaired: scheduling is halted/);
   await f.close();
 });
 
-test('console: why a store that is being removed does not become empty', async () => {
+test('console: explains why regions remain on a store that is being removed', async () => {
   const f = await Fixture.bootstrapped({ 'replication.max-replicas': 1 });
   await beat(f);
   const stream = f.stream(PD.RegionHeartbeat);
@@ -159,7 +159,7 @@ test('console: heartbeats fill the heat map, and its keys lead to the region', a
   await f.close();
 });
 
-test('console: the profiles of a time are added up by thread; of memory only the newest counts', async () => {
+test('console: CPU profiles are summed by thread, and only the newest heap profile is used', async () => {
   const f = await Fixture.bootstrapped({ 'replication.max-replicas': 1 });
   await f.call(PD.PutStore, { store: { ...STORE, statusAddress: '127.0.0.1:20180' } });
   await beat(f);
@@ -195,7 +195,7 @@ test('console: the profiles of a time are added up by thread; of memory only the
   await f.close();
 });
 
-test('console: a setting is changed at every store, and one that differs is said', async () => {
+test('console: a setting is changed on every store, and differing values are reported', async () => {
   const f = await Fixture.bootstrapped({ 'replication.max-replicas': 1 });
   const values = ['1s', '2s'];
   for (const [i, port] of [20180, 20181].entries()) {
@@ -225,11 +225,11 @@ test('console: a setting is changed at every store, and one that differs is said
     });
   assert.equal((await change('3s')).status, 200);
   assert.deepEqual(await read(), [{ key: 'slow-log-threshold', value: '3s' }]);
-  assert.match((await change('x')).text, /^"not changed everywhere: store 1: it answers 500: no duration/);
+  assert.match((await change('x')).text, /^"the change failed on some stores: store 1: HTTP 500: no duration/);
   await f.close();
 });
 
-test('console: slow requests of all stores, the slowest first; an older and a silent store are said to be so', async () => {
+test('console: lists slow requests of all stores, slowest first, and reports older and unreachable stores', async () => {
   const f = await Fixture.bootstrapped({ 'replication.max-replicas': 1 });
   const entry = { time: 5, type: 'KvGet', regionId: 2, details: {} };
   const samples = Array.from({ length: 20 }, () => ({ key: 'AB', regionId: 2, reads: true }));
@@ -272,7 +272,11 @@ test('console: slow requests of all stores, the slowest first; an older and a si
     ],
   );
   assert.deepEqual(asked, ['/slow-log?since=3&limit=2500', '/slow-log?since=3&limit=2500']);
-  assert.deepEqual((await api<SlowRequests>(f, 'slow?store=2')).requests, [], 'others do not take its places');
+  assert.deepEqual(
+    (await api<SlowRequests>(f, 'slow?store=2')).requests,
+    [],
+    'requests of other stores are filtered out',
+  );
   const busy = await api<Busy>(f, 'busy');
   assert.deepEqual(busy.ranges, [{ first: 'AB', last: 'AB', rate: 60, share: 1, reads: 1, regionIds: [2] }]);
   assert.deepEqual(

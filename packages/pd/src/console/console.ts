@@ -37,7 +37,7 @@ const HEADERS = {
   'cross-origin-resource-policy': 'same-origin',
 } as const;
 
-/** Is the request for the console? */
+/** Returns whether the request is for the console. */
 export function isForConsole({ target }: HttpRequest): boolean {
   return target === CONSOLE || target.startsWith(`${CONSOLE}/`) || target.startsWith(`${CONSOLE}?`);
 }
@@ -70,10 +70,11 @@ function refuse({ method, headers }: HttpRequest): string | undefined {
 }
 
 async function serveFile(request: HttpRequest, path: string): Promise<HttpResponse> {
-  if (request.method !== 'GET' && request.method !== 'HEAD') return { status: 405, body: 'only GET\n' };
-  // Relative addresses in the page need the slash.
+  if (request.method !== 'GET' && request.method !== 'HEAD')
+    return { status: 405, body: 'method not allowed: use GET or HEAD\n' };
+  // Relative URLs in the page need the trailing slash.
   if (path === CONSOLE) return { status: 308, headers: { location: `${CONSOLE}/` } };
-  // Loaded when somebody first looks: most PDs never show it.
+  // Loaded on first use, because most PDs never serve the console.
   const { consoleFiles } = await import('@tessera/dashboard');
   const files = await consoleFiles();
   const file = files.get(path.slice(CONSOLE.length + 1) || 'index.html');

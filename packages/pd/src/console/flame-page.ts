@@ -1,6 +1,6 @@
 /**
- * The console's flame graphs. Servers keep a profile for each thread and minute; what people ask for is an hour, or last night. So the
- * profiles of a time are added up here, and frames that nobody could see are left out.
+ * The console's flame graph API. Servers keep one profile per thread and minute, but users want longer periods. This
+ * module sums the profiles of a period and omits frames that are too small to see.
  */
 import { fromUtf8 } from '@tessera/base';
 import type { Flame, Frame } from '@tessera/dashboard/api';
@@ -10,12 +10,12 @@ import { API, numberParam } from './request.ts';
 import { listOf } from './slow-page.ts';
 import type { StatusAnswer, StoreReach } from './store-reach.ts';
 
-/** Each is a file that is read and taken apart by the server that is asked: a few milliseconds. */
+/** Maximum number of profiles to sum. The server spends a few milliseconds reading and parsing each one. */
 const MOST_PROFILES = 30;
-/** Of all samples. */
+/** Frames with a smaller fraction of all samples are omitted. */
 const LEAST_SHARE = 0.0005;
 const DAY_MINUTES = 1440;
-/** Memory is sampled every half hour, so a shorter time would mostly have no sample. */
+/** The heap is sampled every half hour, so a shorter period would usually contain no sample. */
 const HEAP_MINUTES_MIN = 60;
 
 interface ProfileRow {
@@ -38,7 +38,8 @@ export function registerFlamePage(router: Router, pd: PdContext, reach: StoreRea
     const storeId = numberParam(request, 'store', 0, Number.MAX_SAFE_INTEGER);
     if (storeId === 0) return flameOf(askOwn, pd, request);
     const store = reach.living().find(({ meta }) => meta.id === storeId);
-    if (store === undefined) return nothing({ state: 'unreachable', why: 'it is not there' });
+    if (store === undefined)
+      return nothing({ state: 'unreachable', why: `store ${storeId} is unknown, down or removed` });
     return flameOf((path) => reach.status(store, path), pd, request);
   });
 }
@@ -63,7 +64,7 @@ async function flameOf(ask: Ask, pd: PdContext, request: RouteRequest): Promise<
   let used = 0;
   for (const { id, thread } of chosen) {
     const answer = await ask(`/profiles/${encodeURIComponent(id)}?format=tree`);
-    // It may have been removed to make room.
+    // The server may have deleted the profile to free disk space.
     if (answer.state !== 'ok') continue;
     root.child(thread).add(answer.json as Frame);
     used++;
@@ -72,7 +73,7 @@ async function flameOf(ask: Ask, pd: PdContext, request: RouteRequest): Promise<
   return { state: 'ok', root: root.frame(root.value * LEAST_SHARE), found: found.length, used };
 }
 
-/** Evenly over the time, when there are too many. */
+/** Selects at most `MOST_PROFILES` profiles, spread evenly over the period. */
 function spread(rows: readonly ProfileRow[]): readonly ProfileRow[] {
   const step = Math.max(1, rows.length / MOST_PROFILES);
   return Array.from({ length: Math.min(rows.length, MOST_PROFILES) }, (_, i) => rows[Math.floor(i * step)]).filter(
@@ -80,7 +81,7 @@ function spread(rows: readonly ProfileRow[]): readonly ProfileRow[] {
   );
 }
 
-/** Memory is what there is at one time: adding up several would count it again. */
+/** Selects the newest profile of each thread. Heap profiles are snapshots, so a sum would count memory repeatedly. */
 function newestOfThreads(rows: readonly ProfileRow[]): readonly ProfileRow[] {
   const newest = new Map<string, ProfileRow>();
   for (const row of rows) if (row.time > (newest.get(row.thread)?.time ?? 0)) newest.set(row.thread, row);
@@ -114,7 +115,7 @@ class Sum {
     for (const child of children) this.child(child.name).add(child);
   }
 
-  /** Without children smaller than `least`; the largest first. */
+  /** Converts the sum to a frame with the children larger than `least`, largest first. */
   frame(least: number): Frame {
     const seen = this.children.filter(({ value }) => value > least).sort((a, b) => b.value - a.value);
     return { name: this.name, value: this.value, children: seen.map((child) => child.frame(least)) };

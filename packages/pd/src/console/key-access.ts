@@ -1,6 +1,6 @@
 /**
- * Reading and writing single keys for the console. PD knows which store leads the region of a key, so a request goes there at once, and
- * again when the region has moved meanwhile. Transactions of others are neither waited for nor ended: people want to see their locks.
+ * Reads and writes single keys for the console. PD knows the leader of each region, so it sends requests there directly
+ * and retries after region errors. It neither waits for nor resolves locks, because the console displays them.
  */
 import { EMPTY_BYTES, fromLatin1, latin1, prefixEnd, startsWith } from '@tessera/base';
 import { encodeBytes, keyAtBorder, keyspacePrefix } from '@tessera/codec';
@@ -23,14 +23,14 @@ interface RegionRequest {
   readonly context?: kvrpcpb.ContextInit;
 }
 
-/** Where keys stand: of raw pairs or transactions, under API V2 in a keyspace. */
+/** A key space: raw or transactional keys, within one keyspace under API V2. */
 export class KeySpace {
   readonly #prefix: Uint8Array;
-  /** Regions are in the order of these bytes. */
+  /** Whether region boundaries hold these keys in memcomparable encoding. */
   readonly #isEncoded: boolean;
   readonly apiVersion: kvrpcpb.APIVersion;
 
-  /** `keyspace`: undefined under API V1. */
+  /** `keyspace` is undefined under API V1. */
   constructor(mode: KeyMode, keyspace: number | undefined) {
     this.#prefix = keyspace === undefined ? EMPTY_BYTES : keyspacePrefix(mode, keyspace);
     this.#isEncoded = mode === 'txn' || keyspace !== undefined;
@@ -49,7 +49,7 @@ export class KeySpace {
     return storeKey.subarray(this.#prefix.length);
   }
 
-  /** The user's key where it is one of this space; others as they are. */
+  /** Returns the user key if `storeKey` belongs to this key space, and `storeKey` unchanged otherwise. */
   ownKey(storeKey: Uint8Array): Uint8Array {
     return startsWith(storeKey, this.#prefix) ? this.userKey(storeKey) : storeKey;
   }
@@ -58,7 +58,7 @@ export class KeySpace {
     return latin1(this.#isEncoded ? encodeBytes(storeKey) : storeKey);
   }
 
-  /** Where the region ends, as a key of a request; undefined: no key of this space is behind it. */
+  /** Returns the region's end as a request key, or undefined if no key of this key space comes after the region. */
   endOf(region: RegionInfo): Uint8Array | undefined {
     if (region.endKey === undefined) return undefined;
     if (this.end.length > 0 && region.endKey >= this.regionKey(this.end)) return undefined;
@@ -78,11 +78,18 @@ export class KeyAccess {
 
   regionOf(space: KeySpace, storeKey: Uint8Array): RegionInfo {
     const region = this.#pd.cluster.regions.tree.byKey(space.regionKey(storeKey));
-    if (region === undefined) throw new HttpError(503, 'no region that has reported holds this key');
+    if (region === undefined)
+      throw new HttpError(
+        503,
+        'PD knows no region that contains this key; retry after the stores have sent heartbeats',
+      );
     return region;
   }
 
-  /** Sends `request` to the leader of the region of `storeKey`, again when that was another one. It may depend on the region. */
+  /**
+   * Sends `request` to the leader of the region that contains `storeKey`, and retries after a region error. `request`
+   * may be a function of the region.
+   */
   async call<Q, QI extends RegionRequest, R extends { readonly regionError: errorpb.Error | undefined }, RI>(
     space: KeySpace,
     storeKey: Uint8Array,
@@ -107,10 +114,10 @@ export class KeyAccess {
       if (response.regionError === undefined) return response;
       problem = response.regionError.message;
     }
-    throw new HttpError(503, `the region of the key does not answer: ${problem}`);
+    throw new HttpError(503, `the region that contains the key is unavailable: ${problem}`);
   }
 
-  /** Stores serve API V1 or V2, and say which when they are asked by the other. */
+  /** Detects API V2. A store reports its API version in the error for a request of the other version. */
   async usesKeyspaces(): Promise<boolean> {
     const { error } = await this.call(new KeySpace('raw', undefined), EMPTY_BYTES, Tikv.RawGet, {});
     return /storage: V2/.test(error);

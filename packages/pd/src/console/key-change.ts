@@ -1,4 +1,4 @@
-/** Writing or deleting one key from the console: a raw pair, or a transaction of one key. */
+/** Writes or deletes one key from the console, as a raw write or as a single-key transaction. */
 import type { KeyChange } from '@tessera/dashboard/api';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -8,7 +8,7 @@ import { composeTs, oneTimestamp } from '../services/tso-service.ts';
 import { type KeyAccess, KeySpace } from './key-access.ts';
 import { bytesOf } from './request.ts';
 
-/** Of the lock between prewrite and commit, which follow each other at once. */
+/** The lock TTL can be short, because the commit immediately follows the prewrite. */
 const LOCK_TTL_MS = 3000;
 
 export async function changeKey(pd: PdContext, keys: KeyAccess, change: KeyChange): Promise<void> {
@@ -36,7 +36,7 @@ async function changeRaw(
   let error: string;
   if (value === undefined) error = (await keys.call(space, key, Tikv.RawDelete, { key })).error;
   else {
-    // A value that expires goes on to expire. Stores without TTL answer 0.
+    // Preserve the key's TTL. Stores without TTL support return 0.
     const { ttl } = await keys.call(space, key, Tikv.RawGetKeyTTL, { key });
     error = (await keys.call(space, key, Tikv.RawPut, { key, value, ttl })).error;
   }
@@ -67,7 +67,9 @@ async function changeInTransaction(
 }
 
 function describe({ locked, conflict, abort, retryable }: kvrpcpb.KeyError): string {
-  if (locked !== undefined) return `transaction ${locked.lockVersion} has locked the key; try again when it has ended`;
-  if (conflict !== undefined) return 'somebody else has written the key at this moment; look at it and try again';
-  return abort || retryable || 'the store refuses the change';
+  if (locked !== undefined)
+    return `transaction ${locked.lockVersion} has locked the key; retry after it commits or rolls back`;
+  if (conflict !== undefined)
+    return 'write conflict: another transaction has written the key; check its value and retry';
+  return abort || retryable || 'the store rejected the write';
 }

@@ -1,4 +1,4 @@
-/** The console's page of keys: pages of pairs, one key with its versions and locks, changes, who waits for whom. */
+/** The console's key API: paged scans, the versions and lock of one key, writes, and lock waits. */
 import { type HttpUser, readablePrefixes } from '@tessera/access';
 import { EMPTY_BYTES, prefixEnd, toHex } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
@@ -18,7 +18,7 @@ import type { StoreReach } from './store-reach.ts';
 
 const MOST_PAIRS = 500;
 const MOST_KEYSPACES = 1000;
-/** Of a value in a list, and of one that is looked at. */
+/** Maximum number of value bytes returned in a list, and for a single key. */
 const LISTED_BYTES = 256;
 const SHOWN_BYTES = 2 ** 18;
 const hexOf = (bytes: Uint8Array, most: number): string => toHex(bytes.subarray(0, most));
@@ -30,7 +30,7 @@ function spaceOf(request: RouteRequest): KeySpace {
 }
 
 export function registerKeyPages(router: Router, pd: PdContext, reach: StoreReach): void {
-  /** Stores decide by `user` whose keys these are. */
+  /** Runs `work` on behalf of `user`, so that the stores enforce that user's permissions. */
   const access = async <T>(user: HttpUser | undefined, work: (keys: KeyAccess) => Promise<T>): Promise<T> => {
     using connections = reach.open(user);
     return await work(new KeyAccess(pd, connections));
@@ -45,7 +45,7 @@ export function registerKeyPages(router: Router, pd: PdContext, reach: StoreReac
   router.on('GET', `${API}/keys/{key}`, (request) => access(request.user, (keys) => oneKey(keys, request)));
   router.on('POST', `${API}/keys`, async (request) => {
     if (!pd.settings.current['dashboard.allow-writes']) {
-      throw new HttpError(403, 'keys cannot be changed here: dashboard.allow-writes is false');
+      throw new HttpError(403, 'editing keys is disabled: set dashboard.allow-writes to true');
     }
     await access(request.user, (keys) => changeKey(pd, keys, request.json() as KeyChange));
     return 'changed';
@@ -66,10 +66,10 @@ async function listKeys(pd: PdContext, keys: KeyAccess, request: RouteRequest): 
     for (let from: Uint8Array | undefined = part.start; from !== undefined; ) {
       const at: Uint8Array = from;
       from = undefined;
-      // Stores refuse a scan of transactions that leaves the region.
+      // Stores reject a transactional scan that crosses the region's end.
       const rangeIn = (region: RegionInfo) => {
         const border = space.endOf(region);
-        from = border === undefined || isBehind(border, part.end) ? undefined : border;
+        from = border === undefined || isAtOrAfter(border, part.end) ? undefined : border;
         return { startKey: at, endKey: from ?? part.end, limit: limit + 1 - pairs.length };
       };
       const found = isRaw
@@ -85,18 +85,21 @@ async function listKeys(pd: PdContext, keys: KeyAccess, request: RouteRequest): 
 
 interface KeyRange {
   readonly start: Uint8Array;
-  /** Exclusive; empty: open. */
+  /** Exclusive. Empty means unbounded. */
   readonly end: Uint8Array;
 }
 
-function isBehind(key: Uint8Array, end: Uint8Array): boolean {
+function isAtOrAfter(key: Uint8Array, end: Uint8Array): boolean {
   return end.length > 0 && Buffer.compare(key, end) >= 0;
 }
 
-/** Of a range, what the user may read, in order. Stores refuse a scan that leaves the prefixes of its user. */
+/**
+ * Returns the parts of a range that the user may read, in key order. Stores reject a scan that goes outside the user's
+ * prefixes.
+ */
 function readableParts(user: HttpUser | undefined, { start, end }: KeyRange): readonly KeyRange[] {
   const prefixes = user === undefined ? undefined : readablePrefixes(user);
-  // Whoever may read nothing learns it from the store.
+  // If the user may read nothing, let the store return the permission error.
   if (prefixes === undefined || prefixes.length === 0) return [{ start, end }];
   const parts: KeyRange[] = [];
   let from = start;
@@ -106,7 +109,7 @@ function readableParts(user: HttpUser | undefined, { start, end }: KeyRange): re
       start: Buffer.compare(prefix, from) > 0 ? prefix : from,
       end: end.length > 0 && (behind.length === 0 || Buffer.compare(end, behind) < 0) ? end : behind,
     };
-    if (isBehind(part.start, part.end)) continue;
+    if (isAtOrAfter(part.start, part.end)) continue;
     parts.push(part);
     from = part.end;
     if (from.length === 0) break;
@@ -119,7 +122,7 @@ function pairOf(space: KeySpace, { key, value, error }: kvrpcpb.KvPair): Pair {
     const lock = lockInfo(space, error.locked);
     return { key: lock.key, value: '', valueBytes: 0, lock };
   }
-  if (error !== undefined) throw new HttpError(502, error.abort || error.retryable || 'the store refuses to read');
+  if (error !== undefined) throw new HttpError(502, error.abort || error.retryable || 'the store rejected the read');
   return { key: toHex(space.userKey(key)), value: hexOf(value, LISTED_BYTES), valueBytes: value.length };
 }
 
@@ -133,7 +136,7 @@ async function oneKey(keys: KeyAccess, request: RouteRequest): Promise<KeyDetail
   if (request.query.get('mode') === 'txn') return { ...place, ...(await txnKey(space, keys, key)) };
   const { value, notFound, error } = await keys.call(space, key, Tikv.RawGet, { key });
   if (error !== '') throw new HttpError(502, error);
-  // Stores without TTL refuse to say.
+  // Stores without TTL support reject this request, which leaves `ttl` at 0.
   const { ttl } = await keys.call(space, key, Tikv.RawGetKeyTTL, { key });
   const ttlSeconds = Number(ttl);
   const found = { found: !notFound, value: hexOf(value, SHOWN_BYTES), valueBytes: value.length };

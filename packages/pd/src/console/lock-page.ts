@@ -1,4 +1,4 @@
-/** The console's look at locks: who waits for whom at every store, and the locks that transactions hold. */
+/** The console's lock API: the lock waits on every store, and the locks that transactions hold. */
 import { describeError, EMPTY_BYTES, toHex } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import type { LockInfo, Locks, SourceState } from '@tessera/dashboard/api';
@@ -11,8 +11,8 @@ import { KeyAccess, KeySpace } from './key-access.ts';
 import { hexParam, keyspaceParam } from './request.ts';
 import type { StoreReach } from './store-reach.ts';
 
-/** Regions of one look for locks, and locks that are shown. */
-const LOOKED_AT = 100;
+/** Maximum number of regions scanned, and of locks returned, per request. */
+const MAX_SCANNED_REGIONS = 100;
 const MOST_LOCKS = 200;
 
 const KINDS = new Map<number, string>(Object.entries(kvrpcpb.Op).map(([name, code]) => [code, name]));
@@ -59,7 +59,7 @@ export async function lockPage(pd: PdContext, reach: StoreReach, request: RouteR
   const maxVersion = composeTs(await oneTimestamp(pd));
   const locks: LockInfo[] = [];
   let startKey: Uint8Array | undefined = space.storeKey(hexParam(request, 'from') ?? EMPTY_BYTES);
-  for (let looked = 0; startKey !== undefined && looked < LOOKED_AT && locks.length < MOST_LOCKS; looked++) {
+  for (let looked = 0; startKey !== undefined && looked < MAX_SCANNED_REGIONS && locks.length < MOST_LOCKS; looked++) {
     const region = keys.regionOf(space, startKey);
     const range = { startKey, endKey: space.end, maxVersion, limit: MOST_LOCKS - locks.length };
     const found = await keys.call(space, startKey, Tikv.KvScanLock, range);

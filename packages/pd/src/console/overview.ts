@@ -1,4 +1,4 @@
-/** The console's first page: the cluster on one screen, and what is wrong with it in words. */
+/** The console's overview API: a summary of the cluster and a list of its problems. */
 import type { Leaving, Overview, StoreRow } from '@tessera/dashboard/api';
 import * as metapb from '@tessera/proto/metapb';
 import type { StoreInfo } from '../cluster/stores.ts';
@@ -10,9 +10,9 @@ import { PD_VERSION } from '../version.ts';
 import { type Findings, problemsOf, surveyRegions } from './problems.ts';
 import { API } from './request.ts';
 
-/** Regions of a store on its way out whose checkers are asked: each answer is work. */
-const ASKED = 100;
-/** Browsers ask every few seconds. Looking at all regions may take this share of the time. */
+/** Maximum number of regions to explain for a store that is being removed. Each explanation runs the checkers. */
+const MAX_EXPLAINED = 100;
+/** Maximum fraction of the time spent scanning all regions. Browsers poll every few seconds. */
 const SURVEY_SHARE = 0.02;
 const REPORT_MS = 60_000;
 
@@ -50,7 +50,7 @@ function storeRow(pd: PdContext, store: StoreInfo): StoreRow {
   const { meta, stats } = store;
   const seconds = (stats?.interval?.endTimestamp ?? 0) - (stats?.interval?.startTimestamp ?? 0);
   const seen = pd.cluster.stores.view(store);
-  // What a store said before it fell silent is over.
+  // The last rates of a store that has stopped sending heartbeats are stale.
   const isOld = seen.state === 'Disconnected' || seen.state === 'Down' || seconds <= 0;
   const rate = (amount = 0): number => (isOld ? 0 : amount / seconds);
   const load = pd.cluster.regions.tree.byStore.loadOf(meta.id);
@@ -74,19 +74,19 @@ function storeRow(pd: PdContext, store: StoreInfo): StoreRow {
   };
 }
 
-/** Each region's move is another one, but they wait for the same. */
+/** Strips the region-specific operator from an explanation, so that regions with the same cause are grouped. */
 function sameForAll(why: string): string {
-  return why.replace(/^.*\{.*\} waits: /s, 'the move waits, because ');
+  return why.replace(/^.*\{.*\} waits: /s, 'the operator is waiting because ');
 }
 
-/** Why is it not empty yet? The checkers know it region by region; what they say most often comes first. */
+/** Reports why regions remain on a store that is being removed: the checkers' explanations, most frequent first. */
 function leaving(pd: PdContext, storeId: number): Leaving {
   const { tree } = pd.cluster.regions;
   const reasons = new Map<string, { regions: number; readonly example: number }>();
   const ids = (['leader', 'follower', 'pending', 'learner'] as const).flatMap((standing) =>
-    tree.byStore.regionsOf(storeId, standing).slice(0, ASKED),
+    tree.byStore.regionsOf(storeId, standing).slice(0, MAX_EXPLAINED),
   );
-  for (const id of ids.slice(0, ASKED)) {
+  for (const id of ids.slice(0, MAX_EXPLAINED)) {
     const region = tree.byId(id);
     if (region === undefined) continue;
     const running = pd.scheduling.operators.of(id);
@@ -101,22 +101,22 @@ function leaving(pd: PdContext, storeId: number): Leaving {
     mibPerSecond,
     ...(leftSeconds === undefined ? {} : { leftSeconds }),
     reasons: [...reasons].map(([why, reason]) => ({ why, ...reason })).sort((a, b) => b.regions - a.regions),
-    isSample: ids.length > ASKED,
+    isSample: ids.length > MAX_EXPLAINED,
   };
 }
 
-/** Where the replica goes, and whether it can get there. */
+/** Describes the target of an operator, and whether that store is available. */
 function moving(pd: PdContext, { steps }: Operator): string {
   const target = steps.find((step) => step.kind === 'add-learner')?.storeId;
   const store = target === undefined ? undefined : pd.cluster.stores.get(target);
-  if (store === undefined) return 'on the move';
+  if (store === undefined) return 'being moved';
   const state = pd.cluster.stores.stateName(store);
-  return state === 'Up' ? `on the move to store ${target}` : `waiting for store ${target}, which is ${state}`;
+  return state === 'Up' ? `being moved to store ${target}` : `waiting for store ${target}, which is ${state}`;
 }
 
 function traffic(pd: PdContext): Overview['traffic'] {
   const nowMs = pd.clock.wallMs();
-  // Regions report once a minute: what they did within the last one is not known yet.
+  // Regions report once a minute, so the traffic of the last minute is not known yet.
   const columns = pd.cluster.traffic.totals(nowMs).filter(({ endMs }) => endMs < nowMs - REPORT_MS);
   const rates = (metric: Metric): number[] =>
     columns.map(({ totals, startMs, endMs }) => {

@@ -1,4 +1,4 @@
-/** What is wrong with the cluster now and what to do about it, in words: each problem once, the worst first. */
+/** Describes the cluster's current problems and their remedies. Each problem is listed once, most severe first. */
 import type { Problem, StoreRow } from '@tessera/dashboard/api';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
@@ -6,12 +6,12 @@ import { labelOf } from '../placement/rule.ts';
 import { isVoter } from '../schedule/model.ts';
 import type { View } from '../schedule/view.ts';
 
-/** What one look at all regions finds. */
+/** The result of one scan over all regions. */
 export interface Findings {
-  /** More than half of their voters are on stores that are away. */
+  /** Regions that have lost their quorum because stores are unavailable. */
   lost: number;
   leaderless: number;
-  /** Fewer replicas than the settings want. */
+  /** Regions with fewer voters than configured. */
   thin: number;
   /** Regions with a single replica. */
   singleCopy: number;
@@ -20,9 +20,9 @@ export interface Findings {
 }
 
 const LEVELS = ['bad', 'warn', 'info'] as const;
-/** As for the schedulers: such a store is given no leaders. */
+/** The slow score from which the schedulers stop moving leaders to a store. */
 const SLOW_SCORE = 80;
-/** Old versions that are kept for longer than a day are seldom meant to be. */
+/** A GC barrier that is older than a day is rarely intended. */
 const OLD_BARRIER_MS = 86_400_000;
 
 export function surveyRegions(pd: PdContext): Findings {
@@ -59,8 +59,8 @@ export function problemsOf(pd: PdContext, stores: readonly StoreRow[], found: Fi
     const halted = pd.settings.current['schedule.halt-scheduling'];
     problems.push({
       level: halted ? 'warn' : 'info',
-      what: `Nothing is moved or repaired: ${standstill}.`,
-      todo: halted ? 'Set schedule.halt-scheduling to false when the reason for it is over.' : 'Wait a moment.',
+      what: `Regions are not being balanced or repaired: ${standstill}.`,
+      todo: halted ? 'Set schedule.halt-scheduling to false to resume scheduling.' : 'This is temporary.',
       link: halted ? '#/settings?find=halt-scheduling' : '#/regions',
     });
   }
@@ -76,12 +76,12 @@ function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
   if (store.state === 'Down') {
     const todo =
       store.regions === 0
-        ? `Its replicas have been replaced. If it will not come back: tessera ctl store delete ${store.id}`
-        : 'Its replicas are being made on other stores. Start it again if you can; its log says why it ended.';
-    problems.push({ level: 'bad', what: `${name} has been silent for ${span(store.silentMs)}.`, todo, link });
+        ? `Its replicas have been replaced. To remove it permanently, run: tessera ctl store delete ${store.id}`
+        : 'Its replicas are being rebuilt on other stores. Check its log for the cause, and restart it if possible.';
+    problems.push({ level: 'bad', what: `${name} is down: no heartbeat for ${span(store.silentMs)}.`, todo, link });
   } else if (store.state === 'Disconnected') {
-    const todo = `Start it again, or look whether the network reaches it. After ${span(giveUpMs)} its replicas are made elsewhere.`;
-    problems.push({ level: 'warn', what: `${name} has not reported for ${span(store.silentMs)}.`, todo, link });
+    const todo = `Restart it or check the network. After ${span(giveUpMs)}, its replicas are rebuilt on other stores.`;
+    problems.push({ level: 'warn', what: `${name} has sent no heartbeat for ${span(store.silentMs)}.`, todo, link });
   } else if (store.state === 'Offline') {
     problems.push(leavingProblem(name, store, link));
   }
@@ -92,15 +92,15 @@ function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
     problems.push({
       level: full > (1 + limit) / 2 ? 'bad' : 'warn',
       what: `The disk of ${name} is ${Math.floor(full * 100)} % full.`,
-      todo: 'It gets no more replicas. Add a store, give it a larger disk, or delete data.',
+      todo: 'It receives no new replicas. Add a store, enlarge the disk, or delete data.',
       link,
     });
   }
   if (!away && store.slowScore >= SLOW_SCORE) {
     problems.push({
       level: 'warn',
-      what: `${name} answers slowly (score ${store.slowScore} of 100).`,
-      todo: 'Look at its slow requests and its disk. It is given no leaders meanwhile.',
+      what: `${name} is slow (slow score ${store.slowScore} of 100).`,
+      todo: 'Check its slow requests and its disk. It receives no leaders until it recovers.',
       link: `#/slow?store=${store.id}`,
     });
   }
@@ -111,13 +111,13 @@ function leavingProblem(name: string, { leaving, regions }: StoreRow, link: stri
   const [reason] = leaving?.reasons ?? [];
   const stuck = reason !== undefined && /no store can take|waiting for store|is \d+$|halted/.test(reason.why);
   const left = leaving?.leftSeconds;
-  const time = left === undefined ? '' : `, for about ${span(left * 1000)} more`;
+  const time = left === undefined ? '' : `, about ${span(left * 1000)} remaining`;
   return {
     level: stuck ? 'warn' : 'info',
     what: `${name} is being removed: ${count(regions, 'region')} left${time}.`,
     todo:
       reason === undefined
-        ? 'It is empty and will be gone in a moment.'
+        ? 'It is empty and will be removed shortly.'
         : `${count(reason.regions, 'region')}: ${reason.why}.${/-limit is 0$/.test(reason.why) ? ' Raise it in the settings.' : ''}`,
     link,
   };
@@ -131,15 +131,15 @@ function regionProblems(pd: PdContext, stores: readonly StoreRow[], found: Findi
   if (found.lost > 0) {
     add(
       'bad',
-      `${count(found.lost, 'region')} cannot be read or written: most replicas are on stores that are away.`,
-      'Start these stores again. Nothing else brings the data back.',
+      `${count(found.lost, 'region')} cannot be read or written: a majority of the replicas is on unavailable stores.`,
+      'Restart these stores. There is no other way to recover all of their data.',
     );
   }
   if (found.leaderless > 0 && pd.scheduling.prepared) {
     add(
       'warn',
       `${count(found.leaderless, 'region')} did not report a leader.`,
-      'Wait a minute, then look at the stores.',
+      'If this lasts longer than a minute, check the stores.',
     );
   }
   const wanted = pd.scheduling.view(true).maxReplicas;
@@ -150,22 +150,22 @@ function regionProblems(pd: PdContext, stores: readonly StoreRow[], found: Findi
       'warn',
       `${count(up, 'store')} ${up === 1 ? 'is' : 'are'} up, but each region should have ${count(wanted, 'replica')}.`,
       isAway
-        ? 'Start those that are away, or as many others.'
+        ? 'Restart the unavailable stores, or add the same number of new ones.'
         : `Start ${count(wanted - up, 'more store', 'more stores')}, or set replication.max-replicas to ${up}.`,
     );
   } else if (found.thin > 0) {
     add(
       'warn',
       `${count(found.thin, 'region')} ${found.thin === 1 ? 'has' : 'have'} too few replicas.`,
-      'They are being made.',
+      'PD is adding the missing replicas.',
     );
   }
   const holes = pd.cluster.regions.tree.holes().length;
   if (holes > 0 && pd.scheduling.prepared) {
     add(
       'warn',
-      `${count(holes, 'range')} of keys belong to no region that reported.`,
-      'Wait a minute, then look at the stores.',
+      `No known region covers ${count(holes, 'key range')}.`,
+      'If this lasts longer than a minute, check the stores.',
     );
   }
   return problems;
@@ -194,7 +194,7 @@ function placementProblems(pd: PdContext, { singleCopy, hostQuorums }: Findings)
   for (const label of view.defaultRule.locationLabels.filter((key) => key !== 'host')) {
     if (view.stores.length < 2 || view.stores.some((store) => labelOf(store, label) !== '')) continue;
     add(
-      `No store has the location label “${label}”, so it keeps no replicas apart.`,
+      `No store has the location label “${label}”, so the label does not isolate replicas.`,
       `Correct replication.location-labels, or start the stores with --labels ${label}=VALUE.`,
     );
   }
@@ -206,12 +206,12 @@ function memberProblems({ group, memberId }: PdContext): Problem[] {
     .filter((member) => member.memberId !== memberId && !group.isHealthy(member.memberId))
     .map(({ name, clientUrls }) => ({
       level: 'warn',
-      what: `The placement driver “${name}” (${clientUrls.join(', ')}) does not answer.`,
-      todo: 'Start it again: when most of them are away, nobody gets timestamps.',
+      what: `The placement driver “${name}” (${clientUrls.join(', ')}) is unreachable.`,
+      todo: 'Restart it. Without a majority of its members, PD cannot allocate timestamps.',
     }));
 }
 
-/** Who keeps old versions of values for long. */
+/** Reports GC barriers that have blocked garbage collection for a long time. */
 function barrierProblems(pd: PdContext): Problem[] {
   const nowMs = pd.clock.wallMs();
   return pd.gc.state(undefined).barriers.flatMap(({ id, ts }): Problem[] => {
@@ -220,8 +220,8 @@ function barrierProblems(pd: PdContext): Problem[] {
     return [
       {
         level: 'warn',
-        what: `“${id}” has kept old versions from being deleted for ${span(ageMs)}.`,
-        todo: 'End that backup, change feed or transaction if nobody needs it.',
+        what: `“${id}” has blocked MVCC garbage collection for ${span(ageMs)}.`,
+        todo: 'Stop that backup, change feed or transaction if it is no longer needed.',
       },
     ];
   });
@@ -231,7 +231,7 @@ function count(number: number, one: string, many = `${one}s`): string {
   return `${number} ${number === 1 ? one : many}`;
 }
 
-/** A time for people: its largest unit. */
+/** Formats a duration in its largest unit. */
 function span(ms: number): string {
   const minutes = Math.round(ms / 60_000);
   if (minutes < 2) return count(Math.round(ms / 1000), 'second');

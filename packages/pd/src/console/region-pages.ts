@@ -1,4 +1,4 @@
-/** The console's questions about regions: where they are, why they stay there, what moves, and what was busy when. */
+/** The console's region API: placement, checker explanations, operators and the heat map. */
 import { fromLatin1, latin1, toHex } from '@tessera/base';
 import type { Heat, Operators, RegionDetail, RegionList } from '@tessera/dashboard/api';
 import type { RegionInfo } from '../cluster/region-info.ts';
@@ -28,7 +28,8 @@ export function registerRegionPages(router: Router, pd: PdContext): void {
   router.on('GET', `${API}/regions`, (request) => listRegions(pd, request));
   router.on('GET', `${API}/regions/{id}`, (request): RegionDetail => {
     const region = pd.cluster.regions.tree.byId(idParam(request));
-    if (region === undefined) throw new HttpError(404, `region ${request.params['id']} is not there any more`);
+    if (region === undefined)
+      throw new HttpError(404, `region ${request.params['id']} not found; it may have been merged`);
     const last = scheduling.operators.latest(region.meta.id);
     const { version, confVer } = epochOf(region.meta);
     return {
@@ -57,7 +58,7 @@ export function registerRegionPages(router: Router, pd: PdContext): void {
       }),
     };
   });
-  // Drawing one takes tens of milliseconds of a large cluster's PD: everybody who looks at the same keys gets the same.
+  // Rendering a heat map takes tens of milliseconds on a large cluster, so the last result is cached.
   let last = { query: '', atMs: Number.NEGATIVE_INFINITY, answer: undefined as Heat | undefined };
   router.on('GET', `${API}/heat`, (request) => {
     const query = ['metric', 'from', 'to', 'rows'].map((name) => request.query.get(name) ?? '').join('&');

@@ -1,4 +1,4 @@
-/** Regions and operators as the console shows them. */
+/** Converts regions and operators to the console's row types. */
 import { toHex } from '@tessera/base';
 import type { OperatorRow, PeerCell, RegionRow } from '@tessera/dashboard/api';
 import type * as metapb from '@tessera/proto/metapb';
@@ -8,7 +8,7 @@ import { downSeconds, isPending } from '../schedule/model.ts';
 import type { Operator } from '../schedule/operator.ts';
 import { describeStep } from '../schedule/steps.ts';
 
-/** By number. */
+/** Indexed by `metapb.PeerRole`. */
 const ROLES = ['voter', 'learner', 'joining', 'leaving'] as const;
 
 function peerCell(region: RegionInfo, { id, storeId, role }: metapb.Peer): PeerCell {

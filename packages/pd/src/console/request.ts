@@ -1,4 +1,4 @@
-/** What the console's pages share: their path, and parameters of their requests. */
+/** The paths and request parameter parsers that the console's routes share. */
 import { fromHex } from '@tessera/base';
 import { KEYSPACE_ID_MAX } from '@tessera/codec';
 import { HttpError, type RouteRequest } from '../http/router.ts';
@@ -6,7 +6,7 @@ import { HttpError, type RouteRequest } from '../http/router.ts';
 export const CONSOLE = '/dashboard';
 export const API = `${CONSOLE}/api`;
 
-/** A whole number, at most `max`; `initial` when it is not there. */
+/** Parses a non-negative integer parameter and caps it at `max`. Returns `initial` if the parameter is absent. */
 export function numberParam({ query }: RouteRequest, name: string, initial: number, max: number): number {
   const text = query.get(name);
   if (text === null || text === '') return initial;
@@ -14,7 +14,7 @@ export function numberParam({ query }: RouteRequest, name: string, initial: numb
   return Math.min(Number(text), max);
 }
 
-/** Bytes in hex; undefined when there are none. */
+/** Parses a hex parameter. Returns undefined if it is absent or empty. */
 export function hexParam({ query }: RouteRequest, name: string): Uint8Array | undefined {
   const text = query.get(name) ?? '';
   return text === '' ? undefined : bytesOf(name, text);
@@ -26,7 +26,7 @@ export function bytesOf(name: string, hex: string): Uint8Array {
   return bytes;
 }
 
-/** Absent under API V1, which has none. */
+/** Parses the keyspace ID. It is absent under API V1, which has no keyspaces. */
 export function keyspaceParam(request: RouteRequest): number | undefined {
   return request.query.has('keyspace') ? numberParam(request, 'keyspace', 0, KEYSPACE_ID_MAX) : undefined;
 }

@@ -1,4 +1,4 @@
-/** The console's page of settings: those of PD and of the stores that can be changed while they run, with their meaning. */
+/** The console's settings API: the settings of PD and of the stores that can be changed online. */
 import type { Setting, StoreSettings } from '@tessera/dashboard/api';
 import { CONFIG } from '../config/config.ts';
 import type { PdContext } from '../context.ts';
@@ -23,7 +23,7 @@ export function registerSettingsPage(router: Router, pd: PdContext, reach: Store
       }),
     );
     const refusals = answers.flat();
-    if (refusals.length > 0) throw new HttpError(502, `not changed everywhere: ${refusals.join('; ')}`);
+    if (refusals.length > 0) throw new HttpError(502, `the change failed on some stores: ${refusals.join('; ')}`);
     return 'changed';
   });
 }

@@ -1,4 +1,4 @@
-/** The console's page of slow requests, which the stores know. */
+/** The console's slow request API, which collects the slow logs of the stores. */
 import type { SlowRequest, SlowRequests } from '@tessera/dashboard/api';
 import type { PdContext } from '../context.ts';
 import type { Router } from '../http/router.ts';
@@ -7,10 +7,10 @@ import type { StoreReach } from './store-reach.ts';
 
 const DAY_MS = 86_400_000;
 const MOST_REQUESTS = 1000;
-/** All that a store keeps: it tells the newest first, and the slowest may be any. */
+/** Fetch a store's entire slow log: it is returned newest first, and the slowest entry can be anywhere. */
 const ASKED_REQUESTS = 2500;
 
-/** What a store answers is checked as far as the console needs it: a list of objects. */
+/** Validates a store's response only as far as the console needs: it must be a list of objects. */
 export function listOf<T>(json: unknown): readonly T[] {
   return Array.isArray(json) ? json.filter((entry): entry is T => typeof entry === 'object' && entry !== null) : [];
 }

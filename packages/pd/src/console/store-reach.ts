@@ -1,6 +1,6 @@
 /**
- * How PD asks stores on behalf of the console: their gRPC ports and their status ports. Only stores that are registered, by the
- * addresses that they registered with.
+ * Sends the console's requests to the gRPC and status ports of stores. PD contacts only registered stores, at their
+ * registered addresses.
  */
 import type { HttpUser } from '@tessera/access';
 import { onBehalfOf } from '@tessera/access/cluster';
@@ -12,9 +12,9 @@ import type { StoreInfo, Stores } from '../cluster/stores.ts';
 import { HttpError } from '../http/router.ts';
 import type { Trust } from '../trust.ts';
 
-/** People wait for it. */
+/** The timeout is short because a user is waiting for the response. */
 const TIMEOUT_MS = 5000;
-/** A flame graph of a store has a few hundred kilobytes. */
+/** Maximum response size. A store's flame graph takes a few hundred kilobytes. */
 const MOST_BYTES = 16 * 2 ** 20;
 
 export type StatusAnswer =
@@ -25,7 +25,7 @@ export class StoreReach {
   readonly #env: Pick<Env, 'network' | 'clock' | 'tasks' | 'log'>;
   readonly #stores: Stores;
   readonly #tls: TlsOptions | undefined;
-  /** Of the cluster. */
+  /** The cluster token. */
   readonly #token: string | undefined;
 
   constructor(env: Pick<Env, 'network' | 'clock' | 'tasks' | 'log'>, stores: Stores, trust: Trust) {
@@ -35,18 +35,18 @@ export class StoreReach {
     this.#token = trust.clusterToken;
   }
 
-  /** Those that may answer. */
+  /** Returns the stores that are neither down nor removed. */
   living(): StoreInfo[] {
     return this.#stores.all().filter((store) => !['Tombstone', 'Down'].includes(this.#stores.stateName(store)));
   }
 
-  /** What the status port says at `path`. A store that does not know the path is of an older version. */
+  /** Requests `path` from a store's status port. A 404 means that the store runs an older version. */
   async status(
     { meta }: StoreInfo,
     path: string,
     init: Pick<HttpClientRequest, 'method' | 'body'> = {},
   ): Promise<StatusAnswer> {
-    if (meta.statusAddress === '') return { state: 'unreachable', why: 'it has no status port' };
+    if (meta.statusAddress === '') return { state: 'unreachable', why: 'the store has no status port' };
     const tls = this.#tls === undefined ? {} : { tls: this.#tls };
     const headers = this.#token === undefined ? {} : { headers: { authorization: `Bearer ${this.#token}` } };
     const url = `${this.#tls === undefined ? 'http' : 'https'}://${meta.statusAddress}${path}`;
@@ -57,16 +57,17 @@ export class StoreReach {
         ...tls,
         ...headers,
       });
-      if (status === 404) return { state: 'older', why: `it does not know ${path.replace(/\?.*/s, '')}` };
-      if (status !== 200) return { state: 'unreachable', why: `it answers ${status}: ${fromUtf8(body).slice(0, 200)}` };
-      if (body.length > MOST_BYTES) return { state: 'unreachable', why: `its answer has ${body.length} bytes` };
+      if (status === 404) return { state: 'older', why: `the store does not support ${path.replace(/\?.*/s, '')}` };
+      if (status !== 200) return { state: 'unreachable', why: `HTTP ${status}: ${fromUtf8(body).slice(0, 200)}` };
+      if (body.length > MOST_BYTES)
+        return { state: 'unreachable', why: `the response is too large (${body.length} bytes)` };
       return { state: 'ok', json: body.length === 0 ? undefined : JSON.parse(fromUtf8(body)) };
     } catch (error) {
       return { state: 'unreachable', why: describeError(error) };
     }
   }
 
-  /** The same question to all of them at once. */
+  /** Requests `path` from all live stores in parallel. */
   async everyStatus(path: string): Promise<{ readonly source: SourceState; readonly json: unknown }[]> {
     return await Promise.all(
       this.living().map(async (store) => {
@@ -78,7 +79,10 @@ export class StoreReach {
     );
   }
 
-  /** Connections for one request of the console. `user`: whose rights hold at the stores; absent: those of the cluster. */
+  /**
+   * Opens connections for one console request. The stores enforce the permissions of `user`, or those of the cluster
+   * token if there is no user.
+   */
   open(user?: HttpUser): StoreConnections {
     const credentials = { token: this.#token, metadata: new Map(Object.entries(onBehalfOf(user))) };
     return new StoreConnections((storeId) => {
@@ -89,7 +93,9 @@ export class StoreReach {
       const host = hostname.replace(/^\[(.*)\]$/, '$1');
       return new GrpcClient({
         ...this.#env,
-        ...{ host, port: Number(port), connectTimeoutMs: TIMEOUT_MS },
+        host,
+        port: Number(port),
+        connectTimeoutMs: TIMEOUT_MS,
         ...tls,
         ...credentials,
       });

@@ -1,10 +1,12 @@
 /**
- * Groups of key ranges whose regions lie on the same stores, with the same leader, as TiKV PD's affinity groups: what is read together is then
- * read from one store. A group is told its stores by people, or takes those of the first region that its checker finds well placed.
+ * TiKV PD's affinity groups: sets of key ranges whose regions are placed on the same stores with the same leader store,
+ * so that data that is read together comes from one store. An administrator assigns a group's stores, or the group
+ * adopts those of the first well-placed region that the checker finds.
  *
- * The ranges are kept as region labels, so regions are split at their ends. A group is *available* while its stores are. It is *degraded*
- * while one of them is away for a moment: nothing moves then. When that takes ten minutes, or a store is gone for good, it is *expired*: its
- * regions are balanced as all others, until the group has other stores.
+ * The ranges are stored as region labels, so regions are split at their boundaries. A group is *available* while all
+ * its stores are. It is *degraded* while one of them is temporarily unavailable, and its regions are not moved then.
+ * After ten minutes in that state, or if a store is down or removed, the group is *expired*: its regions are balanced
+ * like any others until the group has new stores.
  */
 import { fromUtf8, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -24,15 +26,15 @@ export interface KeyRange {
   readonly endKey: string | undefined;
 }
 
-const FOR_GOOD: readonly StoreTrouble[] = ['down', 'removing', 'removed'];
-const OF_LEADERS: readonly StoreTrouble[] = ['leader-evicted', 'busy'];
+const PERMANENT_TROUBLES: readonly StoreTrouble[] = ['down', 'removing', 'removed'];
+const LEADER_TROUBLES: readonly StoreTrouble[] = ['leader-evicted', 'busy'];
 
 interface Entry {
   readonly createdSeconds: number;
   leaderStore: number;
   voterStores: readonly number[];
   availability: 'available' | 'degraded' | 'expired';
-  /** Monotonic; what is degraded then is expired. */
+  /** The monotonic time at which a degraded group expires. */
   expiresMs: number;
 }
 
@@ -59,9 +61,9 @@ export class AffinityGroups implements Affinity {
   readonly #clock: Clock;
   readonly #labels: RegionLabelStore;
   readonly #groups = new Map<string, Entry>();
-  /** Of stores, when they were looked at last. */
+  /** The store health function from the last call of {@link look}. */
   #troubleOf: (storeId: number) => StoreTrouble | undefined = () => undefined;
-  /** Groups that are being given the stores of a region. */
+  /** The groups for which adopted stores are currently being persisted. */
   readonly #learning = new Set<string>();
 
   constructor(storage: PdStorage, keys: Keys, clock: Clock, labels: RegionLabelStore, log: Logger) {
@@ -75,12 +77,12 @@ export class AffinityGroups implements Affinity {
         const voters = fields.list('voter_store_ids').map(Number);
         this.#add(fields.text('id'), fields.integer('create_timestamp'), fields.integer('leader_store_id'), voters);
       } catch (error) {
-        log.warn?.('a saved affinity group is not usable, ignored', { key, error: String(error) });
+        log.warn?.('ignoring an invalid saved affinity group', { key, error: String(error) });
       }
     }
   }
 
-  /** Degraded until its stores have been looked at. */
+  /** A group starts as degraded until its stores have been checked. */
   #add(id: string, createdSeconds: number, leaderStore = 0, voterStores: readonly number[] = []): void {
     const expiresMs = this.#clock.monotonicMs() + DEGRADED_MS;
     this.#groups.set(id, { createdSeconds, leaderStore, voterStores, availability: 'degraded', expiresMs });
@@ -102,13 +104,15 @@ export class AffinityGroups implements Affinity {
     const { leaderStore, voterStores, availability } = entry;
     const isPlaced = leaderStore !== 0;
     return {
-      ...{ id, leaderStore, voterStores },
+      id,
+      leaderStore,
+      voterStores,
       gathers: isPlaced && availability === 'available',
       isFree: !isPlaced || availability === 'expired',
     };
   }
 
-  /** HOT: for every region that is looked at; there are no groups in most clusters. */
+  /** HOT: called for every region that is checked. Most clusters have no groups. */
   of(region: Pick<RegionInfo, 'startKey' | 'endKey'>): AffinityGroup | undefined {
     return this.#groups.size === 0 ? undefined : this.get(this.#labels.valueOf(region, LABEL));
   }
@@ -121,13 +125,13 @@ export class AffinityGroups implements Affinity {
     return this.#groups.get(id)?.createdSeconds ?? 0;
   }
 
-  /** To be called when stores may have changed. */
+  /** Re-evaluates the groups' availability. Call it when store states may have changed. */
   look(troubleOf: (storeId: number) => StoreTrouble | undefined): void {
     this.#troubleOf = troubleOf;
     for (const [id, entry] of this.#groups) {
       if (entry.leaderStore === 0 || this.get(id)?.isFree === true) continue;
       const troubles = this.#troubles(entry.leaderStore, entry.voterStores).map(({ trouble }) => trouble);
-      if (troubles.some((trouble) => FOR_GOOD.includes(trouble))) entry.availability = 'expired';
+      if (troubles.some((trouble) => PERMANENT_TROUBLES.includes(trouble))) entry.availability = 'expired';
       else if (troubles.length === 0) entry.availability = 'available';
       else if (entry.availability === 'available') {
         entry.availability = 'degraded';
@@ -142,18 +146,18 @@ export class AffinityGroups implements Affinity {
   ): { readonly storeId: number; readonly trouble: StoreTrouble }[] {
     return voters.flatMap((storeId) => {
       const trouble = this.#troubleOf(storeId);
-      const matters = trouble !== undefined && (storeId === leaderStore || !OF_LEADERS.includes(trouble));
+      const matters = trouble !== undefined && (storeId === leaderStore || !LEADER_TROUBLES.includes(trouble));
       return matters ? [{ storeId, trouble }] : [];
     });
   }
 
-  /** Its stores do not suit the placement rules any more. */
+  /** Expires a group whose stores no longer satisfy the placement rules. */
   expire(id: string): void {
     const entry = this.#groups.get(id);
     if (entry !== undefined) entry.availability = 'expired';
   }
 
-  /** A region of the group lies well: the group takes its stores, if it is free to. */
+  /** Offers a well-placed region. The group adopts its stores if it is allowed to choose new ones. */
   learn(id: string, region: RegionInfo): void {
     const group = this.get(id);
     const leaderStore = region.leader?.storeId ?? 0;
@@ -163,13 +167,13 @@ export class AffinityGroups implements Affinity {
     if (!group.isFree && voters.join() !== group.voterStores.join()) return;
     if (this.#troubles(leaderStore, voters).length > 0) return;
     this.#learning.add(id);
-    // Refused while this member stops leading: the next leader finds such a region, too.
+    // The write fails if this member is losing leadership. The next leader will find such a region too.
     void this.#place(id, leaderStore, voters)
       .catch(() => undefined)
       .finally(() => this.#learning.delete(id));
   }
 
-  /** As people want it. Throws {@link RuleError}. */
+  /** Assigns the stores that an administrator has chosen. Throws {@link RuleError}. */
   async place(
     id: string,
     leaderStore: number,
@@ -225,7 +229,7 @@ export class AffinityGroups implements Affinity {
     });
   }
 
-  /** `force`: also those with ranges, and never mind those that are not there. */
+  /** Removes groups. With `force`, groups that still have ranges are removed too, and unknown IDs are ignored. */
   async remove(ids: readonly string[], force: boolean): Promise<void> {
     await this.#labels.change(() => {
       for (const id of force ? [] : ids) {
@@ -246,7 +250,7 @@ export class AffinityGroups implements Affinity {
     });
   }
 
-  /** Gives ranges to some groups and takes them from others. */
+  /** Adds ranges to some groups and removes ranges from others. */
   async changeRanges(
     add: ReadonlyMap<string, readonly KeyRange[]>,
     remove: ReadonlyMap<string, readonly KeyRange[]>,

@@ -1,7 +1,10 @@
-/** Reading the JSON of rules as Go reads it: what is missing is empty, what has the wrong type is refused with its name. */
+/**
+ * Reads the JSON of rules as Go does: a missing field has its zero value, and a field of the wrong type is rejected by
+ * name.
+ */
 import { fromHex, latin1, nearestKey } from '@tessera/base';
 
-/** A rule that cannot be taken; the text is TiKV PD's, with its code in front. */
+/** An invalid rule. The message has TiKV PD's format, with the error code as a prefix. */
 export class RuleError extends Error {
   override name = 'RuleError';
 
@@ -29,7 +32,7 @@ export class Fields {
 
   text(name: string): string {
     const value = this.#fields[name] ?? '';
-    if (typeof value !== 'string') throw malformed(name, 'a text', value);
+    if (typeof value !== 'string') throw malformed(name, 'a string', value);
     return value;
   }
 
@@ -51,7 +54,7 @@ export class Fields {
     return value;
   }
 
-  /** The fields of an object, whatever their names. */
+  /** Returns all entries of an object field. */
   entries(name: string): readonly (readonly [string, unknown])[] {
     const value = this.#fields[name] ?? {};
     if (typeof value !== 'object' || Array.isArray(value)) throw malformed(name, 'an object', value);
@@ -60,7 +63,7 @@ export class Fields {
 
   texts(name: string): readonly string[] {
     return this.list(name).map((value) => {
-      if (typeof value !== 'string') throw malformed(name, 'a list of texts', value);
+      if (typeof value !== 'string') throw malformed(name, 'a list of strings', value);
       return value;
     });
   }
@@ -70,7 +73,7 @@ function malformed(name: string, wanted: string, value: unknown): RuleError {
   return new RuleError('PD:json:ErrJSONUnmarshal', `${name} must be ${wanted}, got ${JSON.stringify(value)}`);
 }
 
-/** Latin1. */
+/** Decodes a hex key to a latin1 string. */
 export function keyFromHex(digits: string): string {
   const bytes = fromHex(digits);
   if (bytes === undefined) throw new RuleError('PD:hex:ErrHexDecodingString', `decode string ${digits} error`);

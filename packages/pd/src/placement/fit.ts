@@ -11,14 +11,14 @@ import { mismatch, type Rule, type RuleRole } from './rule.ts';
 export interface RuleFit {
   readonly rule: Rule;
   readonly peers: readonly metapb.Peer[];
-  /** Those of them that have another role than the rule wants. */
+  /** The peers whose role differs from the one that the rule requires. */
   readonly misfits: readonly metapb.Peer[];
   readonly isolation: number;
 }
 
 export interface RegionFit {
   readonly fits: readonly RuleFit[];
-  /** Peers that no rule wants. */
+  /** The peers that no rule requires. */
   readonly orphans: readonly metapb.Peer[];
 }
 
@@ -27,7 +27,7 @@ interface Seated {
   readonly store: StoreView;
 }
 
-/** Ways to choose the peers of one rule that are looked at: all of them up to a dozen peers. */
+/** Maximum number of peer combinations tried per rule. The search is exhaustive for up to a dozen peers. */
 const MAX_CHOICES = 1000;
 
 export function fitRegion(

@@ -1,4 +1,7 @@
-/** The key space cut at the ends of given ranges, with the items that hold in each piece. Immutable. */
+/**
+ * An immutable partition of the key space into segments at the boundaries of given ranges, with the items that cover
+ * each segment.
+ */
 
 interface Span {
   /** Latin1; `endKey` undefined is the end of the key space. */
@@ -7,7 +10,7 @@ interface Span {
 }
 
 export class RangeList<T> {
-  /** In order; the first is the empty key. A piece reaches to the next start. */
+  /** The sorted start keys of the segments, beginning with the empty key. A segment extends to the next start key. */
   readonly #starts: readonly string[];
   readonly #items: readonly (readonly T[])[];
 
@@ -31,7 +34,7 @@ export class RangeList<T> {
     return this.#starts.length;
   }
 
-  /** The piece that contains the key. */
+  /** Returns the index of the segment that contains the key. */
   indexOf(key: string): number {
     let low = 0;
     let high = this.#starts.length - 1;
@@ -43,7 +46,7 @@ export class RangeList<T> {
     return low;
   }
 
-  /** The piece that contains the whole range; undefined when it lies across a border. */
+  /** Returns the index of the segment that contains the whole range, or undefined if the range spans a boundary. */
   holding({ startKey, endKey }: Span): number | undefined {
     const index = this.indexOf(startKey);
     const next = this.#starts[index + 1];
@@ -58,7 +61,7 @@ export class RangeList<T> {
     return { startKey: this.#starts[index] ?? '', endKey: this.#starts[index + 1] };
   }
 
-  /** Borders inside of a range, not its ends; in order. */
+  /** Returns the boundaries that are strictly inside a range, in order. */
   borders({ startKey, endKey }: Span): readonly string[] {
     if (this.#starts.length === 1) return NONE;
     const found: string[] = [];

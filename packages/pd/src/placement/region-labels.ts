@@ -1,6 +1,7 @@
 /**
- * Labels that people give to ranges of keys, as TiKV PD's region labeler: `schedule=deny` keeps the schedulers away, `merge_option=deny` keeps
- * regions apart. A label may end by itself. The ranges of keyspaces are shown as labels, too, but not kept: they follow from the ids.
+ * Labels on key ranges, like TiKV PD's region labeler. `schedule=deny` excludes regions from scheduling, and
+ * `merge_option=deny` prevents merges. A label may have a TTL. Keyspace ranges are also displayed as labels, but they
+ * are derived from the keyspace IDs and not stored.
  */
 import { fromUtf8, type Logger, parseDurationMs } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -20,17 +21,17 @@ interface Range {
 interface RegionLabel {
   readonly key: string;
   readonly value: string;
-  /** As it was given; empty for good. */
+  /** The TTL as the user specified it. Empty if the label never expires. */
   readonly ttl: string;
   readonly startAt: string;
   readonly untilWallMs: number;
 }
 
-/** What is written together, and then happens together. */
+/** A change that is written and applied atomically. */
 export interface LabelChange {
   readonly sets?: readonly LabelRule[];
   readonly deletes?: readonly string[];
-  /** Of others, who keep something beside their labels. */
+  /** Additional writes for callers that store their own state together with labels. */
   readonly also?: readonly Write[];
   readonly written?: () => void;
 }
@@ -69,7 +70,7 @@ function readRange(json: unknown): Range {
   return { startKey, endKey: endKey === '' ? undefined : endKey };
 }
 
-/** Throws {@link RuleError}, with the words of TiKV PD. */
+/** Parses a label rule. Throws {@link RuleError} with TiKV PD's messages. */
 export function readLabelRule(json: unknown, nowWallMs: number): LabelRule {
   const fields = new Fields(json, 'a region label rule');
   const id = fields.text('id');
@@ -109,9 +110,9 @@ export class RegionLabelStore implements RegionLabels {
   readonly #clock: Clock;
   readonly #rules = new Map<string, LabelRule>();
   #ranges = new RangeList<LabelRule>([]);
-  /** When the first label ends. */
+  /** The time at which the next label expires. */
   #untilWallMs = Number.POSITIVE_INFINITY;
-  /** Hears of every change. */
+  /** Called after every change. */
   onChanged: () => void = () => undefined;
 
   constructor(storage: PdStorage, keys: Keys, clock: Clock, log: Logger) {
@@ -123,7 +124,7 @@ export class RegionLabelStore implements RegionLabels {
         const rule = readLabelRule(JSON.parse(fromUtf8(value)), clock.wallMs());
         this.#rules.set(rule.id, rule);
       } catch (error) {
-        log.warn?.('a saved region label is not usable, ignored', { key, error: String(error) });
+        log.warn?.('ignoring an invalid saved region label rule', { key, error: String(error) });
       }
     }
     this.#build();
@@ -136,7 +137,7 @@ export class RegionLabelStore implements RegionLabels {
     this.#untilWallMs = Math.min(...ends, Number.POSITIVE_INFINITY);
   }
 
-  /** Takes out what has ended; on disk it ends by itself. */
+  /** Drops expired labels from memory. The stored records include the expiry, so they need no update. */
   #expire(): void {
     const nowMs = this.#clock.wallMs();
     if (nowMs < this.#untilWallMs) return;
@@ -158,12 +159,12 @@ export class RegionLabelStore implements RegionLabels {
     return this.#rules.get(id);
   }
 
-  /** Deletes some and sets others, at once. */
+  /** Sets and deletes rules atomically. */
   async patch(sets: readonly LabelRule[], deletes: readonly string[]): Promise<void> {
     await this.change(() => ({ sets, deletes }));
   }
 
-  /** `decide` sees the state that the change is made to. */
+  /** Applies the change that `decide` returns. No other change can happen between the decision and the write. */
   async change(decide: () => LabelChange): Promise<void> {
     await this.#storage.change(async () => {
       const { sets = [], deletes = [], also = [], written } = decide();
@@ -189,7 +190,7 @@ export class RegionLabelStore implements RegionLabels {
     return this.#prefix + Buffer.from(id).toString('latin1');
   }
 
-  /** By key, of the rules with the highest indexes. */
+  /** Returns a region's labels. For each key, the rule with the highest index wins. */
   labelsOf(region: Range): ReadonlyMap<string, string> {
     this.#expire();
     const index = this.#ranges.holding(region);
@@ -197,7 +198,7 @@ export class RegionLabelStore implements RegionLabels {
     return new Map(rules.flatMap(({ labels }) => labels.map(({ key, value }) => [key, value] as const)));
   }
 
-  /** HOT: for every region that a scheduler looks at; there are no labels in most clusters. */
+  /** HOT: called for every region that a scheduler considers. Most clusters have no labels. */
   valueOf(region: Range, key: string): string {
     return this.#rules.size === 0 ? '' : (this.labelsOf(region).get(key) ?? '');
   }

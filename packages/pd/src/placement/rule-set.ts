@@ -1,6 +1,7 @@
 /**
- * All rules that are in force, looked up by key range. Where rules overlap they apply in the order of their groups and then of their indexes; one that
- * overrides hides those before it in its group, and a group that overrides hides the groups before it. Immutable.
+ * An immutable set of all placement rules, indexed by key range. Overlapping rules apply in the order of their groups
+ * and then of their indexes. A rule with `override` hides the earlier rules of its group, and a group with `override`
+ * hides the earlier groups.
  */
 import { toHex } from '@tessera/base';
 import { RuleError } from './fields.ts';
@@ -21,14 +22,14 @@ export class RuleSet {
   readonly #ranges: RangeList<Rule>;
   readonly #applied: readonly (readonly Rule[])[];
 
-  /** Throws {@link RuleError} when a range would have no place for a leader. */
+  /** Throws {@link RuleError} if some range would have no rule that allows a leader. */
   constructor(rules: Iterable<Rule>, groups: Iterable<RuleGroup>) {
     const byId = new Map([...groups].map((group) => [group.id, group]));
     const sorted = [...rules].sort((a, b) => compareRules(a, b, byId));
     for (const { groupId } of sorted) {
       if (!byId.has(groupId)) byId.set(groupId, { id: groupId, index: 0, override: false });
     }
-    // A group without rules and settings of its own is none.
+    // Drop groups that have neither rules nor non-default settings.
     const used = new Set(sorted.map(({ groupId }) => groupId));
     for (const { id, index, override } of [...byId.values()])
       if (!used.has(id) && index === 0 && !override) byId.delete(id);
@@ -53,7 +54,7 @@ export class RuleSet {
     return applied;
   }
 
-  /** In the order in which they apply. */
+  /** Returns all rules in the order in which they apply. */
   all(): readonly Rule[] {
     return [...this.#rules.values()];
   }
@@ -78,12 +79,15 @@ export class RuleSet {
     return this.groups().map((group) => ({ ...group, rules: this.ofGroup(group.id) }));
   }
 
-  /** With the hidden ones. */
+  /** Returns the rules that cover a key, including overridden ones. */
   ofKey(key: string): readonly Rule[] {
     return this.#ranges.items(this.#ranges.indexOf(key));
   }
 
-  /** HOT: for every region that is checked. Empty for a region that lies across a border: it is split first. */
+  /**
+   * HOT: called for every region that is checked. Returns no rules for a region that spans a boundary and must be split
+   * first.
+   */
   applied(region: { readonly startKey: string; readonly endKey: string | undefined }): readonly Rule[] {
     const index = this.#ranges.holding(region);
     return index === undefined ? NONE : (this.#applied[index] ?? NONE);

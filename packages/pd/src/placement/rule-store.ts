@@ -1,7 +1,7 @@
 /**
- * The placement rules, durably: under TiKV PD's keys, changed all or nothing. As long as nobody has set one, there is one rule that is not kept:
- * what `max-replicas` and the location labels come to. The first change keeps it, too; from then on a change of those settings changes the rule
- * with them, while it still says the same.
+ * Persists the placement rules under TiKV PD's keys and changes them atomically. Until a rule is set, there is only an
+ * implicit default rule, derived from `max-replicas` and the location labels. The first change persists that rule too.
+ * From then on, a change to those settings also updates the rule, as long as the two still agree.
  */
 import { fromUtf8, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -23,7 +23,7 @@ import {
 } from './rule.ts';
 import { RuleSet, ruleKey } from './rule-set.ts';
 
-/** The rules and groups while they are being changed. */
+/** A mutable copy of the rules and groups, used during a change. */
 export class RuleDraft {
   readonly rules: Map<string, Rule>;
   readonly groups: Map<string, RuleGroup>;
@@ -57,9 +57,9 @@ export interface RuleStoreParts {
 export class RuleStore {
   readonly #parts: RuleStoreParts;
   #current: RuleSet;
-  /** That `#current` was made with. */
+  /** The config from which `#current` was built. */
   #config: PdConfig;
-  /** Hears of every change. */
+  /** Called after every change. */
   onChanged: () => void = () => undefined;
 
   constructor(parts: RuleStoreParts) {
@@ -78,7 +78,10 @@ export class RuleStore {
     return this.#current;
   }
 
-  /** Rejects with RuleError when a range would be left without a place for its leader; then nothing has changed. */
+  /**
+   * Applies `edit` atomically. Rejects with RuleError, and changes nothing, if some range would have no rule that
+   * allows a leader.
+   */
   async change(edit: (draft: RuleDraft) => void): Promise<void> {
     const { storage, clock } = this.#parts;
     await storage.change(async () => {
@@ -105,7 +108,7 @@ export class RuleStore {
     return textOf(next) === textOf({ ...known, follows }) ? known : { ...next, version: version + 1 };
   }
 
-  /** What differs from the disk. */
+  /** Returns the writes for the rules that differ from the stored ones. */
   #ruleWrites(after: RuleSet): Write[] {
     const prefix = this.#parts.keys.placementRulePrefix;
     return this.#differences(
@@ -139,11 +142,11 @@ export class RuleStore {
         try {
           return [parse(JSON.parse(fromUtf8(value)))];
         } catch (error) {
-          log.warn?.('a saved placement rule is not usable, ignored', { key, error: String(error) });
+          log.warn?.('ignoring an invalid saved placement rule', { key, error: String(error) });
           return [];
         }
       });
-    // Keys were checked when the rule was set; what they look like may have changed since.
+    // Skip the key format check: it ran when the rule was set, and the configured key type may have changed since.
     const onInvalidIsolation = (problem: string): void =>
       log.warn?.('the isolation level of a saved placement rule is invalid and is ignored', { problem });
     const rules = read(keys.placementRulePrefix, (json) => readRule(json, { keyType: 'raw', onInvalidIsolation }));
@@ -156,12 +159,12 @@ export class RuleStore {
         groups,
       );
     } catch (error) {
-      log.error?.('the saved placement rules do not go together: only max-replicas holds', { error: String(error) });
+      log.error?.('the saved placement rules are inconsistent; using only max-replicas', { error: String(error) });
       return new RuleSet([fallback], []);
     }
   }
 
-  /** Keeps the default rule and the settings that it stands for alike, with TiKV PD's refusals. */
+  /** Keeps the default rule in sync with the replication settings, and rejects the changes that TiKV PD rejects. */
   #follow(before: PdConfig, after: PdConfig): readonly Write[] {
     const next = defaultRule(after);
     const { keys, storage } = this.#parts;
@@ -189,7 +192,7 @@ function textOf(rule: Rule): string {
   return JSON.stringify(ruleJson(rule));
 }
 
-/** The last part of its key. */
+/** Returns the last component of the rule's storage key. */
 function fileOf({ groupId, id }: Rule): string {
   return `${Buffer.from(groupId).toString('hex')}-${Buffer.from(id).toString('hex')}`;
 }

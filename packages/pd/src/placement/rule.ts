@@ -1,6 +1,7 @@
 /**
- * A placement rule: how many peers of which role the regions of a key range have, on which stores, and how far apart. The shapes, names and
- * errors are those of TiKV PD (its `pkg/schedule/placement`), so that rules written for it can be used as they are.
+ * A placement rule specifies, for the regions of a key range, the number and role of peers, their stores and their
+ * isolation. The formats, names and errors are those of TiKV PD's `pkg/schedule/placement`, so that rules written for
+ * it work unchanged.
  */
 import { fromLatin1, toHex } from '@tessera/base';
 import { encodedBytesEnd } from '@tessera/codec';
@@ -12,7 +13,7 @@ export const DEFAULT_GROUP = 'pd';
 export const DEFAULT_RULE = 'default';
 
 const ROLES = ['leader', 'voter', 'follower', 'learner'] as const;
-/** A voter leads or follows; a follower never leads. */
+/** A `voter` may be the leader or a follower. A `follower` never becomes the leader. */
 export type RuleRole = (typeof ROLES)[number];
 
 const OPERATORS = ['in', 'notIn', 'exists', 'notExists'] as const;
@@ -28,27 +29,27 @@ export interface Rule {
   readonly id: string;
   /** Rules of a group apply in the order of their indexes. */
   readonly index: number;
-  /** Rules before this one in its group do not apply where it does. */
+  /** Whether this rule hides the earlier rules of its group within its range. */
   readonly override: boolean;
   /** Latin1; `endKey` undefined is the end of the key space. */
   readonly startKey: string;
   readonly endKey: string | undefined;
   readonly role: RuleRole;
-  /** Kept for those who set it: every peer has data here. */
+  /** Stored for compatibility only. Tessera has no witnesses, so every peer stores data. */
   readonly isWitness: boolean;
   readonly count: number;
   readonly labelConstraints: readonly LabelConstraint[];
   readonly locationLabels: readonly string[];
   readonly isolationLevel: string;
-  /** How often it was changed. */
+  /** The number of times that the rule has been changed. */
   readonly version: number;
-  /** Unix time in seconds; 0 unknown. */
+  /** Unix time in seconds, or 0 if it is unknown. */
   readonly createdSeconds: number;
-  /** It says just what `max-replicas` and the location labels say, and changes with them. Not kept. */
+  /** Whether this is the default rule and mirrors `max-replicas` and the location labels. This field is not stored. */
   readonly follows: boolean;
 }
 
-/** What the settings come to as a rule. */
+/** Builds the default rule from the replication settings. */
 export function defaultRule(config: PdConfig): Rule {
   return {
     groupId: DEFAULT_GROUP,
@@ -72,7 +73,7 @@ export function defaultRule(config: PdConfig): Rule {
 export interface RuleGroup {
   readonly id: string;
   readonly index: number;
-  /** Groups before this one do not apply where it does. */
+  /** Whether this group hides the earlier groups wherever its rules apply. */
   readonly override: boolean;
 }
 
@@ -102,15 +103,15 @@ function readConstraint(json: unknown): LabelConstraint {
 }
 
 export interface RuleContext {
-  /** `pd-server.key-type`: what keys look like. */
+  /** The value of `pd-server.key-type`, which determines the required key encoding. */
   readonly keyType: string;
-  /** The group whose rule it must be; any when it is undefined. */
+  /** The group to which the rule must belong. Undefined allows any group. */
   readonly groupId?: string | undefined;
   /** Called instead of rejecting an invalid `isolation_level`, which is then dropped. Release 0.2.0 saved such rules. */
   readonly onInvalidIsolation?: (problem: string) => void;
 }
 
-/** The last two belong to the operations of a batch. */
+/** The known fields of a rule. The last two are used only by batch operations. */
 const RULE_FIELDS = [
   'group_id',
   'id',
@@ -130,7 +131,7 @@ const RULE_FIELDS = [
   'delete_by_id_prefix',
 ];
 
-/** Throws {@link RuleError}, with the words of TiKV PD. */
+/** Parses a rule. Throws {@link RuleError} with TiKV PD's messages. */
 export function readRule(json: unknown, { keyType, groupId, onInvalidIsolation }: RuleContext): Rule {
   const fields = new Fields(json, 'a rule');
   fields.rejectMisspelt(RULE_FIELDS);
@@ -175,7 +176,10 @@ export function readRule(json: unknown, { keyType, groupId, onInvalidIsolation }
   };
 }
 
-/** Keys of transactions are memcomparable in regions; a border in another form would cut somewhere else than meant. */
+/**
+ * Region boundaries hold transactional keys in memcomparable encoding, so an unencoded key would split at the wrong
+ * position.
+ */
 function checkEncoded(key: string, which: string, keyType: string): void {
   if (key === '') return;
   try {
@@ -244,7 +248,7 @@ export interface Labelled {
   readonly labels: readonly { readonly key: string; readonly value: string }[];
 }
 
-/** Keys ignore case, as everywhere with labels; empty when the store has none of the name. */
+/** Returns the value of a store's label, or '' if it has none. Label keys are case-insensitive. */
 export function labelOf(store: Labelled, key: string): string {
   const wanted = key.toLowerCase();
   return store.labels.find((label) => label.key.toLowerCase() === wanted)?.value ?? '';
@@ -269,12 +273,12 @@ export function isExclusive(key: string): boolean {
   return key.startsWith('$') || key === 'engine' || key === 'exclusive';
 }
 
-/** In words which of the rule's constraints the store does not meet; undefined when it may hold its peers. */
+/** Describes the constraint that the store violates, or returns undefined if the store may hold the rule's peers. */
 export function mismatch(store: Labelled, constraints: readonly LabelConstraint[]): string | undefined {
   const reserved = store.labels.find(({ key }) => isExclusive(key) && !constraints.some((each) => each.key === key));
   if (reserved !== undefined) return `is reserved by its label ${reserved.key}=${reserved.value}`;
   const broken = constraints.find((constraint) => !meets(store, constraint));
   if (broken === undefined) return undefined;
   const { key, op, values } = broken;
-  return `has ${key}=${labelOf(store, key) || '(none)'}, wanted is ${op}${values.length === 0 ? '' : ` ${values.join(', ')}`}`;
+  return `has ${key}=${labelOf(store, key) || '(none)'}, but the rule requires ${op}${values.length === 0 ? '' : ` ${values.join(', ')}`}`;
 }

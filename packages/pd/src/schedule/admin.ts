@@ -1,4 +1,4 @@
-/** Operators that people order by hand: each a spec, or why it makes no sense. */
+/** Builds the operators that administrators request. Each function returns a spec or an error message. */
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { epochOf } from '../cluster/region-info.ts';
 import { planMerge } from './merge.ts';
@@ -9,11 +9,18 @@ import type { Step } from './steps.ts';
 import type { View } from './view.ts';
 
 function spec(name: string, brief: string, steps: readonly Step[]): OperatorSpec {
-  return { desc: `admin-${name}`, brief, kind: 'admin', priority: Priority.urgent, steps, reason: 'ordered by hand' };
+  return {
+    desc: `admin-${name}`,
+    brief,
+    kind: 'admin',
+    priority: Priority.urgent,
+    steps,
+    reason: 'requested by an administrator',
+  };
 }
 
-/** Why an order may not send anything to the store; undefined when it may. */
-function refusesOrders(view: View, storeId: number): string | undefined {
+/** Returns why the store cannot be the target of an admin operator, or undefined if it can. */
+function whyNotTarget(view: View, storeId: number): string | undefined {
   const store = view.store(storeId);
   if (store === undefined) return `store ${storeId} not found`;
   return store.state === 'Up' || store.state === 'Disconnected' ? undefined : `store ${storeId} is ${store.state}`;
@@ -21,7 +28,7 @@ function refusesOrders(view: View, storeId: number): string | undefined {
 
 function members(view: View, region: RegionInfo, wanted: readonly Wanted[], leaderStore?: number): Step[] | string {
   const steps = planMembers(region, wanted, { leaderStore, mayLead: view.mayLead, takeId: () => view.takeId() });
-  return steps.length === 0 ? `region ${region.meta.id} is like that already` : steps;
+  return steps.length === 0 ? `region ${region.meta.id} already has the requested peers` : steps;
 }
 
 function made(name: string, brief: string, steps: Step[] | string): OperatorSpec | string {
@@ -29,10 +36,10 @@ function made(name: string, brief: string, steps: Step[] | string): OperatorSpec
 }
 
 export function orderTransferLeader(view: View, region: RegionInfo, toStore: number): OperatorSpec | string {
-  const refusal = refusesOrders(view, toStore);
+  const refusal = whyNotTarget(view, toStore);
   if (refusal !== undefined) return refusal;
   const fromStore = region.leader?.storeId ?? 0;
-  if (fromStore === toStore) return `store ${toStore} leads region ${region.meta.id} already`;
+  if (fromStore === toStore) return `store ${toStore} is already the leader of region ${region.meta.id}`;
   const peer = peerOn(region, toStore);
   if (peer === undefined) return `region ${region.meta.id} has no voter on store ${toStore}`;
   if (!isVoter(peer)) return `the peer of region ${region.meta.id} on store ${toStore} is a learner`;
@@ -42,10 +49,10 @@ export function orderTransferLeader(view: View, region: RegionInfo, toStore: num
 }
 
 export function orderTransferPeer(view: View, region: RegionInfo, from: number, to: number): OperatorSpec | string {
-  const refusal = refusesOrders(view, to);
+  const refusal = whyNotTarget(view, to);
   if (refusal !== undefined) return refusal;
   if (peerOn(region, from) === undefined) return `region ${region.meta.id} has no peer on store ${from}`;
-  if (peerOn(region, to) !== undefined) return `region ${region.meta.id} has a peer on store ${to} already`;
+  if (peerOn(region, to) !== undefined) return `region ${region.meta.id} already has a peer on store ${to}`;
   return made(
     'transfer-peer',
     `mv peer: store [${from}] to [${to}]`,
@@ -53,19 +60,20 @@ export function orderTransferPeer(view: View, region: RegionInfo, from: number, 
   );
 }
 
-/** `roles` stands beside `stores`: leader, voter, follower (a voter that does not lead) or learner. */
+/** `roles[i]` is the role on `stores[i]`: leader, voter, follower (a voter that must not lead) or learner. */
 export function orderTransferRegion(
   view: View,
   region: RegionInfo,
   stores: readonly number[],
   roles: readonly string[],
 ): OperatorSpec | string {
-  if (stores.length === 0) return 'no stores are named';
-  if (roles.length > 0 && roles.length !== stores.length) return 'as many roles as stores must be named';
+  if (stores.length === 0) return 'at least one target store is required';
+  if (roles.length > 0 && roles.length !== stores.length)
+    return `got ${roles.length} roles for ${stores.length} stores: specify one role per store`;
   const unknown = roles.find((role) => !['leader', 'voter', 'follower', 'learner'].includes(role));
   if (unknown !== undefined) return `unknown role ${unknown}`;
   for (const storeId of stores) {
-    const refusal = peerOn(region, storeId) === undefined ? refusesOrders(view, storeId) : undefined;
+    const refusal = peerOn(region, storeId) === undefined ? whyNotTarget(view, storeId) : undefined;
     if (refusal !== undefined) return refusal;
   }
   const wanted: Wanted[] = stores.map((storeId, i) => ({
@@ -84,9 +92,9 @@ export function orderAddPeer(
   storeId: number,
   role: Wanted['role'],
 ): OperatorSpec | string {
-  const refusal = refusesOrders(view, storeId);
+  const refusal = whyNotTarget(view, storeId);
   if (refusal !== undefined) return refusal;
-  if (peerOn(region, storeId) !== undefined) return `region ${region.meta.id} has a peer on store ${storeId} already`;
+  if (peerOn(region, storeId) !== undefined) return `region ${region.meta.id} already has a peer on store ${storeId}`;
   const name = role === 'voter' ? 'add-peer' : 'add-learner';
   return made(name, `add ${role}: store [${storeId}]`, members(view, region, [...present(region), { storeId, role }]));
 }
@@ -96,7 +104,7 @@ export function orderRemovePeer(view: View, region: RegionInfo, storeId: number)
   return made('remove-peer', `rm peer: store [${storeId}]`, members(view, region, without(region, storeId)));
 }
 
-/** `keys` only with the policy USEKEY. */
+/** `keys` is used only with the USEKEY policy. */
 export function orderSplit(region: RegionInfo, policy: number, keys: readonly Uint8Array[]): OperatorSpec {
   const { version } = epochOf(region.meta);
   return spec('split-region', 'split', [{ kind: 'split-region', policy, keys, version }]);

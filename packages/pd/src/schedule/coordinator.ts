@@ -1,6 +1,7 @@
 /**
- * Scheduling as a whole: what heartbeats report goes to operators and suspects; each tick repeats orders, checks a slice of
- * regions and runs the schedulers that are due. A state machine: the owner calls `tick` when it asked to be called.
+ * The top level of scheduling. Heartbeats advance operators and mark regions as suspects. Each tick resends commands,
+ * checks a batch of regions and runs the schedulers that are due. This is a state machine: its owner calls `tick` after
+ * the delay that the previous tick returned.
  */
 import { covers, type RegionInfo } from '../cluster/region-info.ts';
 import { refusesAffinitySplit, SETTLE_MS, troubleOf } from './checkers/affinity-checker.ts';
@@ -17,13 +18,13 @@ import { SplitMarks } from './split-marks.ts';
 import { type LimitClass, StoreLimits, type StoreRates } from './store-limits.ts';
 import { View } from './view.ts';
 
-/** PD schedules only when it knows the cluster: this share of the regions has reported since it started ... */
+/** Scheduling starts when this fraction of the regions has sent a heartbeat since PD started. */
 const KNOWN_SHARE = 0.9;
-/** ... or so much time has passed. */
+/** Scheduling also starts after this much time, if any region has reported. */
 const COLLECT_MS = 300_000;
-/** How often states of stores are looked at, and the longest sleep. */
+/** The interval at which store states are polled, and the maximum delay between ticks. */
 const LOOK_MS = 1000;
-/** A store that came up is looked at this soon: stores that start together get their replicas in one operator. */
+/** The delay before reacting to a new store, so that stores that start together get their replicas in one operator. */
 const JOIN_MS = 100;
 
 export class Coordinator {
@@ -51,7 +52,7 @@ export class Coordinator {
   #settings: unknown;
   #rules: unknown;
 
-  /** `wake`: there is something to do before the time that the last tick named. */
+  /** `wake` is called when work arrives before the next planned tick. */
   constructor(ports: SchedulePorts, rates: (storeId: number) => StoreRates, wake: () => void) {
     this.#ports = ports;
     this.#wake = wake;
@@ -62,7 +63,7 @@ export class Coordinator {
     this.schedulers = new Schedulers(() => ports.wallMs(), ports.events);
   }
 
-  /** HOT: after every accepted heartbeat. */
+  /** HOT: called after every accepted heartbeat. */
   heartbeat(previous: RegionInfo | undefined, region: RegionInfo): void {
     this.operators.heartbeat(region);
     if (this.operators.of(region.meta.id) !== undefined) return;
@@ -76,7 +77,7 @@ export class Coordinator {
     this.suspect(region.meta.id);
   }
 
-  /** The region is not in the tree any more: all its keys are in `by`, or it was dropped, or it was cut to pieces. */
+  /** Called when a region leaves the tree because it was merged into `by`, dropped or split. */
   removed(region: RegionInfo, by: RegionInfo | undefined): void {
     if (by === undefined || !covers(by, region)) return;
     this.operators.merged(region, by);
@@ -84,39 +85,42 @@ export class Coordinator {
     this.#merges.mark(by.meta.id, this.#ports.nowMs(), SETTLE_MS);
   }
 
-  /** Why the region may not be split now; undefined when it may. `isWanted`: people ask for it. */
+  /**
+   * Returns why the region may not be split now, or undefined if it may. `isWanted` marks a split that a user
+   * requested.
+   */
   refusesSplit(regionId: number, isWanted = false): string | undefined {
     if (this.operators.isMerging(regionId)) return `region ${regionId} is being merged`;
     const region = isWanted || this.#ports.affinity === undefined ? undefined : this.#ports.tree.byId(regionId);
     return region === undefined ? undefined : refusesAffinitySplit(this.view(true), region);
   }
 
-  /** A region got ids for its pieces: what is split is not merged for a while. */
+  /** Called when IDs are allocated for a split. The resulting regions are not merged for `split-merge-interval`. */
   splitAsked(regionIds: readonly number[]): void {
     const intervalMs = this.#ports.config()['schedule.split-merge-interval'];
     for (const id of regionIds) this.#splits.mark(id, this.#ports.nowMs(), intervalMs);
   }
 
-  /** The region is checked soon. */
+  /** Queues the region for a prompt check. */
   suspect(regionId: number): void {
     this.patrol.suspect(regionId);
     this.#wake();
   }
 
-  /** Placement rules or region labels changed: all regions are checked anew. */
+  /** Called when placement rules or region labels change, to recheck all regions. */
   rulesChanged(): void {
     this.#rules = undefined;
     this.#lookMs = 0;
     this.#wake();
   }
 
-  /** A store came up: it may take replicas, or give them away. */
+  /** Called when a store comes up, because it may now receive or release replicas. */
   storeUp(): void {
     this.#lookMs = Math.min(this.#lookMs, this.#ports.nowMs() + JOIN_MS);
     this.#wake();
   }
 
-  /** `dry`: for words only; no ids are used up. */
+  /** Creates a view of the cluster. A `dry` view is for explanations: it allocates no IDs and records no metrics. */
   view(dry = false, who: LimitClass = 'balance'): View {
     return new View({
       ports: this.#ports,
@@ -137,7 +141,7 @@ export class Coordinator {
     });
   }
 
-  /** Takes an operator for a region; or says why not. */
+  /** Starts an operator for a region, or returns why it was rejected. */
   add(spec: OperatorSpec, region: RegionInfo): string | undefined {
     const result = this.operators.add(spec, region);
     if (typeof result === 'string') return result;
@@ -145,7 +149,7 @@ export class Coordinator {
     return undefined;
   }
 
-  /** True when enough is known of the regions to move them. */
+  /** Whether enough regions have reported for scheduling to start. */
   get prepared(): boolean {
     if (this.#prepared) return true;
     const { tree } = this.#ports;
@@ -157,15 +161,15 @@ export class Coordinator {
     return this.#prepared;
   }
 
-  /** Why nothing is checked or scheduled at all; undefined when it is. */
+  /** Why all checkers and schedulers are inactive, or undefined if they are running. */
   get standstill(): string | undefined {
     if (this.#ports.config()['schedule.halt-scheduling']) return 'scheduling is halted (schedule.halt-scheduling)';
     const reason = this.#ports.halted?.();
     if (reason !== undefined) return reason;
-    return this.prepared ? undefined : 'PD waits for the heartbeats of most regions';
+    return this.prepared ? undefined : 'PD is waiting for heartbeats from most regions';
   }
 
-  /** Does what is due. Answers how many milliseconds may pass until the next call. */
+  /** Performs the work that is due and returns the delay until the next tick, in milliseconds. */
   tick(): number {
     const nowMs = this.#ports.nowMs();
     let nextMs = Math.min(this.operators.tick(), nowMs + LOOK_MS);
@@ -190,7 +194,10 @@ export class Coordinator {
     return Math.max(1, nextMs - nowMs);
   }
 
-  /** A store that came, went or changed its state, or another setting, may make work of any region. */
+  /**
+   * Restarts the patrol and cancels operators that cannot finish if stores, settings or rules have changed. Such a
+   * change can affect any region.
+   */
   #look(): void {
     const states = this.#ports
       .stores()
@@ -205,9 +212,9 @@ export class Coordinator {
     this.patrol.restart();
     this.schedulers.hurry();
     for (const operator of this.operators.running()) {
-      const silent = this.#mergesInVain(operator);
+      const silent = this.#storeBlockingMerge(operator);
       if (silent !== undefined) {
-        this.operators.cancel(operator.regionId, `a merge needs all peers, and store ${silent} does not report`);
+        this.operators.cancel(operator.regionId, `a merge needs all peers, and store ${silent} has missed heartbeats`);
         continue;
       }
       const step = operator.current;
@@ -218,8 +225,8 @@ export class Coordinator {
     }
   }
 
-  /** The store that keeps a merge from coming to an end, and with it splits and repairs of both regions. */
-  #mergesInVain({ steps, regionId }: Operator): number | undefined {
+  /** Returns the unreachable store that stalls a merge, which in turn blocks splits and repairs of both regions. */
+  #storeBlockingMerge({ steps, regionId }: Operator): number | undefined {
     const region = steps.some(({ kind }) => kind === 'merge-region') ? this.#ports.tree.byId(regionId) : undefined;
     return region === undefined ? undefined : silentStore(region, (id) => this.#ports.store(id));
   }
@@ -240,15 +247,15 @@ export class Coordinator {
     return true;
   }
 
-  /** What is not well, but nothing is done about yet. */
+  /** Lists the problems of a region on which no checker acts yet. */
   #worries(view: View, region: RegionInfo): string[] {
     const worries: string[] = [];
     for (const { id, storeId } of region.meta.peers) {
       const state = this.#ports.store(storeId)?.state ?? 'unknown';
       if (state === 'Disconnected') {
-        worries.push(`store ${storeId} is Disconnected: it is replaced after max-store-down-time`);
+        worries.push(`store ${storeId} is Disconnected: its peer will be replaced after max-store-down-time`);
       } else if (state !== 'Up') {
-        worries.push(`store ${storeId} is ${state}: it is replaced when the leader misses its peer, too`);
+        worries.push(`store ${storeId} is ${state}: its peer will be replaced when the leader also reports it as down`);
       } else if (isPending(region, id)) {
         worries.push(`the peer on store ${storeId} is catching up`);
       }
@@ -258,7 +265,7 @@ export class Coordinator {
     return worries;
   }
 
-  /** In words: what is being done about the region, what would be, or why nothing is. */
+  /** Explains what is being done about the region, what would be done, or why nothing is. */
   explain(region: RegionInfo): string {
     const running = this.operators.of(region.meta.id);
     if (running !== undefined) return `running: ${running.describe()}`;
@@ -267,7 +274,7 @@ export class Coordinator {
     const finding = this.checkers.check(view, region);
     const risk = riskOf(view, region);
     if (finding === undefined)
-      return [risk ?? 'the region is as it should be', ...this.#worries(view, region)].join('; ');
+      return [risk ?? 'the region needs no scheduling', ...this.#worries(view, region)].join('; ');
     const { checker, verdict } = finding;
     if (typeof verdict === 'function') return `${checker}: ${verdict()}${risk === undefined ? '' : `; ${risk}`}`;
     return `${checker}: wants ${verdict.desc} {${verdict.brief}}: ${verdict.reason}`;
@@ -285,7 +292,7 @@ function riskOf(view: View, region: RegionInfo): string | undefined {
     : undefined;
 }
 
-/** A region that loses a peer while it is being moved for balance is repaired first. */
+/** Returns whether a repair should replace the running operator, because the region has lost a peer in the meantime. */
 function isOutweighed(view: View, region: RegionInfo, running: Operator, operators: Operators): boolean {
   if (running.priority >= Priority.high || operators.isMerging(region.meta.id)) return false;
   return region.meta.peers.some((peer) => lost(view, region, peer) !== undefined);

@@ -1,7 +1,7 @@
-/** Runs the coordinator on PD's clock: one timer, armed for when the last tick said there is something to do. */
+/** Drives the coordinator from PD's clock with a single timer, set to the delay that the last tick returned. */
 import type { Clock, Timer } from '@tessera/env';
 
-/** A change is acted upon this soon: together with others that come in the same moment. */
+/** The delay between a wake-up and the tick, which lets one tick handle several changes. */
 const WAKE_MS = 10;
 
 export class ScheduleDriver {
@@ -16,7 +16,7 @@ export class ScheduleDriver {
     this.#tick = tick;
   }
 
-  /** There is something to do before the time that was planned. */
+  /** Requests a tick before the planned time. */
   wake(): void {
     this.#arm(WAKE_MS);
   }

@@ -1,4 +1,4 @@
-/** What running operators will have done to each store when they are finished: schedulers count it as done. */
+/** The effect that running operators will have on each store. Schedulers treat it as already applied. */
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
 import { peerOn } from './model.ts';
@@ -28,7 +28,7 @@ export class Influence {
           if (!step.passive) influence.#merge(step.target, region?.leader?.storeId);
           continue;
         }
-        // A member that waits for its snapshot is counted where it is already.
+        // A peer that is waiting for its snapshot is already included in the store's load.
         const counted =
           step.kind === 'add-learner' && region !== undefined && peerOn(region, step.storeId) !== undefined;
         if (!counted) influence.add(step, sizeMib);
@@ -52,7 +52,7 @@ export class Influence {
     }
   }
 
-  /** The stores of the target hold one region less each; what it weighs stays. */
+  /** After a merge, each store of the target has one region fewer and the same total size. */
   #merge({ meta }: RegionInfo, leaderStore: number | undefined): void {
     for (const { storeId } of meta.peers) this.#count(storeId, 'region', -1, 0);
     if (leaderStore !== undefined) this.#count(leaderStore, 'leader', -1, 0);

@@ -1,14 +1,18 @@
 /**
- * What the keys at the ends of a region (latin1) tell of who uses it: tables of TiDB and keyspaces of API V2. Both write keys in
- * memcomparable form: groups of eight bytes, each followed by 0xff, the last one by 0xff less the zeros that fill it up.
+ * Recognizes TiDB tables and API V2 keyspaces in region boundaries (latin1 strings). Both use the memcomparable
+ * encoding: groups of eight bytes, each followed by 0xff, except that the last marker is 0xff minus the number of
+ * padding zeros.
  */
 
 const GROUP = 8;
-/** A mode byte and three of the keyspace; then `t` and the eight bytes of a table's id. */
+/** A keyspace prefix is a mode byte and a three-byte ID. A table prefix is `t` and an eight-byte ID. */
 const KEYSPACE_PREFIX = 4;
 const TABLE_PREFIX = 9;
 
-/** The first bytes that a key in memcomparable form stands for, enough for both prefixes; undefined when it is in another form. */
+/**
+ * Decodes enough leading bytes of a memcomparable key to cover both prefixes. Returns undefined if the key has another
+ * format.
+ */
 function decodeHead(key: string): string | undefined {
   let head = '';
   for (let at = 0; head.length < KEYSPACE_PREFIX + TABLE_PREFIX; at += GROUP + 1) {
@@ -21,7 +25,10 @@ function decodeHead(key: string): string | undefined {
   return head;
 }
 
-/** The table that a region begins in; undefined for keys of no table. In API V2, with its keyspace. */
+/**
+ * Returns the table prefix of a region's start key, including the keyspace under API V2. Returns undefined for a key
+ * outside any table.
+ */
 export function tableOf(startKey: string): string | undefined {
   const head = decodeHead(startKey);
   if (head === undefined) return undefined;
@@ -29,32 +36,35 @@ export function tableOf(startKey: string): string | undefined {
   return head.length >= at + TABLE_PREFIX && head[at] === 't' ? head.slice(0, at + TABLE_PREFIX) : undefined;
 }
 
-/** The keyspace that begins at just this key in one of its modes; undefined for other keys. Where one begins, the one before ends. */
+/**
+ * Returns the keyspace that starts exactly at this key in either mode, or undefined. The previous keyspace ends at the
+ * same key.
+ */
 export function keyspaceFrom(key: string): number | undefined {
   const head = decodeHead(key);
   if (head?.length !== KEYSPACE_PREFIX || !(head.startsWith('r') || head.startsWith('x'))) return undefined;
   return (head.charCodeAt(1) << 16) | (head.charCodeAt(2) << 8) | head.charCodeAt(3);
 }
 
-/** Raw keys and transactions of API V2. */
+/** The mode bytes of raw and transactional keys under API V2. */
 const MODES = ['r', 'x'] as const;
 const LAST_KEYSPACE = 0xff_ffff;
-/** Of one order; what is left over is found in the pieces. */
+/** Maximum number of boundaries per operator. The remaining ones are handled when the new regions are checked. */
 const MOST_BORDERS = 100;
 
-/** Where the keyspace begins in a mode, which is also where the one before it ends. */
+/** Returns the start key of a keyspace in one mode, which is also the end key of the previous keyspace. */
 function borderOf(mode: string, id: number): string {
   return `${mode}${String.fromCharCode(id >>> 16, (id >>> 8) & 0xff, id & 0xff)}\0\0\0\0\xfb`;
 }
 
-/** All borders of a keyspace, as PD's label rules have them. */
+/** Returns all boundaries of a keyspace, as in TiKV PD's label rules. */
 export function keyspaceBorders(id: number): string[] {
   return MODES.flatMap((mode) => [borderOf(mode, id), ...(id < LAST_KEYSPACE ? [borderOf(mode, id + 1)] : [])]);
 }
 
 /**
- * HOT: nearly always empty, without a look at keyspaces. The borders of keyspaces inside of a region, in order; `next` gives the first
- * keyspace that exists from an id on.
+ * HOT: almost always returns an empty list without a keyspace lookup. Returns the keyspace boundaries inside a region,
+ * in order. `next` returns the first existing keyspace at or after an ID.
  */
 export function keyspaceBordersIn(
   region: { readonly startKey: string; readonly endKey: string | undefined },
@@ -68,7 +78,7 @@ export function keyspaceBordersIn(
       if (endKey !== undefined && borderOf(mode, id) >= endKey) break;
       const keyspace = next(Math.max(0, id - 1));
       if (keyspace === undefined) break;
-      // The keyspace before ends here, or this or a later one begins.
+      // Either the previous keyspace ends here, or this or a later keyspace starts.
       id = Math.max(id, keyspace);
       const border = borderOf(mode, id);
       if (endKey !== undefined && border >= endKey) break;
@@ -79,7 +89,7 @@ export function keyspaceBordersIn(
   return borders;
 }
 
-/** The lowest id whose border lies behind the key; above all ids when there is none. */
+/** Returns the lowest ID whose boundary is after the key, or a value above all IDs if there is none. */
 function firstBorderAfter(key: string, mode: string): number {
   if (key < mode) return 0;
   if (!key.startsWith(mode)) return LAST_KEYSPACE + 1;

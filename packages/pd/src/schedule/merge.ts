@@ -1,6 +1,6 @@
 /**
- * The pair of operators that makes one region of two neighbours: the source's moves its peers to the stores of the target and orders
- * the merge, the target's keeps everybody else's hands off it.
+ * Plans the pair of operators that merges two adjacent regions. The source's operator moves its peers to the target's
+ * stores and requests the merge. The target's operator only keeps other operators off the target.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { isJoint, isLearner, peerOn } from './model.ts';
@@ -13,7 +13,7 @@ function areNeighbours(a: RegionInfo, b: RegionInfo): boolean {
   return (a.endKey !== undefined && a.endKey === b.startKey) || (b.endKey !== undefined && b.endKey === a.startKey);
 }
 
-/** The operator of the source with that of the target as its partner; or why there is no way. */
+/** Returns the source's operator with the target's as its partner, or the reason why the merge is impossible. */
 export function planMerge(
   view: View,
   source: RegionInfo,
@@ -33,7 +33,9 @@ export function planMerge(
   };
 }
 
-/** A leader that has to move goes to where the target's is: what it leads ends there. */
+/**
+ * If the source's leader has to move, it goes to the store of the target's leader, which will lead the merged region.
+ */
 function planMoves(view: View, source: RegionInfo, target: RegionInfo): Step[] | string {
   const wanted = target.meta.peers.map((peer) => ({
     storeId: peer.storeId,

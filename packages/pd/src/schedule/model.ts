@@ -1,7 +1,7 @@
 /**
- * What scheduling sees and does, as ports: stores and regions to read, a clock, chance, ids, and the streams on which stores
- * hear of orders. Everything in `schedule/` is a state machine over these: no timers, no promises, so that a simulated
- * cluster can drive it under a seed.
+ * The ports through which scheduling observes and acts: stores, regions, a clock, a random source, IDs, and the
+ * heartbeat streams that carry commands to stores. Everything in `schedule/` is a state machine over these ports,
+ * without timers or promises, so that a seeded simulation can drive it.
  */
 import type { Random } from '@tessera/env';
 import * as metapb from '@tessera/proto/metapb';
@@ -15,105 +15,105 @@ import type { RuleSet } from '../placement/rule-set.ts';
 
 export type StoreStateName = 'Up' | 'Offline' | 'Tombstone' | 'Disconnected' | 'Down';
 
-/** As TiKV PD: two missed heartbeats. */
+/** Two missed heartbeats, as in TiKV PD. */
 export const DISCONNECTED_AFTER_MS = 20_000;
 
-/** A store as it was when asked for. */
+/** A snapshot of a store's state. */
 export interface StoreView {
   readonly id: number;
   readonly address: string;
   readonly state: StoreStateName;
   readonly labels: readonly { readonly key: string; readonly value: string }[];
-  /** Since its last heartbeat (or the start of PD). */
+  /** The time since the store's last heartbeat, or since PD started. */
   readonly silentMs: number;
   readonly capacityBytes: number;
   readonly availableBytes: number;
-  /** The least and the most free space of the last minutes. Absent if only the current value is known. */
+  /** The minimum and maximum free space of the last few minutes. Absent if only the current value is known. */
   readonly availableRange?: { readonly minBytes: number; readonly maxBytes: number };
   readonly usedBytes: number;
   readonly sendingSnapshots: number;
-  /** With those being applied. */
+  /** Includes the snapshots that are being applied. */
   readonly receivingSnapshots: number;
   readonly busy: boolean;
-  /** It has said that it is about to stop. */
+  /** Whether the store has reported that it is shutting down. */
   readonly isStopping?: boolean;
-  /** 1 healthy to 100; 0 never reported. */
+  /** Ranges from 1 (healthy) to 100. It is 0 if the store has never reported a score. */
   readonly slowScore: number;
-  /** Whether it becomes slower; undefined where it does not say. */
+  /** The store's latency trend, or undefined if it does not report one. */
   readonly slowTrend?: pdpb.SlowTrend | undefined;
   readonly leaderWeight: number;
   readonly regionWeight: number;
 }
 
 export interface SchedulePorts {
-  /** Why nothing may be moved now; undefined when it may. */
+  /** Returns why scheduling is suspended, or undefined if it is not. */
   halted?(): string | undefined;
   /** Monotonic milliseconds. */
   nowMs(): number;
-  /** Unix time in milliseconds, for people. */
+  /** Unix time in milliseconds, for display. */
   wallMs(): number;
   readonly random: Random;
   config(): PdConfig;
-  /** Without tombstones, by id. */
+  /** Returns all stores except tombstones, sorted by ID. */
   stores(): readonly StoreView[];
   store(id: number): StoreView | undefined;
   readonly tree: RegionTree;
-  /** Does the region get so much traffic that it should be left in peace? */
+  /** Returns whether the region has so much traffic that it should not be disturbed. */
   isHot(region: RegionInfo): boolean;
   readonly heat: Heat;
   readonly hotBuckets?: HotBuckets;
-  /** A label of the store says that it is to lead nothing. */
+  /** Returns whether one of the store's labels has the `reject-leader` property. */
   rejectsLeaders?(store: StoreView): boolean;
   /** The placement rules. */
   rules(): RuleSet;
-  /** The labels that people gave to ranges of keys. */
+  /** The labels that users have attached to key ranges. */
   readonly regionLabels: RegionLabels;
   readonly affinity?: Affinity;
-  /** The first keyspace of API V2 from an id on. */
+  /** Returns the first API V2 keyspace at or after an ID. */
   nextKeyspace(fromId: number): number | undefined;
-  /** A new id; undefined while the next window of ids is being made durable. */
+  /** Allocates an ID. Returns undefined while the next window of IDs is being persisted. */
   takeId(): number | undefined;
-  /** False when the store cannot be reached now: what matters is sent again. */
+  /** Sends a command to a store. Returns false if the store is unreachable; operators resend their commands. */
   send(storeId: number, order: pdpb.RegionHeartbeatResponseInit): boolean;
   readonly events: ScheduleEvents;
 }
 
 export interface RegionLabels {
-  /** Of the rule with the highest index that gives the region such a label; empty when none does. */
+  /** Returns the label's value from the matching rule with the highest index, or '' if no rule sets it. */
   valueOf(region: Pick<RegionInfo, 'startKey' | 'endKey'>, key: string): string;
-  /** Where labelled ranges begin or end inside of a range. */
+  /** Returns the boundaries of labelled ranges that are inside a range. */
   borders(range: Pick<RegionInfo, 'startKey' | 'endKey'>): readonly string[];
 }
 
-/** Why a store cannot serve a group now, in TiKV PD's words; the worst last. */
+/** Why a store cannot serve an affinity group, in TiKV PD's terms and in order of increasing severity. */
 export type StoreTrouble = 'leader-evicted' | 'busy' | 'disconnected' | 'low-space' | 'down' | 'removing' | 'removed';
 
-/** What the checker and the schedulers see of a group. */
+/** An affinity group as the checker and the schedulers see it. */
 export interface AffinityGroup {
   readonly id: string;
-  /** 0 while nobody has said where its regions lie. */
+  /** The leader's store, or 0 while the group has no stores. */
   readonly leaderStore: number;
-  /** In order. */
+  /** The voters' stores, sorted. */
   readonly voterStores: readonly number[];
-  /** Its regions are to be brought together. */
+  /** Whether the group's regions should be moved to its stores. */
   readonly gathers: boolean;
-  /** They are balanced as all others. */
+  /** Whether the group's regions are balanced like any others. */
   readonly isFree: boolean;
 }
 
-/** Groups of ranges whose regions lie together (placement/affinity-groups.ts). */
+/** Groups of key ranges whose regions are co-located (see placement/affinity-groups.ts). */
 export interface Affinity {
   readonly size: number;
   of(region: Pick<RegionInfo, 'startKey' | 'endKey'>): AffinityGroup | undefined;
-  /** To be called when stores may have changed. */
+  /** Re-evaluates the groups' availability. Call it when store states may have changed. */
   look(troubleOf: (storeId: number) => StoreTrouble | undefined): void;
-  /** A region of the group lies well: the group takes its stores, if it is free to. */
+  /** Offers a well-placed region. The group adopts its stores if it is allowed to choose new ones. */
   learn(id: string, region: RegionInfo): void;
-  /** The group's stores do not suit the placement rules any more. */
+  /** Reports that the group's stores no longer satisfy the placement rules. */
   expire(id: string): void;
 }
 
-/** An operator, for those who count. */
+/** The properties of an operator that metrics need. */
 export interface OperatorFacts {
   readonly desc: string;
   readonly sizeMib: number;
@@ -125,18 +125,18 @@ export interface OperatorFacts {
   }[];
 }
 
-/** What metrics and logs hear of. */
+/** Events for metrics and logs. */
 export interface ScheduleEvents {
   operator(desc: string, event: string): void;
   operatorStarted(operator: OperatorFacts): void;
   operatorFinished(operator: OperatorFacts, durationMs: number): void;
-  /** A schedule limit put something off. `by`: a scheduler, or what an operator was for. */
+  /** Called when a schedule limit defers work. `by` is a scheduler's name or an operator's description. */
   limited(by: string, kind: string): void;
   stepFinished(step: string, durationMs: number): void;
   checker(name: string, event: string): void;
   scheduler(name: string, event: string): void;
   storeLimited(desc: string): void;
-  /** One line for the log. */
+  /** Writes one log line. */
   note(message: string, details: Readonly<Record<string, unknown>>): void;
 }
 
@@ -156,7 +156,7 @@ export function isJoint(region: RegionInfo): boolean {
   return region.meta.peers.some(isChanging);
 }
 
-/** In the middle of a joint change. */
+/** Returns whether the peer's role is changing in a joint configuration. */
 export function isChanging({ role }: metapb.Peer): boolean {
   return role === metapb.PeerRole.IncomingVoter || role === metapb.PeerRole.DemotingVoter;
 }
@@ -165,19 +165,19 @@ export function isPending(region: RegionInfo, peerId: number): boolean {
   return region.pendingPeers.some(({ id }) => id === peerId);
 }
 
-/** How long the peer has been silent as its leader sees it; 0 when it is not down. */
+/** Returns how long the leader has considered the peer down, or 0 if it is not down. */
 export function downSeconds(region: RegionInfo, peerId: number): number {
   return region.downPeers.find(({ peer }) => peer?.id === peerId)?.downSeconds ?? 0;
 }
 
-/** Led, and no peer lags, is silent or changes its role. */
+/** Returns whether the region has a leader, has no down or pending peers, and is not in a joint state. */
 export function isHealthy(region: RegionInfo): boolean {
   return (
     region.leader !== undefined && region.downPeers.length === 0 && region.pendingPeers.length === 0 && !isJoint(region)
   );
 }
 
-/** Exactly the wanted number of voters and nobody else. */
+/** Returns whether the region has exactly the required number of voters and no other peers. */
 export function isReplicated(region: RegionInfo, maxReplicas: number): boolean {
   return region.meta.peers.length === maxReplicas && region.meta.peers.every(isVoter);
 }

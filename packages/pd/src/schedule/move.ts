@@ -1,11 +1,14 @@
-/** The steps that move one peer to another store in the same role, for schedulers: the rules are met afterwards as they were before. */
+/**
+ * Plans the move of one peer to another store for schedulers. The peer keeps its role, so the placement rules remain
+ * satisfied.
+ */
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { isVoter } from './model.ts';
 import { planMembers, replaced } from './plan.ts';
 import type { Step } from './steps.ts';
 import type { View } from './view.ts';
 
-/** `keepsLead`: the new peer leads if the old one did. */
+/** If `keepsLead` is set and the old peer is the leader, the new peer becomes the leader. */
 export function planMove(
   view: View,
   region: RegionInfo,
@@ -20,7 +23,7 @@ export function planMove(
   const moved = { ...region, meta: { ...region.meta, peers } };
   const allowed = (storeId: number): boolean => view.allowsLeader(moved, storeId);
   const leads = region.leader?.storeId === fromStore;
-  // Where the rules leave no other place for the leader, the new peer leads as the old one did.
+  // If the rules allow no other leader, the new peer takes over leadership from the old one.
   const hasHeir =
     !leads || (!keepsLead && peers.some((peer) => peer.storeId !== toStore && isVoter(peer) && allowed(peer.storeId)));
   return planMembers(region, replaced(region, fromStore, toStore), {

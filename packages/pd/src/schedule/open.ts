@@ -1,4 +1,7 @@
-/** Puts scheduling to work on the real cluster: ports over stores, regions, streams and ids, and a clock that runs it. */
+/**
+ * Connects scheduling to the real cluster: implements the ports over stores, regions, streams and IDs, and starts the
+ * timer.
+ */
 import type { Logger } from '@tessera/base';
 import type { Clock, Random } from '@tessera/env';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -34,7 +37,7 @@ export interface ScheduleParts {
   readonly config: () => PdConfig;
   readonly metrics: Metrics;
   readonly log: Logger;
-  /** Hears of each order that leaves for a store. */
+  /** Called for each command that is sent to a store. */
   readonly onOrder: (storeId: number) => void;
 }
 
@@ -51,7 +54,7 @@ export function openScheduling(parts: ScheduleParts): Scheduling {
   const rates = (id: number): StoreRates => {
     const limits = stores.settings.limitsOf(id);
     const store = stores.get(id);
-    // Nothing is moved off a dead store: its peers are only struck from the list.
+    // Removing a peer from a down store only changes the membership and puts no load on it, so no limit applies.
     const dead = store !== undefined && stores.stateName(store) === 'Down';
     return dead ? { ...limits, 'remove-peer': UNLIMITED_RATE } : limits;
   };
@@ -70,7 +73,8 @@ export function openScheduling(parts: ScheduleParts): Scheduling {
       },
       tree: regions.tree,
       isHot: (region) => isHotRegion(region, (id) => stores.get(id)?.stats),
-      ...{ heat: cluster.heat, hotBuckets: cluster.hotBuckets },
+      heat: cluster.heat,
+      hotBuckets: cluster.hotBuckets,
       rejectsLeaders: (store) => parts.labelProperties.rejectsLeaders(store),
       rules: () => rules.current,
       regionLabels,

@@ -1,8 +1,8 @@
-/** An operator: a short list of steps for one region, its origin and reason, and how far it is. */
+/** An operator: a short list of steps for one region, with its origin, reason and progress. */
 import { epochOf, type RegionInfo } from '../cluster/region-info.ts';
 import { confVerGain, describeStep, type Step } from './steps.ts';
 
-/** Which limit counts it; also what GetOperator shows. */
+/** Determines which schedule limit applies. GetOperator also reports it. */
 export type OperatorKind =
   | 'leader'
   | 'region'
@@ -20,20 +20,20 @@ export type Priority = (typeof Priority)[keyof typeof Priority];
 export type OperatorState = 'running' | 'success' | 'timeout' | 'cancelled' | 'replaced';
 
 export interface OperatorSpec {
-  /** The checker, scheduler or command that made it: `balance-region`, `admin-transfer-leader` ... */
+  /** The checker, scheduler or command that created it, such as `balance-region` or `admin-transfer-leader`. */
   readonly desc: string;
-  /** Such as `mv peer: store [1] to [4]`. */
+  /** A short description, such as `mv peer: store [1] to [4]`. */
   readonly brief: string;
   readonly kind: OperatorKind;
   readonly priority: Priority;
   readonly steps: readonly Step[];
-  /** Why it was made, for people. */
+  /** A human-readable reason for the operator. */
   readonly reason: string;
-  /** It is made although the store limits are reached. */
+  /** Whether the operator may start even if store limits are reached. */
   readonly unlimited?: boolean;
   /**
-   * The passive half of a pair, for another region, that only waits for what this one brings about: both start together or none,
-   * and when one ends the other does. A pair counts once against the limit of its kind.
+   * The passive operator of a pair, which runs on another region and only waits for this one's result. Both start and
+   * finish together. A pair counts once against the limit of its kind.
    */
   readonly partner?: { readonly spec: OperatorSpec; readonly region: RegionInfo };
 }
@@ -47,24 +47,24 @@ export class Operator implements OperatorSpec {
   readonly reason: string;
   readonly unlimited: boolean;
   readonly regionId: number;
-  /** Of the region when the operator was made. */
+  /** The region's epoch when the operator was created. */
   readonly epoch: { readonly version: number; readonly confVer: number };
   readonly sizeMib: number;
   readonly createdMs: number;
   state: OperatorState = 'running';
-  /** Index of the step that is under way; `steps.length` when all are done. */
+  /** The index of the current step, or `steps.length` when all steps are done. */
   step = 0;
   stepStartedMs: number;
-  /** When the order of the step goes out again. */
+  /** When the current step's command is resent. */
   repeatAtMs = 0;
   finishedMs = 0;
-  /** Unix time of the end. */
+  /** The Unix time at which the operator finished. */
   finishedWallMs = 0;
-  /** Why it ended as it did. */
+  /** Why the operator reached its final state. */
   outcome = '';
   /** The other half of a pair. */
   other: Operator | undefined;
-  /** It waits for the other half and orders nothing. */
+  /** Whether the operator only waits for its partner and sends no commands. */
   readonly passive: boolean;
 
   constructor(spec: OperatorSpec, region: RegionInfo, nowMs: number, passive: boolean) {
@@ -87,14 +87,14 @@ export class Operator implements OperatorSpec {
     return this.steps[this.step];
   }
 
-  /** How much `conf_ver` may have grown by our own doing. */
+  /** Returns how much of the increase in `conf_ver` this operator's own steps can account for. */
   confVerGain(region: RegionInfo): number {
     let gain = 0;
     for (let i = 0; i <= this.step && i < this.steps.length; i++) gain += confVerGain(this.steps[i] as Step, region);
     return gain;
   }
 
-  /** One line, near to what PD prints. */
+  /** Describes the operator in one line, in a format close to TiKV PD's. */
   describe(): string {
     const steps = this.steps.map((step, i) => `${i}:{${describeStep(step)}}`).join(', ');
     return (

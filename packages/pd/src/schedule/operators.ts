@@ -1,7 +1,8 @@
 /**
- * The operators under way, one a region: takes them within the limits, sends their orders, follows them by heartbeats, ends
- * them when they are done, out of time, overtaken by somebody else's change or cancelled, and remembers how they ended. A merge is a
- * pair of them, which start and end together.
+ * The operator controller. It runs at most one operator per region: it admits operators within the limits, sends their
+ * commands and tracks their progress through heartbeats. An operator finishes when it succeeds, times out, conflicts
+ * with another membership change or is cancelled, and its outcome is kept for a while. A merge is a pair of operators
+ * that start and finish together.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { covers, epochOf } from '../cluster/region-info.ts';
@@ -20,13 +21,13 @@ const LIMITS: Readonly<Partial<Record<OperatorKind, ConfigKey>>> = {
   merge: 'schedule.merge-schedule-limit',
   affinity: 'schedule.affinity-schedule-limit',
 };
-/** All kinds together: a bound for what has no limit of its own. */
+/** Maximum number of operators of all kinds. It bounds the kinds that have no limit of their own. */
 const MAX_RUNNING = 10_000;
 /** How long and how many finished operators are remembered. */
 const KEPT_MS = 600_000;
 const KEPT_COUNT = 4096;
 
-/** A better place for a replica that is there can wait. */
+/** Moving an existing replica to a better location is not urgent, so it counts as balancing. */
 function classOf({ kind, priority }: OperatorSpec): LimitClass {
   return kind === 'replica' && priority >= Priority.medium ? 'repair' : 'balance';
 }
@@ -51,7 +52,7 @@ export class Operators {
     return this.#running.size;
   }
 
-  /** By region id. */
+  /** Returns the running operators, sorted by region ID. */
   running(): Operator[] {
     return [...this.#running.values()].sort((a, b) => a.regionId - b.regionId);
   }
@@ -60,13 +61,13 @@ export class Operators {
     return this.#running.get(regionId);
   }
 
-  /** Under way, or how the last one ended while that is remembered. */
+  /** Returns the region's running operator, or else its last finished one if that is still recorded. */
   latest(regionId: number): Operator | undefined {
     this.#forget();
     return this.#running.get(regionId) ?? this.#lastOf.get(regionId);
   }
 
-  /** Finished since that Unix time, newest first. */
+  /** Returns the operators that finished since the given Unix time, newest first. */
   records(fromWallMs: number): Operator[] {
     this.#forget();
     return this.#finished.filter((operator) => operator.finishedWallMs >= fromWallMs).reverse();
@@ -76,7 +77,7 @@ export class Operators {
     return this.#counts.get(kind) ?? 0;
   }
 
-  /** Why no more of the kind may start now; undefined when they may. */
+  /** Returns why no further operator of the kind may start now, or undefined if one may. */
   full(kind: OperatorKind): string | undefined {
     if (this.#running.size >= MAX_RUNNING) return `${MAX_RUNNING} operators are running`;
     const key = LIMITS[kind];
@@ -85,13 +86,13 @@ export class Operators {
     return this.count(kind) < limit ? undefined : `${key.slice('schedule.'.length)} is ${limit}`;
   }
 
-  /** Borrowed until an operator starts, moves or ends. */
+  /** The result is valid until an operator starts, advances or finishes. */
   influence(): Influence {
     this.#influence ??= Influence.of(this.#running.values(), this.#ports.tree);
     return this.#influence;
   }
 
-  /** Starts it and sends its first order; or says why not. */
+  /** Starts an operator and sends its first command, or returns why it was rejected. */
   add(spec: OperatorSpec, region: RegionInfo): Operator | string {
     const { partner } = spec;
     const refused =
@@ -133,12 +134,12 @@ export class Operators {
   #refusal(spec: OperatorSpec, region: RegionInfo, passive: boolean): string | undefined {
     if (spec.steps.length === 0) return 'there is nothing to do';
     const known = this.#ports.tree.byId(region.meta.id);
-    if (known === undefined) return `region ${region.meta.id} is gone`;
-    if (known.meta !== region.meta) return `region ${region.meta.id} changed meanwhile`;
+    if (known === undefined) return `region ${region.meta.id} no longer exists`;
+    if (known.meta !== region.meta) return `region ${region.meta.id} has changed since the operator was planned`;
     if (known.leader === undefined) return `region ${region.meta.id} has no leader`;
     const former = this.#running.get(region.meta.id);
     if (former !== undefined && former.priority >= spec.priority) {
-      return `region ${region.meta.id} has an operator already: ${former.desc} {${former.brief}}`;
+      return `region ${region.meta.id} already has an operator: ${former.desc} {${former.brief}}`;
     }
     const full = passive ? undefined : this.full(spec.kind);
     if (full !== undefined) {
@@ -154,11 +155,11 @@ export class Operators {
     return obstacle;
   }
 
-  /** What a heartbeat says of the region of an operator. */
+  /** Advances the region's operator after a heartbeat. */
   heartbeat(region: RegionInfo): void {
     const operator = this.#running.get(region.meta.id);
     if (operator === undefined) return;
-    // A peer that the heartbeat names is counted where it is from now on.
+    // A new peer in the heartbeat now counts in its store's load, so the influence must be recomputed.
     this.#influence = undefined;
     this.#advance(operator, region, this.#ports.nowMs());
   }
@@ -196,16 +197,16 @@ export class Operators {
     const { confVer } = epochOf(region.meta);
     const foreign = confVer - operator.epoch.confVer - operator.confVerGain(region);
     if (foreign > 0) {
-      const why = `members changed by somebody else: conf_ver ${operator.epoch.confVer} -> ${confVer}`;
+      const why = `the membership was changed outside this operator: conf_ver ${operator.epoch.confVer} -> ${confVer}`;
       return { state: 'cancelled', why };
     }
     const last = operator.steps.at(-1) as Step;
-    // A source that was split on the way to its target's stores need not go on.
+    // Cancel a merge early if the source was split while its peers were moving to the target's stores.
     const flaw = flawOf(step, region) ?? (last.kind === 'merge-region' ? flawOf(last, region) : undefined);
     if (flaw !== undefined) return { state: 'cancelled', why: flaw };
     const limitMs = timeoutOf(step, operator.sizeMib);
     if (nowMs - operator.stepStartedMs <= limitMs) return undefined;
-    return { state: 'timeout', why: `not done within ${limitMs / 1000} s: ${describeStep(step)}` };
+    return { state: 'timeout', why: `step timed out after ${limitMs / 1000} s: ${describeStep(step)}` };
   }
 
   #send(step: Step, region: RegionInfo): void {
@@ -216,39 +217,42 @@ export class Operators {
     this.#ports.send(leader.storeId, { ...address, ...order });
   }
 
-  /** Repeats orders and ends what is out of time. Answers when to come again, monotonic milliseconds. */
+  /** Resends commands and times out operators. Returns the monotonic time of the next call, in milliseconds. */
   tick(): number {
     const nowMs = this.#ports.nowMs();
     if (nowMs < this.#dueMs) return this.#dueMs;
     this.#dueMs = Number.POSITIVE_INFINITY;
     for (const operator of [...this.#running.values()]) {
-      // It may have ended with the other half of its pair.
+      // The operator may have finished together with its partner.
       if (!this.#isRunning(operator)) continue;
       const region = this.#ports.tree.byId(operator.regionId);
-      if (region === undefined) this.#end(operator, 'cancelled', 'the region is gone');
+      if (region === undefined) this.#end(operator, 'cancelled', 'the region no longer exists');
       else this.#advance(operator, region, nowMs);
       if (operator.state === 'running') this.#dueMs = Math.min(this.#dueMs, operator.repeatAtMs);
     }
     return this.#dueMs;
   }
 
-  /** Whether it is about to become part of another one, or another one part of it. */
+  /** Returns whether the region is the source or the target of a merge that has reached its merge step. */
   isMerging(regionId: number): boolean {
     const operator = this.#running.get(regionId);
     const active = operator?.passive === true ? operator.other : operator;
     return active?.current?.kind === 'merge-region';
   }
 
-  /** All keys of a region were found in another one: what was to be done with it is done, or is done with. */
+  /**
+   * Called when `by` has absorbed the region. Its operator succeeds if it requested this merge, and is cancelled
+   * otherwise.
+   */
   merged(region: RegionInfo, by: RegionInfo): void {
     const operator = this.#running.get(region.meta.id);
     if (operator === undefined || !covers(by, region)) return;
     const wanted = operator.other?.passive === true && operator.other.regionId === by.meta.id;
     if (wanted) this.#end(operator, 'success', 'done');
-    else this.#end(operator, 'cancelled', `the region is part of region ${by.meta.id} now`);
+    else this.#end(operator, 'cancelled', `the region was merged into region ${by.meta.id}`);
   }
 
-  /** False when the region has none. */
+  /** Cancels the region's operator. Returns false if there is none. */
   cancel(regionId: number, why: string): boolean {
     const operator = this.#running.get(regionId);
     if (operator === undefined) return false;
@@ -279,7 +283,7 @@ export class Operators {
     const { other } = operator;
     if (other === undefined || !this.#isRunning(other)) return;
     if (state === 'success') this.#end(other, 'success', outcome);
-    else this.#end(other, 'cancelled', `ended with the operator of region ${region}: ${outcome}`);
+    else this.#end(other, 'cancelled', `cancelled together with the operator of region ${region}: ${outcome}`);
   }
 
   #isRunning(operator: Operator): boolean {

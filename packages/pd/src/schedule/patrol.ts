@@ -1,25 +1,26 @@
 /**
- * Goes through the regions and has them checked: first those that something happened to, then all of them in slices, round after round.
- * A round that found nothing to do is followed by a pause, which ends early when a store comes, goes or changes its state.
+ * Runs the checkers over all regions: first the suspects, which have recently changed, and then the whole key space in
+ * batches, round after round. After a round that found no work, the patrol pauses. A change in the stores or their
+ * states cuts the pause short.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
 
-/** As PD: enough to hide the cost of a slice's start, little enough to hold nobody up. */
+/** Regions per batch, as in TiKV PD: enough to amortize the start of a scan, and few enough not to block other work. */
 const SLICE = 128;
-/** What does not fit is found by the next round. */
+/** Suspects beyond this limit are dropped. The next round checks them anyway. */
 const MAX_SUSPECTS = 100_000;
 const PAUSE_MS = 10_000;
-/** Limits free up by the second. */
+/** The pause after a round that found work. It is short because limits free up within seconds. */
 const BUSY_PAUSE_MS = 1000;
 
-/** Whether a region needs (or wants, in vain for now) attention. */
+/** Checks a region and returns whether it needs work, even if that work is blocked. */
 export type Check = (region: RegionInfo) => boolean;
 
 export class Patrol {
   readonly #tree: RegionTree;
   readonly #suspects = new Set<number>();
-  /** Where the round goes on; undefined between rounds. */
+  /** The key at which the round continues. Undefined between rounds. */
   #cursor: string | undefined;
   #roundMs = Number.NEGATIVE_INFINITY;
   #attention = 0;
@@ -30,7 +31,7 @@ export class Patrol {
     this.#tree = tree;
   }
 
-  /** How long the last whole round took. */
+  /** The duration of the last complete round. */
   get lastRoundMs(): number {
     return this.#lastRoundMs;
   }
@@ -43,13 +44,15 @@ export class Patrol {
     if (this.#suspects.size < MAX_SUSPECTS) this.#suspects.add(regionId);
   }
 
-  /** Something changed for everybody: the next round starts at once, or anew. */
+  /** Starts a new round immediately, after a change that may affect all regions. */
   restart(): void {
     this.#cursor = undefined;
     this.#nextMs = 0;
   }
 
-  /** Checks one slice of each kind. Answers when to come again, monotonic milliseconds. */
+  /**
+   * Checks one batch of suspects and one of the round. Returns the monotonic time of the next call, in milliseconds.
+   */
   tick(nowMs: number, intervalMs: number, check: Check): number {
     this.#checkSuspects(check);
     if (nowMs >= this.#nextMs) this.#checkSlice(nowMs, intervalMs, check);
@@ -72,7 +75,7 @@ export class Patrol {
       this.#roundMs = nowMs;
       this.#attention = 0;
     }
-    // Taken first: a check may change the tree.
+    // Collect the batch first, because a check may modify the tree.
     const slice: RegionInfo[] = [];
     for (const region of this.#tree.scan(this.#cursor)) {
       slice.push(region);

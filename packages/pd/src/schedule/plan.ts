@@ -1,7 +1,7 @@
 /**
- * The steps that lead a region from its members to wanted ones: learners are added and caught up first, promotions and
- * demotions happen in one joint change, demoted members are removed last. The leader is never demoted: it hands over before, to a voter that
- * stays, or else to one that was promoted for the purpose.
+ * Plans the steps from a region's current membership to a desired one. Learners are added and caught up first,
+ * promotions and demotions happen in one joint change, and demoted peers are removed last. The leader is never demoted:
+ * it first transfers leadership to a voter that stays, or else to a newly promoted one.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { downSeconds, isJoint, isLearner, isPending, isVoter, peerOn } from './model.ts';
@@ -13,23 +13,23 @@ export interface Wanted {
 }
 
 export interface PlanOptions {
-  /** The store whose peer shall lead at the end; without it the present leader stays, if it may. */
+  /** The store that should hold the leader at the end. If absent, the current leader stays if possible. */
   readonly leaderStore?: number | undefined;
-  /** Stores that should not be handed leadership are passed over where there is a choice. */
+  /** Returns whether a store should receive leaders. Other stores are chosen only if there is no alternative. */
   readonly mayLead: (storeId: number) => boolean;
   readonly takeId: () => number | undefined;
 }
 
-/** The steps, none when nothing is to be done; or why there is no way. */
+/** Returns the steps (none if the membership already matches), or the reason why the change is impossible. */
 export function planMembers(region: RegionInfo, wanted: readonly Wanted[], options: PlanOptions): Step[] | string {
   if (isJoint(region)) return 'the region is in joint state';
   if (region.leader === undefined) return 'the region has no leader';
-  if (new Set(wanted.map(({ storeId }) => storeId)).size !== wanted.length) return 'a store is wanted twice';
+  if (new Set(wanted.map(({ storeId }) => storeId)).size !== wanted.length) return 'a store is listed twice';
   if (!wanted.some(({ role }) => role === 'voter')) return 'no voter would be left';
   const roles = new Map(wanted.map(({ storeId, role }) => [storeId, role]));
   const { leaderStore } = options;
   if (leaderStore !== undefined && roles.get(leaderStore) !== 'voter')
-    return `store ${leaderStore} would have no voter to lead`;
+    return `store ${leaderStore} would have no voter to become the leader`;
 
   const promote: PeerRef[] = [];
   const demote: PeerRef[] = [];
@@ -47,7 +47,7 @@ export function planMembers(region: RegionInfo, wanted: readonly Wanted[], optio
   const steps: Step[] = [];
   for (const [storeId, role] of roles) {
     const peerId = options.takeId();
-    if (peerId === undefined) return 'no ids are ready yet';
+    if (peerId === undefined) return 'no peer IDs are available yet; try again';
     steps.push({ kind: 'add-learner', storeId, peerId });
     if (role === 'voter') promote.push({ storeId, peerId });
   }
@@ -80,7 +80,7 @@ export function planMembers(region: RegionInfo, wanted: readonly Wanted[], optio
   return steps;
 }
 
-/** `candidates` is not empty: some voter is wanted. */
+/** Selects the next leader. `candidates` is never empty, because the desired membership has a voter. */
 function heir(
   region: RegionInfo,
   candidates: readonly number[],
@@ -94,7 +94,7 @@ function heir(
   return keepingUp.find(mayLead) ?? keepingUp[0] ?? candidates.find(mayLead) ?? (candidates[0] as number);
 }
 
-/** One change is simple; more make a joint one, entered and left. */
+/** A single change uses a simple configuration change. Several changes enter and leave a joint configuration. */
 function changes(promote: readonly PeerRef[], demote: readonly PeerRef[]): Step[] {
   if (promote.length + demote.length > 1) {
     return [
@@ -108,12 +108,14 @@ function changes(promote: readonly PeerRef[], demote: readonly PeerRef[]): Step[
   ];
 }
 
-/** The members as they are, as a wish to change; learners too. */
+/** Returns the current membership, including learners, as a starting point for a desired one. */
 export function present(region: RegionInfo): Wanted[] {
   return region.meta.peers.map((peer) => ({ storeId: peer.storeId, role: isLearner(peer) ? 'learner' : 'voter' }));
 }
 
-/** `present` with one store's place taken by another in the same role; the other may be a learner already. */
+/**
+ * Returns the membership with one store replaced by another in the same role. The new store may already hold a learner.
+ */
 export function replaced(region: RegionInfo, fromStore: number, toStore: number): Wanted[] {
   const stay = without(region, fromStore).filter(({ storeId }) => storeId !== toStore);
   const former = peerOn(region, fromStore);

@@ -19,7 +19,12 @@ const MINUTE = 60_000;
 function repairMs(balances: boolean): number {
   const stores = ['a', 'b', 'c', 'd', 'e', 'f'];
   const cluster = new ModelCluster({
-    ...{ seed: 3, stores, regions: 120, initial: [1, 2, 3], limit: 15, sizeMib: () => 96 },
+    seed: 3,
+    stores,
+    regions: 120,
+    initial: [1, 2, 3],
+    limit: 15,
+    sizeMib: () => 96,
     config: { 'schedule.max-store-down-time': MINUTE },
   });
   // Most regions have nothing on the store that dies, and could be moved to the new stores.
@@ -63,8 +68,16 @@ test('balance-leader: leaders of 10,000 regions are even again 30 s after a stor
   };
   const ports: SchedulePorts = {
     ...noRules(config),
-    ...{ nowMs: () => nowMs, wallMs: () => nowMs, random: prng, config: () => config, tree, heat: new Heat() },
-    ...{ stores: () => stores, store: (id) => stores[id - 1], isHot: () => false, takeId: () => 1 },
+    nowMs: () => nowMs,
+    wallMs: () => nowMs,
+    random: prng,
+    config: () => config,
+    tree,
+    heat: new Heat(),
+    stores: () => stores,
+    store: (id) => stores[id - 1],
+    isHot: () => false,
+    takeId: () => 1,
     nextKeyspace: () => undefined,
     send: (_, order) => {
       const region = tree.byId(order.regionId ?? 0);
@@ -84,7 +97,8 @@ test('balance-leader: leaders of 10,000 regions are even again 30 s after a stor
         checker: ignore,
         scheduler: ignore,
       },
-      ...{ storeLimited: ignore, note: ignore },
+      storeLimited: ignore,
+      note: ignore,
     },
   };
   const rates = (): Record<'add-peer' | 'remove-peer', number> => ({ 'add-peer': 15, 'remove-peer': 15 });

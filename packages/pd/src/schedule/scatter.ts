@@ -1,6 +1,6 @@
 /**
- * Scatters regions: spreads the peers and leaders of a group (a table, an import) evenly over the stores, by counting for each
- * group what it gave to whom. One region at a time, in the order asked.
+ * Scatters regions: spreads the peers and leaders of a group (such as a table or an import) evenly over the stores, by
+ * counting each group's assignments per store. Regions are handled one at a time, in request order.
  */
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { Rule } from '../placement/rule.ts';
@@ -9,7 +9,7 @@ import { type OperatorSpec, Priority } from './operator.ts';
 import { planMembers } from './plan.ts';
 import type { View } from './view.ts';
 
-/** As PD: a group nobody asked about for so long is forgotten. */
+/** As in TiKV PD, a group is forgotten after it has been unused for this long. */
 const GROUP_TTL_MS = 180_000;
 const MAX_GROUPS = 10_000;
 
@@ -21,10 +21,13 @@ interface Group {
 
 export class Scatterer {
   readonly #groups = new Map<string, Group>();
-  /** How many each store was given, of all groups. */
+  /** The number of assignments per store, over all groups. */
   readonly given = { peers: new Map<number, number>(), leaders: new Map<number, number>() };
 
-  /** The operator that scatters the region; undefined when it lies well; or why it cannot be scattered. */
+  /**
+   * Returns the operator that scatters the region, undefined if no move is needed, or the reason why it cannot be
+   * scattered.
+   */
   scatter(view: View, region: RegionInfo, groupName: string): OperatorSpec | string | undefined {
     const refusal = unfit(view, region);
     if (refusal !== undefined) return refusal;
@@ -47,7 +50,7 @@ export class Scatterer {
     const from = region.meta.peers.map(({ storeId }) => storeId);
     return {
       desc: 'scatter-region',
-      brief: `scatter region: stores [${from.join(', ')}] to [${stores.join(', ')}], leader ${leaderStore ?? 'as it is'}`,
+      brief: `scatter region: stores [${from.join(', ')}] to [${stores.join(', ')}], leader ${leaderStore ?? 'unchanged'}`,
       kind: 'scatter',
       priority: Priority.high,
       steps,
@@ -81,13 +84,13 @@ function bump(counts: Map<number, number>, storeId: number): void {
   counts.set(storeId, (counts.get(storeId) ?? 0) + 1);
 }
 
-/** A peer of the scattered region: the rule that wants it, and its store. */
+/** A peer of the scattered region, with its placement rule and its store. */
 interface Chosen {
   readonly rule: Rule;
   readonly store: StoreView;
 }
 
-/** For each peer in turn the store where the group has least: its own where that is as good. */
+/** Chooses for each peer the store with the fewest peers of the group. The current store wins a tie. */
 function choosePeers(view: View, region: RegionInfo, group: Group): Chosen[] {
   const chosen: Chosen[] = [];
   const waiting = view.holders(region).map((store) => ({

@@ -1,6 +1,6 @@
 /**
- * Which schedulers there are, durably: each one's settings and pause under TiKV PD's prefix of keys, and that a default one was
- * removed. Changes are on disk before they take effect.
+ * Persists the set of schedulers under TiKV PD's key prefix: the settings and pause of each, and the removal of a
+ * default scheduler. A change is acknowledged only after it is durable.
  */
 import { fromUtf8, type Logger } from '@tessera/base';
 import type { Keys } from '../cluster/keys.ts';
@@ -15,7 +15,7 @@ export class SchedulerStore {
   readonly #keys: Keys;
   readonly #schedulers: Schedulers;
   readonly #removed = new Set<string>();
-  /** Something changed: scheduling looks again. */
+  /** Wakes the coordinator after a change. */
   readonly #wake: () => void;
 
   constructor(storage: PdStorage, keys: Keys, schedulers: Schedulers, log: Logger, wake: () => void) {
@@ -29,7 +29,7 @@ export class SchedulerStore {
       try {
         this.#restore(name, JSON.parse(fromUtf8(value)) as Saved);
       } catch (error) {
-        log.warn?.('a saved scheduler is not usable, ignored', { name, error: String(error) });
+        log.warn?.('ignoring an invalid saved scheduler', { name, error: String(error) });
       }
     }
     for (const name of schedulers.names()) this.#remind(name);
@@ -40,7 +40,7 @@ export class SchedulerStore {
     if (memory !== undefined) this.#schedulers.remind(name, JSON.parse(fromUtf8(memory)));
   }
 
-  /** Keeps what schedulers have learned. What is lost with a crash is learned again. */
+  /** Persists the schedulers' learned state. State that is lost in a crash is learned again. */
   keepMemories(): void {
     const memories = [...this.#schedulers.memories()];
     if (memories.length === 0) return;
@@ -60,12 +60,12 @@ export class SchedulerStore {
     }
   }
 
-  /** Default schedulers that somebody removed. */
+  /** Returns the default schedulers that an administrator has removed. */
   disabled(): string[] {
     return [...this.#removed].sort();
   }
 
-  /** Adds it, or changes the settings of the one that is there. Rejects with {@link SchedulerError}. */
+  /** Adds a scheduler, or changes the settings of an existing one. Rejects with {@link SchedulerError}. */
   async put(name: string, config: SchedulerConfig): Promise<void> {
     await this.#storage.change(async () => {
       const record = this.#schedulers.record(name);
@@ -73,7 +73,7 @@ export class SchedulerStore {
     });
   }
 
-  /** Until that Unix time; 0 resumes it. */
+  /** Pauses a scheduler until the given Unix time. A time of 0 resumes it. */
   async pause(name: string, untilWallMs: number): Promise<void> {
     await this.#storage.change(async () => {
       const record = this.#schedulers.record(name);
@@ -95,7 +95,7 @@ export class SchedulerStore {
   }
 
   async #save(name: string, record: SchedulerRecord): Promise<void> {
-    // What is wrong with the settings shows before they are written; what was in force stays so until they are.
+    // Apply the settings first to validate them, and restore the previous ones if the write fails.
     const before = this.#schedulers.record(name);
     const memory = this.#schedulers.memories().get(name);
     this.#schedulers.put(name, record);

@@ -1,4 +1,4 @@
-/** How loaded a store is, as numbers that schedulers compare. The formulas are those of PD's `pkg/core/store.go`. */
+/** The load scores by which schedulers compare stores. The formulas are those of TiKV PD's `pkg/core/store.go`. */
 import type { StoreLoad } from '../cluster/store-index.ts';
 import type { PdConfig } from '../config/items.ts';
 import type { StoreInfluence } from './influence.ts';
@@ -15,13 +15,15 @@ export interface Load {
   readonly influence: Readonly<StoreInfluence>;
 }
 
-/** By count or size, running operators counted as done, `delta` on top, divided by the weight. */
+/** Returns the leader count or size, including running operators and `delta`, divided by the store's weight. */
 export function leaderScore({ store, load, influence }: Load, policy: string, delta = 0): number {
   const amount = policy === 'size' ? load.leaderSizeMib + influence.leaderSizeMib : load.leaders + influence.leaders;
   return (amount + delta) / Math.max(store.leaderWeight, MIN_WEIGHT);
 }
 
-/** The size of all regions, and more the less room there is. `deltaMib` is a region that would come (or go). */
+/**
+ * Returns the total region size, scaled up as free space shrinks. `deltaMib` is the size of a region to add or remove.
+ */
 export function regionScore({ store, load, influence }: Load, config: PdConfig, deltaMib = 0): number {
   const sizeMib = Math.max(0, load.regionSizeMib + influence.regionSizeMib + deltaMib);
   const capacityGib = store.capacityBytes / GIB;
@@ -66,7 +68,7 @@ function withAvailable(load: Load, availableBytes: number): Load {
   return { ...load, store: { ...load.store, availableBytes: Math.max(0, availableBytes) } };
 }
 
-/** Below this room, stores fill up faster than they can be drained, however large the disk. */
+/** Below this much free space, a store fills up faster than it can be drained, regardless of its capacity. */
 const SCARCE_GIB = 50;
 const STEEPNESS = 256;
 const FULL_PENALTY = 1e10;
@@ -82,7 +84,7 @@ function scoreV2(sizeMib: number, capacityGib: number, availableGib: number, low
   return steepest * sizeMib + (FULL_PENALTY * (scarceGib - availableGib)) / scarceGib;
 }
 
-/** Size while there is much room, used space when there is little, a line between the two in between. */
+/** Scores by region size while space is plentiful and by free space when it is scarce, and interpolates in between. */
 function scoreV1(sizeMib: number, capacityGib: number, availableGib: number, config: PdConfig): number {
   if (capacityGib <= 0) return sizeMib;
   const highGib = (1 - config['schedule.high-space-ratio']) * capacityGib;

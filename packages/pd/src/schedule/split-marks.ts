@@ -1,9 +1,9 @@
 /**
- * Which regions asked to be split lately, and what came of them: they are not merged for `split-merge-interval`. In memory only: a PD
- * that has just started merges nothing for as long.
+ * Records the regions of recent splits, which are not merged for `split-merge-interval`. The record is only in memory,
+ * so a newly started PD merges nothing for that interval.
  */
 
-/** About 100 bytes each; beyond, the oldest are forgotten, which costs a merge that is undone. */
+/** A mark takes about 100 bytes. Beyond the limit the oldest are dropped, which at worst causes a needless merge. */
 const MAX_MARKS = 200_000;
 
 export class SplitMarks {
@@ -19,7 +19,7 @@ export class SplitMarks {
     }
   }
 
-  /** Infinity when it was not, as far as anybody remembers. */
+  /** Returns the time since the region was marked, or Infinity if no mark is recorded. */
   sinceMs(regionId: number, nowMs: number): number {
     return nowMs - (this.#markedMs.get(regionId) ?? Number.NEGATIVE_INFINITY);
   }

@@ -1,12 +1,13 @@
 /**
- * The steps of an operator: what is asked of the leader, when it counts as done, why it cannot be done any more, and by how
- * much it moves the region's `conf_ver`. Pure functions of a step and of what heartbeats say of the region.
+ * The steps of an operator. For each step, this module defines the command for the leader, when the step is done, when
+ * it has become impossible, and how much it increases the region's `conf_ver`. All functions are pure functions of a
+ * step and the region's last heartbeat.
  *
- * A voter is never removed: it is demoted (alone, or with promotions in a joint change) and removed as a learner, so that a
- * majority of the old members is there to finish the change (packages/raft/DESIGN.md).
+ * A voter is never removed directly. It is demoted (alone, or together with promotions in a joint change) and then
+ * removed as a learner, so that a majority of the old members remains to finish the change (packages/raft/DESIGN.md).
  *
- * A merge is two operators with one step each way of looking at it: the source's orders it, the target's waits. The source never
- * reports that it is done; the target does, by covering the source's range with a newer version.
+ * A merge consists of two operators: the source's requests the merge, and the target's waits. The source never reports
+ * completion. The target does, by covering the source's range with a newer version.
  */
 import { unreachable } from '@tessera/base';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
@@ -31,21 +32,21 @@ export type Step =
       readonly kind: 'split-region';
       readonly policy: pdpb.CheckPolicy;
       readonly keys: readonly Uint8Array[];
-      /** Of the region when it was asked: any other shows that it was split. */
+      /** The region's version when the split was requested. A higher version shows that it has split. */
       readonly version: number;
     }
   | MergeStep;
 
 interface MergeStep {
   readonly kind: 'merge-region';
-  /** Both as they were when the operators were made. */
+  /** The source and the target as they were when the operators were created. */
   readonly source: RegionInfo;
   readonly target: RegionInfo;
-  /** The step of the target's operator. */
+  /** True for the step of the target's operator. */
   readonly passive: boolean;
 }
 
-/** At least two changes at once: entered, then left. */
+/** Enters or leaves a joint configuration with at least two changes. */
 interface JointStep {
   readonly kind: 'enter-joint' | 'leave-joint';
   readonly promote: readonly PeerRef[];
@@ -59,7 +60,7 @@ function roleOf(region: RegionInfo, { storeId, peerId }: PeerRef): metapb.PeerRo
   return peer?.id === peerId ? peer.role : undefined;
 }
 
-/** True when heartbeats show it. */
+/** Returns whether the region's heartbeat shows that the step is complete. */
 export function isDone(step: Step, region: RegionInfo): boolean {
   switch (step.kind) {
     case 'transfer-leader':
@@ -96,7 +97,9 @@ function hasMerged({ source, target }: MergeStep, region: RegionInfo): boolean {
   return covers(region, source) && epochOf(region.meta).version > epochOf(target.meta).version;
 }
 
-/** Versions that a region of unchanged range gained: one by the preparation of a merge, a second by taking it back. */
+/**
+ * Returns the version increase of a region whose range is unchanged: 1 after PrepareMerge, and 2 after its rollback.
+ */
 function versionGain(known: RegionInfo, region: RegionInfo): number {
   return epochOf(region.meta).version - epochOf(known.meta).version;
 }
@@ -106,10 +109,10 @@ function mergeFlaw({ source, target, passive }: MergeStep, region: RegionInfo): 
   if (!sameRange(known, region)) return `the range of region ${known.meta.id} changed`;
   const gain = versionGain(known, region);
   if (passive) return gain > 0 ? `the version of region ${known.meta.id} changed` : undefined;
-  return gain > 1 ? 'the stores took the merge back' : undefined;
+  return gain > 1 ? 'the merge was rolled back' : undefined;
 }
 
-/** Its own members have their last roles. */
+/** Returns whether the step's own peers have their final roles. */
 function hasLeft({ promote, demote }: JointStep, region: RegionInfo): boolean {
   return (
     promote.every((ref) => isRole(region, ref, Voter)) && demote.every((ref) => isRole(region, ref, Learner, undefined))
@@ -120,25 +123,25 @@ function isRole(region: RegionInfo, ref: PeerRef, ...roles: (metapb.PeerRole | u
   return roles.includes(roleOf(region, ref));
 }
 
-/** Why the step cannot be done any more, the region being as it is; undefined when it can. */
+/** Returns why the step has become impossible in the region's current state, or undefined if it is still possible. */
 export function flawOf(step: Step, region: RegionInfo): string | undefined {
   switch (step.kind) {
     case 'transfer-leader': {
       const target = peerOn(region, step.toStore);
-      if (target === undefined) return `no peer on store ${step.toStore} to lead`;
+      if (target === undefined) return `store ${step.toStore} has no peer to become the leader`;
       if (target.role === Learner || target.role === DemotingVoter)
-        return `the peer on store ${step.toStore} is no voter`;
+        return `the peer on store ${step.toStore} is not a voter`;
       return undefined;
     }
     case 'add-learner': {
       const present = peerOn(region, step.storeId);
       if (present === undefined || present.id === step.peerId) return undefined;
-      return `store ${step.storeId} has peer ${present.id} already`;
+      return `store ${step.storeId} already has peer ${present.id}`;
     }
     case 'promote-learner':
       return roleOf(region, step) === undefined ? missing(step) : undefined;
     case 'demote-voter':
-      return region.leader?.id === step.peerId ? `peer ${step.peerId} leads now` : undefined;
+      return region.leader?.id === step.peerId ? `peer ${step.peerId} has become the leader` : undefined;
     case 'remove-learner': {
       const role = roleOf(region, step);
       return role === undefined || role === Learner ? undefined : `peer ${step.peerId} is a voter`;
@@ -148,7 +151,7 @@ export function flawOf(step: Step, region: RegionInfo): string | undefined {
       const absent = step.promote.find((ref) => roleOf(region, ref) === undefined);
       if (absent !== undefined) return missing(absent);
       const leads = step.demote.find(({ peerId }) => peerId === region.leader?.id);
-      return leads === undefined ? undefined : `peer ${leads.peerId} leads now`;
+      return leads === undefined ? undefined : `peer ${leads.peerId} has become the leader`;
     }
     case 'split-region':
       return undefined;
@@ -160,10 +163,10 @@ export function flawOf(step: Step, region: RegionInfo): string | undefined {
 }
 
 function missing({ storeId, peerId }: PeerRef): string {
-  return `peer ${peerId} on store ${storeId} is gone`;
+  return `peer ${peerId} on store ${storeId} no longer exists`;
 }
 
-/** How much of the growth of `conf_ver` is this step's own work. */
+/** Returns how much of the increase in `conf_ver` this step accounts for. */
 export function confVerGain(step: Step, region: RegionInfo): number {
   switch (step.kind) {
     case 'add-learner':
@@ -175,10 +178,10 @@ export function confVerGain(step: Step, region: RegionInfo): number {
     case 'enter-joint':
       return isDone(step, region) ? step.promote.length + step.demote.length : 0;
     case 'leave-joint':
-      // The region may be in the next joint state of the same operator by now.
+      // The region may already be in the next joint state of the same operator.
       return hasLeft(step, region) ? step.promote.length + step.demote.length : 0;
     case 'merge-region':
-      // The source's members are frozen by it: PrepareMerge raises both halves of the epoch.
+      // PrepareMerge freezes the source's membership and increments both fields of the epoch.
       return step.passive ? 0 : Math.min(1, versionGain(step.source, region));
     default:
       return 0;
@@ -187,7 +190,7 @@ export function confVerGain(step: Step, region: RegionInfo): number {
 
 type Order = Pick<pdpb.RegionHeartbeatResponseInit, 'changePeerV2' | 'transferLeader' | 'splitRegion' | 'merge'>;
 
-/** What to tell the leader; undefined when there is nothing to say but to wait. */
+/** Returns the command for the leader, or undefined if the step only has to wait. */
 export function orderOf(step: Step, region: RegionInfo): Order | undefined {
   switch (step.kind) {
     case 'transfer-leader': {
@@ -195,7 +198,7 @@ export function orderOf(step: Step, region: RegionInfo): Order | undefined {
       return peer === undefined ? undefined : { transferLeader: { peer, peers: [peer] } };
     }
     case 'add-learner':
-      // A member that still waits for its snapshot needs no second order.
+      // Do not resend the command for a peer that exists and is waiting for its snapshot.
       return roleOf(region, step) === undefined
         ? change([{ ref: step, changeType: ConfChangeType.AddLearnerNode, role: Learner }])
         : undefined;
@@ -216,7 +219,7 @@ export function orderOf(step: Step, region: RegionInfo): Order | undefined {
     case 'split-region':
       return { splitRegion: { policy: step.policy, keys: step.keys } };
     case 'merge-region':
-      // What has been prepared goes on by itself.
+      // A prepared merge proceeds without further commands.
       if (step.passive || versionGain(step.source, region) > 0) return undefined;
       return { merge: { target: step.target.meta } };
     default:
@@ -238,7 +241,7 @@ function change(
 }
 
 const MINUTE_MS = 60_000;
-/** A learner needs a snapshot first: ten minutes, and more for what a slow disk and link make of a large region. */
+/** A new learner needs a snapshot. Allow ten minutes, plus time per MiB for slow disks and links. */
 const SLOW_MS = 10 * MINUTE_MS;
 const SLOW_MS_PER_MIB = 500;
 
@@ -247,7 +250,7 @@ export function timeoutOf(step: Step, sizeMib: number): number {
   return step.kind === 'add-learner' ? SLOW_MS + sizeMib * SLOW_MS_PER_MIB : MINUTE_MS;
 }
 
-/** An order that was lost is repeated: fast ones soon, those that move data later. */
+/** Returns the interval at which a possibly lost command is resent. It is longer for steps that move data. */
 export function repeatMs(step: Step): number {
   const slow = step.kind === 'add-learner' || step.kind === 'remove-learner' || step.kind === 'merge-region';
   return slow ? 5000 : 2000;
@@ -289,7 +292,7 @@ function describeJoint({ promote, demote }: JointStep): string {
   return parts.join(', ');
 }
 
-/** What leaving the joint state of a region found in one comes to. */
+/** Returns the step that takes a region out of its current joint state. */
 export function leaveJointOf(region: RegionInfo): Step {
   const refs = (role: metapb.PeerRole): PeerRef[] =>
     region.meta.peers
@@ -298,7 +301,7 @@ export function leaveJointOf(region: RegionInfo): Step {
   return { kind: 'leave-joint', promote: refs(IncomingVoter), demote: refs(DemotingVoter) };
 }
 
-/** Voters of the configuration after the change that is under way. */
+/** Returns the voters of the configuration that results from the change in progress, if any. */
 export function votersOf(region: RegionInfo): metapb.Peer[] {
   return region.meta.peers.filter(isVoter);
 }

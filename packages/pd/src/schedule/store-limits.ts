@@ -1,22 +1,24 @@
 /**
- * How fast peers may be added to and removed from each store: a bucket of tokens per store and direction, filled by the
- * configured rate of regions a minute. Small regions cost little, empty ones nothing. Repairs see only what repairs took, and balance what
- * both took: so repairs go at the full rate however much there is to balance, and balance has what they leave.
+ * Limits the rate at which peers are added to and removed from each store. Each store and direction has a token bucket,
+ * refilled at the configured rate in regions per minute. Small regions cost less, and empty ones are free.
+ *
+ * Repairs are limited only by other repairs, while balancing is charged for both. Repairs therefore always run at the
+ * full rate, and balancing uses what remains.
  */
 import { describeStep, type Step } from './steps.ts';
 
 export type LimitType = 'add-peer' | 'remove-peer';
 export type StoreRates = Readonly<Record<LimitType, number>>;
 
-/** What a full-sized region costs; the rates are in regions of that size. */
+/** The cost of a full-sized region, which is the unit of the configured rates. */
 const REGION_COST = 1000;
 const SMALL_COST = 200;
 const SMALL_MIB = 20;
 const EMPTY_MIB = 1;
-/** Rates from here on are no limit: PD's `store limit all 1000000`. */
+/** A rate at or above this value means unlimited, as in TiKV PD's `store limit all 1000000`. */
 export const UNLIMITED_RATE = 100_000;
 
-/** Who asks. */
+/** The purpose of an operator, which selects the token bucket. */
 export type LimitClass = 'repair' | 'balance';
 
 interface Bucket {
@@ -33,13 +35,13 @@ export class StoreLimits {
     this.#rates = rates;
   }
 
-  /** May a peer of that size be added (removed) now? */
+  /** Returns whether a peer of the given size may be added or removed now. */
   available(storeId: number, type: LimitType, sizeMib: number, nowMs: number, who: LimitClass = 'balance'): boolean {
     const cost = costOf(sizeMib);
     return cost === 0 || this.#fill(storeId, type, nowMs, who).tokens >= cost;
   }
 
-  /** The first step that has to wait, as words; undefined when all may go. */
+  /** Describes the first step that exceeds a limit. Returns undefined if all steps may proceed. */
   obstacle(steps: readonly Step[], sizeMib: number, nowMs: number, who: LimitClass = 'balance'): string | undefined {
     for (const step of steps) {
       const type = typeOf(step);
@@ -57,7 +59,7 @@ export class StoreLimits {
     for (const step of steps) {
       const type = typeOf(step);
       if (type === undefined || !('storeId' in step)) continue;
-      // An order by hand or a repair may overdraw; what follows waits.
+      // An admin operator or a repair may overdraw the bucket, which delays later operators.
       this.#fill(step.storeId, type, nowMs, 'balance').tokens -= cost;
       if (who === 'repair') this.#fill(step.storeId, type, nowMs, 'repair').tokens -= cost;
     }
@@ -71,7 +73,7 @@ export class StoreLimits {
     const rate = this.#rates(storeId)[type];
     if (rate >= UNLIMITED_RATE) return { tokens: Number.POSITIVE_INFINITY, filledMs: nowMs };
     const perMs = (rate * REGION_COST) / 60_000;
-    // One region at once at least; a second's worth where that is more.
+    // The burst size is one second's worth of tokens, and at least one region.
     const most = rate === 0 ? 0 : Math.max(REGION_COST, perMs * 1000);
     const key = `${who} ${type} ${storeId}`;
     let bucket = this.#buckets.get(key);

@@ -1,6 +1,7 @@
 /**
- * The cluster as one round of checks or one run of a scheduler sees it: settings and stores taken once, and the questions
- * that all of them ask: which store may take a peer or a leader, how well replicas are spread, how loaded each store is.
+ * The cluster as one round of checks or one scheduler run sees it. A view takes a snapshot of the settings and stores,
+ * and provides the shared queries: which store may receive a peer or a leader, how well replicas are isolated, and how
+ * loaded each store is.
  */
 import { PROCESS_LABEL } from '@tessera/base';
 import type { Heat } from '../cluster/heat.ts';
@@ -24,43 +25,49 @@ import type { LimitClass, StoreLimits } from './store-limits.ts';
 export interface ViewParts {
   readonly ports: SchedulePorts;
   readonly limits: StoreLimits;
-  /** For whom the view is: checkers repair, schedulers balance. */
+  /** Which store limits apply: checkers use `repair`, and schedulers use `balance`. */
   readonly who?: LimitClass;
   readonly influence: () => Influence;
-  /** Why no more operators of the kind may start; undefined when they may. */
+  /** Returns why no further operator of the kind may start, or undefined if one may. */
   readonly full: (kind: OperatorKind) => string | undefined;
   readonly takeId: () => number | undefined;
-  /** The region has an operator. */
+  /** Returns whether the region has an operator. */
   readonly busy: (regionId: number) => boolean;
   readonly splits: SplitMarks;
-  /** Regions that others were merged into. */
+  /** The regions that were recently the target of a merge. */
   readonly merges?: SplitMarks;
-  /** Monotonic time of the start of PD. */
+  /** The monotonic time at which PD started. */
   readonly startMs: number;
-  /** Hears what checkers found, but not of those that are asked for words only. */
+  /** Counts a checker event. It does nothing in a view that only serves explanations. */
   readonly count: (checker: string, event: string) => void;
-  /** Would the move of a leader be taken back by another scheduler than the one that asks? */
+  /** Returns whether a scheduler other than `asker` would undo a leader transfer. */
   readonly worsens?: (asker: string, region: RegionInfo, fromStore: number, toStore: number) => boolean;
-  /** Stores whose leaders are being moved away. */
+  /** The stores whose leaders are being evicted. */
   readonly evicted: ReadonlySet<number>;
 }
 
 /** The reason that {@link View.refusesPeer} gives for a store that will accept replicas again shortly. */
 export const AT_STORE_LIMIT = 'is at its add-peer store limit';
 
-/** As PD: a store above this score answers slowly. */
+/** As in TiKV PD, a store with at least this slow score counts as slow. */
 const SLOW_SCORE = 80;
-/** A new store's disk may be half full of something else: with few regions only really little room counts as low. */
+/**
+ * Other data may occupy much of a new store's disk, so a store with few regions is low on space only below an absolute
+ * limit.
+ */
 const FEW_REGIONS = 30;
 const FEW_REGIONS_BYTES = 2 ** 30;
 
-/** What a rule says of the stores of its peers. */
+/** The constraints that a rule puts on the stores of its peers. */
 export interface Place extends Rule {
   /** The stores of the region's voters that this rule does not cover. They count towards the quorum of a host. */
   readonly otherVoters?: readonly StoreView[];
 }
 
-/** The place of a peer that may move: what holds for another store there, and the stores that it has to be apart from. */
+/**
+ * The constraints for moving a peer: the rule that the new store must satisfy, and the stores from which it must be
+ * isolated.
+ */
 export interface Seat {
   readonly place: Place;
   readonly others: readonly StoreView[];
@@ -69,7 +76,7 @@ export interface Seat {
 export class View {
   readonly config: PdConfig;
   readonly nowMs: number;
-  /** Without tombstones, by id. */
+  /** All stores except tombstones, sorted by ID. */
   readonly stores: readonly StoreView[];
   readonly tree: RegionTree;
   /**
@@ -79,9 +86,9 @@ export class View {
   readonly isSingleProcess: boolean;
   /** The minimum number of replicas of a region under the default rule. See also {@link replicasOf}. */
   readonly maxReplicas: number;
-  /** What `max-replicas` and the location labels come to. */
+  /** The rule that is derived from `max-replicas` and the location labels. */
   readonly defaultRule: Rule;
-  /** Undefined while placement rules are switched off. */
+  /** Undefined if placement rules are disabled. */
   readonly rules: RuleSet | undefined;
   readonly #parts: ViewParts;
   /** Stores that only take peers of rules that name their label. */
@@ -103,7 +110,10 @@ export class View {
     this.#reserved = new Set(reserved.map(({ id }) => id));
   }
 
-  /** The rules that apply to the region; none when it lies across a border of theirs and is split first. */
+  /**
+   * Returns the rules that apply to the region. The list is empty if the region spans a rule boundary and must be split
+   * first.
+   */
   rulesOf(region: RegionInfo): readonly Rule[] {
     const rules = this.rules?.applied(region) ?? [this.defaultRule];
     if (!this.isSingleProcess) return rules.map((rule) => (rule.follows ? this.defaultRule : rule));
@@ -153,12 +163,12 @@ export class View {
     return peers.map(({ storeId }) => this.#byId.get(storeId)).filter((store) => store !== undefined);
   }
 
-  /** Nobody has set another rule. */
+  /** Whether the default rule is the only placement rule. */
   get hasOnlyDefaultRule(): boolean {
     return this.rules?.all().every(({ follows }) => follows) ?? true;
   }
 
-  /** HOT: true for most. Does `max-replicas` say all there is to say of the region? */
+  /** HOT: true for most regions. Returns whether `max-replicas` alone determines the region's placement. */
   isPlain(region: RegionInfo): boolean {
     if (this.rules === undefined) return true;
     const rules = this.rules.applied(region);
@@ -170,12 +180,12 @@ export class View {
     return fitRegion(region, this.rulesOf(region), (id) => this.#byId.get(id));
   }
 
-  /** Do the rules let the region be led from there? */
+  /** Returns whether the placement rules allow the region's leader to be on the store. */
   allowsLeader(region: RegionInfo, storeId: number): boolean {
     return this.isPlain(region) || allowsLeader(region, this.rulesOf(region), storeId, (id) => this.#byId.get(id));
   }
 
-  /** The place of the region's peer on a store; undefined when no rule wants that peer. */
+  /** Returns the constraints of the region's peer on a store, or undefined if that peer is an orphan. */
   seatOf(region: RegionInfo, storeId: number): Seat | undefined {
     if (this.isPlain(region)) return { place: this.defaultRule, others: this.holders(region, storeId) };
     const { fits } = this.fit(region);
@@ -185,7 +195,7 @@ export class View {
     return { place: this.placeOf(region, fit), others };
   }
 
-  /** What holds for the peers of one rule of the region. */
+  /** Returns the constraints for the region's peers under one rule. */
   placeOf(region: RegionInfo, { rule, peers }: RuleFit): Place {
     return { ...rule, otherVoters: this.storesOf(votersOf(region).filter((peer) => !peers.includes(peer))) };
   }
@@ -223,7 +233,7 @@ export class View {
     return this.#parts.ports.wallMs();
   }
 
-  /** Parts of the region that are hot, in order; none where stores keep no buckets. */
+  /** Returns the region's hot buckets in key order. The list is empty if stores do not report buckets. */
   hotBucketsOf({ meta }: RegionInfo): readonly HotBucket[] {
     const degree = this.config['schedule.hot-region-cache-hits-threshold'];
     return this.#parts.ports.hotBuckets?.hot(degree, new Set([meta.id])).get(meta.id) ?? [];
@@ -241,7 +251,7 @@ export class View {
     return this.nextKeyspace(id) === id;
   }
 
-  /** How long PD has been there. */
+  /** The time since PD started. */
   get sinceStartMs(): number {
     return this.nowMs - this.#parts.startMs;
   }
@@ -254,7 +264,7 @@ export class View {
     return this.#parts.merges?.sinceMs(regionId, this.nowMs) ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Has the region all the replicas that the stores which serve allow? */
+  /** Returns whether the region has all the replicas that the available stores allow. */
   isReplicated(region: RegionInfo): boolean {
     if (!this.isPlain(region)) return isSatisfied(this.fit(region));
     let up = 0;
@@ -262,7 +272,7 @@ export class View {
     return isReplicated(region, Math.min(up, this.replicasOf(region)));
   }
 
-  /** People keep the schedulers away from it, or it is in a flashback and would refuse them. */
+  /** Returns whether a `schedule=deny` label excludes the region, or it is in a flashback and would reject commands. */
   isLeftAlone(region: RegionInfo): boolean {
     return region.meta.isInFlashback || this.regionLabels.valueOf(region, 'schedule').toLowerCase() === 'deny';
   }
@@ -271,7 +281,7 @@ export class View {
     return this.#parts.ports.affinity;
   }
 
-  /** It stays where its affinity group has it: balance leaves it alone. */
+  /** Returns whether the region is pinned by its affinity group and is therefore excluded from balancing. */
   isGathered(region: RegionInfo): boolean {
     return this.affinity?.of(region)?.isFree === false;
   }
@@ -280,7 +290,7 @@ export class View {
     return this.#parts.ports.regionLabels;
   }
 
-  /** As {@link isReplicated}, however many stores there are. */
+  /** Like {@link isReplicated}, but requires all replicas regardless of the number of stores. */
   isComplete(region: RegionInfo): boolean {
     return this.isPlain(region) ? isReplicated(region, this.replicasOf(region)) : isSatisfied(this.fit(region));
   }
@@ -302,11 +312,11 @@ export class View {
     return leaderScore(this.#load(store), this.config['schedule.leader-schedule-policy'], delta);
   }
 
-  /** Why leaders should not move there; undefined when they may. */
+  /** Returns why the store should not receive leaders, or undefined if it may. */
   refusesLeader(store: StoreView | undefined): string | undefined {
     if (store === undefined) return 'is unknown';
     if (store.state !== 'Up') return `is ${store.state}`;
-    if (this.#parts.evicted.has(store.id)) return 'is being emptied of leaders (evict-leader-scheduler)';
+    if (this.#parts.evicted.has(store.id)) return 'is having its leaders evicted (evict-leader-scheduler)';
     if (this.rejectsLeaders(store)) return 'has a label with the property reject-leader';
     if (store.busy) return 'is busy';
     return store.slowScore >= SLOW_SCORE ? `is slow (score ${store.slowScore})` : undefined;
@@ -318,12 +328,13 @@ export class View {
 
   readonly mayLead = (storeId: number): boolean => this.refusesLeader(this.#byId.get(storeId)) === undefined;
 
-  /** Why a peer of that size should not move there now; undefined when it may. */
+  /** Returns why the store should not receive a peer of the given size now, or undefined if it may. */
   refusesPeer(store: StoreView, sizeMib: number): string | undefined {
     if (store.state !== 'Up') return `is ${store.state}`;
     if (store.busy) return 'is busy';
     const snapshots = this.config['schedule.max-snapshot-count'];
-    if (store.receivingSnapshots > snapshots || store.sendingSnapshots > snapshots) return 'handles too many snapshots';
+    if (store.receivingSnapshots > snapshots || store.sendingSnapshots > snapshots)
+      return 'has too many snapshots in progress';
     const { pending, regions } = this.tree.byStore.loadOf(store.id);
     const maxPending = this.config['schedule.max-pending-peer-count'];
     if (maxPending > 0 && pending > maxPending) return `has ${pending} pending peers`;
@@ -339,7 +350,7 @@ export class View {
     return store.availableBytes / store.capacityBytes < 1 - this.config['schedule.low-space-ratio'];
   }
 
-  /** May a peer of that size leave the store now? */
+  /** Returns whether the store limit allows removing a peer of the given size now. */
   releasesPeer(store: StoreView, sizeMib: number): boolean {
     return this.#parts.limits.available(store.id, 'remove-peer', sizeMib, this.nowMs, this.#parts.who);
   }
@@ -353,7 +364,7 @@ export class View {
     return this.formsHostQuorum(store, others, place) ? score - distanceLimit(place.locationLabels) : score;
   }
 
-  /** Stores of the region's peers, unknown ones left out, without `except`. */
+  /** Returns the known stores of the region's peers, other than `except`. */
   holders(region: RegionInfo, except?: number): StoreView[] {
     const found: StoreView[] = [];
     for (const { storeId } of region.meta.peers) {
@@ -364,8 +375,8 @@ export class View {
   }
 
   /**
-   * The best store for another peer beside `others`: farthest by labels, then least loaded, then the lowest id. `taken` are stores
-   * that were chosen already.
+   * Returns the best store for a peer in addition to `others`: the most isolated, then the least loaded, then the one
+   * with the lowest ID. `taken` lists the stores that have already been chosen.
    */
   bestStore(
     region: RegionInfo,
@@ -389,34 +400,36 @@ export class View {
     return best;
   }
 
-  /** Why the store should not take a peer of the region now; undefined when it may. */
+  /** Returns why the store should not receive a peer of the region now, or undefined if it may. */
   refusesRegion(
     store: StoreView,
     region: RegionInfo,
     others: readonly StoreView[],
     place: Place = this.defaultRule,
   ): string | undefined {
-    if (peerOn(region, store.id) !== undefined) return 'holds a peer already';
+    if (peerOn(region, store.id) !== undefined) return 'already has a peer';
     return this.refusesPlace(store, others, place) ?? this.refusesPeer(store, region.stats.approximateSizeMib);
   }
 
-  /** Why the store is the wrong one for a place, whatever it does just now; undefined when it is a right one. */
+  /**
+   * Returns why the store violates a rule's constraints, regardless of its current state, or undefined if it matches.
+   */
   refusesPlace(store: StoreView, others: readonly StoreView[], place: Place): string | undefined {
     const wrong = this.rules === undefined ? undefined : mismatch(store, place.labelConstraints);
     if (wrong !== undefined) return wrong;
-    return isTooClose(store, others, place) ? `is not apart by ${place.isolationLevel}` : undefined;
+    return isTooClose(store, others, place) ? `is not isolated by ${place.isolationLevel}` : undefined;
   }
 
-  /** In words why {@link bestStore} found nothing. */
+  /** Explains why {@link bestStore} found no store. */
   whyNoStore(region: RegionInfo, others: readonly StoreView[], place: Place = this.defaultRule): string {
     const reasons = this.stores.map(
-      (store) => `store ${store.id} ${this.refusesRegion(store, region, others, place) ?? 'may'}`,
+      (store) => `store ${store.id} ${this.refusesRegion(store, region, others, place) ?? 'is eligible'}`,
     );
     return `no store can take another peer: ${reasons.join('; ')}`;
   }
 }
 
-/** Does the store break the level of isolation that the place demands? */
+/** Returns whether the store would violate the rule's isolation level. */
 function isTooClose(
   store: StoreView,
   others: readonly StoreView[],
@@ -434,7 +447,7 @@ function isReserved({ labels }: StoreView): boolean {
   return labels.some(({ key }) => isExclusive(key));
 }
 
-/** Whatever their state: a store that is away may come back with its replicas. */
+/** Stores count regardless of their state, because an unavailable store may return with its replicas. */
 function inOneProcess(stores: readonly StoreView[]): boolean {
   const [first] = stores;
   const one = first === undefined ? '' : labelOf(first, PROCESS_LABEL);

@@ -1,36 +1,40 @@
 /**
- * What was read and written where and when: the last six hours, from the heartbeats of regions. A state machine; the time comes with
- * every call.
+ * Records read and write traffic by key range over the last six hours, from region heartbeats. This is a pure state
+ * machine: every call receives the current time.
  *
- * A heartbeat tells what happened since the one before, so its amounts are dealt out over the minutes that it covers. The last
- * minutes are open for that. A minute that is over becomes a {@link Column} of at most {@link MOST_RANGES} ranges: quiet neighbours
- * are together, hot ones alone. After an hour, five minutes become one column. So a few megabytes hold all, however many regions
- * there are.
+ * A heartbeat reports the traffic since the previous one, so its amounts are distributed over the minutes that it
+ * covers. The most recent minutes stay open for this purpose. A closed minute becomes a {@link Column} of at most
+ * {@link MOST_RANGES} ranges, in which adjacent cold ranges are merged and hot ranges stay separate. After an hour,
+ * five minutes are merged into one column. The map therefore takes a few megabytes, regardless of the number of
+ * regions.
  */
 import { type Column, combine, KEYS_END, METRICS, type Metric, Pieces, quietGroups } from './key-columns.ts';
 import { OpenRanges } from './open-ranges.ts';
 
 const MINUTE_MS = 60_000;
-/** Stores report a region once a minute, sometimes a little later. */
+/** Number of minutes that still accept traffic. Stores report a region once a minute, sometimes slightly later. */
 const OPEN_MINUTES = 3;
 const FINE_MINUTES = 60;
-/** Minutes of one coarse column, and how many of those there are: five hours. */
+/** The minutes per coarse column, and the number of coarse columns. Together they cover five hours. */
 const COARSE_MINUTES = 5;
 const COARSE_COLUMNS = 60;
-/** As many as a picture has rows, and then some. */
+/** Maximum number of ranges per column, somewhat more than a rendered map has rows. */
 const MOST_RANGES = 512;
-/** Of an open minute, before it becomes a column: that takes some milliseconds in which nobody gets a timestamp, hence not more. */
+/**
+ * An open minute is reduced to this many ranges before it becomes a column. The conversion blocks timestamp allocation
+ * for a few milliseconds, so the limit must stay small.
+ */
 const MOST_OPEN_RANGES = 1024;
-/** Keys are told apart by so many bytes: longer ones would make the bound on memory worthless. */
+/** Keys are truncated to this length. Longer keys would defeat the memory bound. */
 const KEY_BYTES = 128;
 
 export interface RegionTraffic {
   readonly startKey: string;
-  /** Undefined: the end of all keys. */
+  /** Undefined means the end of the key space. */
   readonly endKey: string | undefined;
-  /** That the amounts belong to. */
+  /** The length of the interval that the amounts cover. */
   readonly seconds: number;
-  /** Whole numbers, in the order of {@link METRICS}. */
+  /** Integers, in the order of {@link METRICS}. */
   readonly amounts: readonly number[];
 }
 
@@ -57,15 +61,15 @@ interface Minute {
 }
 
 export class HeatMap {
-  /** All oldest first. */
+  /** All three lists are ordered oldest first. */
   #open: Minute[] = [];
   #fine: Column[] = [];
   #coarse: Column[] = [];
-  /** Of the heartbeat that is being added: what no minute has yet, and what the next one gets. */
+  /** Scratch space for the current heartbeat: the amounts not yet distributed, and the share for the next minute. */
   readonly #left: number[] = METRICS.map(() => 0);
   readonly #dealt: number[] = METRICS.map(() => 0);
 
-  /** After every accepted heartbeat of a region. HOT. */
+  /** Records the traffic of an accepted region heartbeat. HOT. */
   add(nowMs: number, region: RegionTraffic): void {
     this.#roll(nowMs);
     let sum = 0;
@@ -77,7 +81,7 @@ export class HeatMap {
     if (sum === 0) return;
     const start = region.startKey.slice(0, KEY_BYTES);
     const cut = region.endKey?.slice(0, KEY_BYTES) ?? KEYS_END;
-    // Cut keys may be equal; the next key after `start` is `start` and a zero byte.
+    // Truncated keys may be equal. In that case, use the successor of `start`: `start` plus a zero byte.
     const end = cut > start ? cut : `${start}\0`;
     const last = this.#open.length - 1;
     const endMs = Math.max(nowMs, this.#open[last]?.startMs ?? 0);
@@ -92,7 +96,7 @@ export class HeatMap {
     }
   }
 
-  /** Takes a share of what is left. */
+  /** Moves a fraction of the remaining amounts to `#dealt`. */
   #deal(share: number): void {
     for (let metric = 0; metric < METRICS.length; metric++) {
       const amount = Math.floor((this.#left[metric] as number) * share);
@@ -104,7 +108,7 @@ export class HeatMap {
   #roll(nowMs: number): void {
     const minuteMs = Math.floor(nowMs / MINUTE_MS) * MINUTE_MS;
     let last = this.#open.at(-1)?.startMs ?? minuteMs - OPEN_MINUTES * MINUTE_MS;
-    // After a longer silence nothing of what was is younger than six hours.
+    // After a gap of more than six hours, all recorded data has expired.
     const oldestMs = minuteMs - (FINE_MINUTES + COARSE_MINUTES * COARSE_COLUMNS) * MINUTE_MS;
     if (last < oldestMs) {
       this.#fine = [];
@@ -112,7 +116,7 @@ export class HeatMap {
       this.#open = [];
       last = minuteMs - OPEN_MINUTES * MINUTE_MS;
     }
-    // A clock that went back fills the last minute until it has caught up.
+    // If the clock went backwards, traffic is added to the last minute until the clock catches up.
     while (last < minuteMs) {
       last += MINUTE_MS;
       this.#open.push({ startMs: last, open: new OpenRanges() });
@@ -133,13 +137,13 @@ export class HeatMap {
     if (this.#coarse.length > COARSE_COLUMNS) this.#coarse.shift();
   }
 
-  /** Oldest first; the last {@link OPEN_MINUTES} are not complete yet. */
+  /** Returns the columns, oldest first. The last {@link OPEN_MINUTES} are incomplete. */
   columns(nowMs: number): readonly Column[] {
     this.#roll(nowMs);
     return [...this.#coarse, ...this.#fine, ...this.#open.map((minute) => columnOf(minute))];
   }
 
-  /** Sums of all keys by column, as {@link columns} has them, without looking at ranges. */
+  /** Returns the totals of each column of {@link columns}, without the cost of processing ranges. */
   totals(nowMs: number): readonly Pick<Column, 'startMs' | 'endMs' | 'totals'>[] {
     this.#roll(nowMs);
     const open = this.#open.map(({ startMs, open: { totals } }) => ({ startMs, endMs: startMs + MINUTE_MS, totals }));
@@ -164,7 +168,10 @@ export class HeatMap {
   }
 }
 
-/** What a column has in each row, which is from piece `rows[i]` to `rows[i + 1]`. Amounts fall to pieces as {@link Pieces.amountsOf} has it. */
+/**
+ * Returns a column's amount in each row. Row `i` spans the pieces from `rows[i]` to `rows[i + 1]`. Amounts are
+ * distributed over pieces as in {@link Pieces.amountsOf}.
+ */
 function rowsOf(column: Column, metric: number, positions: Int32Array, rows: readonly number[]): number[] {
   const sums = rows.slice(1).map(() => 0);
   let row = 0;

@@ -1,12 +1,12 @@
 /**
- * Amounts by ranges of keys: the columns of the heat map, and how several become one.
+ * The columns of the heat map, which hold amounts by key range, and the code that merges them.
  *
- * Ranges of different columns have different borders, since regions split and merge. An amount belongs to its range as a whole;
- * where a range is cut, the amount is dealt out evenly, in whole numbers. So sums never change, whatever is combined.
- * Keys are latin1, {@link KEYS_END} is greater than any of them.
+ * Different columns have different range boundaries, because regions split and merge. An amount belongs to its whole
+ * range. When a range is subdivided, its amount is distributed evenly, in integers, so merging never changes a total.
+ * Keys are latin1 strings, and {@link KEYS_END} sorts after all of them.
  */
 
-/** What is counted, in the order of the amounts of a range. */
+/** The recorded metrics, in the order in which a range stores its amounts. */
 export const METRICS = ['writtenBytes', 'readBytes', 'writtenKeys', 'readKeys'] as const;
 export type Metric = (typeof METRICS)[number];
 const WIDTH = METRICS.length;
@@ -17,11 +17,11 @@ export const KEYS_END = '\uffff';
 export interface Ranges {
   readonly starts: readonly string[];
   readonly ends: readonly string[];
-  /** Those of range `i` begin at `i * METRICS.length`. Whole numbers. */
+  /** The amounts of range `i` start at index `i * METRICS.length`. All are integers. */
   readonly amounts: Float64Array;
 }
 
-/** In the order of their keys, without overlap; between them nothing happened. */
+/** Non-overlapping ranges in key order. The gaps between them had no traffic. */
 export interface Column extends Ranges {
   readonly startMs: number;
   readonly endMs: number;
@@ -29,9 +29,9 @@ export interface Column extends Ranges {
   readonly totals: readonly number[];
 }
 
-/** The pieces into which all borders together cut the keys. */
+/** The pieces (elementary intervals) into which the boundaries of all sources divide the key space. */
 export class Pieces {
-  /** Piece `i` is from border `i` to border `i + 1`. */
+  /** Piece `i` extends from boundary `i` to boundary `i + 1`. */
   readonly borders: readonly string[];
   readonly #indexes = new Map<string, number>();
 
@@ -48,12 +48,12 @@ export class Pieces {
     return Math.max(0, this.borders.length - 1);
   }
 
-  /** Of a key that is a border. */
+  /** Returns the index of a boundary key. */
   indexOf(border: string): number {
     return this.#indexes.get(border) ?? 0;
   }
 
-  /** For each range the first of its pieces and the one behind its last. */
+  /** Returns the first piece and the exclusive end piece of each range. */
   positionsOf({ starts, ends }: Ranges): Int32Array {
     const positions = new Int32Array(starts.length * 2);
     for (let i = 0; i < starts.length; i++) {
@@ -63,7 +63,10 @@ export class Pieces {
     return positions;
   }
 
-  /** What falls to each piece. It costs the same however wide a range is: only its ends are touched before the sum from the left. */
+  /**
+   * Returns the amounts per piece. The cost is independent of the width of a range, because only its endpoints are
+   * written to a difference array, which is then prefix-summed.
+   */
   amountsOf(
     sources: readonly Ranges[],
     metrics: readonly number[],
@@ -90,7 +93,7 @@ function compareKeys(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Notes where amounts begin and end. The first pieces get what cannot be divided. */
+/** Adds an amount to the difference array. The remainder of the division goes to the first pieces. */
 function deal(differences: Float64Array, width: number, at: number, from: number, to: number, amount: number): void {
   const share = Math.floor(amount / (to - from));
   const rest = from + amount - share * (to - from);
@@ -100,12 +103,12 @@ function deal(differences: Float64Array, width: number, at: number, from: number
 }
 
 /**
- * Cuts `heats.length` neighbours into at most `most` groups, so that the quiet ones are together and the hot ones alone.
- * Answers where each group begins.
+ * Divides adjacent entries into at most `most` groups, so that cold entries are merged and hot ones stay separate.
+ * Returns the start index of each group.
  */
 export function quietGroups(heats: Float64Array, most: number): number[] {
   if (heats.length <= most) return Array.from(heats, (_, i) => i);
-  // The lowest limit that gives few enough: these steps tell apart what anybody can see.
+  // Binary search for the lowest limit that yields few enough groups. More steps would make no visible difference.
   let low = 0;
   let high = heats.reduce((sum, heat) => sum + heat, 0) * 1.001 + 1e-9;
   for (let step = 0; step < SEARCH_STEPS; step++) {
@@ -119,7 +122,7 @@ export function quietGroups(heats: Float64Array, most: number): number[] {
 }
 const SEARCH_STEPS = 20;
 
-/** A group ends before its sum would exceed `limit`. */
+/** Counts the groups that result if a new group starts whenever the sum would exceed `limit`. */
 function countGroups(heats: Float64Array, limit: number, groups?: number[]): number {
   let count = 0;
   let sum = Number.POSITIVE_INFINITY;
@@ -136,7 +139,7 @@ function countGroups(heats: Float64Array, limit: number, groups?: number[]): num
 
 const ALL_METRICS = METRICS.map((_, i) => i);
 
-/** Adds up `sources` into ranges without overlap, at most `most` of them. */
+/** Sums `sources` into at most `most` non-overlapping ranges. */
 export function combine(startMs: number, endMs: number, sources: readonly Ranges[], most: number): Column {
   const { starts, ends, amounts } = withoutOverlap(sources);
   const totals = METRICS.map(() => 0);
@@ -144,7 +147,7 @@ export function combine(startMs: number, endMs: number, sources: readonly Ranges
     totals[i % WIDTH] = (totals[i % WIDTH] as number) + (amounts[i] as number);
   }
   if (starts.length <= most) return { startMs, endMs, starts, ends, amounts, totals };
-  // Bytes and keys, read and written, weigh the same: each is a share of its own total.
+  // Normalize each metric by its own total, so that all metrics have the same weight.
   const weights = totals.map((total) => (total === 0 ? 0 : 1 / total));
   const heats = new Float64Array(starts.length);
   for (let i = 0; i < amounts.length; i++) {
@@ -170,7 +173,7 @@ export function combine(startMs: number, endMs: number, sources: readonly Ranges
   };
 }
 
-/** The same amounts in ranges that are in order; those where nothing happened are left out. */
+/** Redistributes the amounts into sorted, non-overlapping ranges. Ranges without traffic are omitted. */
 function withoutOverlap(sources: readonly Ranges[]): Ranges {
   const [only] = sources;
   if (only !== undefined && sources.length === 1) {
@@ -196,7 +199,7 @@ function withoutOverlap(sources: readonly Ranges[]): Ranges {
   };
 }
 
-/** Most minutes see no split: then it is enough to sort. Undefined when ranges overlap. */
+/** Sorts the ranges, which is enough for a minute without splits. Returns undefined if ranges overlap. */
 function inOrder({ starts, ends, amounts }: Ranges): Ranges | undefined {
   const order = Array.from(starts, (_, i) => i).sort((a, b) => compareKeys(starts[a] as string, starts[b] as string));
   const sorted = new Float64Array(amounts.length);

@@ -1,11 +1,13 @@
 /**
- * What was read and written in a minute that is not over, by ranges of keys in the order of their starts. When there are many, quiet
- * neighbours become one, and later heartbeats of regions inside add to that.
- * HOT: {@link add} once for each heartbeat with traffic; grouping takes less than a millisecond.
+ * The traffic of a minute that is still open, as key ranges sorted by start key. When there are too many ranges,
+ * adjacent cold ones are merged, and later heartbeats of regions within a merged range add to it.
+ * HOT: {@link add} runs for each heartbeat with traffic. Grouping takes less than a millisecond.
  */
 import { METRICS, quietGroups, type Ranges } from './key-columns.ts';
 
-/** More than a column has at the end, so that what turns out to be hot was noted alone. */
+/**
+ * The limit is higher than that of a finished column, so that ranges that later turn out to be hot are still separate.
+ */
 const MOST = 2048;
 
 export class OpenRanges {
@@ -13,7 +15,7 @@ export class OpenRanges {
   #starts: string[] = [];
   #ends: string[] = [];
   #amounts: number[][] = [];
-  /** Of several regions: smaller ones go in. */
+  /** Whether each range is a merged group, which absorbs the ranges that it contains. */
   #isGroup: boolean[] = [];
 
   add(start: string, end: string, amounts: readonly number[]): void {
@@ -33,7 +35,7 @@ export class OpenRanges {
     if (this.#starts.length > MOST) this.group(MOST / 2);
   }
 
-  /** The last that begins at `start` or before; -1 none. */
+  /** Returns the index of the last range that starts at or before `start`, or -1. */
   #last(start: string): number {
     let low = 0;
     let high = this.#starts.length;
@@ -45,7 +47,7 @@ export class OpenRanges {
     return low - 1;
   }
 
-  /** Leaves at most `most` ranges. */
+  /** Merges adjacent ranges until at most `most` remain. */
   group(most: number): void {
     const heats = new Float64Array(this.#starts.length);
     for (const [i, amounts] of this.#amounts.entries()) {
@@ -75,7 +77,7 @@ export class OpenRanges {
     this.#amounts = sums;
   }
 
-  /** Valid until the next change. */
+  /** The result is valid until the next change. */
   get ranges(): Ranges {
     const amounts = new Float64Array(this.#starts.length * METRICS.length);
     for (const [i, sums] of this.#amounts.entries()) amounts.set(sums, i * METRICS.length);

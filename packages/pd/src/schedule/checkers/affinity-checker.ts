@@ -1,6 +1,7 @@
 /**
- * Brings the regions of an affinity group to its stores, and merges what lies there: fewer regions are read with fewer calls. A group that has
- * no stores yet, or lost them, takes those of the first region that lies well (placement/affinity-groups.ts).
+ * Moves the regions of an affinity group to the group's stores and merges them there, so that reads need fewer RPCs. A
+ * group that has no stores yet, or has lost them, adopts the stores of the first well-placed region (see
+ * placement/affinity-groups.ts).
  */
 import * as metapb from '@tessera/proto/metapb';
 import type { RegionInfo } from '../../cluster/region-info.ts';
@@ -13,10 +14,10 @@ import type { View } from '../view.ts';
 import { refusesBorder } from './merge-checker.ts';
 import { blocked, type Verdict } from './verdict.ts';
 
-/** A store tells the new size of a region only some time after a merge. */
+/** How long to wait after a merge, because a store reports the new size of the region with a delay. */
 export const SETTLE_MS = 60_000;
 
-/** What keeps a store from serving a group; undefined when nothing does. */
+/** Returns what prevents a store from serving an affinity group, or undefined if nothing does. */
 export function troubleOf(view: View, storeId: number): StoreTrouble | undefined {
   const store = view.store(storeId);
   if (store === undefined) return 'removed';
@@ -46,7 +47,9 @@ export function liesRight(region: RegionInfo, { leaderStore, voterStores }: Affi
   return voters.length === voterStores.length && voters.every(({ storeId }) => voterStores.includes(storeId));
 }
 
-/** Would the region lie there as the placement rules want it, and as far apart as now? */
+/**
+ * Returns whether the region would satisfy the placement rules on the group's stores, with no less isolation than now.
+ */
 function suits(view: View, region: RegionInfo, { voterStores }: AffinityGroup): boolean {
   const voters = region.meta.peers.filter(isVoter);
   if (voters.length !== voterStores.length) return false;
@@ -66,7 +69,7 @@ function gather(view: View, region: RegionInfo, { id, leaderStore, voterStores }
   const learners = region.meta.peers.filter(isLearner).map(({ storeId }) => storeId);
   if (!view.mayLead(leaderStore) || learners.some((storeId) => voterStores.includes(storeId))) return undefined;
   const full = view.full('affinity');
-  if (full !== undefined) return blocked(`belongs to affinity group ${id}, and waits: ${full}`);
+  if (full !== undefined) return blocked(`belongs to affinity group ${id}, but is waiting: ${full}`);
   const wanted = [
     ...voterStores.map((storeId): Wanted => ({ storeId, role: 'voter' })),
     ...learners.map((storeId): Wanted => ({ storeId, role: 'learner' })),
@@ -79,7 +82,7 @@ function gather(view: View, region: RegionInfo, { id, leaderStore, voterStores }
     brief: `mv region: stores [${from}] to [${voterStores.join(', ')}], leader ${leaderStore}`,
     kind: 'affinity',
     priority: Priority.medium,
-    reason: `the regions of affinity group ${id} lie there`,
+    reason: `affinity group ${id} is placed on these stores`,
     steps,
   };
 }
@@ -100,7 +103,7 @@ function mergeInto(view: View, region: RegionInfo, group: AffinityGroup): Verdic
     desc: 'affinity-merge-region',
     kind: 'affinity',
     priority: Priority.medium,
-    reason: `both belong to affinity group ${group.id} and are small`,
+    reason: `both regions belong to affinity group ${group.id} and are small`,
   });
   return typeof spec === 'string' ? blocked(spec) : spec;
 }
@@ -115,7 +118,7 @@ function isTarget(view: View, region: RegionInfo, other: RegionInfo, group: Affi
   return isHealthy(other) && view.isReplicated(other) && refusesBorder(view, region, other, false) === undefined;
 }
 
-/** Why a region of a group is not split: its pieces would be merged again. Undefined: it may be. */
+/** Returns why a region of a group must not be split (the parts would be merged again), or undefined if it may be. */
 export function refusesAffinitySplit(view: View, region: RegionInfo): string | undefined {
   const { affinity, config } = view;
   const mib = config['schedule.max-affinity-merge-region-size'];

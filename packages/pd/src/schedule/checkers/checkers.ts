@@ -21,7 +21,7 @@ const CHECKERS = {
 } as const satisfies Record<string, Checker>;
 
 const NAMES: readonly string[] = Object.keys(CHECKERS);
-/** For regions that only `max-replicas` speaks of. */
+/** The checkers that replace the rule checker for regions that have only the default rule (`max-replicas`). */
 const PLAIN: readonly string[] = ['learner', 'replica'];
 
 export interface Finding {
@@ -40,15 +40,15 @@ export class Checkers {
     this.#pausedUntilMs.set(name, untilMs);
   }
 
-  /** Monotonic time until which it rests; 0 when it works. */
+  /** Returns the monotonic time until which the checker is paused, or 0 if it is not paused. */
   pausedUntilMs(name: string, nowMs: number): number {
     const untilMs = this.#pausedUntilMs.get(name) ?? 0;
     return untilMs > nowMs ? untilMs : 0;
   }
 
   /**
-   * HOT: nearly always undefined. What the first checker that is not content has to say. One that can do nothing (too few stores for
-   * the wanted replicas) does not keep a region from being merged.
+   * HOT: almost always returns undefined. Otherwise returns the finding of the first checker that has one. A blocked
+   * checker (for example, with too few stores for the configured replicas) does not prevent a merge.
    */
   check(view: View, region: RegionInfo): Finding | undefined {
     let found: Finding | undefined;

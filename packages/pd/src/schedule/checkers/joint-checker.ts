@@ -1,4 +1,4 @@
-/** Gets regions out of a joint state that their operator left them in. */
+/** Moves regions out of a joint state that an unfinished operator has left behind. */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isChanging, isJoint, isPending } from '../model.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
@@ -11,12 +11,12 @@ export function checkJoint(view: View, region: RegionInfo): Verdict {
   const { leader } = region;
   if (leader === undefined) return blocked('in joint state without a leader');
   const steps: Step[] = [];
-  // A leader that is being demoted hands over first: it would lead as a learner.
+  // A leader that is being demoted must transfer leadership first, because a learner cannot lead.
   const role = region.meta.peers.find(({ id }) => id === leader.id);
   if (role !== undefined && isChanging(role) && !votersOf(region).some(({ id }) => id === leader.id)) {
     const heirs = votersOf(region).filter(({ id }) => !isPending(region, id));
     const heir = heirs.find(({ storeId }) => view.mayLead(storeId)) ?? heirs[0];
-    if (heir === undefined) return blocked('in joint state with a leader to be demoted and nobody to take over');
+    if (heir === undefined) return blocked('in joint state: the leader is being demoted and no voter can take over');
     steps.push({ kind: 'transfer-leader', fromStore: leader.storeId, toStore: heir.storeId });
   }
   steps.push(leaveJointOf(region));

@@ -1,4 +1,4 @@
-/** Learners that nobody looks after any more: promoted when the region needs voters, else removed. */
+/** Handles leftover learners: promotes them if the region needs voters, and removes them otherwise. */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { downSeconds, isLearner, isPending } from '../model.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
@@ -7,8 +7,8 @@ import type { View } from '../view.ts';
 import { lost } from './replica-checker.ts';
 import { blocked, type Verdict } from './verdict.ts';
 
-/** A learner helps nobody while it is away; another place is found sooner than for a voter. */
-const PATIENCE_MS = 60_000;
+/** An unreachable learner is of no use, so it is given up sooner than a voter. */
+const LEARNER_TIMEOUT_MS = 60_000;
 
 export function checkLearner(view: View, region: RegionInfo): Verdict {
   let waiting: Verdict;
@@ -17,11 +17,11 @@ export function checkLearner(view: View, region: RegionInfo): Verdict {
     const { id: peerId, storeId } = peer;
     const store = view.store(storeId);
     const voters = votersOf(region);
-    if (store === undefined || store.state === 'Offline' || store.silentMs > PATIENCE_MS) {
-      const state = store === undefined ? 'gone' : store.state === 'Offline' ? 'Offline' : 'silent';
+    if (store === undefined || store.state === 'Offline' || store.silentMs > LEARNER_TIMEOUT_MS) {
+      const state = store === undefined ? 'removed' : store.state === 'Offline' ? 'Offline' : 'unreachable';
       return removal(storeId, peerId, 'remove-lost-learner', `its store is ${state}`);
     }
-    // One of the voters is to be replaced: the replica checker takes this learner for it.
+    // A voter needs to be replaced, and the replica checker will use this learner as the replacement.
     const wanted = view.replicasOf(region);
     if (voters.length >= wanted && voters.some((voter) => lost(view, region, voter) !== undefined)) continue;
     if (voters.length >= wanted) {

@@ -1,6 +1,6 @@
 /**
- * Merges small regions into a neighbour: both healthy, fully replicated, not hot, not split lately, of one table and
- * keyspace where that matters; into the smaller one of two that fit.
+ * Merges a small region into a neighbour. Both must be healthy, fully replicated, not hot and not recently split, and
+ * where it matters they must belong to the same table and keyspace. If both neighbours qualify, the smaller one wins.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { maxMergeKeys } from '../../config/config.ts';
@@ -11,14 +11,14 @@ import { Priority } from '../operator.ts';
 import type { View } from '../view.ts';
 import { blocked, type Verdict } from './verdict.ts';
 
-/** Stores split regions above the first size and cut pieces of the second (defaults of `coprocessor.*` on the stores). */
+/** Stores split a region above the maximum into parts of the split size (the defaults of `coprocessor.*`). */
 const REGION_MAX_MIB = 144;
 const REGION_SPLIT_MIB = 96;
 const REGION_MAX_KEYS = 1_440_000;
 const REGION_SPLIT_KEYS = 960_000;
-/** As PD: a neighbour above this is about to be split, and takes nothing. */
+/** As in TiKV PD, a neighbour above this size is about to be split and is not a merge target. */
 const TARGET_MAX_MIB = 4 * REGION_MAX_MIB;
-/** Why a region stays as it is: the name is counted, the words are for people. */
+/** The reason why a region is not merged: `event` is the metric label and `why` is the explanation for users. */
 interface Refusal {
   readonly event: string;
   readonly why: string;
@@ -31,7 +31,7 @@ function no(event: string, why: string): Refusal {
 export function checkMerge(view: View, region: RegionInfo): Verdict {
   if (!isMergeable(view, region)) return undefined;
   const full = view.full('merge');
-  if (full !== undefined) return blocked(`small enough to be merged, and waits: ${full}`);
+  if (full !== undefined) return blocked(`small enough to be merged, but is waiting: ${full}`);
   const found = refusesSource(view, region) ?? findTarget(view, region);
   if ('event' in found) {
     view.count('merge', found.event);
@@ -47,50 +47,47 @@ export function checkMerge(view: View, region: RegionInfo): Verdict {
   return typeof spec === 'string' ? blocked(spec) : spec;
 }
 
-/** In words why a small region is not merged; undefined when it is not small, or could be. */
+/** Explains why a small region is not merged. Returns undefined if the region is not small or can be merged. */
 export function whyNotMerged(view: View, region: RegionInfo): string | undefined {
   if (!isMergeable(view, region)) return undefined;
   const found = refusesSource(view, region) ?? findTarget(view, region);
   return 'event' in found ? `small, but not merged: ${found.why}` : undefined;
 }
 
-/** HOT: no for nearly all. Is merging on, and the region small? */
+/** HOT: false for almost all regions. Returns whether merging is enabled and the region is small. */
 function isMergeable({ config }: View, { stats }: RegionInfo): boolean {
   if (config['schedule.merge-schedule-limit'] === 0) return false;
   const { approximateSizeMib: mib, approximateKeys: keys } = stats;
-  // 0 is a region that has not told its size.
+  // A size of 0 means that the region has not reported its size.
   return mib > 0 && mib <= config['schedule.max-merge-region-size'] && keys <= maxMergeKeys(config);
 }
 
 function refusesSource(view: View, region: RegionInfo): Refusal | undefined {
   const intervalMs = view.config['schedule.split-merge-interval'];
   if (view.sinceStartMs < intervalMs) {
-    return no(
-      'recently-start',
-      'PD started less than split-merge-interval ago and does not know what was split before',
-    );
+    return no('recently-start', 'PD started less than split-merge-interval ago and has no record of earlier splits');
   }
-  if (view.sinceSplitMs(region.meta.id) < intervalMs) return no('recently-split', 'it was split lately');
+  if (view.sinceSplitMs(region.meta.id) < intervalMs) return no('recently-split', 'it was split recently');
   return refusesState(view, region);
 }
 
 /**
- * A store with a peer of the region that does not report; undefined: there is none. Stores merge only what all members have, and a leader tells of a
- * silent member minutes later, if at all.
+ * Returns a store that has a peer of the region and has missed heartbeats, or undefined. A merge needs all peers to be
+ * up to date, and a leader reports an unresponsive peer only minutes later, if at all.
  */
 export function silentStore(region: RegionInfo, storeOf: (id: number) => StoreView | undefined): number | undefined {
   return region.meta.peers.find(({ storeId }) => (storeOf(storeId)?.silentMs ?? 0) > DISCONNECTED_AFTER_MS)?.storeId;
 }
 
 function refusesState(view: View, region: RegionInfo): Refusal | undefined {
-  if (!isHealthy(region)) return no('special-peer', 'a peer of it is down or lags');
+  if (!isHealthy(region)) return no('special-peer', 'it has a down or pending peer');
   const silent = silentStore(region, (id) => view.store(id));
-  if (silent !== undefined) return no('special-peer', `store ${silent} does not report`);
-  if (!view.isReplicated(region)) return no('abnormal-replica', 'it has not the wanted replicas');
+  if (silent !== undefined) return no('special-peer', `store ${silent} has missed heartbeats`);
+  if (!view.isReplicated(region)) return no('abnormal-replica', 'it is not fully replicated');
   return view.isHot(region) ? no('hot-region', 'it is hot') : undefined;
 }
 
-/** In words why the two may not become one, whatever their size and age; undefined when they may. */
+/** Explains why two regions cannot be merged regardless of their size and age. Returns undefined if they can. */
 export function refusesAnyMerge(view: View, region: RegionInfo, target: RegionInfo): string | undefined {
   return (refusesState(view, region) ?? refusesPlace(view, region, target))?.why;
 }
@@ -115,13 +112,13 @@ function findTarget(view: View, region: RegionInfo): RegionInfo | Refusal {
 }
 
 function refusesTarget(view: View, region: RegionInfo, target: RegionInfo | undefined): Refusal | undefined {
-  if (target === undefined) return no('adj-not-exist', 'no region there');
+  if (target === undefined) return no('adj-not-exist', 'no adjacent region');
   const it = `region ${target.meta.id}`;
   if (view.isBusy(target.meta.id)) return no('adj-busy', `${it} has an operator`);
   if (view.sinceSplitMs(target.meta.id) < view.config['schedule.split-merge-interval']) {
-    return no('adj-recently-split', `${it} was split lately`);
+    return no('adj-recently-split', `${it} was split recently`);
   }
-  if (target.stats.approximateSizeMib === 0) return no('adj-unknown-size', `${it} has not told its size`);
+  if (target.stats.approximateSizeMib === 0) return no('adj-unknown-size', `${it} has not reported its size`);
   return refusesPlace(view, region, target);
 }
 
@@ -129,19 +126,23 @@ function refusesPlace(view: View, region: RegionInfo, target: RegionInfo): Refus
   const it = `region ${target.meta.id}`;
   const border = refusesBorder(view, region, target);
   if (border !== undefined) return no('adj-disallow-merge', `${it} ${border}`);
-  if (!isHealthy(target)) return no('adj-special-peer', `a peer of ${it} is down or lags`);
+  if (!isHealthy(target)) return no('adj-special-peer', `${it} has a down or pending peer`);
   const silent = silentStore(target, (id) => view.store(id));
-  if (silent !== undefined) return no('adj-special-peer', `store ${silent}, where ${it} has a peer, does not report`);
-  if (!view.isReplicated(target)) return no('adj-abnormal-replica', `${it} has not the wanted replicas`);
+  if (silent !== undefined)
+    return no('adj-special-peer', `store ${silent}, where ${it} has a peer, has missed heartbeats`);
+  if (!view.isReplicated(target)) return no('adj-abnormal-replica', `${it} is not fully replicated`);
   if (view.isSingleProcess && target.meta.peers.length !== region.meta.peers.length) {
     return no('adj-abnormal-replica', `${it} has a different number of replicas`);
   }
   const store = refusesStores(view, region, target);
-  if (store !== undefined) return no('adj-abnormal-peerstore', `${it} cannot be joined on its stores: ${store}`);
+  if (store !== undefined) return no('adj-abnormal-peerstore', `${it} is on a store that cannot take a peer: ${store}`);
   return view.isHot(target) ? no('adj-region-hot', `${it} is hot`) : undefined;
 }
 
-/** Nobody's data should share a region with what it was kept apart from. `obeysLabels`: also not where a label says `merge_option=deny`. */
+/**
+ * Returns why the boundary between two regions must remain, or undefined if it may disappear. If `obeysLabels` is set,
+ * a `merge_option=deny` label and table boundaries also prevent the merge.
+ */
 export function refusesBorder(
   view: View,
   region: RegionInfo,
@@ -152,21 +153,21 @@ export function refusesBorder(
   const keyspace = keyspaceFrom(seam);
   if (keyspace !== undefined) {
     const borders = view.keyspaceExists(keyspace) || (keyspace > 0 && view.keyspaceExists(keyspace - 1));
-    if (borders) return 'lies across the border of a keyspace';
+    if (borders) return 'is across a keyspace boundary';
   }
   const [startKey, endKey] =
     region.endKey === target.startKey ? [region.startKey, target.endKey] : [target.startKey, region.endKey];
-  if ((view.rules?.borders({ startKey, endKey }) ?? []).length > 0) return 'lies across the border of a placement rule';
-  if (view.regionLabels.borders({ startKey, endKey }).length > 0) return 'lies across the border of a region label';
+  if ((view.rules?.borders({ startKey, endKey }) ?? []).length > 0) return 'is across a placement rule boundary';
+  if (view.regionLabels.borders({ startKey, endKey }).length > 0) return 'is across a region label boundary';
   if (!obeysLabels) return undefined;
   if ([region, target].some((each) => view.regionLabels.valueOf(each, 'merge_option') === 'deny'))
-    return 'is kept apart by a region label (merge_option=deny)';
+    return 'is excluded by a region label (merge_option=deny)';
   if (view.config['pd-server.key-type'] !== 'table' || view.config['schedule.enable-cross-table-merge'])
     return undefined;
   return tableOf(region.startKey) === tableOf(target.startKey) ? undefined : 'belongs to another table';
 }
 
-/** The region needs a peer where the target has one and it has none. */
+/** Checks that the region can get a peer on every store where only the target has one. */
 function refusesStores(view: View, region: RegionInfo, target: RegionInfo): string | undefined {
   for (const { storeId } of target.meta.peers) {
     if (peerOn(region, storeId) !== undefined) continue;
@@ -177,7 +178,7 @@ function refusesStores(view: View, region: RegionInfo, target: RegionInfo): stri
   return undefined;
 }
 
-/** What would be split again into pieces that would be merged again is left alone. */
+/** Rejects a merge whose result would be split again and leave another part small enough to merge. */
 function refusesSum({ config }: View, { stats }: RegionInfo, target: RegionInfo): Refusal | undefined {
   const it = `region ${target.meta.id}`;
   if (target.stats.approximateSizeMib > TARGET_MAX_MIB) return no('target-too-large', `${it} is about to be split`);

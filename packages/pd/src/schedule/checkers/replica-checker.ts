@@ -1,7 +1,7 @@
 /**
- * Keeps every region at `max-replicas` voters on stores that serve, as far apart as the location labels allow: replaces peers
- * of down and offline stores, adds missing ones, removes extra ones, moves peers to better places. One thing at a time, the most urgent first.
- * Where there are fewer stores than wanted replicas, a region keeps what it has.
+ * Keeps every region at `max-replicas` voters on available stores, as isolated as the location labels allow. In order
+ * of urgency, and one action at a time, it replaces peers on down and offline stores, adds missing peers, removes extra
+ * peers and moves peers to better locations. If there are fewer stores than replicas, a region keeps its current peers.
  */
 import type * as metapb from '@tessera/proto/metapb';
 import type { RegionInfo } from '../../cluster/region-info.ts';
@@ -17,13 +17,14 @@ const UNNOTICED_MS = 600_000;
 
 export type Loss = 'down' | 'offline';
 
-/** Is the peer's place to be given up? */
+/** Returns why the peer must be replaced, or undefined if it may stay. */
 export function lost(view: View, region: RegionInfo, peer: metapb.Peer): Loss | undefined {
   const store = view.store(peer.storeId);
-  // A tombstone is not among the stores any more.
+  // The view does not include tombstone stores.
   if (store === undefined || store.state === 'Offline') return 'offline';
   if (store.state !== 'Down') return undefined;
-  // Silent towards us, it may still serve its leader. A leader that has nothing to send may not notice: time decides then.
+  // A store that cannot reach PD may still be connected to the leader, so wait for the leader to report the peer as
+  // down. An idle leader may never notice, so a timeout applies as well.
   const limitMs = view.config['schedule.max-store-down-time'] + UNNOTICED_MS;
   return downSeconds(region, peer.id) > 0 || store.silentMs > limitMs ? 'down' : undefined;
 }
@@ -47,7 +48,7 @@ function checkLost(view: View, region: RegionInfo): Verdict {
   return offline === undefined ? undefined : giveUp(view, region, offline, 'offline');
 }
 
-/** Replaces the peer, or only removes it where there are enough others. */
+/** Replaces the peer, or only removes it if the region has enough other voters. */
 function giveUp(view: View, region: RegionInfo, peer: metapb.Peer, loss: Loss): Verdict {
   const { storeId } = peer;
   const priority = loss === 'down' ? Priority.high : Priority.medium;
@@ -63,7 +64,7 @@ function giveUp(view: View, region: RegionInfo, peer: metapb.Peer, loss: Loss): 
   }
   const store = view.store(storeId);
   if (store !== undefined && !view.releasesPeer(store, region.stats.approximateSizeMib)) {
-    return () => `${why}, and waits: store ${storeId} is at its remove-peer store limit`;
+    return () => `${why}, but the repair is waiting: store ${storeId} is at its remove-peer store limit`;
   }
   const others = view.holders(region, storeId);
   const target = spareLearner(view, region) ?? view.bestStore(region, others)?.id;
@@ -77,14 +78,14 @@ function giveUp(view: View, region: RegionInfo, peer: metapb.Peer, loss: Loss): 
   });
 }
 
-/** A learner that has caught up, left over from an operator that did not finish. */
+/** Finds an up-to-date learner that an unfinished operator has left behind. */
 function spareLearner(view: View, region: RegionInfo): number | undefined {
   return region.meta.peers.find(
     (peer) => isLearner(peer) && !isPending(region, peer.id) && view.store(peer.storeId)?.state === 'Up',
   )?.storeId;
 }
 
-/** All missing voters in one operator: a region with two voters is safer for nobody than one with one or three. */
+/** Adds all missing voters in one operator, because two voters tolerate no more failures than one. */
 function checkMissing(view: View, region: RegionInfo): Verdict {
   const missing = view.replicasOf(region) - region.meta.peers.length;
   if (missing <= 0 || !view.config['schedule.enable-make-up-replica']) return undefined;
@@ -112,7 +113,8 @@ function checkExtra(view: View, region: RegionInfo): Verdict {
   if (voters.length <= view.replicasOf(region) || !view.config['schedule.enable-remove-extra-replica'])
     return undefined;
   const worst = worstPlace(view, region);
-  if (worst === undefined) return blocked('too many replicas, but none can be removed while others are away');
+  if (worst === undefined)
+    return blocked('too many replicas, but none can be removed while other replicas are unavailable');
   return plan(view, region, without(region, worst), {
     desc: 'remove-extra-replica',
     brief: `rm peer: store [${worst}]`,
@@ -122,8 +124,8 @@ function checkExtra(view: View, region: RegionInfo): Verdict {
 }
 
 /**
- * The voter that is missed least. In this order: one that is unavailable, one on a host that holds a quorum, a follower,
- * one that is close to the others by the location labels, one on the most loaded store.
+ * Selects the voter to remove. In order of preference: one that is unavailable, one on a host that holds a quorum, a
+ * follower, one that is close to the others by the location labels, and one on the most loaded store.
  */
 function worstPlace(view: View, region: RegionInfo): number | undefined {
   const places = votersOf(region).map((peer) => {
@@ -155,7 +157,7 @@ function isAway(region: RegionInfo, peer: metapb.Peer, store: StoreView | undefi
   );
 }
 
-/** Moves the peer in the most crowded place to one that is farther from the others. */
+/** Moves the least isolated peer to a store that is better isolated from the other peers. */
 function checkLocation(view: View, region: RegionInfo): Verdict {
   if (!view.config['schedule.enable-location-replacement'] || !isHealthy(region)) return undefined;
   let worst: { readonly store: StoreView; readonly isolation: number; readonly score: number } | undefined;
@@ -175,7 +177,7 @@ function checkLocation(view: View, region: RegionInfo): Verdict {
     desc: 'move-to-better-location',
     brief: `mv peer: store [${id}] to [${best.id}]`,
     priority: Priority.low,
-    reason: `store ${best.id} is farther from the other replicas by ${view.config['replication.location-labels'].join(', ') || 'host'}`,
+    reason: `store ${best.id} is better isolated from the other replicas by ${view.config['replication.location-labels'].join(', ') || 'host'}`,
   });
 }
 

@@ -1,7 +1,8 @@
 /**
- * Keeps the regions that have placement rules of their own as those want them. It seats the region's peers by the rules, finds stores for the seats that
- * are empty or whose peer is lost, and orders all of it in one operator: new peers catch up first, then roles change together, then
- * what nobody wants is removed. While seats of voters have no healthy peer, healthy voters that no rule wants stay in their place.
+ * Enforces placement rules on regions that have rules other than the default. The checker assigns the region's peers to
+ * the seats (replica slots) of the rules, finds stores for seats that are empty or whose peer is lost, and makes all
+ * changes in one operator: new peers catch up, then roles change atomically, then orphan peers are removed. While a
+ * voter seat has no healthy peer, a healthy orphan voter is kept in its place.
  */
 import type * as metapb from '@tessera/proto/metapb';
 import type { RegionInfo } from '../../cluster/region-info.ts';
@@ -15,19 +16,19 @@ import { AT_STORE_LIMIT, type Place, type View } from '../view.ts';
 import { type Loss, lost } from './replica-checker.ts';
 import { blocked, type Verdict } from './verdict.ts';
 
-/** One of the peers that a rule wants. */
+/** A slot for one of the peers that a rule requires. */
 interface Seat {
   readonly rule: Rule;
-  /** Of the peer that sits there or is to come; undefined while the seat is empty. */
+  /** The store of the current or planned peer. Undefined while the seat is empty. */
   storeId: number | undefined;
-  /** Why its last peer had to go. */
+  /** Why the previous peer must be replaced. */
   readonly loss: Loss | undefined;
 }
 
 export function checkRules(view: View, region: RegionInfo): Verdict {
   if (region.leader === undefined) return blocked('the region has no leader');
   const fit = view.fit(region);
-  // It lies across the border of a rule: the split checker is first.
+  // The region spans a rule boundary, so the split checker must split it first.
   if (fit.fits.length === 0) return undefined;
   const seats = seatsOf(view, region, fit);
   const seating = new Seating(view, region, seats);
@@ -64,8 +65,9 @@ class Seating {
   }
 
   /**
-   * With a peer that no rule wanted, else with a new one. Where the only right stores sit for other rules, those move on to another store, as
-   * far as that leads. False when the seat stays empty.
+   * Fills the seat with an orphan peer if possible, and otherwise with a new peer. If all matching stores are assigned
+   * to other rules, it tries recursively to move those assignments to other stores. Returns false if the seat stays
+   * empty.
    */
   fill(seat: Seat, passed: Set<number> = new Set()): boolean {
     const others = othersOf(this.#view, this.#seats, seat);
@@ -115,7 +117,7 @@ class Seating {
     );
   }
 
-  /** A healthy peer of the region on a right store, that sits nowhere. */
+  /** Finds a healthy, unassigned peer of the region on a matching store. */
   #spare(seat: Seat, others: readonly StoreView[], taken: readonly number[]): number | undefined {
     return this.#region.meta.peers.find((peer) => {
       const store = this.#view.store(peer.storeId);
@@ -127,7 +129,7 @@ class Seating {
     })?.storeId;
   }
 
-  /** Is there a right store that is only busy now? */
+  /** Returns whether a matching store exists that is only temporarily unable to take a peer. */
   #onlyWaits(seat: Seat, others: readonly StoreView[], taken: readonly number[]): boolean {
     const held = this.#region.meta.peers.map(({ storeId }) => storeId);
     return this.#view.stores.some(
@@ -140,7 +142,7 @@ class Seating {
   }
 }
 
-/** Stores of the same rule's other peers. */
+/** Returns the stores of the other peers of the same rule. */
 function othersOf(view: View, seats: readonly Seat[], seat: Seat): StoreView[] {
   const stores = seats
     .filter((other) => other !== seat && other.rule === seat.rule)
@@ -153,13 +155,13 @@ function placeOf(view: View, seats: readonly Seat[], seat: Seat): Place {
   return { ...seat.rule, otherVoters: view.storesOf(voters.map(({ storeId = 0 }) => ({ storeId }))) };
 }
 
-/** Does the peer keep up, on a store that answers? */
+/** Returns whether the peer is up to date and its store is reachable. */
 function isSound(view: View, region: RegionInfo, peer: metapb.Peer): boolean {
   const state = view.store(peer.storeId)?.state;
   return (state === 'Up' || state === 'Offline') && !isPending(region, peer.id) && downSeconds(region, peer.id) === 0;
 }
 
-/** The members that the seats come to, with those who stand in for voters that are missing or away. */
+/** Returns the membership that results from the seats, including substitutes for missing or unavailable voters. */
 function membersOf(view: View, region: RegionInfo, seats: readonly Seat[]): readonly Wanted[] {
   const wanted: Wanted[] = [];
   const standIns: number[] = [];
@@ -174,7 +176,7 @@ function membersOf(view: View, region: RegionInfo, seats: readonly Seat[]): read
       continue;
     }
     if (storeId === undefined || !sound) missing++;
-    // A learner that lags is promoted when it has caught up.
+    // A lagging learner is promoted only after it has caught up.
     if (storeId !== undefined)
       wanted.push({ storeId, role: !sound && peer !== undefined && isLearner(peer) ? 'learner' : 'voter' });
   }
@@ -191,7 +193,10 @@ function membersOf(view: View, region: RegionInfo, seats: readonly Seat[]): read
   ];
 }
 
-/** The store that should lead instead of the present one; undefined when that may go on, or nobody else can. */
+/**
+ * Returns the store that should take over leadership. Returns undefined if the current leader may stay or no other peer
+ * can lead.
+ */
 function leaderOf(
   view: View,
   region: RegionInfo,
@@ -218,10 +223,10 @@ type About = Pick<OperatorSpec, 'desc' | 'priority' | 'reason'>;
 const MISPLACED_LEADER: About = {
   desc: 'fix-leader-role',
   priority: Priority.medium,
-  reason: 'the rules want the leader on another store',
+  reason: 'the placement rules require the leader on another store',
 };
 
-/** The most urgent of what is wrong gives the operator its name. */
+/** Names the operator after the most urgent problem. */
 function reasonOf(region: RegionInfo, { fits, orphans }: RegionFit, seats: readonly Seat[]): About {
   const lostSeat = seats.find(({ loss }) => loss === 'down') ?? seats.find(({ loss }) => loss !== undefined);
   if (lostSeat !== undefined) {
@@ -250,11 +255,15 @@ function reasonOf(region: RegionInfo, { fits, orphans }: RegionFit, seats: reado
     return {
       desc: `fix-${role}-role`,
       priority: Priority.medium,
-      reason: `${nameOf(rule)} wants another role on store ${stores}`,
+      reason: `${nameOf(rule)} requires a different role on store ${stores}`,
     };
   }
   const stores = orphans.map(({ storeId }) => storeId).join(', ');
-  return { desc: 'remove-orphan-peer', priority: Priority.medium, reason: `no rule wants a peer on store ${stores}` };
+  return {
+    desc: 'remove-orphan-peer',
+    priority: Priority.medium,
+    reason: `no rule requires a peer on store ${stores}`,
+  };
 }
 
 function order(
@@ -272,7 +281,7 @@ function order(
   const about = onlyLeader && !urgent.desc.startsWith('fix-') ? MISPLACED_LEADER : urgent;
   const from = region.meta.peers.map(({ storeId }) => storeId).join(', ');
   const to = members.map(({ storeId }) => storeId).join(', ');
-  const brief = from === to ? `leader: store ${leaderStore ?? 'as it is'}` : `mv region: stores [${from}] to [${to}]`;
+  const brief = from === to ? `leader: store ${leaderStore ?? 'unchanged'}` : `mv region: stores [${from}] to [${to}]`;
   const full = view.full('replica');
   if (full !== undefined) return () => `${about.desc} {${brief}} waits: ${full}`;
   return { ...about, brief, kind: 'replica', steps };
@@ -286,12 +295,12 @@ function whyEmpty(view: View, region: RegionInfo, seats: readonly Seat[], seat: 
   const others = othersOf(view, seats, seat);
   const reasons = view.stores.map(
     (store) =>
-      `store ${store.id} ${view.refusesPlace(store, others, seat.rule) ?? view.refusesRegion(store, region, others, seat.rule) ?? 'may'}`,
+      `store ${store.id} ${view.refusesPlace(store, others, seat.rule) ?? view.refusesRegion(store, region, others, seat.rule) ?? 'is eligible'}`,
   );
   return `no store fits ${nameOf(seat.rule)}, because ${reasons.join('; ')}`;
 }
 
-/** Moves one peer to a store that is farther from the others of its rule. */
+/** Moves one peer to a store that is better isolated from the other peers of its rule. */
 function improve(view: View, region: RegionInfo, { fits }: RegionFit): Verdict {
   if (!isHealthy(region)) return undefined;
   for (const fit of fits) {
@@ -318,7 +327,7 @@ function improve(view: View, region: RegionInfo, { fits }: RegionFit): Verdict {
     return order(view, region, members, leads ? best.id : undefined, {
       desc: 'move-to-better-location',
       priority: Priority.low,
-      reason: `store ${best.id} is farther from the other peers of ${nameOf(rule)} by ${rule.locationLabels.join(', ') || 'host'}`,
+      reason: `store ${best.id} is better isolated from the other peers of ${nameOf(rule)} by ${rule.locationLabels.join(', ') || 'host'}`,
     });
   }
   return swapWithLearner(view, region, fits);

@@ -1,6 +1,6 @@
 /**
- * Splits regions where a keyspace, a labelled range or the range of a placement rule begins or ends: what holds for some keys only can be done to whole regions
- * only. Clients of API V2 also take the range of a region for keys of their own keyspace.
+ * Splits regions at the boundaries of keyspaces, labelled ranges and placement rules, because a policy can only apply
+ * to whole regions. API V2 clients also assume that a region's range is within their own keyspace.
  */
 import { fromLatin1 } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -10,10 +10,13 @@ import { Priority } from '../operator.ts';
 import type { View } from '../view.ts';
 import { blocked, type Verdict } from './verdict.ts';
 
-/** Of one order; what is left over is found in the pieces. */
+/** Maximum number of split keys per operator. The remaining keys are handled when the new regions are checked. */
 const MOST_KEYS = 100;
 
-/** HOT: nearly always none. The first kind of borders that lie inside; TiKV PD also splits at one kind after the other. */
+/**
+ * HOT: almost always returns undefined. Returns the boundaries of the first kind that occurs inside the region. TiKV PD
+ * also splits at one kind at a time.
+ */
 function bordersIn(view: View, region: RegionInfo): { desc: string; of: string; keys: readonly string[] } | undefined {
   const keyspaces = keyspaceBordersIn(region, (id) => view.nextKeyspace(id));
   if (keyspaces.length > 0) return { desc: 'keyspace-split-region', of: 'keyspaces', keys: keyspaces };
@@ -28,7 +31,7 @@ export function checkSplit(view: View, region: RegionInfo): Verdict {
   if (borders === undefined) return undefined;
   const { desc, of } = borders;
   if (!view.config['schedule.enable-tikv-split-region']) {
-    return blocked(`borders of ${of} lie inside, and enable-tikv-split-region is false`);
+    return blocked(`the region spans boundaries of ${of}, but enable-tikv-split-region is false`);
   }
   const keys = borders.keys.slice(0, MOST_KEYS).map(fromLatin1);
   return {
@@ -37,6 +40,6 @@ export function checkSplit(view: View, region: RegionInfo): Verdict {
     kind: 'split',
     priority: Priority.medium,
     steps: [{ kind: 'split-region', policy: pdpb.CheckPolicy.USEKEY, keys, version: epochOf(region.meta).version }],
-    reason: `borders of ${of} lie inside`,
+    reason: `the region spans boundaries of ${of}`,
   };
 }

@@ -1,9 +1,12 @@
-/** What a checker says of a region. */
+/** The result of checking a region. */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { OperatorSpec } from '../operator.ts';
 import type { View } from '../view.ts';
 
-/** An operator that helps; or why it is not helped now, told when asked; or undefined: all is well. */
+/**
+ * An operator that fixes the region, a function that explains why the fix is blocked, or undefined if the region needs
+ * nothing.
+ */
 export type Verdict = OperatorSpec | (() => string) | undefined;
 
 export type Checker = (view: View, region: RegionInfo) => Verdict;

@@ -1,7 +1,8 @@
 /**
- * Moves leaders before a peak comes, from what past rounds of the load say. Where loads repeat, it puts regions together that peak at different times, so that
- * no store has too much at any phase of the round; the other schedulers see only what is too much already. Without a period that has proved right
- * it does nothing. Not among the default schedulers.
+ * Transfers leaders ahead of a load peak, based on past cycles. If the load is periodic, it co-locates regions that
+ * peak at different times, so that no store is overloaded in any phase of the cycle. The other schedulers react only to
+ * existing overload. This scheduler does nothing until a period has proved to be predictive, and it is not enabled by
+ * default.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, type StoreView } from '../model.ts';
@@ -21,15 +22,15 @@ export const FORECAST_LEADER = 'forecast-leader-scheduler';
 
 /** Stores report every 10 s. */
 const SAMPLE_MS = 10_000;
-/** Regions that are followed. */
+/** Maximum number of tracked regions. */
 const MAX_REGIONS = 1000;
-/** Of these the histories are kept over a restart. */
+/** Maximum number of histories that are persisted across a restart. */
 const MAX_SAVED = 256;
 const FORGET_MS = 2 * 86_400_000;
-/** A period is believed when past rounds are so much nearer than "as it is now". */
+/** A period is trusted if its forecast error is below this fraction of the error of assuming constant load. */
 const PROVED = 0.6;
 
-/** Requests a second by phase, of one store or region. */
+/** Requests per second in each phase, for one store or region. */
 type Profile = readonly number[];
 
 interface Outlook {
@@ -68,15 +69,14 @@ export class ForecastLeader implements Scheduler {
   }
 
   #describe(): string {
-    if (this.#outlook === undefined)
-      return `${this.#histories.size} regions are followed; no period has proved right yet`;
+    if (this.#outlook === undefined) return `tracking ${this.#histories.size} regions; no periodic load detected yet`;
     const peaks = [...this.#outlook.stores].map(
       ([id, profile]) => `store ${id}: ${Math.round(Math.max(...profile))}/s`,
     );
-    return `loads repeat every ${minutesOf(this.#outlook.period)} min; peaks to come: ${peaks.join(', ')}`;
+    return `load repeats every ${minutesOf(this.#outlook.period)} min; forecast peaks: ${peaks.join(', ')}`;
   }
 
-  /** Histories go by wall time: a day has its phases also after a restart. */
+  /** Samples the load. Histories use wall-clock time, so that the phases of a day stay aligned after a restart. */
   #observe(view: View): void {
     const led = new Map<number, number>();
     for (const { id } of view.stores) {
@@ -97,7 +97,9 @@ export class ForecastLeader implements Scheduler {
     }
   }
 
-  /** The period whose past rounds were nearest, if that is near enough, and what it lets expect. */
+  /**
+   * Selects the period with the lowest forecast error and returns its forecast, or undefined if no period is trusted.
+   */
   #look(view: View): Outlook | undefined {
     const histories = [...this.#histories].filter(([id]) => view.tree.byId(id) !== undefined);
     let best: number | undefined;
@@ -123,7 +125,7 @@ export class ForecastLeader implements Scheduler {
     return { period, stores, regions };
   }
 
-  /** Would another scheduler's move of this leader make a peak to come higher? */
+  /** Returns whether another scheduler's transfer of this leader would raise a forecast peak. */
   worsens(region: RegionInfo, fromStore: number, toStore: number): boolean {
     const profile = this.#outlook?.regions.get(region.meta.id);
     const [from, to] = [this.#outlook?.stores.get(fromStore), this.#outlook?.stores.get(toStore)];
@@ -131,7 +133,7 @@ export class ForecastLeader implements Scheduler {
     return peakAfter(from, to, profile) > Math.max(...from, ...to);
   }
 
-  /** The one transfer that lowers the highest peak of two stores most; why there is none otherwise. */
+  /** Starts the transfer that most reduces the higher peak of two stores, or returns why there is none. */
   #moveOne(run: Run, { period, stores, regions }: Outlook): string | undefined {
     const { view } = run;
     const sources = [...stores].sort(([, a], [, b]) => Math.max(...b) - Math.max(...a));
@@ -150,7 +152,7 @@ export class ForecastLeader implements Scheduler {
       if (best === undefined) continue;
       const phase = from.indexOf(peak);
       const there = Math.round(stores.get(best.to.id)?.[phase] ?? 0);
-      const reason = `loads repeat every ${minutesOf(period)} min: store ${fromId} would come to ${Math.round(peak)} requests/s while store ${best.to.id} has ${there}`;
+      const reason = `load repeats every ${minutesOf(period)} min: store ${fromId} would reach ${Math.round(peak)} requests/s while store ${best.to.id} has ${there}`;
       const refused = run.add(
         transferLeader('forecast-leader', best.region, best.to, { priority: Priority.medium, reason }),
         best.region,
@@ -164,7 +166,7 @@ export class ForecastLeader implements Scheduler {
     return this.#describe();
   }
 
-  /** The histories of the most asked regions. */
+  /** The histories of the regions with the most requests. */
   get memory(): unknown {
     const most = [...this.#histories].sort(([, a], [, b]) => b.level - a.level).slice(0, MAX_SAVED);
     return Object.fromEntries(most.map(([id, history]) => [id, history.saved()]));
@@ -184,7 +186,7 @@ function add(a: Profile, b: Profile, sign: 1 | -1): Profile {
   return a.map((value, phase) => Math.max(0, value + sign * (b[phase] ?? 0)));
 }
 
-/** The highest of both stores when the region's load has gone from one to the other. */
+/** Returns the higher peak of two stores after a region's load has moved from one to the other. */
 function peakAfter(from: Profile, to: Profile, moved: Profile): number {
   let peak = 0;
   for (let phase = 0; phase < PHASES; phase++) {

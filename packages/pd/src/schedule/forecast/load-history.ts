@@ -1,39 +1,43 @@
 /**
- * What one region is asked, learned as it comes: how much at each phase of a day, an hour and ten minutes, averaged over past rounds, and by how much it
- * has grown since. Small enough to be kept for a thousand regions, and each figure can be shown.
+ * The request rate of one region, learned online: the rate in each phase of a day, an hour and ten minutes, averaged
+ * over past cycles, and the growth since then. The model is small enough to keep for a thousand regions, and every
+ * value in it can be inspected.
  */
 
-/** Phases of a period: 10 s of ten minutes, a minute of an hour, 24 minutes of a day. */
+/** Phases per period. A phase lasts 10 s of ten minutes, one minute of an hour, or 24 minutes of a day. */
 export const PHASES = 60;
 const MINUTE_MS = 60_000;
 export const PERIODS_MS: readonly number[] = [10 * MINUTE_MS, 60 * MINUTE_MS, 24 * 60 * MINUTE_MS];
 const SAMPLE_MS = 10_000;
-/** So many phases ago: what a forecast has to be better than. In ten minutes that is how long a move takes to have its effect. */
+/**
+ * The baseline that a forecast must beat is the load this many phases ago. For the ten-minute period, this is the time
+ * that a move needs to take effect.
+ */
 const LAG = 6;
-/** Weight of the newest round. */
+/** The weight of the newest cycle. */
 const NEWEST_ROUND = 0.5;
-/** Weight of the newest sample for what changes slowly. */
+/** The weight of the newest sample in slowly changing averages. */
 const NEWEST = 0.05;
 
 function phaseOf(atMs: number, periodMs: number): number {
   return Math.floor(((atMs % periodMs) / periodMs) * PHASES);
 }
 
-/** Of one period. */
+/** The model for one period length. */
 class Season {
   readonly periodMs: number;
-  /** By phase; undefined where no round has come to its end. */
+  /** The mean load by phase. Undefined for a phase that has never been completed. */
   readonly values: (number | undefined)[];
-  /** Mean distance between what a round before said and what came. */
+  /** The mean absolute error of the forecast from past cycles. */
   error = 0;
-  /** Samples that `error` is made of. */
+  /** The number of samples in `error`. */
   judged = 0;
-  /** Mean distance between how it was {@link LAG} phases ago and what came. */
+  /** The mean absolute error of the baseline, which is the load {@link LAG} phases ago. */
   stillError = 0;
   #compared = 0;
-  /** Means of the last phases, oldest first. */
+  /** The means of the most recent phases, oldest first. */
   readonly #recent: number[] = [];
-  /** Weight of the newest sample: errors are means over a good part of a round. */
+  /** The weight of the newest sample, chosen so that the errors are averaged over much of a cycle. */
   readonly #newest: number;
   #phase = -1;
   #sum = 0;
@@ -55,12 +59,12 @@ class Season {
     if (this.#recent.length === LAG && before !== undefined) {
       this.stillError += (Math.abs(value - before) - this.stillError) * Math.max(this.#newest, 1 / ++this.#compared);
     }
-    if (phase !== this.#phase) this.#turn(phase);
+    if (phase !== this.#phase) this.#startPhase(phase);
     this.#sum += value;
     this.#count++;
   }
 
-  #turn(phase: number): void {
+  #startPhase(phase: number): void {
     if (this.#count > 0) {
       const mean = this.#sum / this.#count;
       const old = this.values[this.#phase] ?? mean;
@@ -74,7 +78,7 @@ class Season {
   }
 }
 
-/** As it is kept: the rounded values of each period. */
+/** The persisted form: the rounded values of each period. */
 export type SavedHistory = readonly (readonly (number | null)[])[];
 
 export class LoadHistory {
@@ -93,14 +97,14 @@ export class LoadHistory {
     for (const season of this.#seasons) season.observe(atMs, value);
   }
 
-  /** How wrong the past rounds of a period are, and how wrong "as it was a tenth of it ago" is; undefined before a whole round. */
+  /** Returns the forecast error and the baseline error of a period, or undefined if there are too few samples. */
   errorsOf(period: number): { readonly error: number; readonly still: number } | undefined {
     const season = this.#seasons[period];
     if (season === undefined || season.judged < PHASES) return undefined;
     return { error: season.error, still: season.stillError };
   }
 
-  /** What each phase of the next round will bring: that of past rounds, grown as the load has since. */
+  /** Forecasts each phase of the next cycle from past cycles, scaled by the recent growth. */
   next(period: number, atMs: number): readonly number[] {
     const season = this.#seasons[period];
     if (season === undefined) return [];

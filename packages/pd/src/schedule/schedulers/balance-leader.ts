@@ -1,4 +1,7 @@
-/** Evens out the leaders: from the store with the highest score to the follower with the lowest, a few in one run. */
+/**
+ * Balances leaders by transferring them from the store with the highest score to the follower with the lowest, a few
+ * per run.
+ */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { StoreView } from '../model.ts';
 import { Priority } from '../operator.ts';
@@ -17,7 +20,7 @@ import {
 export const BALANCE_LEADER = 'balance-leader-scheduler';
 const DEFAULT_BATCH = 4;
 const MAX_BATCH = 100;
-/** Without a ratio by the user: a difference that is noise in a cluster of this size. */
+/** If `tolerant-size-ratio` is not set, a difference below this fraction of a store's leaders is treated as noise. */
 const AUTO_RATIO = 0.005;
 
 export class BalanceLeader implements Scheduler {
@@ -47,7 +50,7 @@ export class BalanceLeader implements Scheduler {
     return why;
   }
 
-  /** Undefined when it started one; else why not. */
+  /** Starts one transfer and returns undefined, or returns why it did not. */
   #one(run: Run): string | undefined {
     const { view } = run;
     const stores = view.stores.filter((store) => store.state === 'Up');
@@ -67,7 +70,7 @@ export class BalanceLeader implements Scheduler {
     );
   }
 
-  /** Could any leader move from here to a store with that score? */
+  /** Returns whether moving any leader from `source` to a store with `targetScore` could help. */
   #worthwhile(view: View, source: StoreView, targetScore: number): boolean {
     if (view.config['schedule.leader-schedule-policy'] === 'size') return view.leaderScore(source) > targetScore;
     return view.leaderScore(source, -1) > targetScore;
@@ -75,7 +78,7 @@ export class BalanceLeader implements Scheduler {
 
   #moveFrom(run: Run, source: StoreView): string | undefined {
     const { view } = run;
-    let why = `store ${source.id}: none of its leaders can move to a store with fewer`;
+    let why = `store ${source.id}: none of its leaders can move to a store with a lower score`;
     for (const region of coldestFirst(view, freeRegions(run, source.id, 'leader'))) {
       const target = leastLeaders(view, heirs(view, region));
       if (target === undefined || !isBetter(view, source, target, region)) continue;
@@ -92,7 +95,7 @@ export class BalanceLeader implements Scheduler {
   }
 }
 
-/** Up to so many leaders more or less, what stores are asked counts more than numbers. */
+/** While leader counts differ by at most this much, balancing the load takes precedence over balancing the counts. */
 const LOAD_FIRST = 10;
 
 function isLoadFirst(view: View, source: StoreView, target: StoreView): boolean {
@@ -100,14 +103,14 @@ function isLoadFirst(view: View, source: StoreView, target: StoreView): boolean 
   return byStore.loadOf(source.id).leaders - byStore.loadOf(target.id).leaders <= LOAD_FIRST;
 }
 
-/** Numbers are evened out with what is asked least, so that the hot-region scheduler has the others to itself. */
+/** Balance counts with the coldest regions, so that the hot ones are left to the hot-region scheduler. */
 function coldestFirst({ heat }: View, regions: Iterable<RegionInfo>): RegionInfo[] {
   const asked = (region: RegionInfo): number =>
     heat.regionFlow('read', region).queries + heat.regionFlow('write', region).queries;
   return [...regions].sort((a, b) => asked(a) - asked(b));
 }
 
-/** After the move the source must not have less than the target: else the leader would come back. */
+/** After the move, the source's score must not be below the target's. Otherwise the leader would be moved back. */
 function isBetter(view: View, source: StoreView, target: StoreView, region: RegionInfo): boolean {
   const policy = view.config['schedule.leader-schedule-policy'];
   const ratio = view.config['schedule.tolerant-size-ratio'];

@@ -1,6 +1,6 @@
 /**
- * Evens out the data: moves a peer from the store with the highest region score to one with a low score that does not hold the region,
- * never to a place that is closer to the other replicas than the old one.
+ * Balances data by moving a peer from the store with the highest region score to a store with a low score that has no
+ * peer of the region. A move never reduces the isolation of the replicas.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { Standing } from '../../cluster/store-index.ts';
@@ -11,7 +11,10 @@ import type { View } from '../view.ts';
 import { PICKS, pickRegion, type Run, type Scheduler } from './scheduler.ts';
 
 export const BALANCE_REGION = 'balance-region-scheduler';
-/** Cheapest first: a peer that lags anyway, then one whose move disturbs nobody. */
+/**
+ * The cheapest moves come first: a peer that is lagging anyway, and then a follower, whose move does not affect
+ * clients.
+ */
 const ORDER: readonly Standing[] = ['pending', 'follower', 'leader', 'learner'];
 const AUTO_RATIO = 0.005;
 
@@ -41,9 +44,9 @@ export class BalanceRegion implements Scheduler {
     return `${why ?? 'regions are balanced'} (scores ${spread})`;
   }
 
-  /** Undefined when it started one; else why not. */
+  /** Starts one move and returns undefined, or returns why it did not. */
   #moveFrom(run: Run, source: StoreView): string | undefined {
-    let why = `store ${source.id}: none of its regions has a better place`;
+    let why = `store ${source.id}: no better store was found for any of its regions`;
     for (let i = 0; i < PICKS; i++) {
       const region = pick(run, source);
       if (region === undefined) continue;
@@ -74,7 +77,7 @@ function pick(run: Run, source: StoreView): RegionInfo | undefined {
   return undefined;
 }
 
-/** The least loaded store for which the move is worth while. */
+/** Returns the least loaded store to which the move is worthwhile. */
 function bestTarget(view: View, region: RegionInfo, source: StoreView): StoreView | undefined {
   const seat = view.seatOf(region, source.id);
   if (seat === undefined) return undefined;
@@ -94,7 +97,7 @@ function bestTarget(view: View, region: RegionInfo, source: StoreView): StoreVie
   return best;
 }
 
-/** MiB: a smaller difference is left alone. */
+/** Returns the size difference, in MiB, below which stores count as balanced. */
 export function tolerance(view: View, source: StoreView): number {
   const { regions, regionSizeMib } = view.tree.byStore.loadOf(source.id);
   const ratio = view.config['schedule.tolerant-size-ratio'];

@@ -1,4 +1,7 @@
-/** Gathers all hot regions on named stores, or moves them about at random: for what must be kept apart from the rest, and for tests. */
+/**
+ * Schedulers that concentrate all hot regions on specified stores, to isolate them, or shuffle their leaders at random,
+ * for testing.
+ */
 import type { HeatEntry } from '../../cluster/heat.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy } from '../model.ts';
@@ -17,7 +20,7 @@ import {
 export const GRANT_HOT_REGION = 'grant-hot-region-scheduler';
 export const SHUFFLE_HOT_REGION = 'shuffle-hot-region-scheduler';
 
-/** Free regions that have been hot for long enough, each once. */
+/** Returns the schedulable regions that have been hot for long enough, without duplicates. */
 function hotRegions({ view, free }: Run): RegionInfo[] {
   const least = view.config['schedule.hot-region-cache-hits-threshold'];
   const entries = view.stores.flatMap(({ id }): HeatEntry[] => [
@@ -44,7 +47,7 @@ export class GrantHotRegion implements Scheduler {
     const [leaderId = 0] = idsOf(leader);
     const ids = [...new Set([...idsOf(stores), leaderId])];
     if (leaderId === 0 || ids.length < 2) {
-      throw new SchedulerError(`${this.name} needs store-leader-id and in store-id the other stores`);
+      throw new SchedulerError(`${this.name} requires store-leader-id and at least one other store in store-id`);
     }
     this.#leader = leaderId;
     this.#stores = ids;
@@ -66,19 +69,18 @@ export class GrantHotRegion implements Scheduler {
         kind: 'hot-region',
         priority: Priority.high,
         steps,
-        reason: `${this.name} gathers hot regions there`,
+        reason: `${this.name} places hot regions on these stores`,
       };
       return run.add(spec, region) ?? '';
     }
-    return 'all hot regions are there';
+    return 'all hot regions are on the specified stores';
   }
 }
 
-/** Numbers, or text with commas as `pd-ctl` sends it. */
+/** Parses store IDs from numbers or from a comma-separated string, which `pd-ctl` sends. */
 function idsOf(value: unknown): number[] {
   const ids = (Array.isArray(value) ? value : String(value).split(',')).map(Number);
-  if (!ids.every((id) => Number.isSafeInteger(id) && id >= 0))
-    throw new SchedulerError(`not the id of a store: ${value}`);
+  if (!ids.every((id) => Number.isSafeInteger(id) && id >= 0)) throw new SchedulerError(`invalid store ID: ${value}`);
   return ids;
 }
 

@@ -1,23 +1,25 @@
-/** Settings of the hot-region scheduler: names, defaults and refusals of TiKV PD (its `hot_region_config.go`). */
+/**
+ * The settings of the hot-region scheduler, with the names, defaults and errors of TiKV PD's `hot_region_config.go`.
+ */
 import { type SchedulerConfig, SchedulerError } from './scheduler.ts';
 
 export type Dimension = 'byte' | 'key' | 'query';
 
 export interface HotConfig {
-  /** Differences below these, a second, are not worth a move. */
+  /** A region with a rate per second below these minimums is not worth moving. */
   readonly 'min-hot-byte-rate': number;
   readonly 'min-hot-key-rate': number;
   readonly 'min-hot-query-rate': number;
-  /** For how many reports a move counts before its effect must show in what stores tell. */
+  /** The number of report intervals for which a move counts as pending, until store reports reflect it. */
   readonly 'max-zombie-rounds': number;
-  /** Peers of a store that are looked at. */
+  /** Maximum number of hot peers considered per store. */
   readonly 'max-peer-number': number;
-  /** A move must bring the busier one of two stores below this share. */
+  /** A move must reduce the higher load of the two stores to this fraction of the source's load, or less. */
   readonly 'great-dec-ratio': number;
-  /** Stores so far above the mean give, so far below it take. */
+  /** A source's load must be above the mean, and a target's below it, by these factors. */
   readonly 'src-tolerance-ratio': number;
   readonly 'dst-tolerance-ratio': number;
-  /** What stores are compared by, the first first. */
+  /** The dimensions by which stores are compared, most important first. */
   readonly 'read-priorities': readonly Dimension[];
   readonly 'write-leader-priorities': readonly Dimension[];
   readonly 'write-peer-priorities': readonly Dimension[];
@@ -26,7 +28,7 @@ export interface HotConfig {
   readonly 'split-thresholds': number;
 }
 
-/** With those of PD that its solver needs and this one does not: kept and shown. */
+/** Includes settings that only TiKV PD's solver uses. They are stored and shown but have no effect. */
 const DEFAULTS: SchedulerConfig = {
   'min-hot-byte-rate': 100,
   'min-hot-key-rate': 10,
@@ -74,7 +76,7 @@ const ONE_OF: Readonly<Record<string, readonly string[]>> = {
   'enable-for-tiflash': ['true', 'false'],
 };
 
-/** The settings with `changes`; throws {@link SchedulerError}. */
+/** Returns the settings with `changes` applied. Throws {@link SchedulerError} if a change is invalid. */
 export function changedHotConfig(config: SchedulerConfig, changes: SchedulerConfig): SchedulerConfig {
   for (const [name, value] of Object.entries(changes)) {
     const known = DEFAULTS[name];

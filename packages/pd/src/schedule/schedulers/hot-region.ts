@@ -1,6 +1,10 @@
 /**
- * Spreads what is read and written much: takes the store that bears most and moves one of its hot regions, or only the region's leader, to a store where that leaves
- * both below what the first one bore. A region that is too much for any store is split, where stores tell of its buckets. Reads are looked at by store as a whole, writes by the leaders of hot regions and by all of their peers.
+ * Balances hot read and write traffic. The scheduler takes the most loaded store and moves one of its hot regions, or
+ * only that region's leader, to another store, provided that both stores end up below the source's previous load. A
+ * region that is too hot for any store is split if the stores report its buckets.
+ *
+ * Reads are balanced by each store's total load. Writes are balanced twice: by the leaders of hot regions, and by all
+ * their peers.
  */
 import { unreachable } from '@tessera/base';
 import type { Flow, HotKind } from '../../cluster/flow.ts';
@@ -22,10 +26,10 @@ const REPORT_MS = { read: 10_000, write: 60_000 } as const;
 type Aim = 'read' | 'write-leader' | 'write-peer';
 const AIMS: readonly Aim[] = ['read', 'write-leader', 'write-peer'];
 
-/** Moving data costs more than handing over a leader, so it must bring so much more. */
+/** The extra gain that a move of data must achieve, because it costs more than a leader transfer. */
 const DATA_COST = 0.15;
 
-/** A move that reports do not show yet. */
+/** A move that store reports do not reflect yet. */
 interface Pending {
   readonly aim: Aim;
   readonly from: number;
@@ -35,23 +39,26 @@ interface Pending {
 }
 
 /**
- * What a store bears. A move that is under way shows in reports some time later, and nobody knows when: so a store is taken for less as a source, and for
- * more as a target, than it may be.
+ * The load of a store. It is unknown when a pending move will appear in the reports, so the scheduler uses the lower
+ * bound for a source and the upper bound for a target.
  */
-interface Bearing {
+interface LoadEstimate {
   readonly now: Flow;
   readonly atLeast: Flow;
   readonly atMost: Flow;
 }
-const NOTHING: Bearing = { now: NO_FLOW, atLeast: NO_FLOW, atMost: NO_FLOW };
-type Loads = ReadonlyMap<number, Bearing>;
+const NOTHING: LoadEstimate = { now: NO_FLOW, atLeast: NO_FLOW, atMost: NO_FLOW };
+type Loads = ReadonlyMap<number, LoadEstimate>;
 
 interface Move {
   readonly region: RegionInfo;
   readonly entry: HeatEntry;
   readonly from: StoreView;
   readonly to: StoreView;
-  /** What the busier one of the two bears afterwards, as a share of what it bore; with what the move costs. */
+  /**
+   * The higher load of the two stores after the move, as a fraction of the source's load before it, plus the move's
+   * cost.
+   */
   readonly after: number;
 }
 
@@ -61,9 +68,9 @@ export class HotRegion implements Scheduler {
   readonly minIntervalMs = 1000;
   #config: SchedulerConfig = HOT_DEFAULTS;
   readonly #pending = new Map<number, Pending>();
-  /** What stores bore at the last run, by aim. */
+  /** The store loads at the last run, by aim. */
   readonly #seen = new Map<Aim, Loads>();
-  /** When the parts of the last region that was split are known by what they bear. Until then more cuts would be blind. */
+  /** When the loads of the most recently split regions will be known. Further splits before then would be guesses. */
   readonly #splitSettledMs = new Map<HotKind, number>();
   #heat: Heat | undefined;
 
@@ -84,14 +91,14 @@ export class HotRegion implements Scheduler {
     for (const [id, { untilMs }] of this.#pending) if (nowMs > untilMs) this.#pending.delete(id);
     this.#heat = run.view.heat;
     const whys = AIMS.map((aim) => this.#balance(run, aim));
-    return whys.includes(undefined) ? '' : `nothing to spread: ${whys.join('; ')}`;
+    return whys.includes(undefined) ? '' : `nothing to balance: ${whys.join('; ')}`;
   }
 
-  /** Undefined when it moved something; else why not. */
+  /** Starts one operator and returns undefined, or returns why it did not. */
   #balance(run: Run, aim: Aim): string | undefined {
     const { view } = run;
     const kind: HotKind = aim === 'read' ? 'read' : 'write';
-    if (this.#settings['forbid-rw-type'] === kind) return `${kind}s are left alone (forbid-rw-type)`;
+    if (this.#settings['forbid-rw-type'] === kind) return `${kind}s are not balanced (forbid-rw-type)`;
     const loads = this.#loads(view, aim);
     this.#seen.set(aim, loads);
     const move = this.#bestMove(run, aim, loads);
@@ -107,12 +114,12 @@ export class HotRegion implements Scheduler {
     return undefined;
   }
 
-  /** A store bears more than others because of a region that nobody could bear better: a part of it can be moved. */
+  /** Splits a region that overloads its store and would overload any other, so that a part of it can be moved. */
   #split(run: Run, aim: Aim, loads: Loads): string | undefined {
     const { view } = run;
     const kind = aim === 'read' ? 'read' : 'write';
     const cut = view.nowMs < (this.#splitSettledMs.get(kind) ?? 0) ? undefined : this.#findCut(run, aim, loads);
-    if (cut === undefined) return `${aim} load is even, or no move makes it more so`;
+    if (cut === undefined) return `${aim} load is balanced, or no move improves it`;
     const refused = run.add(splitHotRegion(cut.region, cut, kind), cut.region);
     if (refused !== undefined) return refused;
     const reports = view.config['schedule.hot-region-cache-hits-threshold'] + this.#settings['max-zombie-rounds'];
@@ -120,7 +127,7 @@ export class HotRegion implements Scheduler {
     return undefined;
   }
 
-  /** TiKV PD halves such regions; what another store can take makes loads even with fewer cuts. */
+  /** Finds a split key. TiKV PD halves such a region; splitting off what another store can take needs fewer splits. */
   #findCut(run: Run, aim: Aim, loads: Loads): (Cut & { readonly region: RegionInfo }) | undefined {
     const kind = aim === 'read' ? 'read' : 'write';
     const [first] = this.#dimensions(aim);
@@ -140,7 +147,7 @@ export class HotRegion implements Scheduler {
     return undefined;
   }
 
-  /** Stores that bear clearly more than the mean, the busiest first. */
+  /** Returns the stores whose load is clearly above the mean, most loaded first. */
   #sources(view: View, aim: Aim, loads: Loads): StoreView[] {
     const [first] = this.#dimensions(aim);
     const of = (id: number): number => amount((loads.get(id) ?? NOTHING).atLeast, first);
@@ -148,7 +155,7 @@ export class HotRegion implements Scheduler {
     return view.stores.filter(({ id }) => of(id) > least).sort((a, b) => of(b.id) - of(a.id) || a.id - b.id);
   }
 
-  /** Others, who even out numbers, would only have to be answered by another move. */
+  /** Returns whether this scheduler would have to undo a leader transfer by a scheduler that balances counts. */
   worsens(region: RegionInfo, fromStore: number, toStore: number): boolean {
     if (this.#pending.has(region.meta.id)) return true;
     return (['read', 'write-leader'] as const).some((aim) => {
@@ -166,7 +173,7 @@ export class HotRegion implements Scheduler {
   }
 
   #loads(view: View, aim: Aim): Loads {
-    const loads = new Map<number, Bearing>();
+    const loads = new Map<number, LoadEstimate>();
     for (const { id, state } of view.stores) {
       if (state !== 'Up') continue;
       const now =
@@ -203,7 +210,7 @@ export class HotRegion implements Scheduler {
     return undefined;
   }
 
-  /** Those of the store that were hot for long enough and that nobody moves, the hottest first. */
+  /** Returns the store's schedulable regions that have been hot for long enough, hottest first. */
   #hotRegions(run: Run, aim: Aim, storeId: number): (readonly [HeatEntry, RegionInfo])[] {
     const { view } = run;
     const least = view.config['schedule.hot-region-cache-hits-threshold'];
@@ -220,7 +227,10 @@ export class HotRegion implements Scheduler {
     return found.slice(0, this.#settings['max-peer-number']);
   }
 
-  /** Undefined when the move is not worth it, or makes a new hot spot by the second measure. */
+  /**
+   * Returns the relative load after a move, or undefined if the move is not worthwhile or would create a hot spot in
+   * the second dimension.
+   */
   #after(aim: Aim, loads: Loads, flow: Flow, from: number, to: number): number | undefined {
     const [first, second] = this.#dimensions(aim);
     const source = (loads.get(from) ?? NOTHING).atLeast;
@@ -242,7 +252,7 @@ function meanOf(loads: Loads, dimension: Dimension): number {
   return sum / Math.max(1, loads.size);
 }
 
-/** What the leaders of a store write, as far as it is much. */
+/** Returns the total write load of the hot regions that a store leads. */
 function ledWrites(view: View, storeId: number): Flow {
   let sum = NO_FLOW;
   for (const { regionId, flow } of view.heat.peersOf('write', storeId))
@@ -271,7 +281,10 @@ function plus(a: Flow, b: Flow, sign: 1 | -1): Flow {
   };
 }
 
-/** Leaders go where a follower is; reads that a leader serves may also take their region along, and so do writes of peers. */
+/**
+ * Returns the possible targets: followers for a leader transfer and, except for `write-leader`, stores that can take a
+ * new peer.
+ */
 function targetsOf(view: View, aim: Aim, region: RegionInfo, from: StoreView): readonly StoreView[] {
   const leads = region.leader?.storeId === from.id;
   const followers = leads && aim !== 'write-peer' ? heirs(view, region) : [];

@@ -1,6 +1,6 @@
 /**
- * What to do with a region that makes its store hot wherever it goes: cut off as much of its load as another store can take. Stores tell how the
- * load is spread over the region, by buckets.
+ * Splits a region that would overload any store, so that the new part has as much load as another store can take. The
+ * split key comes from the per-bucket load that stores report.
  */
 import { fromLatin1 } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -10,19 +10,22 @@ import { epochOf, type RegionInfo } from '../../cluster/region-info.ts';
 import { type OperatorSpec, Priority } from '../operator.ts';
 import type { Dimension } from './hot-config.ts';
 
-/** Requests are not counted by bucket; keys say as much. */
+/** Buckets have no query counts, so key counts are used instead. */
 function loadOf(bucket: HotBucket, kind: HotKind, dimension: Dimension): number {
   if (kind === 'read') return dimension === 'byte' ? bucket.readBytes : bucket.readKeys;
   return dimension === 'byte' ? bucket.writeBytes : bucket.writeKeys;
 }
 
-/** A border of buckets, and which share of the region's load lies on its smaller side. */
+/** A bucket boundary, and the fraction of the region's load on its lighter side. */
 export interface Cut {
   readonly key: string;
   readonly share: number;
 }
 
-/** Where a part with about `share` of the region's load can be cut off, at either end. Undefined when all of it is in one bucket. */
+/**
+ * Finds the boundary that splits off about `share` of the region's load, at either end. Returns undefined if one bucket
+ * has all the load.
+ */
 export function cutOff(
   { startKey, endKey }: RegionInfo,
   buckets: readonly HotBucket[],
@@ -53,6 +56,6 @@ export function splitHotRegion(region: RegionInfo, { key }: Cut, kind: HotKind):
     kind: 'split',
     priority: Priority.high,
     steps: [{ kind: 'split-region', policy: pdpb.CheckPolicy.USEKEY, keys: [fromLatin1(key)], version }],
-    reason: `no store could bear all of its ${kind}s better`,
+    reason: `the region's ${kind} load is too high for any single store`,
   };
 }

@@ -1,4 +1,7 @@
-/** Takes leaders off stores whose labels people have marked with `reject-leader` (`config set label-property`), as TiKV PD's `label.go`. */
+/**
+ * Moves leaders off stores that have a label with the `reject-leader` property (`config set label-property`), like TiKV
+ * PD's `label.go`.
+ */
 import { Priority } from '../operator.ts';
 import { freeRegions, heirs, leastLeaders, type Run, type Scheduler, transferLeader } from './scheduler.ts';
 
@@ -21,14 +24,14 @@ export class LabelScheduler implements Scheduler {
         if (target === undefined) continue;
         const about = { priority: Priority.medium, reason: `a label of store ${id} has the property reject-leader` };
         const refused = run.add(transferLeader('label-reject-leader', region, target, about), region);
-        return refused ?? `leaders leave store ${id}`;
+        return refused ?? `moving leaders off store ${id}`;
       }
     }
-    return 'marked stores lead nothing that can move now';
+    return 'the stores with reject-leader have no leaders that can move now';
   }
 }
 
-/** Accepted for clusters whose settings name them. Every peer has data here, so there is nothing to move. */
+/** A no-op, accepted for configurations that list the witness schedulers. Tessera has no witness peers. */
 export class WitnessScheduler implements Scheduler {
   readonly name: string;
   readonly kind = 'region';
@@ -40,6 +43,6 @@ export class WitnessScheduler implements Scheduler {
   }
 
   run(): string {
-    return 'no peer is a witness: every one has data';
+    return 'there are no witness peers: every peer stores data';
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Spreads the leaders or peers of one range of keys evenly, whatever the rest of the cluster does: a table that is hot as a whole is served by all stores.
- * TiKV PD has two schedulers for it: scatter-range, for good, and balance-range, with jobs that end.
+ * Spreads the leaders or peers of one key range evenly, regardless of the rest of the cluster, so that all stores serve
+ * a uniformly hot table. As in TiKV PD, there are two schedulers: scatter-range runs permanently, and balance-range
+ * runs finite jobs.
  */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { isHealthy, isLearner, isVoter, peerOn, type StoreView } from '../model.ts';
@@ -11,16 +12,18 @@ import { heirs, type Run, type Scheduler, type SchedulerConfig, SchedulerError, 
 
 export const SCATTER_RANGE = 'scatter-range-scheduler';
 export const BALANCE_RANGE = 'balance-range-scheduler';
-/** One for each range, by name. */
+/** Each range has its own scheduler, whose name is this prefix plus the range's name. */
 export const SCATTER_RANGE_PREFIX = 'scatter-range-';
 
-/** Regions that are counted in a run: 10,000 take a few milliseconds. */
+/** Maximum number of regions counted per run. Counting 10,000 takes a few milliseconds. */
 const MAX_REGIONS = 10_000;
-/** Operators of one run. The next ones start when these are done: until then nobody can tell what each store will have. */
+/**
+ * Maximum number of operators per run. The next batch waits for this one, because the counts are unknown until then.
+ */
 const BATCH = 16;
 
 interface KeyRange {
-  /** Latin1; an empty end is the end of all keys. */
+  /** The keys are latin1 strings. An empty end key means the end of the key space. */
   readonly startKey: string;
   readonly endKey: string;
 }
@@ -29,7 +32,7 @@ type What = 'leader' | 'peer' | 'learner';
 
 interface Outcome {
   readonly started: boolean;
-  /** Nothing is left to be moved, now or later. */
+  /** Whether no moves are running or remain to be started. */
   readonly done: boolean;
   readonly summary: string;
 }
@@ -62,7 +65,7 @@ function spread(run: Run, ranges: readonly KeyRange[], what: What, desc: string)
     started++;
   }
   const shown = [...counts].map(([id, sum]) => `store ${id}: ${sum}`).join(', ');
-  const summary = `${what}s of ${regions.length} regions, of which ${waiting} wait: ${shown}`;
+  const summary = `${what}s of ${regions.length} regions, of which ${waiting} are waiting: ${shown}`;
   return { started: started > 0, done: started + waiting === 0, summary };
 }
 
@@ -76,7 +79,9 @@ interface Move {
   readonly to: StoreView;
 }
 
-/** From the place where the range has most to one where it has less, by two at least. */
+/**
+ * Finds a move from the region's store with the highest count in the range to one whose count is at least two lower.
+ */
 function bestMove(view: View, region: RegionInfo, what: What, counts: ReadonlyMap<number, number>): Move | undefined {
   const of = (id: number): number => counts.get(id) ?? 0;
   const [from] = [...placesOf(region, what)].sort((a, b) => of(b) - of(a));
@@ -141,7 +146,7 @@ export class ScatterRange implements Scheduler {
 
 function rangeOf(startKey: unknown, endKey: unknown): KeyRange {
   if (typeof startKey !== 'string' || typeof endKey !== 'string' || (endKey !== '' && endKey <= startKey)) {
-    throw new SchedulerError('the end of the range must be behind its start');
+    throw new SchedulerError('the end key of the range must be greater than its start key');
   }
   return { startKey, endKey };
 }
@@ -154,7 +159,7 @@ interface Job {
   readonly timeoutMs: number;
   readonly ranges: readonly KeyRange[];
   readonly status: 'pending' | 'running' | 'finished' | 'cancelled';
-  /** Unix milliseconds; 0 not yet. */
+  /** In milliseconds; 0 until it happens. */
   readonly startedMs: number;
   readonly finishedMs: number;
 }
@@ -164,10 +169,10 @@ const RULES: Readonly<Record<string, What>> = {
   'peer-scatter': 'peer',
   'learner-scatter': 'learner',
 };
-/** Jobs that are remembered. */
+/** Maximum number of jobs that are kept. */
 const MAX_JOBS = 100;
 
-/** Works off jobs one after the other: each ends when its range is spread, or out of time. */
+/** Runs jobs one at a time. A job finishes when its range is balanced or it times out. */
 export class BalanceRange implements Scheduler {
   readonly name = BALANCE_RANGE;
   readonly kind = 'region';
@@ -178,21 +183,26 @@ export class BalanceRange implements Scheduler {
     return { jobs: this.#jobs };
   }
 
-  /** `job` is one more; `cancel` the id of one that is to end. */
+  /** `job` adds a job, and `cancel` is the ID of a job to cancel. */
   configure({ jobs = this.#jobs, job, cancel }: SchedulerConfig): void {
     let next = jobs as readonly Job[];
     if (job !== undefined) {
       const { engine, rule, alias, timeoutMs, startKey, endKey } = job as Record<string, unknown>;
       if (RULES[String(rule)] === undefined)
-        throw new SchedulerError(`unknown rule ${rule}, known are: ${Object.keys(RULES).join(', ')}`);
+        throw new SchedulerError(`unknown rule ${rule}; expected one of: ${Object.keys(RULES).join(', ')}`);
       if (engine !== 'tikv' && engine !== 'tiflash') throw new SchedulerError(`unknown engine ${engine}`);
       if (next.some((each) => each.alias === alias && (each.status === 'pending' || each.status === 'running')))
-        throw new SchedulerError(`job ${alias} is under way already`);
+        throw new SchedulerError(`job ${alias} is already pending or running`);
       const made: Job = {
         'job-id': (next.at(-1)?.['job-id'] ?? 0) + 1,
-        ...{ engine, rule: String(rule), alias: String(alias), timeoutMs: Number(timeoutMs) },
+        engine,
+        rule: String(rule),
+        alias: String(alias),
+        timeoutMs: Number(timeoutMs),
         ranges: [rangeOf(startKey, endKey)],
-        ...{ status: 'pending', startedMs: 0, finishedMs: 0 },
+        status: 'pending',
+        startedMs: 0,
+        finishedMs: 0,
       };
       next = [...next, made].slice(-MAX_JOBS);
     }

@@ -1,4 +1,4 @@
-/** What every scheduler is: something that is run now and then and may start operators. */
+/** The scheduler interface and shared helpers. A scheduler runs periodically and may start operators. */
 import type { Random } from '@tessera/env';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { Standing } from '../../cluster/store-index.ts';
@@ -10,56 +10,56 @@ import type { View } from '../view.ts';
 export interface Run {
   readonly view: View;
   readonly random: Random;
-  /** Starts the operator; why not otherwise. */
+  /** Starts the operator, or returns why it was rejected. */
   add(spec: OperatorSpec, region: RegionInfo): string | undefined;
-  /** The region is free for an operator. */
+  /** Returns whether the scheduler may create an operator for the region. */
   free(region: RegionInfo): boolean;
 }
 
-/** The settings of a scheduler, as they are kept and shown. */
+/** The settings of a scheduler, as they are stored and displayed. */
 export type SchedulerConfig = Readonly<Record<string, unknown>>;
 
 export interface Scheduler {
   readonly name: string;
-  /** Operators of this kind count; a run that finds them at their limit is skipped. */
+  /** The kind of its operators. A run is skipped while that kind is at its schedule limit. */
   readonly kind: OperatorKind;
-  /** Starts what there is to start. Answers in words why there is nothing (more) to do. */
+  /** Starts operators as needed, and returns a summary of why there is nothing more to do. */
   run(run: Run): string;
-  /** Stores that may not be given leaders while it works. */
+  /** The stores that must not receive leaders while this scheduler is active. */
   readonly evicts?: ReadonlySet<number>;
-  /** It runs no more often. */
+  /** The minimum interval between runs. */
   readonly minIntervalMs?: number;
-  /** Is this move of a leader one that it would take back? */
+  /** Returns whether this scheduler would undo the given leader transfer. */
   worsens?(region: RegionInfo, fromStore: number, toStore: number): boolean;
-  /** What it has learned, as JSON: kept now and then, given back after a restart. */
+  /** Learned state as a JSON value. It is persisted periodically and restored after a restart. */
   memory?: unknown;
   readonly config: SchedulerConfig;
-  /** {@link config} with what people may want to know beside it. */
+  /** {@link config} plus status fields, for display. */
   readonly shown?: SchedulerConfig;
-  /** The settings after `changes`; throws {@link SchedulerError} when they are wrong. */
+  /** Applies `changes` to the settings. Throws {@link SchedulerError} if they are invalid. */
   configure?(changes: SchedulerConfig): void;
 }
 
-/** A request about schedulers that cannot be granted; the text tells the user why. */
+/** An invalid scheduler request. The message is shown to the user. */
 export class SchedulerError extends Error {
   override name = 'SchedulerError';
 }
 
-/** A whole number in [0, bound); `bound` is positive. */
+/** Returns a random integer in [0, bound). `bound` must be positive. */
 export function below(random: Random, bound: number): number {
   return Math.floor((random.u32() / 4_294_967_296) * bound);
 }
 
-/** Tries of one store before the next one is looked at. */
+/** The number of regions to try on one store before moving on to the next store. */
 export const PICKS = 10;
 
-/** A random region in which the store stands so. */
+/** Picks a random region in which the store's peer has the given standing. */
 export function pickRegion({ view, random }: Run, storeId: number, standing: Standing): RegionInfo | undefined {
   const ids = view.tree.byStore.regionsOf(storeId, standing);
   return ids.length === 0 ? undefined : view.tree.byId(ids[below(random, ids.length)] as number);
 }
 
-/** Random regions in which the store stands so and that nobody else moves; some may come twice. */
+/** Yields random schedulable regions in which the store's peer has the given standing. A region may be repeated. */
 export function* freeRegions(run: Run, storeId: number, standing: Standing): Generator<RegionInfo, void, undefined> {
   for (let i = 0; i < PICKS; i++) {
     const region = pickRegion(run, storeId, standing);
@@ -67,7 +67,10 @@ export function* freeRegions(run: Run, storeId: number, standing: Standing): Gen
   }
 }
 
-/** Stores that could take over from the leader now: voters that keep up, on stores that may lead, where the rules allow it. */
+/**
+ * Returns the stores that can take over leadership now: those with an up-to-date voter that accept leaders and that the
+ * placement rules allow.
+ */
 export function heirs(view: View, region: RegionInfo): StoreView[] {
   if (isJoint(region)) return [];
   const found: StoreView[] = [];
@@ -81,7 +84,7 @@ export function heirs(view: View, region: RegionInfo): StoreView[] {
   return found;
 }
 
-/** The one with the fewest leaders. */
+/** Returns the store with the lowest leader score. */
 export function leastLeaders(view: View, stores: readonly StoreView[]): StoreView | undefined {
   let best: StoreView | undefined;
   let bestScore = 0;

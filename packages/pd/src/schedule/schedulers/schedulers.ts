@@ -1,6 +1,6 @@
 /**
- * The schedulers that are there: run when they are due, more seldom the longer they find nothing; added, removed, paused and
- * configured by people. Each says what its last run came to.
+ * The active schedulers. Each runs when it is due, backs off while it finds no work, and records a summary of its last
+ * run. Administrators can add, remove, pause and configure them.
  */
 import type { Random } from '@tessera/env';
 import type { RegionInfo } from '../../cluster/region-info.ts';
@@ -21,7 +21,10 @@ import { EVICT_SLOW_TREND, EvictSlowTrend } from './slow-trend.ts';
 import { EVICT_STOPPING_STORE, EvictStoppingStore } from './stopping-store.ts';
 import { EVICT_LEADER, EvictLeader, GRANT_LEADER, GrantLeader } from './store-leaders.ts';
 
-/** How often a scheduler runs: at once again when it found something, then ever more seldom. The values are TiKV PD's. */
+/**
+ * A scheduler runs again promptly after it has found work, and otherwise backs off exponentially. The values are TiKV
+ * PD's.
+ */
 const MIN_INTERVAL_MS = 10;
 const MAX_INTERVAL_MS = 5000;
 const SLOWER = 1.3;
@@ -48,16 +51,21 @@ const TYPES: Readonly<Record<string, (name: string) => Scheduler>> = {
   [RANDOM_MERGE]: () => new RandomMerge(),
 };
 const SCHEDULER_NAMES: readonly string[] = Object.keys(TYPES);
-/** Those that even out something. The others do what people want, or help a store that is in trouble. */
+/** The schedulers that balance load. The others carry out an administrator's request or relieve an unhealthy store. */
 const BALANCERS: ReadonlySet<string> = new Set([
-  ...[BALANCE_LEADER, BALANCE_REGION, HOT_REGION, FORECAST_LEADER, BALANCE_RANGE, SCATTER_RANGE],
+  BALANCE_LEADER,
+  BALANCE_REGION,
+  HOT_REGION,
+  FORECAST_LEADER,
+  BALANCE_RANGE,
+  SCATTER_RANGE,
 ]);
 export const DEFAULT_SCHEDULERS: readonly string[] = [BALANCE_LEADER, BALANCE_REGION, HOT_REGION, EVICT_SLOW_STORE];
 
-/** One scheduler as it is kept and restored. */
+/** The persisted state of one scheduler. */
 export interface SchedulerRecord {
   readonly config: SchedulerConfig;
-  /** Unix milliseconds; 0 is not paused. */
+  /** Unix milliseconds, or 0 if the scheduler is not paused. */
   readonly pausedUntilWallMs: number;
 }
 
@@ -66,13 +74,13 @@ interface Entry {
   pausedUntilWallMs: number;
   dueMs: number;
   intervalMs: number;
-  /** In words what the last run came to. */
+  /** A summary of the last run. */
   summary: string;
   summaryWallMs: number;
   started: number;
 }
 
-/** PD's words for how a scheduler is doing. */
+/** TiKV PD's status names for a scheduler. */
 export type SchedulerStatus = 'paused' | 'scheduling' | 'pending' | 'normal';
 
 export class Schedulers {
@@ -93,7 +101,7 @@ export class Schedulers {
     return this.#entries.has(name);
   }
 
-  /** Throws {@link SchedulerError} for an unknown name or a bad config; the caller has checked what exists. */
+  /** Adds or replaces a scheduler. Throws {@link SchedulerError} for an unknown name or an invalid config. */
   put(name: string, record: SchedulerRecord): void {
     const scheduler = make(name, record.config);
     const { pausedUntilWallMs } = record;
@@ -120,7 +128,7 @@ export class Schedulers {
       : { config: entry.scheduler.config, pausedUntilWallMs: entry.pausedUntilWallMs };
   }
 
-  /** Its settings with what it found out. */
+  /** Returns a scheduler's settings together with its status fields. */
   shown(name: string): SchedulerConfig | undefined {
     const scheduler = this.#entries.get(name)?.scheduler;
     return scheduler?.shown ?? scheduler?.config;
@@ -143,7 +151,7 @@ export class Schedulers {
     return { status, summary: entry.summary, wallMs: entry.summaryWallMs };
   }
 
-  /** Stores that may not be given leaders. A pause of the scheduler lets them have leaders again. */
+  /** Returns the stores that must not receive leaders. Pausing a scheduler lifts its evictions. */
   evicted(): ReadonlySet<number> {
     let evicted: Set<number> | undefined;
     for (const [name, { scheduler }] of this.#entries) {
@@ -151,10 +159,10 @@ export class Schedulers {
       evicted ??= new Set();
       for (const id of scheduler.evicts) evicted.add(id);
     }
-    return evicted ?? NOBODY;
+    return evicted ?? NO_STORES;
   }
 
-  /** Would a scheduler other than the one that asks take back the move of a leader? */
+  /** Returns whether a scheduler other than `asker` would undo a leader transfer. */
   worsens(asker: string, region: RegionInfo, fromStore: number, toStore: number): boolean {
     for (const [name, { scheduler }] of this.#entries) {
       if (name !== asker && scheduler.worsens?.(region, fromStore, toStore) === true && !this.isPaused(name))
@@ -163,7 +171,7 @@ export class Schedulers {
     return false;
   }
 
-  /** What schedulers have learned, by name. */
+  /** Returns the learned state of each scheduler, by name. */
   memories(): ReadonlyMap<string, unknown> {
     const known = [...this.#entries].map(([name, { scheduler }]) => [name, scheduler.memory] as const);
     return new Map(known.filter(([, memory]) => memory !== undefined));
@@ -174,7 +182,7 @@ export class Schedulers {
     if (scheduler?.memory !== undefined) scheduler.memory = memory;
   }
 
-  /** All run again soon: something changed. */
+  /** Makes all schedulers due immediately, after a change in the cluster. */
   hurry(): void {
     for (const entry of this.#entries.values()) {
       entry.dueMs = 0;
@@ -182,7 +190,7 @@ export class Schedulers {
     }
   }
 
-  /** Runs those that are due. Answers when to come again, monotonic milliseconds. */
+  /** Runs the schedulers that are due. Returns the monotonic time of the next call, in milliseconds. */
   tick(view: View, random: Random, operators: OperatorSink): number {
     const { nowMs } = view;
     let nextMs = nowMs + MAX_INTERVAL_MS;
@@ -227,9 +235,9 @@ export interface OperatorSink {
   busy(region: RegionInfo): boolean;
 }
 
-const NOBODY: ReadonlySet<number> = new Set();
+const NO_STORES: ReadonlySet<number> = new Set();
 
-/** Each range has a scheduler of its own, which has the range's name. */
+/** Returns the type of a scheduler. Scatter-range schedulers are named after their range. */
 function typeOf(name: string): string {
   return name.startsWith(SCATTER_RANGE_PREFIX) ? SCATTER_RANGE : name;
 }
@@ -237,7 +245,7 @@ function typeOf(name: string): string {
 function make(name: string, config: SchedulerConfig): Scheduler {
   const scheduler = TYPES[typeOf(name)]?.(name);
   if (scheduler === undefined) {
-    throw new SchedulerError(`unknown scheduler ${name}, known are: ${SCHEDULER_NAMES.join(', ')}`);
+    throw new SchedulerError(`unknown scheduler ${name}; expected one of: ${SCHEDULER_NAMES.join(', ')}`);
   }
   scheduler.configure?.(config);
   return scheduler;

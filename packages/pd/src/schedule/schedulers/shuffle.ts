@@ -1,4 +1,4 @@
-/** Moves leaders and peers about and merges regions at random: for tests of everything that must survive it. */
+/** Schedulers that move leaders, move peers and merge regions at random, for stress tests. */
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { refusesAnyMerge } from '../checkers/merge-checker.ts';
 import { planMerge } from '../merge.ts';
@@ -11,9 +11,9 @@ export const SHUFFLE_LEADER = 'shuffle-leader-scheduler';
 export const SHUFFLE_REGION = 'shuffle-region-scheduler';
 export const RANDOM_MERGE = 'random-merge-scheduler';
 
-const LEADS_NONE = 'the picked store leads no free region';
+const LEADS_NONE = 'the selected store leads no schedulable region';
 
-/** A free region that a store, drawn at random, leads. */
+/** Picks a schedulable region whose leader is on a randomly chosen store. */
 function pickLed(run: Run): RegionInfo | undefined {
   const { stores } = run.view;
   const store = stores[below(run.random, Math.max(1, stores.length))];
@@ -32,7 +32,7 @@ export class ShuffleLeader implements Scheduler {
     if (region === undefined) return LEADS_NONE;
     const targets = heirs(view, region);
     const target = targets[below(random, Math.max(1, targets.length))];
-    if (target === undefined) return `region ${region.meta.id} has nobody to take over`;
+    if (target === undefined) return `region ${region.meta.id} has no follower that can become the leader`;
     const about = { priority: Priority.low, reason: 'shuffled' };
     return run.add(transferLeader('shuffle-leader', region, target, about), region) ?? '';
   }
@@ -48,10 +48,10 @@ export class ShuffleRegion implements Scheduler {
     const source = view.stores[below(random, Math.max(1, view.stores.length))];
     if (source === undefined) return 'there are no stores';
     const region = pickRegion(run, source.id, below(random, 2) === 0 ? 'follower' : 'leader');
-    if (region === undefined || !run.free(region)) return 'the picked store has no free region';
+    if (region === undefined || !run.free(region)) return 'the selected store has no schedulable region';
     if (!isHealthy(region) || !view.isComplete(region)) return `region ${region.meta.id} is not healthy`;
     const seat = view.seatOf(region, source.id);
-    if (seat === undefined) return `no rule wants the peer of region ${region.meta.id} on store ${source.id}`;
+    if (seat === undefined) return `no rule requires the peer of region ${region.meta.id} on store ${source.id}`;
     const { others, place } = seat;
     const isolation = view.isolation(source, others, place);
     const targets = view.stores.filter(
@@ -60,7 +60,7 @@ export class ShuffleRegion implements Scheduler {
         view.isolation(store, others, place) >= isolation,
     );
     const target = targets[below(random, Math.max(1, targets.length))];
-    if (target === undefined) return `region ${region.meta.id} has no other place`;
+    if (target === undefined) return `region ${region.meta.id} has no eligible target store`;
     const steps = planMove(view, region, source.id, target.id);
     if (typeof steps === 'string') return steps;
     const brief = `mv peer: store [${source.id}] to [${target.id}]`;
@@ -76,7 +76,7 @@ export class ShuffleRegion implements Scheduler {
   }
 }
 
-/** Of whatever size, and however lately split. */
+/** Merges random regions, regardless of their size and of recent splits. */
 export class RandomMerge implements Scheduler {
   readonly name = RANDOM_MERGE;
   readonly kind = 'merge';

@@ -1,6 +1,6 @@
 /**
- * Takes the leaders off the one store that answers slowly, until it has been well for a while. Where several are slow, the load or the network is to
- * blame, and moving leaders would only make it worse (TiKV PD's `evict_slow_store.go`).
+ * Evicts leaders from a single slow store until it has been healthy for a while. If several stores are slow, the cause
+ * is the load or the network, and moving leaders would make things worse. See TiKV PD's `evict_slow_store.go`.
  */
 import type { StoreView } from '../model.ts';
 import type { Run, Scheduler, SchedulerConfig } from './scheduler.ts';
@@ -9,7 +9,7 @@ import { evictLeaders } from './store-leaders.ts';
 
 export const EVICT_SLOW_STORE = 'evict-slow-store-scheduler';
 
-/** From here on a store counts as slow; at the second score its leaders leave; at the third it is well. */
+/** The slow scores at which a store counts as slow, has its leaders evicted, and counts as recovered. */
 const SLOW = 80;
 const EVICT = 100;
 const WELL = 1;
@@ -22,7 +22,7 @@ export class EvictSlowStore implements Scheduler {
   #recoverySeconds = 1800;
   #batch = 3;
   #evicted: number | undefined;
-  /** Since when it has been well; undefined while it is slow. */
+  /** Since when the evicted store has been healthy. Undefined while it is slow. */
   #wellSinceMs: number | undefined;
 
   get evicts(): ReadonlySet<number> {
@@ -60,11 +60,11 @@ export class EvictSlowStore implements Scheduler {
     const [store] = slow;
     if (store === undefined) return 'no store is slow';
     const about = slow.map(({ id, slowScore }) => `store ${id} has score ${slowScore}`).join(', ');
-    if (slow.length > 1) return `more than one store is slow, so leaders stay: ${about}`;
+    if (slow.length > 1) return `more than one store is slow, so no leaders are evicted: ${about}`;
     if (store.slowScore < EVICT) return about;
     this.#evicted = store.id;
     this.#wellSinceMs = undefined;
-    return `${about}: its leaders leave`;
+    return `${about}: evicting its leaders`;
   }
 
   #isWell({ slowScore }: StoreView, nowMs: number): boolean {

@@ -1,6 +1,7 @@
 /**
- * Takes the leaders off a store that became slower than the others while the whole cluster answers less (TiKV PD's `evict_slow_trend.go`). It
- * sees what the slow score does not: a disk that is not bad enough for itself, and holds up everybody all the same.
+ * Evicts leaders from a store that has become slower than the others while the cluster's throughput drops. This detects
+ * what the slow score misses: a disk that is not slow in absolute terms but still delays the whole cluster. See TiKV
+ * PD's `evict_slow_trend.go`.
  */
 import type { StoreView } from '../model.ts';
 import type { View } from '../view.ts';
@@ -12,11 +13,11 @@ export const EVICT_SLOW_TREND = 'evict-slow-trend-scheduler';
 
 const BATCH = 3;
 const RECOVERY_SECONDS = 600;
-/** A candidate that is no slower than so much of another one is no candidate. */
+/** A store counts as being as fast as another if its latency is at most this multiple of the other's. */
 const AS_FAST = 1.1;
 const STORES_MIN = 3;
 
-/** Where a store is on its way out and back. */
+/** A store that is a candidate for eviction or is evicted, and since when. */
 interface Watched {
   readonly storeId: number;
   readonly sinceMs: number;
@@ -50,7 +51,7 @@ export class EvictSlowTrend implements Scheduler {
 
   run(run: Run): string {
     const { view } = run;
-    if (this.#evicted !== undefined) return this.#goOn(run, this.#evicted);
+    if (this.#evicted !== undefined) return this.#continueEviction(run, this.#evicted);
     const { nowMs } = view;
     if (this.#candidate === undefined) {
       const found = candidateOf(view);
@@ -61,42 +62,43 @@ export class EvictSlowTrend implements Scheduler {
     const store = view.store(storeId);
     if (store === undefined || (sinceMs < nowMs && isAsFast(view, store))) {
       this.#candidate = undefined;
-      return `store ${storeId} is as fast as others again`;
+      return `store ${storeId} is as fast as the other stores again`;
     }
-    // The others may have become as slow: what they say now counts.
+    // The other stores may have slowed down too, so wait for fresh heartbeats from a majority.
     const heard = view.stores.filter(({ id, silentMs }) => id === storeId || nowMs - silentMs > sinceMs);
     if (heard.length * 2 < view.stores.length + 1) return `store ${storeId} became slow; waiting for the other stores`;
     this.#candidate = undefined;
     this.#evicted = { storeId, sinceMs };
-    return this.#goOn(run, this.#evicted);
+    return this.#continueEviction(run, this.#evicted);
   }
 
-  #goOn(run: Run, { storeId, sinceMs }: Watched): string {
+  #continueEviction(run: Run, { storeId, sinceMs }: Watched): string {
     const store = run.view.store(storeId);
     const hasWaited = run.view.nowMs - sinceMs >= this.#recoverySeconds * 1000;
     if (store === undefined || (hasWaited && isAsFast(run.view, store))) {
       this.#evicted = undefined;
-      return `store ${storeId} may lead again`;
+      return `store ${storeId} may receive leaders again`;
     }
     return `store ${storeId} became slower than the others${evictLeaders(run, storeId, 'evict-slow-trend', BATCH)}`;
   }
 }
 
-/** In words why there is none. */
+/** Returns the store to evict, or the reason why there is none. */
 function candidateOf(view: View): StoreView | string {
   const { stores } = view;
   if (stores.length < STORES_MIN) return `${stores.length} stores are too few to compare`;
   const affected = stores.filter(({ slowTrend }) => (slowTrend?.resultRate ?? 0) < 0);
   const [slow, another] = affected.filter(({ slowTrend }) => (slowTrend?.causeRate ?? 0) > 0);
   if (slow === undefined) return 'no store became slower';
-  if (another !== undefined) return 'several stores became slower, so leaders stay';
+  if (another !== undefined) return 'several stores became slower, so no leaders are evicted';
   const share = view.config['schedule.slow-store-evicting-affected-store-ratio-threshold'];
-  if (affected.length < Math.floor(stores.length * share)) return `store ${slow.id} became slower, and few others mind`;
+  if (affected.length < Math.floor(stores.length * share))
+    return `store ${slow.id} became slower, but too few stores are affected`;
   const slower = stores.filter((other) => other.id !== slow.id && costOf(other) > 0 && costOf(slow) > costOf(other));
-  // Two thirds of all, as TiKV PD counts them.
+  // The threshold is two thirds of all stores, rounded as in TiKV PD.
   return slower.length >= Math.floor((stores.length * 2 + 1) / 3) || slower.length === stores.length - 1
     ? slow
-    : `store ${slow.id} became slower, and is not slower than the others`;
+    : `store ${slow.id} became slower, but is not slower than the others`;
 }
 
 function isAsFast(view: View, store: StoreView): boolean {

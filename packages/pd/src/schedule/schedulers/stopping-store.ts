@@ -1,6 +1,7 @@
 /**
- * Takes the leaders off the one store that says that it is about to stop, so that its clients need not wait for elections (TiKV PD's
- * `evict_stopping_store.go`). Where several stop at once, nobody could take over for long.
+ * Evicts leaders from a single store that reports that it is shutting down, so that clients do not have to wait for
+ * elections. If several stores stop at once, the new leaders might stop too, so nothing is evicted. See TiKV PD's
+ * `evict_stopping_store.go`.
  */
 import type { Run, Scheduler, SchedulerConfig } from './scheduler.ts';
 import { SchedulerError } from './scheduler.ts';
@@ -39,7 +40,9 @@ export class EvictStoppingStore implements Scheduler {
       this.#evicted = stopping.length === 1 ? stopping[0]?.id : undefined;
     }
     if (this.#evicted === undefined) {
-      return stopping.length === 0 ? 'no store is about to stop' : 'several stores are about to stop, so leaders stay';
+      return stopping.length === 0
+        ? 'no store is about to stop'
+        : 'several stores are about to stop, so no leaders are evicted';
     }
     return `store ${this.#evicted} is about to stop${evictLeaders(run, this.#evicted, 'evict-stopping-store', this.#batch)}`;
   }

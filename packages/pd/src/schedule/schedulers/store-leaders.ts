@@ -13,7 +13,7 @@ import {
 
 export const EVICT_LEADER = 'evict-leader-scheduler';
 export const GRANT_LEADER = 'grant-leader-scheduler';
-/** Transfers of one run and store: quick, but the clients' caches follow. */
+/** Transfers per run and store. The batch is small so that the clients' region caches can keep up. */
 const BATCH = 3;
 
 class StoreLeaders {
@@ -31,7 +31,7 @@ class StoreLeaders {
 
   configure({ stores }: SchedulerConfig): void {
     if (!Array.isArray(stores) || stores.length === 0 || !stores.every((id) => Number.isSafeInteger(id) && id > 0)) {
-      throw new SchedulerError(`${this.name} needs the id of a store`);
+      throw new SchedulerError(`${this.name} requires a store ID`);
     }
     this.stores.clear();
     for (const id of stores as number[]) this.stores.add(id);
@@ -58,14 +58,14 @@ export class EvictLeader extends StoreLeaders implements Scheduler {
   }
 }
 
-/** Starts moving some; in words, after a comma, what is in the way. */
+/** Starts up to `batch` transfers. Returns '' on success, and otherwise the obstacle, prefixed with a comma. */
 export function evictLeaders(run: Run, storeId: number, desc: string, batch: number): string {
-  let why = ', none of the picked can move now';
+  let why = ', none of the sampled leaders can move now';
   let started = 0;
   for (const region of freeRegions(run, storeId, 'leader')) {
     const target = leastLeaders(run.view, heirs(run.view, region));
     if (target === undefined) continue;
-    const about = { priority: Priority.urgent, reason: `${desc}-scheduler empties store ${storeId} of leaders` };
+    const about = { priority: Priority.urgent, reason: `${desc}-scheduler evicts leaders from store ${storeId}` };
     const refused = run.add(transferLeader(desc, region, target, about), region);
     if (refused !== undefined) return `, ${refused}`;
     why = '';
@@ -88,13 +88,13 @@ export class GrantLeader extends StoreLeaders implements Scheduler {
 
 function grant(run: Run, storeId: number): string {
   const { view } = run;
-  if (view.tree.byStore.regionsOf(storeId, 'follower').length === 0) return 'it leads all it holds';
+  if (view.tree.byStore.regionsOf(storeId, 'follower').length === 0) return 'it already leads all of its regions';
   for (const region of freeRegions(run, storeId, 'follower')) {
     const target = heirs(view, region).find(({ id }) => id === storeId);
     if (target === undefined) continue;
-    const about = { priority: Priority.high, reason: `${GRANT_LEADER} gives store ${storeId} the leaders` };
+    const about = { priority: Priority.high, reason: `${GRANT_LEADER} moves leaders to store ${storeId}` };
     const refused = run.add(transferLeader('grant-leader', region, target, about), region);
-    return refused ?? 'leaders are moving there';
+    return refused ?? 'transferring leaders to it';
   }
-  return 'none of the picked regions can move now';
+  return 'none of the sampled regions can move now';
 }
