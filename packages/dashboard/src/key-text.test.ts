@@ -1,11 +1,11 @@
-/** Keys and values as the console shows them: no two look the same, and what is text comes back from an edit as it was. */
+/** Tests how the console displays keys and values: distinct bytes look distinct, and editing text is lossless. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { format, isText, parse, show } from '../app/key-text.ts';
 
 const hex = (text: string): string => Buffer.from(text).toString('hex').toUpperCase();
 
-test('console: keys and values with marks, NUL and line ends lose nothing', () => {
+test('console: keys and values with byte order marks, NUL and line endings round-trip', () => {
   const values = [
     'plain',
     '\ufeffsaved by a spreadsheet',
@@ -23,7 +23,7 @@ test('console: keys and values with marks, NUL and line ends lose nothing', () =
       assert.equal(parse(format(value, encoding), encoding), value, `${value} as ${encoding}`);
     }
   }
-  // A field of the page has its own line ends.
+  // A textarea normalizes line endings, so CRLF cannot be edited as text.
   assert.equal(isText(hex('a\r\nb')), false);
   assert.equal(new Set(values.map((value) => show(hex(value)))).size, values.length);
 });

@@ -10,7 +10,7 @@ function buckets(regionId: number, version: number, keys: readonly string[], wri
   return Buckets.decode(Buckets.encode({ regionId, version, keys: keys.map(utf8), stats, periodInMs: 10_000 }));
 }
 
-test('hot buckets: the degree rises and falls with the reports, and goes over to the buckets that follow', () => {
+test('hot buckets: the degree rises and falls with reports, and new buckets inherit it', () => {
   const hot = new HotBuckets();
   const degrees = (regionId = 1): readonly number[] | undefined =>
     hot
@@ -21,7 +21,7 @@ test('hot buckets: the degree rises and falls with the reports, and goes over to
   assert.deepEqual(degrees(), [3]);
   assert.equal(hot.hot(3, new Set()).get(1)?.[0]?.writeBytes, 5000);
   assert.equal(hot.hot(4, new Set()).size, 0);
-  // The region was split at `p`, and the new one reports.
+  // The region was split at `p`, and the new region reports its buckets.
   hot.report(buckets(2, 1, ['p', 'x', ''], [50_000, 0]));
   assert.deepEqual(degrees(2), [4, 2]);
   hot.report(buckets(1, 2, ['', 'm', 'p'], [0, 0]));

@@ -17,7 +17,7 @@ function told(stats: Partial<RegionStats>) {
   return { ...QUIET, stats: { ...QUIET.stats, seconds: 60, ...stats } };
 }
 
-test('hot: a region by what its leader says of writes and reads, a second', () => {
+test('hot: a region is hot by the read and write rates that its leader reports', () => {
   const hot = (stats: Partial<RegionStats>) => isHotRegion(told(stats), () => undefined);
   assert.equal(hot({}), false);
   assert.equal(hot({ writtenBytes: 60 * 1024 - 1, writtenKeys: 60 * 31, writeQueries: 60 * 31 }), false);
@@ -28,7 +28,7 @@ test('hot: a region by what its leader says of writes and reads, a second', () =
   assert.equal(hot({ writtenBytes: 1e9, seconds: 0 }), false, 'before the first report');
 });
 
-test('hot: a region by what a store of a follower says of reads', () => {
+test('hot: a region is hot by the reads that the store of a follower reports', () => {
   const stats = (regionId: number, get: number) =>
     pdpb.StoreStats.decode(
       pdpb.StoreStats.encode({

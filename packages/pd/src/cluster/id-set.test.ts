@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { IdSet } from './id-set.ts';
 
-test('id set: as a Set, whatever is added and deleted', () => {
-  // Few ids that meet in the table, and large ones.
+test('id set: behaves like a Set under random additions and deletions', () => {
+  // Use a few IDs that collide in the hash table, and some large ones.
   const id = fc.oneof(
     fc.nat(20),
     fc.nat(8).map((n) => n * 64),

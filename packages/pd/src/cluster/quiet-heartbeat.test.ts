@@ -61,7 +61,7 @@ const heartbeat: fc.Arbitrary<pdpb.RegionHeartbeatRequestInit> = fc
     ...(said.hasQueries && { queryStats: { get: n[8], put: n[9] } }),
   }));
 
-test('quiet heartbeats: what is known afterwards is the same as when each message is decoded', async () => {
+test('quiet heartbeats: the fast path gives the same state as full decoding', async () => {
   let quiet = 0;
   await fc.assert(
     fc.asyncProperty(fc.array(heartbeat, { minLength: 2, maxLength: 12 }), async (heartbeats) => {
@@ -89,7 +89,7 @@ test('quiet heartbeats: what is known afterwards is the same as when each messag
   assert.ok(quiet > 50, `${quiet} were quiet`);
 });
 
-test('quiet heartbeats: a message that is cut anywhere is refused or left to the decoder', async () => {
+test('quiet heartbeats: a truncated message is rejected or left to the decoder', async () => {
   const regions = await open();
   const [said] = fc.sample(heartbeat, { numRuns: 1, seed: 1 });
   const bytes = pdpb.RegionHeartbeatRequest.encode({ ...said, downPeers: [], pendingPeers: [] });

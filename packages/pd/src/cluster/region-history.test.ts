@@ -5,7 +5,7 @@ import { RegionHistory } from './region-history.ts';
 
 const REGIONS = 50;
 
-/** What somebody hears who has seen all before `index`; undefined: everything must be told anew. */
+/** Returns the changes for a member that has seen everything before `index`, or undefined if it needs a full sync. */
 function since(history: RegionHistory, index: number): number[] | undefined {
   if (!history.reaches(index)) return undefined;
   const heard: number[] = [];
@@ -17,8 +17,8 @@ function since(history: RegionHistory, index: number): number[] | undefined {
   return heard;
 }
 
-test('region history: who was away hears all that is new, however often the lead has changed', () => {
-  // Three members: each step is a change at the leader that some of the others hear of, or another leader.
+test('region history: a lagging member receives all new changes across leader changes', () => {
+  // There are three members. Each step is either a leader change or a region change that some followers receive.
   const step = fc.oneof(
     fc.record({
       kind: fc.constant('change' as const),
@@ -61,7 +61,7 @@ test('region history: who was away hears all that is new, however often the lead
           at(leader).history.lead(++term);
           continue;
         }
-        // Heartbeats go to who leads.
+        // Heartbeats go to the leader.
         at(leader).seen.set(one.id, ++version);
         at(leader).history.record(one.id, REGIONS);
         for (const [i, hears] of one.hear.entries()) if (hears) catchUp(i);
@@ -75,7 +75,7 @@ test('region history: who was away hears all that is new, however often the lead
   );
 });
 
-test('region history: it forgets the oldest changes, and says so', () => {
+test('region history: the oldest changes are dropped, and the gap is detected', () => {
   const history = new RegionHistory(0);
   history.lead(1);
   const start = history.next;

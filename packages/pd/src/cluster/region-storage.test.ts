@@ -28,7 +28,7 @@ function put(cache: RegionCache, id: number, start: number, end: number, version
 const shown = (cache: RegionCache): unknown =>
   [...cache.tree.scan('')].map(({ meta, startKey, endKey }) => [meta.id, startKey, endKey, meta.regionEpoch?.version]);
 
-test('region storage: what was told last is there after a restart, also when most of the file was out of date', async () => {
+test('region storage: the latest state survives a restart, also after a rewrite', async () => {
   const disk = new MemoryDisk();
   const clock = new ManualClock();
   let cache = await open(disk, clock);
@@ -38,7 +38,7 @@ test('region storage: what was told last is there after a restart, also when mos
   for (let version = 2; version < 20; version++) {
     for (let i = 0; i < 2000; i++) put(cache, i + 1, i, i === 1999 ? 0 : i + 1, version);
     clock.advance(1000);
-    // Until it is written.
+    // Wait until the change is written.
     assert.ok(await cache.flush());
     const now = (await disk.stat('d/region-meta/regions'))?.sizeBytes ?? 0;
     if (now < sizeBytes) shrunk++;
@@ -57,7 +57,7 @@ test('region storage: what was told last is there after a restart, also when mos
   await cache.close();
 });
 
-test('region storage: a file that is cut or changed anywhere gives what can be read, and is whole again afterwards', async () => {
+test('region storage: a truncated or corrupt file yields its valid prefix and is then repaired', async () => {
   const whole = new MemoryDisk();
   const cache = await open(whole);
   for (let round = 1; round <= 4; round++) {
@@ -89,7 +89,7 @@ test('region storage: a file that is cut or changed anywhere gives what can be r
   }
 });
 
-test('region storage: a full disk is tried again, and nothing waits for it', async () => {
+test('region storage: a write to a full disk is retried and blocks nothing', async () => {
   const quota = { totalBytes: 1 << 20 };
   const disk = new MemoryDisk({ quota });
   const clock = new ManualClock();
@@ -108,7 +108,7 @@ test('region storage: a full disk is tried again, and nothing waits for it', asy
   await cache.close();
 });
 
-test('region storage: peers of every kind and the leader are as they were after a restart', async () => {
+test('region storage: peers of every role and the leader survive a restart', async () => {
   const disk = new MemoryDisk();
   let cache = await open(disk);
   const peers: metapb.PeerInit[] = [

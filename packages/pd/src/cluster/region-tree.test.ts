@@ -39,7 +39,10 @@ const shape: fc.Arbitrary<Shape> = fc
 
 const overlap = (a: Shape, b: Shape): boolean => (a.end === '' || b.start < a.end) && (b.end === '' || a.start < b.end);
 
-/** What the tree must do, by brute force over a list: refuse a region that is older than what it overlaps, else replace that. */
+/**
+ * A brute-force model of the tree: a region is rejected if it is older than one that it overlaps, and replaces it
+ * otherwise.
+ */
 class Model {
   regions: Shape[] = [];
 
@@ -58,7 +61,7 @@ class Model {
   }
 }
 
-test('region tree: puts and lookups as by brute force', () => {
+test('region tree: puts and lookups match a brute-force model', () => {
   fc.assert(
     fc.property(fc.array(shape, { maxLength: 30 }), (shapes) => {
       const tree = new RegionTree();
@@ -87,7 +90,7 @@ test('region tree: puts and lookups as by brute force', () => {
   );
 });
 
-test('region tree: a region replaces the older ones that it overlaps and names them', () => {
+test('region tree: a region replaces the older ones that it overlaps and returns them', () => {
   const tree = new RegionTree();
   tree.put(region({ id: 1, start: '', end: 'm', version: 1 }));
   tree.put(region({ id: 2, start: 'm', end: '', version: 1 }));
@@ -99,7 +102,7 @@ test('region tree: a region replaces the older ones that it overlaps and names t
   ]);
 });
 
-test('region tree: holes inside a range only', () => {
+test('region tree: holes are limited to the requested range', () => {
   const tree = new RegionTree();
   assert.deepEqual(tree.holes(), [{ from: '', to: undefined }]);
   tree.put(region({ id: 1, start: 'c', end: 'e', version: 1 }));
@@ -115,7 +118,7 @@ interface Life {
   readonly last: readonly Shape[];
 }
 
-/** Regions over 16 keys that are split and merged at random, as stores do it: a split or a merge raises the version. */
+/** Splits and merges regions over 16 keys at random. As on stores, each split or merge increments the version. */
 function live(steps: readonly (readonly [number, number])[]): Life {
   const key = (at: number): string => (at === 0 || at === 16 ? '' : String.fromCharCode(0x60 + at));
   let regions = [{ id: 1, from: 0, to: 16, version: 1, confVer: 1 }];
@@ -162,7 +165,7 @@ function live(steps: readonly (readonly [number, number])[]): Life {
   return { reports, last: regions.map(shapeOf) };
 }
 
-test('region tree: splits and merges reported late, twice and in any order end in what is', () => {
+test('region tree: late, duplicate and reordered reports of splits and merges converge', () => {
   const step = fc.tuple(fc.integer({ min: 0, max: 7 }), fc.integer({ min: 0, max: 15 }));
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), fc.infiniteStream(fc.nat({ max: 1000 })), (steps, chance) => {

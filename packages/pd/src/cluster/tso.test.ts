@@ -7,7 +7,7 @@ import { LOGICAL_BITS, Tso, type TsoConsumer, type TsoError, type TsoEvent } fro
 const START_MS = 1_767_225_600_000;
 const MAX_COUNT = (1 << LOGICAL_BITS) - 1;
 
-/** An oracle with a disk that a test controls: saves wait until `flush`, and survive `restart` only then. */
+/** An oracle with a test-controlled disk. Saves complete on `flush`, and only completed saves survive `restart`. */
 class Fixture {
   readonly clock = new ManualClock(START_MS);
   readonly events: TsoEvent[] = [];
@@ -40,7 +40,7 @@ class Fixture {
     pending.done(saved);
   }
 
-  /** What was not flushed is lost. */
+  /** Restarts the oracle. Saves that were not flushed are lost. */
   restart(): void {
     this.tso.stop();
     this.#pending = undefined;
@@ -76,7 +76,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('restart' as const), n: fc.constant(0) }) },
 );
 
-test('tso: strictly increasing and never twice, under clock steps, lost saves and restarts', () => {
+test('tso: timestamps are unique and increasing under clock steps, lost saves and restarts', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
       const fixture = new Fixture();
@@ -120,7 +120,7 @@ test('tso: the window is saved ahead, so that a busy oracle never waits', () => 
     assert.equal(recorder.granted_.length, i + 2);
     fixture.flush();
   }
-  // Ten seconds of a three second window that is extended when half of it is used.
+  // The test runs for ten seconds, with a three-second window that is extended when half of it is used.
   assert.ok(fixture.events.filter((event) => event === 'save').length <= 8);
 });
 
@@ -164,7 +164,7 @@ test('tso: with the wall clock behind, physical time moves no faster than the mo
   assert.equal(fixture.tso.physicalMs, START_MS + 20);
 });
 
-test('tso: a failed save is tried again', () => {
+test('tso: a failed save is retried', () => {
   const fixture = new Fixture();
   const recorder = new Recorder();
   fixture.tso.request(1, recorder);
@@ -174,7 +174,7 @@ test('tso: a failed save is tried again', () => {
   assert.equal(recorder.granted_.length, 1);
 });
 
-test('tso: counts out of range, too many waiting and stopping are refused', () => {
+test('tso: requests are rejected for an invalid count, a full queue or a stopped oracle', () => {
   const fixture = new Fixture();
   const recorder = new Recorder();
   fixture.tso.request(0, recorder);

@@ -15,7 +15,7 @@ test('version: order of releases and pre-releases', () => {
   }
 });
 
-test('version: malformed texts', () => {
+test('version: malformed strings are rejected', () => {
   for (const text of ['8', '8.5', 'eight', '8.5.x', '8.5.4 ', '-1.0.0', '1.2.3.4'])
     assert.equal(parseVersion(text), undefined);
 });

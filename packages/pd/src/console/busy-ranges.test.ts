@@ -1,4 +1,4 @@
-/** Narrow ranges that most requests are for. */
+/** Tests the detection of narrow key ranges that receive most requests. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toHex, utf8 } from '@tessera/base';
@@ -12,14 +12,14 @@ const shown = (samples: readonly KeySample[]): unknown =>
 const WORDS = ['account', 'cart', 'invoice', 'order', 'price', 'session', 'user'];
 const calm = Array.from({ length: 70 }, (_, i) => sample(key(WORDS[i % 7] ?? '', (i * 379) % 2000), true));
 
-test('busy ranges: the part of the keys that is hot, between others that are not', () => {
+test('busy ranges: finds a hot range between cold keys', () => {
   const hot = Array.from({ length: 280 }, (_, i) => sample(key('order', 500 + ((i * 37) % 100)), i % 4 === 0));
   assert.deepEqual(shown([...calm, ...hot]), [[key('order', 500), key('order', 599), 80]]);
   const [range] = busyRanges([...calm, ...hot]);
   assert.deepEqual([range?.rate, range?.reads, range?.regionIds], [560, 0.25, [2]]);
 });
 
-test('busy ranges: one key, two ranges, and no heat at all', () => {
+test('busy ranges: a single hot key, two hot ranges, and no hot spot', () => {
   const one = Array.from({ length: 300 }, () => sample(key('user', 7)));
   assert.deepEqual(shown([...calm, ...one]), [[key('user', 7), key('user', 7), 81]]);
   const other = Array.from({ length: 200 }, (_, i) => sample(key('cart', (i * 13) % 2000)));

@@ -40,7 +40,7 @@ async function post(f: Fixture, path: string, body: unknown, status = 200): Prom
   return response.json;
 }
 
-test('operators: ordered by hand, shown, confirmed by a heartbeat, remembered', async () => {
+test('operators: requested by an administrator, shown, confirmed by a heartbeat, remembered', async () => {
   const { f, stream, beat } = await cluster();
   assert.deepEqual(await get(f, '/operators'), []);
   const order = { name: 'transfer-leader', region_id: 2, to_store_id: 3 };
@@ -51,7 +51,7 @@ test('operators: ordered by hand, shown, confirmed by a heartbeat, remembered', 
     [running?.['desc'], running?.['status'], running?.['steps']],
     ['admin-transfer-leader', 'RUNNING', ['transfer leader from store 1 to store 3']],
   );
-  assert.match(String(await post(f, '/operators', order, 400)), /has an operator already/);
+  assert.match(String(await post(f, '/operators', order, 400)), /already has an operator/);
   await beat(3);
   assert.deepEqual(await get(f, '/operators'), []);
   assert.match(String(await get(f, '/operators/2')), /^status: SUCCESS, operator: admin-transfer-leader/);
@@ -85,17 +85,17 @@ test('operators: orders that make no sense are refused with the reason', async (
     [{ name: 'dance', region_id: 2 }, /unknown operator/],
     [{ name: 'transfer-leader', region_id: 2 }, /to_store_id is missing/],
     [{ name: 'transfer-leader', region_id: 'two' }, /region_id must be a number/],
-    [{ name: 'transfer-leader', region_id: 2, to_store_id: 1 }, /leads region 2 already/],
+    [{ name: 'transfer-leader', region_id: 2, to_store_id: 1 }, /is already the leader of region 2/],
     [{ name: 'transfer-leader', region_id: 2, to_store_id: 4 }, /no voter on store 4/],
     [{ name: 'transfer-leader', region_id: 2, to_store_id: 9 }, /store 9 not found/],
-    [{ name: 'transfer-peer', region_id: 2, from_store_id: 2, to_store_id: 1 }, /peer on store 1 already/],
+    [{ name: 'transfer-peer', region_id: 2, from_store_id: 2, to_store_id: 1 }, /already has a peer on store 1/],
     [{ name: 'transfer-peer', region_id: 2, from_store_id: 4, to_store_id: 4 }, /no peer on store 4/],
     [
       { name: 'transfer-region', region_id: 2, to_store_ids: [1, 2], peer_roles: ['king', 'voter'] },
       /unknown role king/,
     ],
     [{ name: 'transfer-region', region_id: 2, to_store_ids: [1, 2], peer_roles: ['learner', 'learner'] }, /no voter/],
-    [{ name: 'add-peer', region_id: 2, store_id: 3 }, /peer on store 3 already/],
+    [{ name: 'add-peer', region_id: 2, store_id: 3 }, /already has a peer on store 3/],
     [{ name: 'remove-peer', region_id: 2, store_id: 4 }, /no peer on store 4/],
     [{ name: 'split-region', region_id: 2, policy: 'usekey' }, /needs keys/],
     [{ name: 'split-region', region_id: 2, policy: 'axe' }, /unknown policy axe/],
@@ -110,7 +110,7 @@ test('operators: orders that make no sense are refused with the reason', async (
 test('regions: the checkers say in words what they would do and why they do not', async () => {
   const { f, stream } = await cluster();
   const explain = async () => ((await get(f, '/regions/explain/2')) as Json)['verdict'];
-  assert.match(String(await explain()), /^the region is as it should be/);
+  assert.match(String(await explain()), /^the region needs no scheduling/);
   await post(f, '/config', { 'max-replicas': 5 });
   assert.match(
     String(await explain()),
@@ -125,7 +125,7 @@ test('regions: the checkers say in words what they would do and why they do not'
   await post(f, '/config', { 'halt-scheduling': true });
   assert.match(String(await explain()), /halted/);
   await post(f, '/config', { 'halt-scheduling': false, 'enable-make-up-replica': false });
-  assert.match(String(await explain()), /^the region is as it should be/);
+  assert.match(String(await explain()), /^the region needs no scheduling/);
   assert.equal((await f.http(`${V1}/checker/chess`)).status, 404);
   await f.close();
 });
@@ -294,7 +294,7 @@ test('regions: found by what is the matter with them, and by size', async () => 
   await f.close();
 });
 
-test('merge: ordered by hand as a pair, cancelled as one; small regions say why they stay; the checker is paused', async () => {
+test('merge: requested by an administrator as a pair, cancelled as one; small regions say why they stay; the checker is paused', async () => {
   const { f, stream } = await cluster();
   await post(f, '/schedulers/all', { delay: 3600 });
   const half = (id: number, start: string, end: string, version: number) => {
@@ -320,7 +320,7 @@ test('merge: ordered by hand as a pair, cancelled as one; small regions say why 
     running.map(({ region_id, desc, brief, steps }) => [region_id, desc, brief, steps]),
     [7, 8].map((id) => [id, 'admin-merge-region', 'merge: region 7 to 8', ['merge region 7 into region 8']]),
   );
-  assert.match(String(await post(f, '/operators', order, 400)), /region 7 has an operator already/);
+  assert.match(String(await post(f, '/operators', order, 400)), /region 7 already has an operator/);
   assert.equal((await f.http(`${V1}/operators/8`, 'DELETE')).status, 200);
   assert.deepEqual(await get(f, '/operators'), []);
   assert.match(String(await get(f, '/operators/7')), /^status: CANCEL/);
@@ -373,7 +373,10 @@ test('schedulers: for hot regions and ranges, as pd-ctl asks for them', async ()
   };
   await post(f, '/schedulers', { ...job, alias: 'one' });
   await post(f, '/schedulers', { ...job, alias: 'two' });
-  assert.match(String(await post(f, '/schedulers', { ...job, alias: 'two' }, 400)), /job two is under way/);
+  assert.match(
+    String(await post(f, '/schedulers', { ...job, alias: 'two' }, 400)),
+    /job two is already pending or running/,
+  );
   assert.match(String(await post(f, '/schedulers', { ...job, alias: 'x', rule: 'no' }, 400)), /unknown rule no/);
   await post(f, '/schedulers', { name: 'forecast-leader-scheduler' });
   await f.pass(400_000);

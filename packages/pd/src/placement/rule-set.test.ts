@@ -26,7 +26,7 @@ test('rules: apply by group index, group, index and id; one that overrides hides
   assert.equal(applied([rule('b', '1'), rule('a', '1')], [{ ...last, override: false }]), 'b/1 a/1');
 });
 
-test('rules: hold for their range; a region across a border has none, and is split there', () => {
+test('rules: apply to their range; a region that spans a boundary has none and is split there', () => {
   const rules = [rule('a', '1'), rule('b', '1', { start_key: '62', end_key: '64' })];
   const set = new RuleSet(rules, []);
   assert.deepEqual(set.borders(whole), ['b', 'd']);
@@ -37,7 +37,7 @@ test('rules: hold for their range; a region across a border has none, and is spl
   assert.equal(set.ofKey('cc').length, 2);
 });
 
-test('rules: what leaves a range without a place for its leader is refused', () => {
+test('rules: a rule set that leaves a range without a possible leader is rejected', () => {
   const cases: [() => unknown, string][] = [
     [() => new RuleSet([], []), 'no rule left'],
     [() => new RuleSet([rule('a', '1', { start_key: '62' })], []), 'no rule for range {, 62}'],
@@ -59,7 +59,7 @@ test('rules: what leaves a range without a place for its leader is refused', () 
   }
 });
 
-test('rules: malformed ones are refused in the words of TiKV PD', () => {
+test('rules: malformed rules are rejected with the messages of TiKV PD', () => {
   const cases: [Json, string, string?][] = [
     [{ count: 0 }, 'invalid count 0'],
     [{ role: 'king' }, 'invalid role king'],

@@ -46,18 +46,18 @@ test('scheduling: a store that is deleted is drained and a dead one replaced aft
   model.checkReplicated(3);
 });
 
-test('scheduling: without a place a region stays as it is and says why', () => {
+test('scheduling: without an eligible store, a region is unchanged and the reason is reported', () => {
   const model = new ModelCluster({ seed: 4, stores: ['a', 'b'], regions: 1 });
   model.run(10_000);
   const region = model.tree.byId(1);
   assert.ok(region);
   assert.match(
     model.coordinator.explain(region),
-    /^replica: 2 of 3 replicas, but no store can take another peer: store 1 holds a peer already; store 2 holds a peer already$/,
+    /^replica: 2 of 3 replicas, but no store can take another peer: store 1 already has a peer; store 2 already has a peer$/,
   );
 });
 
-test('balance: regions and leaders even out over all stores, and then nothing moves any more', () => {
+test('balance: regions and leaders are balanced over all stores, and then scheduling stops', () => {
   const model = new ModelCluster({
     seed: 5,
     stores: ['a', 'b', 'c', 'd', 'e'],
@@ -76,7 +76,10 @@ test('balance: regions and leaders even out over all stores, and then nothing mo
   assert.equal(model.orders, orders, 'a balanced cluster is left alone');
 });
 
-/** Trouble for a while, then peace: the cluster must be whole, spread and even again, and never have lost a majority. */
+/**
+ * Injects faults for a while and then stops. The cluster must become replicated, isolated and balanced again, and never
+ * lose a quorum.
+ */
 function surviveTrouble(seed: number): void {
   const hosts = ['a', 'a', 'b', 'b', 'c', 'c', 'd'];
   const config = { 'schedule.max-store-down-time': 2 * MINUTE };
@@ -103,7 +106,7 @@ function surviveTrouble(seed: number): void {
     if (drained) victim.offline = true;
     else victim.alive = false;
     if (prng.chance(0.4)) model.addStore(prng.pick(['c', 'd', 'e']));
-    // One store at a time is away; it is back, or replaced everywhere, before the next one goes.
+    // Only one store is down at a time. It returns or is fully replaced before the next one fails.
     model.run(prng.chance(0.5) ? 10 * MINUTE : prng.int(5000, MINUTE), safe);
     victim.alive = true;
     victim.lastBeatMs = model.nowMs;
@@ -115,8 +118,8 @@ function surviveTrouble(seed: number): void {
   assert.ok(Math.max(...leaders) - Math.min(...leaders) <= 4, `seed ${seed}: leaders ${leaders}`);
 }
 
-/** `PD_SEEDS=n` runs as many, from `PD_FROM` on. */
+/** `PD_SEEDS=n` runs n seeds, starting at `PD_FROM`. */
 const [from, seeds] = [Number(process.env['PD_FROM'] ?? 1), Number(process.env['PD_SEEDS'] ?? 4)];
 for (let seed = from; seed < from + seeds; seed++) {
-  test(`scheduling: a cluster in trouble keeps its majorities and recovers (seed ${seed})`, () => surviveTrouble(seed));
+  test(`scheduling: a cluster with faults keeps its quorums and recovers (seed ${seed})`, () => surviveTrouble(seed));
 }

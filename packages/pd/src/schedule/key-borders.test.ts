@@ -5,7 +5,7 @@ import { keyspaceBorders, keyspaceBordersIn } from './key-borders.ts';
 
 const hex = (key: string): string => Buffer.from(key, 'latin1').toString('hex');
 
-test('keyspaces: borders are those of the label rules of PD', () => {
+test('keyspaces: boundaries match the label rules of TiKV PD', () => {
   assert.deepEqual(keyspaceBorders(0).map(hex), [
     '7200000000000000fb',
     '7200000100000000fb',
@@ -15,7 +15,7 @@ test('keyspaces: borders are those of the label rules of PD', () => {
   assert.deepEqual(keyspaceBorders(0xff_ffff).map(hex), ['72ffffff00000000fb', '78ffffff00000000fb']);
 });
 
-test('keyspaces: the borders inside of a region are those that a look at all of them finds', () => {
+test('keyspaces: the boundaries inside a region match an exhaustive search', () => {
   const random = new Prng(7);
   const ids = [0, 1, 2, 5, 255, 256, 65_535, 65_536, 70_000, 0xff_ffff];
   const all = [...new Set(ids.flatMap(keyspaceBorders))].sort();

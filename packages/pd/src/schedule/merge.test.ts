@@ -8,9 +8,9 @@ import { DEFAULT_SCHEDULERS } from './schedulers/schedulers.ts';
 import { describeStep } from './steps.ts';
 
 const MINUTE = 60_000;
-/** Merging on, and a PD that has been there for longer than the interval after the first second. */
+/** Enables merging, with a `split-merge-interval` that has passed after the first second. */
 const MERGING = { 'schedule.merge-schedule-limit': 8, 'schedule.split-merge-interval': 500 };
-/** Nothing happens by itself. */
+/** Disables automatic scheduling. */
 const BY_HAND = { 'schedule.merge-schedule-limit': 0 };
 
 function cluster(config: Partial<PdConfig> = {}, regions = 4) {
@@ -37,7 +37,7 @@ function cluster(config: Partial<PdConfig> = {}, regions = 4) {
   return { model, region, real, operators, plan, order, ends };
 }
 
-test('merge: both halves of the pair run until the target has taken the source in, and both have succeeded', () => {
+test('merge: both operators run until the target has absorbed the source, and both succeed', () => {
   const { model, operators, order, ends } = cluster(BY_HAND);
   assert.equal(typeof order(1, 2), 'object');
   assert.deepEqual(
@@ -58,7 +58,7 @@ test('merge: both halves of the pair run until the target has taken the source i
   model.checkCovered();
 });
 
-test('merge: into the region before as well as into the one after; others are not adjacent', () => {
+test('merge: works with the previous and the next region, and rejects non-adjacent ones', () => {
   const { model, region, order } = cluster(BY_HAND);
   order(4, 3);
   model.run(MINUTE);
@@ -69,7 +69,7 @@ test('merge: into the region before as well as into the one after; others are no
   assert.equal(orderMerge(view, region(3), region(1)), 'regions 3 and 1 are not adjacent', 'the ends of the key space');
 });
 
-test('merge: the peers of the source move to the stores of the target first, its leader to where that one is led', () => {
+test('merge: the peers and the leader of the source first move to the stores of the target', () => {
   const { model, real, region, plan, order, ends } = cluster(BY_HAND);
   const source = real(1);
   source.peers = source.peers.map((peer) => (peer.storeId === 1 ? { ...peer, storeId: 4 } : peer));
@@ -102,13 +102,13 @@ test('merge: the peers of the source move to the stores of the target first, its
   model.checkCovered();
 });
 
-test('merge: neither half starts when one cannot', () => {
+test('merge: neither operator starts if one is rejected', () => {
   const { model, region, operators, plan } = cluster(BY_HAND);
   const transfer = orderTransferLeader(model.coordinator.view(), region(2), 2);
   assert.ok(typeof transfer === 'object');
   const spec = plan(1, 2);
   operators.add(transfer, region(2));
-  assert.match(String(operators.add(spec, region(1))), /region 2 has an operator already: admin-transfer-leader/);
+  assert.match(String(operators.add(spec, region(1))), /region 2 already has an operator: admin-transfer-leader/);
   assert.equal(operators.of(1), undefined);
   operators.cancel(2, 'test');
   const real = model.regions.get(2);
@@ -116,7 +116,7 @@ test('merge: neither half starts when one cannot', () => {
   real.version++;
   model.touch(real);
   model.run(1000);
-  assert.equal(operators.add(spec, region(1)), 'region 2 changed meanwhile');
+  assert.equal(operators.add(spec, region(1)), 'region 2 has changed since the operator was planned');
   assert.equal(operators.size, 0);
 });
 
@@ -130,19 +130,19 @@ test('merge: a pair counts once against merge-schedule-limit', () => {
   assert.deepEqual([operators.count(kind), operators.size], [0, 0]);
 });
 
-test('merge: cancelled on either side, both end with the reason', () => {
+test('merge: cancelling either operator cancels both with the reason', () => {
   for (const id of [1, 2]) {
     const { operators, order, ends } = cluster(BY_HAND);
     order(1, 2);
     operators.cancel(id, 'cancelled by hand');
     const mine = ['cancelled', 'cancelled by hand'];
-    const others = ['cancelled', `ended with the operator of region ${id}: cancelled by hand`];
+    const others = ['cancelled', `cancelled together with the operator of region ${id}: cancelled by hand`];
     assert.deepEqual(ends(1, 2), id === 1 ? [mine, others] : [others, mine]);
     assert.equal(operators.size, 0);
   }
 });
 
-test('merge: a side that is gone ends the pair; both, once', () => {
+test('merge: a region that disappears cancels each operator of the pair once', () => {
   for (const gone of [[1], [2], [1, 2]]) {
     const { model, region, operators, plan, ends } = cluster({ ...BY_HAND, 'schedule.merge-schedule-limit': 4 });
     operators.add({ ...plan(1, 2), kind: 'merge' }, region(1));
@@ -151,27 +151,32 @@ test('merge: a side that is gone ends the pair; both, once', () => {
       model.regions.delete(id);
     }
     model.run(10_000);
-    const mine = ['cancelled', 'the region is gone'];
-    const others = ['cancelled', `ended with the operator of region ${gone[0]}: the region is gone`];
+    const mine = ['cancelled', 'the region no longer exists'];
+    const others = [
+      'cancelled',
+      `cancelled together with the operator of region ${gone[0]}: the region no longer exists`,
+    ];
     assert.deepEqual(ends(1, 2), gone[0] === 1 ? [mine, others] : [others, mine]);
     assert.deepEqual([operators.records(0).length, operators.count('merge')], [2, 0]);
   }
 });
 
-test('merge: a higher priority takes a region out of its pair', () => {
+test('merge: a higher-priority operator replaces one half of the pair', () => {
   const { region, operators, plan, order, ends } = cluster({ ...BY_HAND, 'schedule.merge-schedule-limit': 4 });
   const low = { ...plan(1, 2), kind: 'merge', priority: 1 } as const;
   assert.ok(low.partner);
   operators.add({ ...low, partner: { ...low.partner, spec: { ...low.partner.spec, priority: 1 } } }, region(1));
   order(3, 2);
-  assert.deepEqual(ends(1), [['cancelled', 'ended with the operator of region 2: replaced by admin-merge-region']]);
+  assert.deepEqual(ends(1), [
+    ['cancelled', 'cancelled together with the operator of region 2: replaced by admin-merge-region'],
+  ]);
   assert.deepEqual(
     operators.running().map(({ regionId }) => regionId),
     [2, 3],
   );
 });
 
-test('merge: a source that prepares raises its epoch, which is no foreign change; what is prepared is not ordered again', () => {
+test('merge: PrepareMerge is not treated as a foreign epoch change, and the command is not resent', () => {
   const { model, operators, region, order } = cluster(BY_HAND);
   order(1, 2);
   const { version } = region(1).meta.regionEpoch ?? { version: 0 };
@@ -181,7 +186,7 @@ test('merge: a source that prepares raises its epoch, which is no foreign change
   assert.equal(operators.of(2)?.state, 'running');
 });
 
-test('merge: a target that changes ends the pair; the stores take back what they prepared', () => {
+test('merge: a change of the target cancels the pair, and the stores roll the merge back', () => {
   const { model, real, region, order, ends } = cluster(BY_HAND);
   order(1, 2);
   for (let i = 0; real(1).merging === undefined && i < 20; i++) model.run(200);
@@ -189,20 +194,20 @@ test('merge: a target that changes ends the pair; the stores take back what they
   target.confVer++;
   model.touch(target);
   model.run(10_000);
-  const why = 'members changed by somebody else: conf_ver 1 -> 2';
+  const why = 'the membership was changed outside this operator: conf_ver 1 -> 2';
   assert.deepEqual(ends(1, 2), [
-    ['cancelled', `ended with the operator of region 2: ${why}`],
+    ['cancelled', `cancelled together with the operator of region 2: ${why}`],
     ['cancelled', why],
   ]);
   assert.deepEqual([region(1).meta.regionEpoch?.version, region(1).meta.regionEpoch?.confVer], [3, 2]);
   model.checkCovered();
 });
 
-test('merge: a side that is split ends the pair', () => {
+test('merge: a split of either region cancels the pair', () => {
   for (const id of [1, 2]) {
     const { model, real, order, ends } = cluster(BY_HAND);
     order(1, 2);
-    // A store that split before it heard of the order.
+    // The store split the region before it received the merge command.
     const region = real(id);
     region.version++;
     const middle = `${region.start.padEnd(8, '0')}5`;
@@ -216,7 +221,7 @@ test('merge: a side that is split ends the pair', () => {
   }
 });
 
-test('merge: stores that do not merge let the pair time out', () => {
+test('merge: the pair times out if the stores do not merge', () => {
   const { model, real, operators, order, ends } = cluster(BY_HAND);
   real(1).merging = { target: real(2).meta, atMs: Number.POSITIVE_INFINITY };
   const before = model.orders;
@@ -225,20 +230,20 @@ test('merge: stores that do not merge let the pair time out', () => {
   assert.equal(operators.size, 2);
   assert.ok(model.orders - before > 90, `ordered again every 5 s, ${model.orders - before} times`);
   model.run(2 * MINUTE);
-  const why = 'not done within 600 s: merge region 1 into region 2';
+  const why = 'step timed out after 600 s: merge region 1 into region 2';
   assert.deepEqual(ends(1, 2), [
     ['timeout', why],
-    ['cancelled', `ended with the operator of region 1: ${why}`],
+    ['cancelled', `cancelled together with the operator of region 1: ${why}`],
   ]);
 });
 
-test('merge: a store that falls silent ends the pair, so that both may be split and repaired, and no other is ordered', () => {
+test('merge: a disconnected store cancels the pair, unblocks splits and repairs, and prevents new merges', () => {
   const { model, real, operators, order, ends } = cluster({ ...MERGING, 'schedule.max-merge-region-size': 0 });
   real(1).merging = { target: real(2).meta, atMs: Number.POSITIVE_INFINITY };
   order(1, 2);
   model.store(3).alive = false;
   model.run(MINUTE);
-  const why = 'a merge needs all peers, and store 3 does not report';
+  const why = 'a merge needs all peers, and store 3 has missed heartbeats';
   assert.deepEqual(ends(1, 2)[0], ['cancelled', why]);
   assert.equal(model.coordinator.refusesSplit(1), undefined);
   model.config = { ...model.config, 'schedule.max-merge-region-size': 54 };
@@ -247,7 +252,7 @@ test('merge: a store that falls silent ends the pair, so that both may be split 
   assert.equal(model.merges, 0);
 });
 
-test('merge: a region that became part of another without being asked loses its operator', () => {
+test('merge: a region that is merged unexpectedly loses its operator', () => {
   const { model, real, region, operators, ends } = cluster(BY_HAND);
   const transfer = orderTransferLeader(model.coordinator.view(), region(2), 2);
   assert.ok(typeof transfer === 'object');
@@ -257,10 +262,10 @@ test('merge: a region that became part of another without being asked loses its 
   model.regions.delete(2);
   model.touch(real(1));
   model.run(1000);
-  assert.deepEqual(ends(2), [['cancelled', 'the region is part of region 1 now']]);
+  assert.deepEqual(ends(2), [['cancelled', 'the region was merged into region 1']]);
 });
 
-test('merge: what runs counts as done', () => {
+test('merge: a running merge counts in the store influence', () => {
   const { model, order } = cluster(BY_HAND);
   order(1, 2);
   const influence = model.coordinator.operators.influence();
@@ -275,7 +280,7 @@ test('merge: what runs counts as done', () => {
   );
 });
 
-test('merge: small regions become one, within the limit; what asked to be split is left alone', () => {
+test('merge: small regions are merged within the limit, except for recently split ones', () => {
   const config = { ...MERGING, 'schedule.merge-schedule-limit': 3, 'schedule.split-merge-interval': 2 * MINUTE };
   const { model, real, operators } = cluster(config, 30);
   model.run(MINUTE);
@@ -287,14 +292,17 @@ test('merge: small regions become one, within the limit; what asked to be split 
   });
   assert.equal(most, 3);
   assert.ok(model.merges > 15 && model.regions.size > 1, `${model.merges} merges`);
-  assert.ok(model.regions.has(7), 'split lately');
+  assert.ok(model.regions.has(7), 'split recently');
   model.run(4 * MINUTE);
   assert.deepEqual([...model.regions.keys()].length, 1);
   model.checkCovered();
   model.checkReplicated(3);
 });
 
-/** Splits, merges and trouble at random: no majority is lost, all keys stay covered, and in peace PD knows what is. */
+/**
+ * Runs random splits, merges and faults. No quorum is lost, all keys stay covered, and PD's view converges after the
+ * faults stop.
+ */
 function surviveMerges(seed: number): void {
   const config = { ...MERGING, 'schedule.split-merge-interval': 20_000, 'schedule.max-store-down-time': 2 * MINUTE };
   const stores = ['a', 'b', 'c', 'd', 'e'];
@@ -322,8 +330,8 @@ function surviveMerges(seed: number): void {
   model.checkReplicated(3);
 }
 
-/** `PD_SEEDS=n` runs as many, from `PD_FROM` on. */
+/** `PD_SEEDS=n` runs n seeds, starting at `PD_FROM`. */
 const [from, seeds] = [Number(process.env['PD_FROM'] ?? 1), Number(process.env['PD_SEEDS'] ?? 3)];
 for (let seed = from; seed < from + seeds; seed++) {
-  test(`merge: splits and merges in a cluster in trouble (seed ${seed})`, () => surviveMerges(seed));
+  test(`merge: splits and merges in a cluster with faults (seed ${seed})`, () => surviveMerges(seed));
 }

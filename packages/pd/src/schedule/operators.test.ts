@@ -34,10 +34,10 @@ function transfer(id: number, toStore = 2, more: Partial<OperatorSpec> = {}): Op
   };
 }
 
-test('operators: one a region; only a higher priority replaces', () => {
+test('operators: a region has one operator, which only a higher priority replaces', () => {
   const { region, operators, last } = cluster();
   assert.equal(typeof operators.add(transfer(1), region(1)), 'object');
-  assert.match(String(operators.add(transfer(2), region(1))), /has an operator already: test-1/);
+  assert.match(String(operators.add(transfer(2), region(1))), /already has an operator: test-1/);
   assert.equal(typeof operators.add(transfer(3, 3, { priority: Priority.high }), region(1)), 'object');
   assert.equal(operators.size, 1);
   assert.equal(last(1)?.desc, 'test-3');
@@ -47,7 +47,7 @@ test('operators: one a region; only a higher priority replaces', () => {
   );
 });
 
-test('operators: limits count a kind; 0 switches it off; orders by hand do not ask', () => {
+test('operators: limits apply per kind, 0 disables a kind, and admin operators are exempt', () => {
   const { region, view, operators } = cluster({ 'schedule.leader-schedule-limit': 2 });
   operators.add(transfer(1), region(1));
   operators.add(transfer(2), region(2));
@@ -59,10 +59,10 @@ test('operators: limits count a kind; 0 switches it off; orders by hand do not a
   assert.equal(none.operators.add(transfer(1), none.region(1)), 'leader-schedule-limit is 0');
 });
 
-test('operators: an order that is lost is sent again; a step that takes too long ends the operator', () => {
+test('operators: a lost command is resent, and a slow step times out the operator', () => {
   const { model, region, operators, last } = cluster();
   const before = model.orders;
-  // The target is dead and will never lead.
+  // The target store is down and will never become the leader.
   model.store(2).alive = false;
   model.store(2).lastBeatMs = Number.MAX_SAFE_INTEGER;
   operators.add(transfer(1), region(1));
@@ -71,11 +71,11 @@ test('operators: an order that is lost is sent again; a step that takes too long
   model.run(33_000);
   assert.deepEqual(
     [last(1)?.state, last(1)?.outcome],
-    ['timeout', 'not done within 60 s: transfer leader from store 1 to store 2'],
+    ['timeout', 'step timed out after 60 s: transfer leader from store 1 to store 2'],
   );
 });
 
-test('operators: the target of a step goes away: cancelled, and the reason is kept', () => {
+test('operators: an operator is cancelled with a reason when its target store becomes unavailable', () => {
   const { model, region, operators, last } = cluster();
   model.store(2).alive = false;
   operators.add(transfer(1), region(1));
@@ -83,7 +83,7 @@ test('operators: the target of a step goes away: cancelled, and the reason is ke
   assert.deepEqual([last(1)?.state, last(1)?.outcome], ['cancelled', 'store 2 is Disconnected']);
 });
 
-test('operators: members that somebody else changed end it', () => {
+test('operators: a foreign membership change cancels the operator', () => {
   const { model, region, view, operators } = cluster();
   const spec = orderTransferPeer(view(), region(1), 3, 4);
   assert.ok(typeof spec === 'object');
@@ -96,23 +96,23 @@ test('operators: members that somebody else changed end it', () => {
   model.run(5000);
   const ended = operators.records(0).find(({ desc }) => desc === 'admin-transfer-peer');
   assert.equal(ended?.state, 'cancelled');
-  assert.match(ended?.outcome ?? '', /members changed by somebody else: conf_ver 1 -> \d/);
+  assert.match(ended?.outcome ?? '', /the membership was changed outside this operator: conf_ver 1 -> \d/);
 });
 
-test('operators: a region that is gone takes its operator with it; what ended is forgotten in time', () => {
+test('operators: the operator of a removed region is cancelled, and finished operators expire', () => {
   const { model, region, operators, last } = cluster();
   model.store(2).alive = false;
   operators.add(transfer(1), region(1));
   model.tree.remove(1);
   model.regions.delete(1);
   model.run(5000);
-  assert.deepEqual([last(1)?.state, last(1)?.outcome], ['cancelled', 'the region is gone']);
+  assert.deepEqual([last(1)?.state, last(1)?.outcome], ['cancelled', 'the region no longer exists']);
   model.run(11 * MINUTE);
   assert.equal(last(1), undefined);
   assert.deepEqual(operators.records(0), []);
 });
 
-test('operators: what runs counts as done for those who look at loads', () => {
+test('operators: running operators count in the store influence', () => {
   const { model, region, view, operators } = cluster();
   const store = (id: number) => {
     const found = view().store(id);
@@ -125,7 +125,7 @@ test('operators: what runs counts as done for those who look at loads', () => {
   assert.deepEqual([view().leaderScore(store(1)), view().leaderScore(store(2))], [5, 1]);
 });
 
-test('store limits: full regions cost a token, small ones a fifth, empty ones nothing; tokens come back by the minute', () => {
+test('store limits: full regions cost a token, small ones a fifth and empty ones nothing; tokens refill over time', () => {
   const limits = new StoreLimits(() => ({ 'add-peer': 15, 'remove-peer': 0 }));
   const add = [{ kind: 'add-learner', storeId: 1, peerId: 2 }] as const;
   const remove = [{ kind: 'remove-learner', storeId: 1, peerId: 2 }] as const;

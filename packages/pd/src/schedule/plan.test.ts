@@ -19,7 +19,7 @@ function info(peers: readonly Peer[], leader: number, confVer: number, version =
   return { ...regionFromMeta(meta), leader: meta.peers.find(({ id }) => id === leader) };
 }
 
-/** What a store makes of an order; as strict as stores are. */
+/** Applies a command with the same validation as a store. */
 function execute(peers: Peer[], leader: { id: number }, order: ReturnType<typeof orderOf>): number {
   if (order?.transferLeader !== undefined) {
     leader.id = order.transferLeader.peer?.id ?? 0;
@@ -61,7 +61,7 @@ function execute(peers: Peer[], leader: { id: number }, order: ReturnType<typeof
 const STORES = [1, 2, 3, 4, 5, 6];
 const members = fc.uniqueArray(fc.constantFrom(...STORES), { minLength: 1, maxLength: 5 });
 
-test('plan: from any members to any others, step by step, without demoting the leader or removing a voter', () => {
+test('plan: reaches any membership from any other without demoting the leader or removing a voter', () => {
   const shapes = fc.record({
     from: members,
     learners: fc.nat(7),
@@ -72,7 +72,7 @@ test('plan: from any members to any others, step by step, without demoting the l
   });
   fc.assert(
     fc.property(shapes, ({ from, learners, to, wantedLearners, leader, target }) => {
-      // The first member always votes, so that somebody does.
+      // The first member is always a voter, so that there is at least one.
       const isVoter = (i: number, mask: number): boolean => i === 0 || ((mask >> i) & 1) === 0;
       const peers: Peer[] = from.map((storeId, i) => ({
         id: storeId * 10,
@@ -114,7 +114,7 @@ test('plan: from any members to any others, step by step, without demoting the l
   );
 });
 
-test('plan: wishes that make no sense are refused', () => {
+test('plan: invalid memberships are rejected', () => {
   const region = info([{ id: 1, storeId: 1, role: Voter }], 1, 1);
   const options = { mayLead: () => true, takeId: () => 9 };
   const plan = (wanted: Wanted[], more: object = {}, of = region) => planMembers(of, wanted, { ...options, ...more });
@@ -130,7 +130,7 @@ test('plan: wishes that make no sense are refused', () => {
     /twice/,
   );
   assert.match(String(plan([{ storeId: 1, role: 'voter' }], { leaderStore: 2 })), /store 2 would have no voter/);
-  assert.match(String(plan([{ storeId: 2, role: 'voter' }], { takeId: () => undefined })), /no ids/);
+  assert.match(String(plan([{ storeId: 2, role: 'voter' }], { takeId: () => undefined })), /no peer IDs/);
   const joint = info(
     [
       { id: 1, storeId: 1, role: Voter },
@@ -143,7 +143,7 @@ test('plan: wishes that make no sense are refused', () => {
   assert.match(String(plan([{ storeId: 1, role: 'voter' }], {}, { ...region, leader: undefined })), /no leader/);
 });
 
-test('steps: a new member is there when it has caught up, not before', () => {
+test('steps: adding a peer is done only when it has caught up', () => {
   const step: Step = { kind: 'add-learner', storeId: 2, peerId: 5 };
   const region = info(
     [
@@ -157,10 +157,10 @@ test('steps: a new member is there when it has caught up, not before', () => {
   assert.equal(isDone(step, { ...region, pendingPeers: [peer] }), false);
   assert.equal(orderOf(step, { ...region, pendingPeers: [peer] }), undefined, 'nothing is said twice');
   assert.equal(isDone(step, region), true);
-  assert.match(flawOf({ ...step, peerId: 6 }, region) ?? '', /store 2 has peer 5 already/);
+  assert.match(flawOf({ ...step, peerId: 6 }, region) ?? '', /store 2 already has peer 5/);
 });
 
-test('steps: what cannot be done any more says so', () => {
+test('steps: an impossible step reports the reason', () => {
   const region = info(
     [
       { id: 1, storeId: 1, role: Voter },
@@ -172,24 +172,24 @@ test('steps: what cannot be done any more says so', () => {
   );
   const ref = (storeId: number) => ({ storeId, peerId: storeId });
   const cases: [Step, RegExp][] = [
-    [{ kind: 'transfer-leader', fromStore: 1, toStore: 4 }, /no peer on store 4/],
-    [{ kind: 'transfer-leader', fromStore: 1, toStore: 2 }, /no voter/],
-    [{ kind: 'promote-learner', storeId: 4, peerId: 4 }, /peer 4 on store 4 is gone/],
-    [{ kind: 'demote-voter', ...ref(1) }, /peer 1 leads now/],
+    [{ kind: 'transfer-leader', fromStore: 1, toStore: 4 }, /store 4 has no peer to become the leader/],
+    [{ kind: 'transfer-leader', fromStore: 1, toStore: 2 }, /is not a voter/],
+    [{ kind: 'promote-learner', storeId: 4, peerId: 4 }, /peer 4 on store 4 no longer exists/],
+    [{ kind: 'demote-voter', ...ref(1) }, /peer 1 has become the leader/],
     [{ kind: 'remove-learner', ...ref(3) }, /peer 3 is a voter/],
-    [{ kind: 'enter-joint', promote: [ref(4)], demote: [ref(3)] }, /peer 4 on store 4 is gone/],
-    [{ kind: 'enter-joint', promote: [ref(2)], demote: [ref(1)] }, /peer 1 leads now/],
+    [{ kind: 'enter-joint', promote: [ref(4)], demote: [ref(3)] }, /peer 4 on store 4 no longer exists/],
+    [{ kind: 'enter-joint', promote: [ref(2)], demote: [ref(1)] }, /peer 1 has become the leader/],
   ];
   for (const [step, message] of cases) assert.match(flawOf(step, region) ?? '', message);
 });
 
-test('plan: a joint state is not left while its leader is to be demoted, which its store refuses', () => {
+test('plan: a joint state is not left while its leader is being demoted, which a store would reject', () => {
   const step: Step = { kind: 'leave-joint', promote: [], demote: [{ storeId: 1, peerId: 1 }] };
   const peers = [
     { id: 1, storeId: 1, role: DemotingVoter },
     { id: 2, storeId: 2, role: Voter },
     { id: 3, storeId: 3, role: IncomingVoter },
   ];
-  assert.match(flawOf(step, info(peers, 1, 2)) ?? '', /peer 1 leads now/);
+  assert.match(flawOf(step, info(peers, 1, 2)) ?? '', /peer 1 has become the leader/);
   assert.equal(flawOf(step, info(peers, 2, 2)), undefined);
 });

@@ -15,7 +15,7 @@ import type { SchedulePorts } from './model.ts';
 
 const MINUTE = 60_000;
 
-/** How long it takes until no region has a peer on a store that died; store limits are the narrow place. */
+/** Measures the time until no region has a peer on a failed store. Store limits are the bottleneck. */
 function repairMs(balances: boolean): number {
   const stores = ['a', 'b', 'c', 'd', 'e', 'f'];
   const cluster = new ModelCluster({
@@ -27,7 +27,7 @@ function repairMs(balances: boolean): number {
     sizeMib: () => 96,
     config: { 'schedule.max-store-down-time': MINUTE },
   });
-  // Most regions have nothing on the store that dies, and could be moved to the new stores.
+  // Most regions have no peer on the failing store, and are candidates for balancing to the new stores.
   for (const region of cluster.regions.values()) {
     if (region.id <= 30) continue;
     region.peers = region.peers.map((peer) => (peer.storeId === 3 ? { ...peer, storeId: 4 } : peer));
@@ -43,13 +43,13 @@ function repairMs(balances: boolean): number {
   return cluster.nowMs - sinceMs;
 }
 
-test('priorities: replicas are repaired as fast while there is much to balance as when there is nothing', () => {
+test('priorities: balancing does not slow down the repair of replicas', () => {
   const [alone, beside] = [repairMs(false), repairMs(true)];
   assert.ok(alone < 10 * MINUTE, `${alone} ms`);
   assert.ok(beside <= alone + 3000, `${beside} ms beside balance, ${alone} ms without`);
 });
 
-test('balance-leader: leaders of 10,000 regions are even again 30 s after a store came back', () => {
+test('balance-leader: leaders of 10,000 regions are balanced 30 s after a store returns', () => {
   const prng = new Prng(1);
   const tree = new RegionTree();
   const config = defaultPdConfig();
@@ -82,27 +82,25 @@ test('balance-leader: leaders of 10,000 regions are even again 30 s after a stor
     send: (_, order) => {
       const region = tree.byId(order.regionId ?? 0);
       const to = order.transferLeader?.peer?.storeId ?? 0;
-      // The order, an election with a sync on two disks, and the heartbeat of the new leader.
+      // The delay covers the command, an election with syncs on two disks, and the new leader's heartbeat.
       const atMs = nowMs + prng.int(10, 30);
       if (region !== undefined) events.push({ atMs, run: () => beat(region.meta, to) });
       return true;
     },
     events: {
-      ...{
-        operator: ignore,
-        operatorStarted: ignore,
-        operatorFinished: ignore,
-        limited: ignore,
-        stepFinished: ignore,
-        checker: ignore,
-        scheduler: ignore,
-      },
+      operator: ignore,
+      operatorStarted: ignore,
+      operatorFinished: ignore,
+      limited: ignore,
+      stepFinished: ignore,
+      checker: ignore,
+      scheduler: ignore,
       storeLimited: ignore,
       note: ignore,
     },
   };
   const rates = (): Record<'add-peer' | 'remove-peer', number> => ({ 'add-peer': 15, 'remove-peer': 15 });
-  // As PD's own timer: what happens is acted upon 10 ms later.
+  // As with PD's own timer, an event is handled 10 ms later.
   const coordinator = new Coordinator(ports, rates, () => {
     tickMs = Math.min(tickMs, nowMs + 10);
   });
@@ -114,7 +112,7 @@ test('balance-leader: leaders of 10,000 regions are even again 30 s after a stor
       startKey: id === 1 ? Buffer.alloc(0) : key(id),
       endKey: id === 10_000 ? Buffer.alloc(0) : key(id + 1),
     };
-    // Store 3 was away: the others lead all.
+    // Store 3 was down, so the other stores have all the leaders.
     beat(ownRegion({ id, ...ends, peers, regionEpoch: { confVer: 1, version: 1 } }), 1 + (id % 2));
   }
   const leaders = (): number[] => stores.map(({ id }) => tree.byStore.loadOf(id).leaders);

@@ -1,4 +1,7 @@
-/** Random clusters under random placement rules: what can be satisfied is, and no region loses voters on the way. */
+/**
+ * Random clusters under random placement rules: every satisfiable rule is satisfied, and no region loses voters in the
+ * process.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
@@ -28,7 +31,9 @@ function randomRules(prng: Prng): Rule[] {
   });
 }
 
-/** The most places of the rules that stores can fill: a matching, grown along augmenting paths. */
+/**
+ * Returns the maximum number of replica slots that the stores can fill, by bipartite matching with augmenting paths.
+ */
 function mostSeats(cluster: ModelCluster, rules: readonly Rule[]): number {
   const stores = cluster.views();
   const seats = rules.flatMap((rule) => Array.from({ length: rule.count }, () => rule));

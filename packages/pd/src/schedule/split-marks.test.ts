@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SplitMarks } from './split-marks.ts';
 
-test('split marks: since when, moved on by another split, gone with the region or in time', () => {
+test('split marks: a mark is renewed by another split, and removed with its region or on expiry', () => {
   const marks = new SplitMarks();
   marks.mark(1, 1000, 500);
   marks.mark(2, 1200, 500);
@@ -18,7 +18,7 @@ test('split marks: since when, moved on by another split, gone with the region o
   assert.equal(marks.sinceMs(4, 1900), 0);
 });
 
-test('split marks: many at once are bounded, the oldest go', () => {
+test('split marks: their number is bounded, and the oldest are dropped', () => {
   const marks = new SplitMarks();
   for (let id = 0; id < 200_001; id++) marks.mark(id, 0, 1000);
   assert.deepEqual([marks.sinceMs(0, 0), marks.sinceMs(1, 0)], [Number.POSITIVE_INFINITY, 0]);

@@ -59,7 +59,7 @@ test('heat map: sums are kept through splits, merges, grouping and ageing', () =
   );
 });
 
-test('heat map: combining never makes more ranges than allowed and keeps what is hot apart', () => {
+test('heat map: combining respects the range limit and keeps hot ranges separate', () => {
   const cold = Array.from({ length: 2000 }, (_, i) => `k${String(i).padStart(4, '0')}`);
   const source = {
     starts: cold,
@@ -73,7 +73,7 @@ test('heat map: combining never makes more ranges than allowed and keeps what is
   assert.deepEqual(sumOf([column]), sumOf([source]));
 });
 
-test('heat map: groups of neighbours are at most as many as asked for', () => {
+test('heat map: the number of groups does not exceed the limit', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(100)), fc.integer({ min: 1, max: 20 }), (heats, most) => {
       const groups = quietGroups(Float64Array.from(heats), most);
@@ -83,7 +83,7 @@ test('heat map: groups of neighbours are at most as many as asked for', () => {
   );
 });
 
-test('heat map: a heartbeat is spread over the minutes that it tells of, and six hours are kept', () => {
+test('heat map: a heartbeat is spread over the minutes that it covers, and six hours are kept', () => {
   const map = new HeatMap();
   const region = { startKey: '', endKey: undefined, seconds: 60, amounts: [600, 0, 0, 0] };
   const startMs = Math.floor(START_MS / MINUTE_MS) * MINUTE_MS;
@@ -97,11 +97,11 @@ test('heat map: a heartbeat is spread over the minutes that it tells of, and six
   const spanMs = (columns.at(-1)?.endMs ?? 0) - (columns[0]?.startMs ?? 0);
   assert.ok(spanMs >= 6 * 60 * MINUTE_MS && spanMs < 6.3 * 60 * MINUTE_MS, `${spanMs / MINUTE_MS} minutes`);
   assert.ok(columns.length < 130);
-  // Nothing was heard for a night: what is left is from now.
+  // After a night without heartbeats, only the new traffic remains.
   assert.ok(map.columns(startMs + 2000 * MINUTE_MS).every((column) => column.amounts.length === 0));
 });
 
-test('heat map: long keys that begin alike, and a clock that goes back, lose nothing', () => {
+test('heat map: no traffic is lost with long common prefixes or a clock that goes backwards', () => {
   const map = new HeatMap();
   const long = 'x'.repeat(300);
   map.add(START_MS, { startKey: `${long}a`, endKey: `${long}b`, seconds: 60, amounts: [7, 0, 0, 0] });

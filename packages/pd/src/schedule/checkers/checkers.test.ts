@@ -20,7 +20,10 @@ import { Checkers } from './checkers.ts';
 
 const { Voter, Learner, IncomingVoter, DemotingVoter } = metapb.PeerRole;
 
-/** `2`, `3:Down`, `3:Down+` (for long): a store and its state; hosts are its id unless named with `@`, then with `/` its process. */
+/**
+ * Parses a store and its state: `2`, `3:Down` or `3:Down+` (down for a long time). The host is the ID unless `@` names
+ * one, and `/` names the process.
+ */
 function stores(text: string): StoreView[] {
   return text.split(' ').map((word) => {
     const [, id = '', host = id, process = '', state = 'Up', long] =
@@ -39,7 +42,10 @@ function stores(text: string): StoreView[] {
 
 const ROLES: Readonly<Record<string, number>> = { L: Learner, I: IncomingVoter, D: DemotingVoter };
 
-/** `1* 2 3L 4L?`: the leader, a voter, a learner, one that lags; `!` is silent. Peer ids are ten times the store's. */
+/**
+ * Parses peers such as `1* 2 3L 4L?`: the leader, a voter, a learner and a pending learner. `!` marks a down peer. A
+ * peer's ID is ten times its store's.
+ */
 function region(text: string): RegionInfo {
   const peers: metapb.PeerInit[] = [];
   const pending: metapb.Peer[] = [];
@@ -60,7 +66,7 @@ function region(text: string): RegionInfo {
   return { ...base, leader: meta.peers.find(({ id }) => id === leader), pendingPeers: pending, downPeers: down };
 }
 
-/** What the checkers say, in words: the operator and its steps, or why not. */
+/** Describes the checkers' verdict: the operator and its steps, or the reason why there is none. */
 function verdict(cluster: string, about: string, config: Partial<PdConfig> = {}, rules: readonly Rule[] = []): string {
   const info = region(about);
   const tree = new RegionTree();
@@ -113,7 +119,7 @@ const CASES: readonly (readonly [string, string, string, RegExp | string, Partia
     'missing, no store',
     '1 2',
     '1* 2',
-    /^2 of 3 replicas, but no store can take another peer: store 1 holds a peer already; store 2/,
+    /^2 of 3 replicas, but no store can take another peer: store 1 already has a peer; store 2/,
   ],
   ['missing, the free store is away', '1 2 3:Disconnected', '1* 2', /store 3 is Disconnected$/],
   ['missing, only a shared host is free', '1@a 2@b 3@a', '1* 2', /^make-up-replica: add learner peer 100 on store 3/],
@@ -121,7 +127,7 @@ const CASES: readonly (readonly [string, string, string, RegExp | string, Partia
     'missing, isolation demanded',
     '1@a 2@b 3@a',
     '1* 2',
-    /store 3 is not apart by host$/,
+    /store 3 is not isolated by host$/,
     { 'replication.isolation-level': 'host' },
   ],
   ['missing, best by host', '1@a 2@b 3@a 4@c', '1* 2', /^make-up-replica: add learner peer 100 on store 4/],
@@ -204,7 +210,7 @@ const CASES: readonly (readonly [string, string, string, RegExp | string, Partia
 
   ['one too many: the crowded host', '1@a 2@b 3@c 4@a', '1* 2 3 4', /^remove-extra-replica: demote voter peer 40/],
   [
-    'one too many: not while others are away',
+    'one too many: not while other replicas are unavailable',
     '1 2:Disconnected 3:Disconnected 4',
     '1* 2! 3! 4',
     /^remove-extra-replica: demote voter peer 30/,
@@ -244,7 +250,7 @@ for (const [about, cluster, members, wanted, config] of CASES) {
   });
 }
 
-/** `voter 2 in b,c`, `leader 1 in a`: role, count and hosts. */
+/** Parses a rule's role, count and hosts, such as `voter 2 in b,c` or `leader 1 in a`. */
 function rules(...texts: readonly string[]): Rule[] {
   return texts.map((text, i) => {
     const [role = '', count = '', op = '', hosts = ''] = text.split(' ');
@@ -298,7 +304,7 @@ const RULE_CASES: readonly (readonly [string, string, string, readonly string[],
     '1@a 2@b 3@c',
     '1* 2',
     ['voter 2 in a,b', 'learner 1 in d'],
-    'no store fits rule r1 of group g, because store 1 has host=a, wanted is in d; store 2 has host=b, wanted is in d; store 3 has host=c, wanted is in d',
+    'no store fits rule r1 of group g, because store 1 has host=a, but the rule requires in d; store 2 has host=b, but the rule requires in d; store 3 has host=c, but the rule requires in d',
   ],
   [
     'voters stay where they do not belong while no store fits',

@@ -19,7 +19,7 @@ import { checkMerge, whyNotMerged } from './merge-checker.ts';
 const HOUR = 3_600_000;
 const { Voter, Learner, IncomingVoter } = metapb.PeerRole;
 
-/** A region of the row under test: [start, end) on stores, the first of which leads. */
+/** Creates a test region [start, end) on the given stores. The first store has the leader. */
 interface Shape {
   readonly end?: string;
   readonly mib?: number;
@@ -65,13 +65,13 @@ interface Case {
   readonly hot?: readonly number[];
   readonly busy?: readonly number[];
   readonly keyspaces?: readonly number[];
-  /** Region to how long ago it was split. */
+  /** The time since each region was split, by region ID. */
   readonly split?: readonly [number, number];
   readonly startedAgoMs?: number;
   readonly full?: string;
 }
 
-/** What the checker makes of region 2: its steps, or `event: words`, or what it waits for. */
+/** Describes the verdict for region 2: its steps, `event: reason`, or what it is waiting for. */
 function verdict(row: Case): string {
   const [start, end] = row.seams ?? ['g', 'p'];
   const tree = new RegionTree();
@@ -121,7 +121,7 @@ function verdict(row: Case): string {
 
 const AFTER = 'merge region 2 into region 3';
 const BEFORE = 'merge region 2 into region 1';
-/** `t` and a table's id, then a row, memcomparable; the last byte of the id stands in the second group. */
+/** A memcomparable row key: `t`, a table ID and a row. The last byte of the ID is in the second group. */
 const row = (table: number, prefix = ''): string => encode(`${prefix}t\x80\0\0\0\0\0\0${String.fromCharCode(table)}_r`);
 /** Memcomparable form. */
 function encode(text: string): string {
@@ -143,9 +143,13 @@ const CASES: readonly (readonly [string, Case, string])[] = [
   [
     'the last region, one way only',
     { after: undefined, config: { 'schedule.enable-one-way-merge': true } },
-    'merge adj-not-exist: no region there',
+    'merge adj-not-exist: no adjacent region',
   ],
-  ['nobody around', { before: undefined, after: undefined }, 'merge adj-not-exist: no region there; no region there'],
+  [
+    'no neighbours',
+    { before: undefined, after: undefined },
+    'merge adj-not-exist: no adjacent region; no adjacent region',
+  ],
 
   ['just small enough', { middle: { mib: 54, keys: 540_000 } }, AFTER],
   ['not small', { middle: { mib: 55 } }, 'fine'],
@@ -154,35 +158,31 @@ const CASES: readonly (readonly [string, Case, string])[] = [
   ['keys by settings', { config: { 'schedule.max-merge-region-keys': 999 } }, 'fine'],
   ['size 0 switches it off', { config: { 'schedule.max-merge-region-size': 0 } }, 'fine'],
   ['limit 0 switches it off', { config: { 'schedule.merge-schedule-limit': 0 } }, 'fine'],
-  ['has not told its size', { middle: { mib: 0 } }, 'fine'],
+  ['has not reported its size', { middle: { mib: 0 } }, 'fine'],
   [
     'the limit is reached',
     { full: 'merge-schedule-limit is 8' },
-    'waits: small enough to be merged, and waits: merge-schedule-limit is 8',
+    'waits: small enough to be merged, but is waiting: merge-schedule-limit is 8',
   ],
 
   [
     'PD has just started',
     { startedAgoMs: HOUR - 1 },
-    'merge recently-start: PD started less than split-merge-interval ago and does not know what was split before',
+    'merge recently-start: PD started less than split-merge-interval ago and has no record of earlier splits',
   ],
   ['PD has been there for the interval', { startedAgoMs: HOUR }, AFTER],
-  ['split lately', { split: [2, HOUR - 1] }, 'merge recently-split: it was split lately'],
+  ['split recently', { split: [2, HOUR - 1] }, 'merge recently-split: it was split recently'],
   ['split long ago', { split: [2, HOUR] }, AFTER],
   ['split long enough ago by settings', { split: [2, 1000], config: { 'schedule.split-merge-interval': 900 } }, AFTER],
-  ['the neighbour was split lately: the other one', { split: [3, 5] }, BEFORE],
+  ['the neighbour was split recently: the other one', { split: [3, 5] }, BEFORE],
 
-  ['a peer lags', { middle: { mark: 'pending' } }, 'merge special-peer: a peer of it is down or lags'],
-  ['a peer is down', { middle: { mark: 'down' } }, 'merge special-peer: a peer of it is down or lags'],
-  ['no leader', { middle: { mark: 'no-leader' } }, 'merge special-peer: a peer of it is down or lags'],
-  ['joint', { middle: { mark: 'joint' } }, 'merge special-peer: a peer of it is down or lags'],
-  ['a learner', { middle: { mark: 'learner' } }, 'merge abnormal-replica: it has not the wanted replicas'],
-  ['a replica is missing', { middle: { stores: [1, 2] } }, 'merge abnormal-replica: it has not the wanted replicas'],
-  [
-    'a replica too many',
-    { middle: { stores: [1, 2, 3, 4] } },
-    'merge abnormal-replica: it has not the wanted replicas',
-  ],
+  ['a peer lags', { middle: { mark: 'pending' } }, 'merge special-peer: it has no leader or an unhealthy peer'],
+  ['a peer is down', { middle: { mark: 'down' } }, 'merge special-peer: it has no leader or an unhealthy peer'],
+  ['no leader', { middle: { mark: 'no-leader' } }, 'merge special-peer: it has no leader or an unhealthy peer'],
+  ['joint', { middle: { mark: 'joint' } }, 'merge special-peer: it has no leader or an unhealthy peer'],
+  ['a learner', { middle: { mark: 'learner' } }, 'merge abnormal-replica: it is not fully replicated'],
+  ['a replica is missing', { middle: { stores: [1, 2] } }, 'merge abnormal-replica: it is not fully replicated'],
+  ['a replica too many', { middle: { stores: [1, 2, 3, 4] } }, 'merge abnormal-replica: it is not fully replicated'],
   [
     'as many replicas as there are stores',
     {
@@ -198,13 +198,13 @@ const CASES: readonly (readonly [string, Case, string])[] = [
   ['the neighbour is hot: the other one', { hot: [3] }, BEFORE],
   ['both are hot', { hot: [1, 3] }, 'merge adj-region-hot: region 3 is hot; region 1 is hot'],
   ['the neighbour has an operator', { busy: [3] }, BEFORE],
-  ['the neighbour has not told its size', { after: { mib: 0 } }, BEFORE],
+  ['the neighbour has not reported its size', { after: { mib: 0 } }, BEFORE],
   ['the neighbour is not healthy', { after: { mark: 'pending' } }, BEFORE],
   ['the neighbour has a learner', { after: { mark: 'learner' } }, BEFORE],
   [
     'neither neighbour is well',
     { before: { mark: 'down' }, after: { stores: [1, 2] } },
-    'merge adj-abnormal-replica: region 3 has not the wanted replicas; a peer of region 1 is down or lags',
+    'merge adj-abnormal-replica: region 3 is not fully replicated; region 1 has no leader or an unhealthy peer',
   ],
 
   [
@@ -217,7 +217,7 @@ const CASES: readonly (readonly [string, Case, string])[] = [
   [
     'the peers would move to a store that leaves',
     { before: undefined, after: { stores: [1, 2, 4] }, states: { 4: 'Offline' } },
-    'merge adj-abnormal-peerstore: region 3 cannot be joined on its stores: store 4 is Offline; no region there',
+    'merge adj-abnormal-peerstore: region 3 is on a store that cannot take a peer: store 4 is Offline; no adjacent region',
   ],
   ['both are on a store that leaves', { states: { 3: 'Offline' } }, AFTER],
 
@@ -255,18 +255,18 @@ const CASES: readonly (readonly [string, Case, string])[] = [
   [
     'one table id in two keyspaces',
     { seams: [row(1, 'x\0\0\x01'), row(1, 'x\0\0\x02')], before: undefined, config: SAME_TABLE },
-    'merge adj-disallow-merge: region 3 belongs to another table; no region there',
+    'merge adj-disallow-merge: region 3 belongs to another table; no adjacent region',
   ],
 
   [
     'between two keyspaces',
     { seams: ['g', encode('x\0\0\x02')], before: undefined, keyspaces: [0, 1, 2] },
-    'merge adj-disallow-merge: region 3 lies across the border of a keyspace; no region there',
+    'merge adj-disallow-merge: region 3 is across a keyspace boundary; no adjacent region',
   ],
   [
     'at the end of a keyspace',
     { seams: [encode('r\0\0\x05'), 'z'], after: undefined, keyspaces: [4] },
-    'merge adj-not-exist: no region there; region 1 lies across the border of a keyspace',
+    'merge adj-not-exist: no adjacent region; region 1 is across a keyspace boundary',
   ],
   ['where a keyspace could be', { seams: ['g', encode('x\0\0\x02')], before: undefined, keyspaces: [0] }, AFTER],
   ['inside a keyspace', { seams: ['g', encode('x\0\0\x02k')], before: undefined, keyspaces: [1, 2] }, AFTER],

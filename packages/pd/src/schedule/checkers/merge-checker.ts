@@ -80,7 +80,7 @@ export function silentStore(region: RegionInfo, storeOf: (id: number) => StoreVi
 }
 
 function refusesState(view: View, region: RegionInfo): Refusal | undefined {
-  if (!isHealthy(region)) return no('special-peer', 'it has a down or pending peer');
+  if (!isHealthy(region)) return no('special-peer', 'it has no leader or an unhealthy peer');
   const silent = silentStore(region, (id) => view.store(id));
   if (silent !== undefined) return no('special-peer', `store ${silent} has missed heartbeats`);
   if (!view.isReplicated(region)) return no('abnormal-replica', 'it is not fully replicated');
@@ -126,7 +126,7 @@ function refusesPlace(view: View, region: RegionInfo, target: RegionInfo): Refus
   const it = `region ${target.meta.id}`;
   const border = refusesBorder(view, region, target);
   if (border !== undefined) return no('adj-disallow-merge', `${it} ${border}`);
-  if (!isHealthy(target)) return no('adj-special-peer', `${it} has a down or pending peer`);
+  if (!isHealthy(target)) return no('adj-special-peer', `${it} has no leader or an unhealthy peer`);
   const silent = silentStore(target, (id) => view.store(id));
   if (silent !== undefined)
     return no('adj-special-peer', `store ${silent}, where ${it} has a peer, has missed heartbeats`);

@@ -7,12 +7,12 @@ import { LoadHistory, PERIODS_MS, PHASES } from './load-history.ts';
 const MINUTE = 60_000;
 const PLAIN = ['balance-leader-scheduler', 'balance-region-scheduler', 'balance-hot-region-scheduler'];
 
-/** Six groups of regions whose loads peak one after the other, every ten minutes; the schedulers that are compared see the same. */
+/** Six groups of regions whose loads peak in sequence every ten minutes. All compared schedulers get the same load. */
 function wave(id: number, ms: number): number {
   return 200 + 3000 * (0.5 + 0.5 * Math.sin(2 * Math.PI * (ms / (10 * MINUTE) + (id % 6) / 6))) ** 2;
 }
 
-/** The last 20 of 50 minutes: how uneven stores were at most in 99 % of the time, and how much was moved. */
+/** Measures the last 20 of 50 minutes: the p99 imbalance between stores, and the number of moves. */
 function judge(schedulers: readonly string[]): {
   readonly worst: number;
   readonly moves: number;
@@ -37,15 +37,15 @@ function judge(schedulers: readonly string[]): {
   return { worst: found[118] ?? 0, moves, says };
 }
 
-test('forecast: where loads repeat, leaders lie so that nothing has to be moved at each peak', () => {
+test('forecast: under periodic load, leaders are placed so that peaks need no moves', () => {
   const plain = judge(PLAIN);
   const forecast = judge([...PLAIN, 'forecast-leader-scheduler']);
-  assert.match(forecast.says, /^loads repeat every 10 min; peaks to come: store 1: \d+\/s/);
+  assert.match(forecast.says, /^load repeats every 10 min; forecast peaks: store 1: \d+\/s/);
   assert.ok(forecast.moves * 5 <= plain.moves, `${forecast.moves} moves, ${plain.moves} without`);
   assert.ok(forecast.worst <= plain.worst * 1.1, `${forecast.worst} times the mean, ${plain.worst} without`);
 });
 
-test('forecast: a period is believed only after a whole round, and follows a load that grows', () => {
+test('forecast: a period is trusted only after a full cycle, and the forecast follows growth', () => {
   const history = new LoadHistory();
   const load = (ms: number): number => 1000 + 500 * Math.sin((2 * Math.PI * ms) / (PERIODS_MS[0] ?? 1));
   for (let ms = 0; ms < 9 * MINUTE; ms += 10_000) history.observe(ms, load(ms));
@@ -63,7 +63,7 @@ test('forecast: a period is believed only after a whole round, and follows a loa
   assert.ok(Math.max(...next) > 2000, `a peak of ${Math.max(...next)}`);
 });
 
-test('forecast: a day is believed after two, though nothing changes from one minute to the next', () => {
+test('forecast: a daily period is detected after two days, although the load changes slowly', () => {
   const history = new LoadHistory();
   const day = PERIODS_MS[2] ?? 0;
   const load = (ms: number): number => 1000 + 500 * Math.sin((2 * Math.PI * ms) / day) + 50 * Math.sin(ms);
@@ -73,7 +73,7 @@ test('forecast: a day is believed after two, though nothing changes from one min
   assert.ok(minutes !== undefined && minutes.error > minutes.still * 0.9, JSON.stringify(minutes));
 });
 
-test('forecast: what was learned outlives the scheduler', () => {
+test('forecast: the learned state survives a restart of the scheduler', () => {
   const old = new ForecastLeader();
   const history = new LoadHistory();
   for (let ms = 0; ms < 30 * MINUTE; ms += 10_000) history.observe(ms, wave(1, ms));

@@ -14,7 +14,7 @@ function hotCluster(seed: number, regions: number, reads: (id: number) => number
 const hotMoves = (cluster: ModelCluster): number =>
   cluster.log.filter((line) => line.includes('operator started') && /(transfer|move)-hot/.test(line)).length;
 
-test('hot regions: what was one region and is read much ends on stores of its own, and stays there', () => {
+test('hot regions: the read-hot parts of a split region move to separate stores and stay there', () => {
   for (const seed of [1, 2, 3]) {
     const cluster = hotCluster(seed, 12, (id) => (id <= 2 ? 3900 : 10));
     cluster.run(120_000);
@@ -28,7 +28,7 @@ test('hot regions: what was one region and is read much ends on stores of its ow
   }
 });
 
-test('hot regions: many of them are spread until no store bears much more than its share; then all schedulers rest', () => {
+test('hot regions: many hot regions are spread until the load is balanced, and then scheduling stops', () => {
   const cluster = hotCluster(5, 40, (id) => id * 100, 5);
   cluster.run(600_000);
   const settled = cluster.log.length;
@@ -39,7 +39,7 @@ test('hot regions: many of them are spread until no store bears much more than i
   assert.ok(Math.max(...reads) < mean * 1.2, `${reads}`);
 });
 
-test('hot regions: a short burst moves nothing, and neither does traffic that nobody can share', () => {
+test('hot regions: neither a short burst nor indivisible traffic causes a move', () => {
   const burst = hotCluster(1, 6, () => 0);
   burst.reads = ({ id }) => (id === 1 && burst.nowMs % 60_000 < 12_000 ? 5000 : 0);
   burst.run(300_000);
@@ -49,7 +49,7 @@ test('hot regions: a short burst moves nothing, and neither does traffic that no
   assert.equal(hotMoves(single), 0);
 });
 
-test('hot regions: settings are those of TiKV PD, and so are their refusals', () => {
+test('hot regions: settings and their validation match TiKV PD', () => {
   const scheduler = new HotRegion();
   scheduler.configure({ 'read-priorities': ['byte', 'key'], 'min-hot-query-rate': 50 });
   assert.equal(scheduler.config['min-hot-query-rate'], 50);
@@ -60,7 +60,7 @@ test('hot regions: settings are those of TiKV PD, and so are their refusals', ()
   assert.deepEqual(scheduler.config['read-priorities'], ['byte', 'key']);
 });
 
-test('hot regions: one that is too much for any store is cut by its buckets, until all stores bear their share', () => {
+test('hot regions: a region that overloads any store is split by its buckets until the load is balanced', () => {
   const cluster = hotCluster(3, 4, () => 0);
   const borders = Array.from({ length: 16 }, (_, i) => `00000001${i.toString(16)}`);
   const inside = ({ start, end }: { start: string; end: string }): number =>

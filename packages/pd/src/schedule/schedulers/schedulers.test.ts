@@ -5,7 +5,7 @@ import { SchedulerError } from './scheduler.ts';
 
 const MINUTE = 60_000;
 
-/** Six stores, of which three hold everything. */
+/** Six stores, three of which hold all regions. */
 function cluster(regions: number, hosts = ['a', 'b', 'c', 'd', 'e', 'f']) {
   const model = new ModelCluster({ seed: 11, stores: hosts, regions, initial: [1, 2, 3], sizeMib: () => 30 });
   model.run(2000);
@@ -16,7 +16,7 @@ function spread(counts: readonly number[]): number {
   return Math.max(...counts) - Math.min(...counts);
 }
 
-test('scatter: peers and leaders of a group end up even, whatever other groups have', () => {
+test('scatter: the peers and leaders of a group are balanced independently of other groups', () => {
   const model = cluster(60);
   const { coordinator } = model;
   for (const [id, { start }] of model.regions) {
@@ -44,7 +44,7 @@ test('scatter: peers and leaders of a group end up even, whatever other groups h
   }
 });
 
-test('evict-leader: the stores lead nothing while it is there, and get leaders again afterwards', () => {
+test('evict-leader: the stores have no leaders until the scheduler is removed', () => {
   const model = cluster(12, ['a', 'b', 'c']);
   const { schedulers } = model.coordinator;
   model.schedule('balance-leader-scheduler');
@@ -57,7 +57,7 @@ test('evict-leader: the stores lead nothing while it is there, and get leaders a
   assert.deepEqual(model.counts('leaders'), [4, 4, 4]);
 });
 
-test('evict-leader: a pause lets the store lead again; grant-leader gives it all', () => {
+test('evict-leader: a pause lets the store lead again; grant-leader moves all leaders to it', () => {
   const model = cluster(6, ['a', 'b', 'c']);
   const { schedulers } = model.coordinator;
   schedulers.put('evict-leader-scheduler', { config: { stores: [1] }, pausedUntilWallMs: model.nowMs + 100 * MINUTE });
@@ -68,7 +68,7 @@ test('evict-leader: a pause lets the store lead again; grant-leader gives it all
   assert.deepEqual(model.counts('leaders'), [0, 0, 6]);
 });
 
-test('shuffle: leaders and peers wander, replicas stay whole', () => {
+test('shuffle: leaders and peers move, and regions stay fully replicated', () => {
   const model = cluster(6);
   model.schedule('shuffle-leader-scheduler', 'shuffle-region-scheduler');
   model.run(MINUTE);
@@ -81,7 +81,7 @@ test('shuffle: leaders and peers wander, replicas stay whole', () => {
   model.checkReplicated(3);
 });
 
-test('balance-region: a limit of 0 and a halt hold it back; then data evens out', () => {
+test('balance-region: a limit of 0 or halt-scheduling blocks it; afterwards data is balanced', () => {
   const model = cluster(30);
   model.config = { ...model.config, 'schedule.region-schedule-limit': 0 };
   model.schedule('balance-region-scheduler');
@@ -99,21 +99,21 @@ test('balance-region: a limit of 0 and a halt hold it back; then data evens out'
   assert.ok(spread(model.counts('peers')) <= 2, `${model.counts('peers')}`);
 });
 
-test('schedulers: wrong settings are refused with the reason', () => {
+test('schedulers: invalid settings are rejected with the reason', () => {
   const { schedulers } = cluster(1).coordinator;
   const put = (name: string, config: Record<string, unknown>) => () =>
     schedulers.put(name, { config, pausedUntilWallMs: 0 });
   for (const [name, config, message] of [
-    ['dance-scheduler', {}, /unknown scheduler dance-scheduler, known are: balance-leader-scheduler/],
+    ['dance-scheduler', {}, /unknown scheduler dance-scheduler; expected one of: balance-leader-scheduler/],
     ['balance-leader-scheduler', { batch: 0 }, /between 1 and 100/],
-    ['evict-leader-scheduler', {}, /needs the id of a store/],
-    ['grant-leader-scheduler', { stores: [0] }, /needs the id of a store/],
+    ['evict-leader-scheduler', {}, /requires a store ID/],
+    ['grant-leader-scheduler', { stores: [0] }, /requires a store ID/],
   ] as const) {
     assert.throws(put(name, config), (error) => error instanceof SchedulerError && message.test(error.message), name);
   }
 });
 
-test('random-merge: regions of any size become fewer, within the limit', () => {
+test('random-merge: merges regions of any size, within the limit', () => {
   const model = cluster(20, ['a', 'b', 'c']);
   model.config = { ...model.config, 'schedule.merge-schedule-limit': 0 };
   model.schedule('random-merge-scheduler');
@@ -129,10 +129,10 @@ test('random-merge: regions of any size become fewer, within the limit', () => {
   assert.equal(model.regions.size, 1);
   model.checkCovered();
   const { summary } = model.coordinator.schedulers.diagnosis('random-merge-scheduler') ?? {};
-  assert.match(summary ?? '', /leads no free region|has no neighbour/);
+  assert.match(summary ?? '', /leads no schedulable region|has no neighbour/);
 });
 
-test('evict-slow-store: one slow store loses its leaders until it has been well for a while; several keep theirs', () => {
+test('evict-slow-store: evicts a single slow store until it has recovered, but not several slow stores', () => {
   const model = cluster(12, ['a', 'b', 'c']);
   model.schedule('balance-leader-scheduler', 'evict-slow-store-scheduler');
   model.coordinator.schedulers.put('evict-slow-store-scheduler', {
@@ -155,7 +155,7 @@ test('evict-slow-store: one slow store loses its leaders until it has been well 
   assert.deepEqual(model.counts('leaders'), [4, 4, 4]);
 });
 
-test('evict-stopping-store: a store that is about to stop loses its leaders; when several are, they keep theirs', () => {
+test('evict-stopping-store: evicts a single stopping store, but not several', () => {
   const model = cluster(12, ['a', 'b', 'c']);
   model.schedule('balance-leader-scheduler', 'evict-stopping-store-scheduler');
   model.run(MINUTE);
@@ -172,7 +172,7 @@ test('evict-stopping-store: a store that is about to stop loses its leaders; whe
   assert.deepEqual(model.counts('leaders'), [4, 4, 4]);
 });
 
-test('scatter-range and balance-range: a range is even by itself', () => {
+test('scatter-range and balance-range: a range is balanced independently of other regions', () => {
   const model = cluster(60, ['a', 'b', 'c', 'd']);
   const inRange = (): number[] => {
     const leaders = new Map([1, 2, 3, 4].map((id) => [id, 0]));

@@ -12,7 +12,7 @@ function cluster(): ModelCluster {
   return model;
 }
 
-test('evict-slow-trend: leaves the store that became slower while others answer less, until it is as fast as they', () => {
+test('evict-slow-trend: evicts a store that slows down while throughput drops, until it is as fast as the others', () => {
   const model = cluster();
   const { schedulers } = model.coordinator;
   schedulers.put('evict-slow-trend-scheduler', { config: { 'recovery-duration': 120 }, pausedUntilWallMs: 0 });
@@ -27,7 +27,7 @@ test('evict-slow-trend: leaves the store that became slower while others answer 
   trend(2, 100, 0, -0.2);
   model.run(MINUTE);
   assert.deepEqual(model.counts('leaders'), [0, 6, 6]);
-  // It is usual by now, and still slow.
+  // The trend has flattened, but the store is still slow.
   trend(1, 300, 0, 0);
   model.run(3 * MINUTE);
   assert.deepEqual(model.counts('leaders'), [0, 6, 6]);
@@ -36,7 +36,7 @@ test('evict-slow-trend: leaves the store that became slower while others answer 
   assert.deepEqual(model.counts('leaders'), [4, 4, 4]);
 });
 
-test('label scheduler: leaders leave stores that a label marks, and do not come back while it does', () => {
+test('label scheduler: leaders stay off stores with a reject-leader label', () => {
   const model = cluster();
   model.store(2).isRejected = true;
   model.run(MINUTE);
