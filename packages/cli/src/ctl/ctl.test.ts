@@ -115,7 +115,7 @@ test('ctl region: finds regions by ID, key and health, and explains their schedu
   assert.match(await ok('region', 'top', 'size'), row);
   assert.match(await ok('region', 'list'), /\n2 +\(first\)/);
   assert.doesNotMatch(await ok('region', 'check', 'miss-peer'), row);
-  assert.match(await ok('region', 'explain', '2'), /^the region is as it should be/);
+  assert.match(await ok('region', 'explain', '2'), /^the region needs no scheduling/);
   assert.match(await ok('region', 'scatter', '2'), /^100 % scattered/);
   assert.match(await ok('region', 'hot', 'read'), /^REGION +STORE +ROLE +BYTES\/S/);
   assert.match(await ok('region', 'hot', 'buckets'), /^REGION +START KEY/);
@@ -128,7 +128,7 @@ test('ctl region: finds regions by ID, key and health, and explains their schedu
   await ok('operator', 'show', '--kind', 'leader,region');
   await fails(2, /specify either split keys or --region/, 'region', 'split');
   await fails(1, /region 9 not found/, 'region', 'show', '9');
-  await fails(1, /leads region 2 already/, 'region', 'transfer-leader', '2', '1');
+  await fails(1, /is already the leader of region 2/, 'region', 'transfer-leader', '2', '1');
 });
 
 test('ctl operator: add, show, remove and history', async () => {
@@ -138,8 +138,11 @@ test('ctl operator: add, show, remove and history', async () => {
     /\n2 +admin-transfer-peer +RUNNING +1\/5 .* mv peer: store \[1\] to \[4\]/,
   );
   const steps = await ok('operator', 'check', '2');
-  assert.match(steps, /because: ordered by hand\n {2}-> 1\. add learner peer \d+ on store 4\n {5}2\. promote/);
-  await fails(1, /has an operator already/, 'operator', 'add', 'add-learner', '2', '4');
+  assert.match(
+    steps,
+    /because: requested by an administrator\n {2}-> 1\. add learner peer \d+ on store 4\n {5}2\. promote/,
+  );
+  await fails(1, /already has an operator/, 'operator', 'add', 'add-learner', '2', '4');
   assert.match(await ok('operator', 'remove', '2'), /canceled/);
   assert.match(await ok('operator', 'history', '--limit', '1'), /CANCEL.*cancelled by hand\n1 found/);
   await fails(2, /specify either a region ID or --all/, 'operator', 'remove');
