@@ -69,6 +69,6 @@ for (const [name, page, colorScheme] of [
   const tab = await browser.newPage({ viewport: SIZE, colorScheme });
   await tab.goto(`${cluster.url}/dashboard/#/${page}`);
   await tab.locator('canvas').first().waitFor();
-  if (page === 'heat') await tab.getByText('Asked for most').waitFor();
+  if (page === 'heat') await tab.getByText('Hot keys in the last minute').waitFor();
   await tab.screenshot({ path: join(directory, `console-${name}.png`) });
 }
