@@ -1,4 +1,4 @@
-/** What one user operation may still spend: time, and growing pauses per class of failure. */
+/** The retry budget of one user operation: its deadline, and an exponential backoff for each class of failure. */
 import type { Random } from '@tessera/env';
 import { backoffMs } from '@tessera/pd-client';
 import { ClientError, DiskFullError, RegionUnavailableError, ServerBusyError } from './errors.ts';
@@ -7,7 +7,7 @@ import { BACKOFF, type BackoffClass } from './reaction.ts';
 export class Budget {
   readonly deadlineMs: number;
   readonly timeoutMs: number;
-  /** An attempt of some call may have taken effect although it was not answered. */
+  /** Whether an attempt of any call may have taken effect although no response arrived. */
   maybeApplied = false;
   readonly #attempts = new Map<BackoffClass, number>();
   #retries = 0;
@@ -24,7 +24,7 @@ export class Budget {
     return this.#retries;
   }
 
-  /** Notes a failure and returns the pause before the next attempt, at least `wishMs`. */
+  /** Records a failure and returns the backoff before the next attempt, which is at least `wishMs`. */
   pauseMs(backoff: BackoffClass | undefined, reason: string, error: unknown, random: Random, wishMs = 0): number {
     this.#retries++;
     this.#lastClass = backoff;
@@ -37,7 +37,7 @@ export class Budget {
     return Math.max(wishMs, backoffMs(BACKOFF[backoff], attempt, random));
   }
 
-  /** Why an operation that ran out of time failed; undefined when nothing failed before. */
+  /** Returns the error for an operation that timed out while retrying, or undefined if no attempt has failed. */
   failure(what: string): ClientError | undefined {
     if (this.#retries === 0) return undefined;
     const message = `${what}: ${this.#lastReason} until the deadline of ${this.timeoutMs} ms (${this.#retries} retries)`;

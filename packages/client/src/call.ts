@@ -1,9 +1,9 @@
 /**
- * One command to one region, from the user's call to its answer, across all its attempts.
+ * One command to one region, from the application's call to its response, across all retries.
  *
- * A call is the entry in the deadline wheel, the listener of its abort signal and the request in a BatchCommands
- * frame, all at once: the common case (cached region, open stream, answer) allocates this object, the request and a
- * promise. It is only settled through `Router.settle`, which unlinks it from all three.
+ * A call is at once the entry in the deadline wheel, the listener of its abort signal and the request in a
+ * BatchCommands frame. The common case (cached region, open stream, successful response) therefore allocates only this
+ * object, the request and a promise. A call is settled only through `Router.settle`, which unlinks it from all three.
  */
 import type { WheelEntry } from '@tessera/env';
 import type { AnyMethod } from '@tessera/grpc';
@@ -17,21 +17,21 @@ import type { CachedRegion } from './region-cache.ts';
 
 export type BatchKind = NonNullable<BatchCommandsRequest_RequestInit['cmd']>['kind'];
 
-/** The part of a request that depends on the region; filled in for every attempt. */
+/** The part of a request that depends on the region. The router fills it in for every attempt. */
 export interface RegionRequest {
   context?: kvrpcpb.ContextInit;
 }
 
-/** What a request says beside its region; absent: nothing, and the region's own context is sent as it is. */
+/** Additional fields of the request context. Without them, the region's shared context is sent unchanged. */
 export type ContextExtra = Pick<
   kvrpcpb.ContextInit,
   'priority' | 'isolationLevel' | 'notFillCache' | 'resolvedLocks' | 'committedLocks'
 >;
 
-/** Where a read goes first. Whatever is wrong there, its next attempt is an ordinary read at the leader. */
+/** The replica that a read tries first. After any failure, the next attempt is an ordinary read at the leader. */
 export interface ReplicaChoice {
   readonly replica: 'leader' | 'follower' | 'any';
-  /** A read of the past that asks nobody but the replica itself. */
+  /** Whether this is a stale read, which the replica serves without contacting the leader. */
   readonly stale: boolean;
 }
 
@@ -39,36 +39,36 @@ export interface RegionResponse {
   readonly regionError: errorpb.Error | undefined;
 }
 
-/** What the client knows about a command of the store. */
+/** Describes how the client sends one store command and interprets its response. */
 export interface Command<Request extends RegionRequest, Response extends RegionResponse, Output> {
-  /** As in the service, for messages. */
+  /** The method name in the gRPC service, used in messages. */
   readonly name: string;
-  /** Its name in BatchCommands; undefined: BatchCommands has no such command, so that it is sent as a unary call. */
+  /** The name in BatchCommands. If undefined, BatchCommands has no such command and it is sent as a unary call. */
   readonly kind: BatchKind | undefined;
   readonly method: AnyMethod;
-  /** 'write' may run twice with the same effect, 'once' may not: an attempt of unknown outcome ends the call. */
+  /** A 'write' is idempotent. A 'once' command is not, so an attempt with an unknown outcome fails the call. */
   readonly effect: 'read' | 'write' | 'once';
-  /** Attempts after the first say so (`is_retry_request`). */
+  /** Whether retries set `is_retry_request`. */
   readonly marksRetries?: true;
-  /** Cuts the request to the region it is about to be sent to. */
+  /** Clips the request to the region that it is about to be sent to. */
   readonly fit?: (request: Request, region: CachedRegion) => void;
-  /** The user's result, or why the store refused. */
+  /** Converts the response to the application's result or to an error. */
   readonly output: (response: Response, call: RegionCall<Request, Output>) => Output | ClientError;
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: routing treats all commands alike
 export type AnyCall = RegionCall<any, any>;
 
-/** The region of a call with several keys is not what it was when the keys were grouped: group again. */
+/** The result of a multi-key call whose region has changed since its keys were grouped. The caller regroups them. */
 export const MOVED: unique symbol = Symbol('moved');
 export type Moved = typeof MOVED;
 
-/** A connection, as far as a call that is settled early needs it. */
+/** The part of a connection that is needed to settle a call before its response arrives. */
 export interface CallHolder {
   forget(call: AnyCall): void;
 }
 
-/** Where an abort or a deadline reports to. */
+/** Is notified when a call times out or is aborted. */
 export interface CallOwner {
   expired(call: AnyCall): void;
   aborted(call: AnyCall): void;
@@ -76,7 +76,7 @@ export interface CallOwner {
 
 export interface CallPlace {
   readonly key: string;
-  /** Of the keys and values it carries, where that is much: frames are cut by it. */
+  /** The size of the keys and values, if it is significant. It is used to limit the size of frames. */
   readonly sizeBytes?: number;
   readonly before?: boolean;
   readonly pinned?: CachedRegion;
@@ -85,9 +85,9 @@ export interface CallPlace {
 }
 
 export interface CallLimits {
-  /** Monotonic. */
+  /** The deadline on the monotonic clock. */
   readonly deadlineMs: number;
-  /** What the deadline was made from, for messages. */
+  /** The timeout from which the deadline was computed, used in messages. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
   readonly budget?: Budget | undefined;
@@ -96,13 +96,13 @@ export interface CallLimits {
 export class RegionCall<Request extends RegionRequest, Output> implements WheelEntry {
   readonly command: Command<Request, never, Output>;
   readonly request: Request;
-  /** What goes into a BatchCommands frame. */
+  /** The entry for a BatchCommands frame. */
   readonly cmd: NonNullable<BatchCommandsRequest_RequestInit['cmd']>;
-  /** Region key that decides the region. */
+  /** The region key by which the call is routed. */
   readonly key: string;
-  /** The region that holds the keys before `key`: reverse scans. */
+  /** Whether the call goes to the region that holds the keys before `key`, as reverse scans do. */
   readonly before: boolean;
-  /** For keys that were grouped by this region: settle with {@link MOVED} instead of following the first key. */
+  /** The region by which the keys were grouped. If it changes, the call settles with {@link MOVED}. */
   readonly pinned: CachedRegion | undefined;
   readonly sizeBytes: number;
   readonly deadlineMs: number;
@@ -110,25 +110,25 @@ export class RegionCall<Request extends RegionRequest, Output> implements WheelE
   readonly signal: AbortSignal | undefined;
   readonly owner: CallOwner;
   readonly extra: ContextExtra | undefined;
-  /** Undefined: at the leader. */
+  /** The replica to read from, or undefined for the leader. */
   reading: ReplicaChoice | undefined;
   attempts = 0;
-  /** Shared by all calls of one user operation; made at the first failure. */
+  /** The budget shared by all calls of one user operation. It is created at the first failure. */
   budget: Budget | undefined;
   resolve!: (output: Output | Moved) => void;
   reject!: (error: ClientError) => void;
 
   settled = false;
-  /** The connection that has the present attempt: from `submit` until it is answered or given back. */
+  /** The connection of the current attempt, from `submit` until the attempt gets a response or fails. */
   connection: CallHolder | undefined;
-  /** An attempt may have taken effect although it was not answered with success. */
+  /** Whether an attempt may have taken effect although it was not acknowledged. */
   maybeApplied = false;
   region: CachedRegion | undefined;
-  /** The replica of the present attempt. */
+  /** The replica of the current attempt. */
   peer: metapb.Peer | undefined;
-  /** In the present BatchCommands stream; 0: not in one. */
+  /** The ID in the current BatchCommands stream, or 0 if the call is not in a stream. */
   requestId = 0;
-  /** Cancels what the present attempt waits for: a pause, or a unary call. */
+  /** Cancels the backoff timer or unary call that the current attempt is waiting for. */
   cancelWait: (() => void) | undefined;
 
   wheelNext: WheelEntry | undefined;
@@ -163,7 +163,7 @@ export class RegionCall<Request extends RegionRequest, Output> implements WheelE
     this.wheelPrevious = undefined;
   }
 
-  /** For the attempt that is about to be sent to `peer`. */
+  /** Returns the request context for the attempt that is about to be sent to `peer`. */
   context(region: CachedRegion, peer: metapb.Peer): kvrpcpb.ContextInit {
     const { reading } = this;
     const isRetryRequest = this.attempts++ > 0 && this.command.marksRetries === true;
@@ -177,7 +177,7 @@ export class RegionCall<Request extends RegionRequest, Output> implements WheelE
     this.owner.expired(this);
   }
 
-  /** The signal was aborted. */
+  /** Called when the signal is aborted. */
   handleEvent(): void {
     this.owner.aborted(this);
   }

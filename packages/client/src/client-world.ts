@@ -1,4 +1,4 @@
-/** What a client knows of its surroundings, for what works on whole ranges: backups, restores, loads by tables. */
+/** The client's environment and key layout, for packages that work on whole ranges: backup, restore and bulk load. */
 import { concatBytes, EMPTY_BYTES, prefixEnd } from '@tessera/base';
 import { keyAtBorder, keyspacePrefix } from '@tessera/codec';
 import type { Env } from '@tessera/env';
@@ -6,9 +6,9 @@ import type { Credentials } from '@tessera/grpc';
 
 export class ClientWorld {
   readonly env: Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>;
-  /** For connections to stores. */
+  /** The credentials for connections to stores. */
   readonly credentials: Credentials;
-  /** API V2. */
+  /** The keyspace ID in API V2, otherwise undefined. */
   readonly keyspaceId: number | undefined;
 
   constructor(env: ClientWorld['env'], credentials: Credentials, keyspaceId: number | undefined) {
@@ -17,17 +17,17 @@ export class ClientWorld {
     this.keyspaceId = keyspaceId;
   }
 
-  /** As `kvrpcpb.APIVersion`; stores with expiring pairs of V1 take V1 from clients. */
+  /** The `kvrpcpb.APIVersion` of requests. Stores that run V1 with TTL also expect V1 from clients. */
   get apiVersion(): number {
     return this.keyspaceId === undefined ? 0 : 2;
   }
 
-  /** What stands before the keys of this client on the stores. */
+  /** Returns the prefix that the stores keep before each key of this client. */
   prefix(isRaw: boolean): Uint8Array {
     return this.keyspaceId === undefined ? EMPTY_BYTES : keyspacePrefix(isRaw ? 'raw' : 'txn', this.keyspaceId);
   }
 
-  /** All keys of this client, as the stores have them; an empty end is open. */
+  /** Returns the range of store keys that belongs to this client. An empty end means unbounded. */
   range(isRaw: boolean): { readonly startKey: Uint8Array; readonly endKey: Uint8Array } {
     const startKey = this.prefix(isRaw);
     return { startKey, endKey: startKey.length === 0 ? startKey : prefixEnd(startKey) };
@@ -41,7 +41,7 @@ export class ClientWorld {
     return key.subarray(this.prefix(false).length);
   }
 
-  /** The key in a region's border; borders of raw pairs in API V1 are keys themselves. */
+  /** Decodes the key in a region boundary. In API V1, the boundaries of raw data are not encoded. */
   keyOfBorder(border: Uint8Array, isRaw: boolean): Uint8Array {
     return border.length === 0 || (isRaw && this.keyspaceId === undefined) ? border : keyAtBorder(border);
   }

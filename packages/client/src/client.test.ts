@@ -6,7 +6,7 @@ import { connect } from './client.ts';
 import { AbortedError, InvalidArgumentError, RegionUnavailableError } from './errors.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
-test('client: connects, names its cluster and is disposed of', async () => {
+test('client: connects, reports the cluster ID and can be disposed', async () => {
   const cluster = await TestCluster.start();
   {
     using client = await cluster.client();
@@ -15,13 +15,13 @@ test('client: connects, names its cluster and is disposed of', async () => {
   await cluster.stop();
 });
 
-test('client: endpoints that cannot be meant are refused', async () => {
+test('client: invalid endpoints are rejected', async () => {
   for (const pdEndpoints of [[], ['localhost'], ['https://127.0.0.1:2379']]) {
     await assert.rejects(connect({ pdEndpoints, env: createMemoryEnv() }), InvalidArgumentError);
   }
 });
 
-test('client: a keyspace is not left aside without a word where keys have none', async () => {
+test('client: a keyspace with API V1 causes a warning', async () => {
   const told = once(process, 'warning');
   const cluster = await TestCluster.start();
   const client = await cluster.client({ keyspace: 'shop' });
@@ -31,7 +31,7 @@ test('client: a keyspace is not left aside without a word where keys have none',
   await cluster.stop();
 });
 
-test('client: moments that are none are refused by name', async () => {
+test('client: invalid timestamps are rejected with a clear error', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   for (const moment of [5, new Date(0), { timeoutMs: 5 }] as readonly unknown[]) {
@@ -43,7 +43,7 @@ test('client: moments that are none are refused by name', async () => {
   await cluster.stop();
 });
 
-test('client: without a placement driver connecting fails at its deadline, or when it is aborted', async () => {
+test('client: without PD, connecting fails at the deadline or when it is aborted', async () => {
   const cluster = await TestCluster.start();
   const pdEndpoints = ['127.0.0.1:1'];
   const { env } = cluster;

@@ -1,5 +1,5 @@
 /**
- * The client of a cluster: finds the placement driver, then regions and stores as calls need them.
+ * The cluster client. It connects to the placement driver (PD), and discovers regions and stores on demand.
  *
  *   const client = await connect({ pdEndpoints: ['127.0.0.1:2379'] });
  *   await client.raw.put('key', 'value');
@@ -41,28 +41,28 @@ import type { Change } from './watch/change.ts';
 import { type WatchWorld, watchTxn } from './watch/open-watch.ts';
 import type { Watch, WatchOptions } from './watch/watch.ts';
 
-/** Only `pdEndpoints` is needed. */
+/** Options of {@link connect}. Only `pdEndpoints` is required. */
 export interface ConnectOptions {
-  /** `host:port` or `http(s)://host:port` of any members of the placement driver. */
+  /** The addresses of one or more placement driver (PD) members, as `host:port` or `http(s)://host:port`. */
   readonly pdEndpoints: readonly string[];
-  /** Present: every connection is TLS. */
+  /** Enables TLS for every connection. */
   readonly tls?: TlsOptions;
   /**
    * Authentication token for a cluster with `security.users` enabled. An invalid token fails immediately with
    * {@link RequestRejectedError} and is not retried.
    */
   readonly token?: string;
-  /** The API version of the stores (`storage.api-version`): 1, also with `enable-ttl`, or 2. Default 1. */
+  /** The API version of the stores (`storage.api-version`). Use 1 also for V1 with `enable-ttl`. Default: 1. */
   readonly apiVersion?: 1 | 2;
-  /** API V2: the keyspace all keys are in. Default 'DEFAULT'. */
+  /** The keyspace of all keys in API V2. Default: 'DEFAULT'. */
   readonly keyspace?: string;
-  /** How long a call may take with all its retries, unless it says otherwise. Default 20 s. */
+  /** The default timeout of a call, including all retries. Default: 20 seconds. */
   readonly timeoutMs?: number;
-  /** More calls reject with OverloadedError. Default 100,000. */
+  /** The maximum number of concurrent calls. Further calls reject with {@link OverloadedError}. Default: 100,000. */
   readonly maxInFlight?: number;
-  /** Shown in the stores' and PD's statistics. Default 'tessera'. */
+  /** The client name in the statistics of the stores and PD. Default: 'tessera'. */
   readonly name?: string;
-  /** The resource group that requests count for. The client does not wait for the group's request units. */
+  /** The resource group that requests are accounted to. The client does not wait for the group's request units. */
   readonly resourceGroup?: string;
   /**
    * Called with the server-side latency breakdown of each request. Tracing adds overhead, so use it for debugging only.
@@ -76,7 +76,7 @@ export interface ConnectOptions {
    * @internal
    */
   readonly isAlone?: boolean;
-  /** Stops connecting. */
+  /** Cancels the connection attempt. */
   readonly signal?: AbortSignal;
   /**
    * Set by the embedded database. Called when the client closes, before `close` resolves.
@@ -84,14 +84,14 @@ export interface ConnectOptions {
    * @internal
    */
   readonly onClose?: () => Promise<void>;
-  /** Time, randomness and the network; tests and the simulator bring their own. Default: Node's, without logs. */
+  /** Replaces the clock, randomness and network, for tests and simulation. Default: those of Node, without logging. */
   readonly env?: ClientEnv;
 }
 
-/** The world as the client sees it. */
+/** The system interfaces that the client uses. */
 export type ClientEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>;
 
-/** client-go's budget of retries for one raw operation. */
+/** The retry budget that client-go uses for one raw operation. */
 const DEFAULT_TIMEOUT_MS = 20_000;
 const DEFAULT_KEYSPACE = 'DEFAULT';
 const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
@@ -111,16 +111,16 @@ const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
   env: true,
 });
 
-/** Rejects with {@link ClientError}; waits up to `timeoutMs` for a placement driver with a leader. */
+/** Connects to a cluster. Waits up to `timeoutMs` for a PD leader, and rejects with {@link ClientError}. */
 export async function connect(options: ConnectOptions): Promise<Client> {
   CONNECT_OPTIONS.check('connect', options);
   const { name = 'tessera', timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const env = options.env ?? createNodeEnv({ log: silentLogger });
   const { apiVersion = 1, keyspace = DEFAULT_KEYSPACE } = options;
   if (apiVersion === 1 && keyspace !== DEFAULT_KEYSPACE) {
-    // No error: programs for the first release were served like this, and their data lies there.
-    const reason = 'with version 1 all clients share one space of keys';
-    warnProgram(`keyspace "${keyspace}" needs apiVersion: 2 and is left aside; ${reason}`);
+    // This is only a warning, because version 0.1.0 ignored the option too and applications have data stored that way.
+    const reason = 'in API version 1 all clients share the same keys';
+    warnProgram(`keyspace "${keyspace}" needs apiVersion: 2 and is ignored; ${reason}`);
   }
   const pd = await connectPd(env, { ...options, name, timeoutMs });
   try {
@@ -142,7 +142,7 @@ async function isInProcess({ network }: ClientEnv): Promise<boolean> {
 interface KeySpaces {
   readonly raw: KeySpace;
   readonly txn: KeySpace;
-  /** API V2. */
+  /** The keyspace ID in API V2, otherwise undefined. */
   readonly keyspaceId: number | undefined;
 }
 
@@ -154,13 +154,13 @@ async function loadKeySpaces(pd: PdClient, name: string): Promise<KeySpaces> {
   return { raw: v2Keys('raw', keyspaceId), txn: v2Keys('txn', keyspaceId), keyspaceId };
 }
 
-/** A connected client; made by {@link connect}. Safe to share: one per process is enough. */
+/** A connected client, returned by {@link connect}. It is safe for concurrent use, so one per process is enough. */
 export class Client {
-  /** Pairs without transactions. */
+  /** The raw key-value API, which reads and writes without transactions. */
   readonly raw: RawClient;
-  /** The placement driver, for what this client has no method for. Closed with the client. */
+  /** The PD client, for operations that this class has no method for. It is closed together with this client. */
   readonly pd: PdClient;
-  /** @internal What other packages build on. */
+  /** @internal The environment and key layout, for other Tessera packages. */
   readonly world: ClientWorld;
   readonly #router: Router;
   readonly #txn: TxnWorld;
@@ -199,41 +199,42 @@ export class Client {
     this.#txn = new TxnWorld(env, pd, this.#router, txn, keyspaceId, options.aloneSince);
     this.#watching = { env, router: this.#router, txn: this.#txn };
     this.raw = new RawClient(this.#router, raw, this.#watching);
-    // Whoever meets them ends them, too. But watches only wait for them.
+    // Readers and writers would resolve leftover locks on demand, but watches only wait for them.
     const end = () => this.resolveLocks({ allKeyspaces: true });
-    if (options.aloneSince > 0n) void this.#txn.background.run('end transactions from before', end);
+    if (options.aloneSince > 0n) void this.#txn.background.run('resolve leftover locks', end);
   }
 
-  /** As the placement driver gave it. */
+  /** The cluster ID reported by PD. */
   get clusterId(): bigint {
     return this.pd.clusterId;
   }
 
-  /** Calls that have not settled. */
+  /** The number of calls in flight. */
   get inFlight(): number {
     return this.#router.inFlight;
   }
 
-  // Transactions: keys of transactions and raw keys are different worlds, do not mix them in one range.
+  // Transactions. Transactional and raw keys are stored differently and must not share a key range.
 
-  /** Begins a transaction at this moment. End it with `commit` or `rollback`, or hold it with `await using`. */
+  /** Begins a transaction at the current timestamp. Finish it with `commit` or `rollback`, or use `await using`. */
   async begin(options: BeginOptions = {}): Promise<Transaction> {
     return new Transaction(this.#txn, await this.#txn.timestamp(this.#txn.operation('begin', options)), options);
   }
 
   /**
-   * Runs `work` in a transaction and commits it; runs it again, from the beginning, when another transaction was faster (up to
-   * `maxAttempts` times). `work` must not have effects outside of its transaction. An error it throws rolls back and is thrown.
+   * Runs `work` in a transaction and commits it. After a write conflict or another retryable error, `work` runs again
+   * in a new transaction, up to `maxAttempts` times, so it must have no side effects outside the transaction. If `work`
+   * throws any other error, the transaction is rolled back and the error is rethrown.
    */
   transaction<T>(work: (txn: Transaction) => Promise<T>, options: RunOptions = {}): Promise<T> {
     return runTransaction(this.#txn, () => this.begin(options), work, options);
   }
 
-  /** Reads as of `ts`; without it, of this moment. */
+  /** Returns a read-only snapshot at the timestamp `ts`, or at the current timestamp if `ts` is undefined. */
   async snapshot(ts?: bigint, options: SnapshotOptions & CallOptions = {}): Promise<Snapshot> {
     if (ts !== undefined && typeof ts !== 'bigint') {
       throw new InvalidArgumentError(
-        `a snapshot takes a timestamp (a bigint) and then options, not ${typeof ts} first`,
+        `snapshot: the first argument must be a bigint timestamp or undefined, not ${typeof ts}; pass options second`,
       );
     }
     SNAPSHOT_OPTIONS.check('snapshot', options);
@@ -242,8 +243,9 @@ export class Client {
   }
 
   /**
-   * Opens a table, and makes it the first time: rows with typed columns, kept and read in transactions, and asked for by conditions that
-   * the stores check. Rejects with {@link TableChangedError} when the table is defined differently.
+   * Opens a table, and creates it if it does not exist. A table has typed columns, is read and written in transactions,
+   * and pushes filters down to the stores. Rejects with {@link TableChangedError} if the stored definition is
+   * incompatible.
    */
   async table<const C extends Columns, const P extends PrimaryKey<C>>(
     definition: TableDefinition<C, P>,
@@ -255,7 +257,8 @@ export class Client {
   }
 
   /**
-   * Changes that transactions commit, in that order, over all regions: from now on, or from any moment that is not garbage yet.
+   * Streams committed changes in commit order across all regions. The watch starts at the current time, or at any
+   * earlier timestamp that has not been garbage-collected.
    *
    *   for await (const change of client.watch({ prefix: 'user/' })) cache.apply(change);
    */
@@ -263,19 +266,19 @@ export class Client {
     return watchTxn(this.#watching, options);
   }
 
-  /** Deletes all versions in `[start, end)` at once, outside of any transaction. The end must be given. */
+  /** Destroys all versions of the keys in `[start, end)`, outside any transaction. `end` must not be empty. */
   async deleteRange(start: Bytes, end: Bytes, options: CallOptions = {}): Promise<void> {
-    if (end.length === 0) throw new InvalidArgumentError('deleteRange needs an end');
+    if (end.length === 0) throw new InvalidArgumentError('deleteRange: the end key must not be empty');
     await deleteRange(this.#txn, rangeOf(this.#txn.keys, { start, end }), options);
   }
 
-  /** Lets old versions be collected, after resolving the locks that transactions left. */
+  /** Resolves old locks and advances the GC safe point, so that the stores can garbage-collect old versions. */
   async gc(options: GcOptions = {}): Promise<GcResult> {
     GC_OPTIONS.check('gc', options);
     return await collectGarbage(this.#txn, options);
   }
 
-  /** Ends transactions whose clients are gone, as a reader does who meets their locks. The answer is how many locks there were. */
+  /** Resolves the locks of finished or abandoned transactions, as a reader would, and returns how many it resolved. */
   async resolveLocks({ allKeyspaces = false, ...options }: ResolveLocksOptions = {}): Promise<number> {
     const operation = this.#txn.operation('resolveLocks', options);
     const world = allKeyspaces ? worldOf(this.#txn, undefined) : this.#txn;
@@ -284,14 +287,14 @@ export class Client {
     return resolvedLocks;
   }
 
-  // The end
+  // Shutdown
 
-  /** Resolves when nothing goes on in the background: committed transactions have no locks left behind. */
+  /** Waits for all background work, after which this client's committed transactions hold no more locks. */
   drain(): Promise<void> {
     return this.#txn.background.drain();
   }
 
-  /** Open calls reject at once, what goes on in the background stops. Idempotent; nothing of this client is alive afterwards. */
+  /** Closes the client. Pending calls reject immediately and background work stops. Calling it again has no effect. */
   close(): Promise<void> {
     if (this.#closing === undefined) {
       this.#txn.background.close();
@@ -306,7 +309,7 @@ export class Client {
     void this.close();
   }
 
-  /** `await using`: finishes what goes on in the background, then closes. */
+  /** Waits for background work and then closes the client. Called by `await using`. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.drain();
     await this.close();

@@ -1,6 +1,6 @@
 /**
- * What this client believes about the cluster: regions, their leaders, the addresses of stores. Answers of PD and of
- * stores go in, places come out; errors correct it.
+ * The client's cached view of the cluster: regions, their leaders and the addresses of stores. Responses from PD and
+ * from stores fill it, routing reads it, and region errors correct it.
  */
 import { unreachable } from '@tessera/base';
 import type { Endpoint, PdClient } from '@tessera/pd-client';
@@ -12,14 +12,14 @@ import { type LoadLimits, type Place, RegionLoader } from './region-loader.ts';
 import { StoreCache } from './store-cache.ts';
 import type { StoreConnection } from './store-connection.ts';
 
-/** Reads from replicas leave a store alone for so long after it did not answer: PD's and raft's time to notice. */
+/** How long replica reads avoid an unresponsive store. PD and Raft need about this long to detect a failure. */
 const AVOID_MS = 10_000;
 
 export class ClusterMap {
   readonly #regions: RegionCache;
   readonly #loader: RegionLoader;
   readonly #nowMs: () => number;
-  /** Store id to the time until which it is left alone; one entry a store. */
+  /** Maps a store ID to the time until which the store is avoided. */
   readonly #avoided = new Map<number, number>();
   #turn = 0;
   readonly stores: StoreCache;
@@ -36,12 +36,12 @@ export class ClusterMap {
     this.stores = new StoreCache(pd, openStore);
   }
 
-  /** The region of a place, as far as it is known. */
+  /** Returns the cached region for a location, if there is one. */
   region(place: Place): CachedRegion | undefined {
     return this.#loader.cached(place);
   }
 
-  /** The replicas in turn, without those of stores that did not answer lately; the leader when none is left. */
+  /** Picks replicas round-robin and skips stores that recently failed. Falls back to the leader. */
   replica(region: CachedRegion, choice: ReplicaChoice['replica']): metapb.Peer {
     if (choice === 'leader') return region.leader;
     const { peers, leader } = region;
@@ -53,7 +53,7 @@ export class ClusterMap {
     return leader;
   }
 
-  /** The store did not answer a read that another one could have answered. */
+  /** Records that the store failed a read that another replica could have served. */
   avoid(storeId: number): void {
     this.#avoided.set(storeId, this.#nowMs() + AVOID_MS);
   }
@@ -67,12 +67,14 @@ export class ClusterMap {
     return false;
   }
 
-  /** Undefined: PD knows no region there, or only one older than what was found out since. Rejects with PdError. */
+  /**
+   * Resolves to undefined if PD knows no region there, or only one older than the cached ones. Rejects with PdError.
+   */
   loadRegion(place: Place, limits: LoadLimits): Promise<CachedRegion | undefined> {
     return this.#loader.load(place, limits);
   }
 
-  /** Corrects what an attempt relied on; does nothing where somebody was faster. */
+  /** Corrects the cache entry that an attempt relied on, unless another call has already corrected it. */
   apply(region: CachedRegion, peer: metapb.Peer, action: RegionAction): void {
     switch (action.kind) {
       case 'keep':
@@ -94,7 +96,7 @@ export class ClusterMap {
     }
   }
 
-  /** A store that lags behind what we know is believed only after it caught up: the pause before the retry does that. */
+  /** Ignores regions from a store whose epoch is older than the cached one. The backoff lets that store catch up. */
   #replace(region: CachedRegion, regions: readonly metapb.Region[], answeredBy: metapb.Peer): void {
     const same = regions.find((candidate) => candidate.id === region.id);
     if ((same?.regionEpoch?.version ?? region.epoch.version) < region.epoch.version) return;

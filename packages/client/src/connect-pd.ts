@@ -1,4 +1,4 @@
-/** The first step of connecting: the placement driver. Alone it loads a third of what the whole client does. */
+/** Connects to PD, the first step of `connect`. Importing only this module loads a third of the client's code. */
 import { describeError } from '@tessera/base';
 import type { Env, TlsOptions } from '@tessera/env';
 import { PdClient, PdError, parseEndpoint } from '@tessera/pd-client';
@@ -12,18 +12,18 @@ import {
 } from './errors.ts';
 
 export interface ConnectPdOptions {
-  /** `host:port` or `http(s)://host:port` of any members. */
+  /** The addresses of one or more PD members, as `host:port` or `http(s)://host:port`. */
   readonly pdEndpoints: readonly string[];
-  /** Present: every connection is TLS. */
+  /** Enables TLS for every connection. */
   readonly tls?: TlsOptions | undefined;
   readonly token?: string | undefined;
   readonly timeoutMs: number;
-  /** Shown in PD's statistics. */
+  /** The client name in PD's statistics. */
   readonly name: string;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Rejects with {@link ClientError}; waits up to `timeoutMs` for a placement driver with a leader. */
+/** Waits up to `timeoutMs` for a PD leader, and rejects with {@link ClientError}. */
 export async function connectPd(
   env: Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>,
   { pdEndpoints, tls, token, timeoutMs, name, signal }: ConnectPdOptions,
@@ -31,14 +31,14 @@ export async function connectPd(
   if (pdEndpoints.length === 0) throw new InvalidArgumentError('pdEndpoints must not be empty');
   for (const endpoint of pdEndpoints) {
     if (parseEndpoint(endpoint) === undefined) {
-      throw new InvalidArgumentError(`not a PD endpoint: "${endpoint}" (expected host:port or http(s)://host:port)`);
+      throw new InvalidArgumentError(`invalid PD endpoint "${endpoint}" (expected host:port or http(s)://host:port)`);
     }
     if (tls === undefined && endpoint.startsWith('https:')) {
-      throw new InvalidArgumentError(`"${endpoint}" needs the option tls`);
+      throw new InvalidArgumentError(`PD endpoint "${endpoint}" uses https and needs the option tls`);
     }
   }
   if (token !== undefined && !/^[\x21-\x7e]+$/.test(token)) {
-    throw new InvalidArgumentError('token must be one word of printable characters');
+    throw new InvalidArgumentError('token must consist of printable ASCII characters without spaces');
   }
   try {
     const options = { endpoints: pdEndpoints, tls, token, callerId: name };

@@ -1,21 +1,22 @@
 /**
- * Everything a call of this client can reject with. One base class, one class per thing a program can do about it;
- * `code` is stable, `cause` holds what the cluster said last.
+ * The errors that client calls reject with. All extend one base class, and each subclass calls for a different reaction
+ * from the application. `code` is stable, and `cause` holds the last error from the cluster.
  */
-import { type ErrorDetails, fromUtf8, TesseraError } from '@tessera/base';
+import { type ErrorDetails, TesseraError } from '@tessera/base';
+import { quoteKey } from './quote-key.ts';
 
-/** What an error may carry. */
+/** Optional information attached to an error. */
 export interface ClientErrorOptions {
   readonly cause?: unknown;
   readonly details?: ErrorDetails;
 }
 
-/** The base of all errors of this package. */
+/** The base class of all client errors. */
 export class ClientError extends TesseraError {
   override name = 'ClientError';
 }
 
-/** The arguments cannot be sent: an empty key, a bad limit, a bound out of order. Nothing was sent. */
+/** An argument is invalid, such as an empty key, a negative limit or a reversed range. Nothing was sent. */
 export class InvalidArgumentError extends ClientError {
   override name = 'InvalidArgumentError';
   constructor(message: string, options?: ClientErrorOptions) {
@@ -23,7 +24,9 @@ export class InvalidArgumentError extends ClientError {
   }
 }
 
-/** The caller's signal was aborted. A write may or may not have happened: then it is {@link UndeterminedError}. */
+/**
+ * The caller's signal was aborted. If a write may have taken effect, the error is {@link UndeterminedError} instead.
+ */
 export class AbortedError extends ClientError {
   override name = 'AbortedError';
   constructor(message: string, options?: ClientErrorOptions) {
@@ -39,15 +42,17 @@ export class ClosedError extends ClientError {
   }
 }
 
-/** More calls in flight than the client allows: slow down. Nothing was sent. */
+/** The client already has `maxInFlight` calls in flight. Nothing was sent. Reduce the concurrency and retry. */
 export class OverloadedError extends ClientError {
   override name = 'OverloadedError';
   constructor(limit: number) {
-    super('Client:Overloaded', `more than ${limit} calls in flight`, { details: { limit } });
+    super('Client:Overloaded', `more than ${limit} calls in flight; reduce the concurrency or raise maxInFlight`, {
+      details: { limit },
+    });
   }
 }
 
-/** The call did not succeed within `timeoutMs`. For writes it says that nothing was sent that could still happen. */
+/** The call did not succeed within `timeoutMs`. For a write, no request was sent that could still take effect. */
 export class DeadlineExceededError extends ClientError {
   override name = 'DeadlineExceededError';
   constructor(message: string, options?: ClientErrorOptions, code = 'Client:DeadlineExceeded') {
@@ -55,7 +60,7 @@ export class DeadlineExceededError extends ClientError {
   }
 }
 
-/** No replica of the key's region would serve the call before the deadline: no leader, no connection, no PD. */
+/** No replica of the key's region served the call before the deadline, for lack of a leader, a connection or PD. */
 export class RegionUnavailableError extends DeadlineExceededError {
   override name = 'RegionUnavailableError';
   constructor(message: string, options?: ClientErrorOptions) {
@@ -63,7 +68,7 @@ export class RegionUnavailableError extends DeadlineExceededError {
   }
 }
 
-/** The store kept answering that it is busy until the deadline. */
+/** The store reported that it is overloaded until the deadline passed. */
 export class ServerBusyError extends DeadlineExceededError {
   override name = 'ServerBusyError';
   constructor(message: string, options?: ClientErrorOptions) {
@@ -71,7 +76,10 @@ export class ServerBusyError extends DeadlineExceededError {
   }
 }
 
-/** Stores that the write needs have no space left, until the deadline. Deletions and reads go on; `details.reason` is `DiskFull`. */
+/**
+ * The stores for this write had no free disk space until the deadline passed. Reads and deletions still work.
+ * `details.reason` is `DiskFull`.
+ */
 export class DiskFullError extends DeadlineExceededError {
   override name = 'DiskFullError';
   constructor(message: string, options?: ClientErrorOptions) {
@@ -79,7 +87,9 @@ export class DiskFullError extends DeadlineExceededError {
   }
 }
 
-/** A write was sent and its answer never came: it may have happened, may happen yet, or never will. Read to find out. */
+/**
+ * A write was sent but no response arrived, so it may have taken effect or may still do so. Read the keys to find out.
+ */
 export class UndeterminedError extends ClientError {
   override name = 'UndeterminedError';
   constructor(message: string, options?: ClientErrorOptions) {
@@ -88,12 +98,13 @@ export class UndeterminedError extends ClientError {
 }
 
 /**
- * More changes wait for the slowest region of a watch than it may keep in memory: begin at a later moment, or allow more. The token is still good.
+ * A watch buffered more than `maxBufferBytes` of changes while waiting for its slowest region. Start from a later
+ * timestamp or raise the limit. The watch's token remains valid.
  */
 export class WatchTooFarBehindError extends ClientError {
   override name = 'WatchTooFarBehindError';
   constructor(maxBufferBytes: number) {
-    const message = `watch: more than ${maxBufferBytes} bytes of changes wait for the slowest region`;
+    const message = `watch: more than ${maxBufferBytes} bytes of changes are waiting for the slowest region; start from a later timestamp or raise maxBufferBytes`;
     super('Client:WatchTooFarBehind', message, { details: { maxBufferBytes } });
   }
 }
@@ -105,8 +116,11 @@ export class CrossRegionError extends ClientError {
   /** Two keys that are in different regions. */
   readonly keys: readonly [Uint8Array, Uint8Array];
   constructor(one: Uint8Array, other: Uint8Array) {
-    const names = [one, other].map((key) => JSON.stringify(fromUtf8(key)));
-    super('Client:KeysApart', `keys ${names.join(' and ')} lie in different regions: an atomic batch needs one`);
+    const names = [one, other].map(quoteKey);
+    super(
+      'Client:KeysApart',
+      `keys ${names.join(' and ')} are in different regions, but an atomic batch is limited to one; use a transaction`,
+    );
     this.keys = [one, other];
   }
 }

@@ -1,9 +1,9 @@
 /**
- * Operations on many keys or on ranges: cut by region, run with bounded concurrency, and cut again where a region
- * turned out to have changed (a split in the middle) until everything is done.
+ * Runs operations on many keys or on ranges. An operation is split by region into sub-requests (`Piece`), which run
+ * with bounded concurrency. A sub-request whose region has changed, for example by a split, is regrouped.
  *
- * All pieces share one deadline and one budget. The first failure stops new pieces; the operation rejects when those
- * under way have ended, so that nothing of it happens after it was reported.
+ * All sub-requests share one deadline and one retry budget. After the first failure no new ones start, and the
+ * operation rejects only when those in flight have finished, so that nothing happens after the error is reported.
  */
 
 import { Budget } from './budget.ts';
@@ -22,17 +22,17 @@ import type { KeySpace } from './key-space.ts';
 import type { CachedRegion } from './region-cache.ts';
 import type { Router } from './router.ts';
 
-/** Pieces of one operation under way: they share frames, so this is round trips overlapped, not connections. */
+/** The maximum number of sub-requests in flight per operation. They share frames and need no extra connections. */
 const CONCURRENCY = 16;
 
-/** How an operation is cut and sent. `Item` is a key, a pair or a range. */
+/** Describes how an operation is split and sent. `Item` is a key, a key-value pair or a range. */
 export interface FanOut<Item, Output> {
-  /** Cuts `items` into pieces, each within one region; called again with a piece that moved. */
+  /** Splits `items` into sub-requests of one region each. It is called again for a sub-request whose region changed. */
   readonly cut: (items: readonly Item[], limits: OperationLimits) => Promise<Piece<Item>[]>;
   readonly send: (piece: Piece<Item>, limits: OperationLimits) => Promise<Output | Moved>;
 }
 
-/** All pieces of an operation spend from one budget. */
+/** Call limits with the retry budget that all sub-requests of an operation share. */
 export type OperationLimits = CallLimits & { readonly budget: Budget };
 
 export interface Piece<Item> {
@@ -44,7 +44,7 @@ function operationLimits(limits: CallLimits): OperationLimits {
   return { ...limits, budget: limits.budget ?? new Budget(limits.deadlineMs, limits.timeoutMs) };
 }
 
-/** Outputs in no particular order. */
+/** Splits and runs an operation. The outputs are in no particular order. */
 export async function fanOut<Item, Output>(
   operation: FanOut<Item, Output>,
   items: readonly Item[],
@@ -54,7 +54,7 @@ export async function fanOut<Item, Output>(
   return runPieces(operation, await operation.cut(items, limits), limits);
 }
 
-/** Takes `pieces` over. Outputs in no particular order. */
+/** Runs the sub-requests and consumes the array `pieces`. The outputs are in no particular order. */
 export async function runPieces<Item, Output>(
   operation: FanOut<Item, Output>,
   pieces: Piece<Item>[],
@@ -79,7 +79,7 @@ export async function runPieces<Item, Output>(
   return outputs;
 }
 
-/** Runs the piece with the item that must be first, by itself; what is left goes into `pieces`. */
+/** Runs only the sub-request that contains the item for which `isFirst` is true. The rest remains in `pieces`. */
 export async function runFirst<Item, Output>(
   operation: FanOut<Item, Output>,
   pieces: Piece<Item>[],
@@ -95,7 +95,7 @@ export async function runFirst<Item, Output>(
   }
 }
 
-/** The store key of an item, and what it adds to a request. */
+/** Extracts the store key of an item and its size in a request. */
 export interface Measure<Item> {
   readonly key: (item: Item) => Uint8Array;
   readonly sizeBytes: (item: Item) => number;
@@ -112,11 +112,11 @@ export const PAIR: Measure<StorePair> = {
   sizeBytes: ({ key, value }) => key.length + value.length,
 };
 
-/** Official clients' limits of one batch request: 16 KiB of keys and values, 512 keys. */
+/** The limits of one batch request in the official clients: 16 KiB of keys and values, and 512 keys. */
 const BATCH_BYTES = 16 * 1024;
 const BATCH_KEYS = 512;
 
-/** Groups keyed items by region, then cuts groups into batches. */
+/** Groups items by region, and then splits each group into batches. */
 async function cutKeys<Item>(
   router: Router,
   keys: KeySpace,
@@ -126,7 +126,7 @@ async function cutKeys<Item>(
   limits: OperationLimits,
 ): Promise<Piece<Item>[]> {
   const placed = items.map((item) => ({ item, key: keys.regionKey(measure.key(item)) }));
-  // In key order one look at PD brings the regions of the keys that follow.
+  // In key order, one PD request also fetches the regions of the following keys.
   placed.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
   const pieces: Piece<Item>[] = [];
   let region: CachedRegion | undefined;
@@ -147,15 +147,15 @@ async function cutKeys<Item>(
   return pieces;
 }
 
-/** Store keys `[start, end)`; an empty end is no end. */
+/** The store keys in `[start, end)`. An empty end means unbounded. */
 export interface StoreRange {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
-  /** Of a walk backwards: the border at which its last region began. It need not be the encoding of `end`. */
+  /** In a reverse scan, the start boundary of the region read last. It may differ from the encoding of `end`. */
   readonly border?: string;
 }
 
-/** Cuts ranges at the borders of regions. */
+/** Splits ranges at region boundaries. */
 export async function cutAtRegions(
   router: Router,
   keys: KeySpace,
@@ -179,7 +179,7 @@ export async function cutAtRegions(
   return pieces;
 }
 
-/** Where requests go, how keys are spelled there, and what requests say beside. */
+/** The router, key encoding and additional context for a group of requests. */
 export interface Route {
   readonly router: Router;
   readonly keys: KeySpace;
@@ -187,7 +187,7 @@ export interface Route {
   readonly reading?: ReplicaChoice | undefined;
 }
 
-/** An operation on keyed items: keys, pairs, mutations. `send` gets the place of its piece. */
+/** Builds an operation on keys, key-value pairs or mutations. `send` receives the location of its sub-request. */
 export function keyedFanOut<Item, Output>(
   { router, keys, extra, reading }: Route,
   what: string,
@@ -204,7 +204,7 @@ export function keyedFanOut<Item, Output>(
   };
 }
 
-/** A command on keyed items. */
+/** Runs a command on items that have keys, split by region and by size. */
 export function fanOutKeys<Item, Request extends RegionRequest, Response extends RegionResponse, Output>(
   route: Route,
   command: Command<Request, Response, Output>,
@@ -220,7 +220,7 @@ export function fanOutKeys<Item, Request extends RegionRequest, Response extends
   return fanOut(operation, items, limits);
 }
 
-/** A command on a range, cut at the borders of regions. */
+/** Runs a command on a range, split at region boundaries. */
 export function fanOutRange<Request extends RegionRequest, Response extends RegionResponse, Output>(
   { router, keys, extra }: Route,
   command: Command<Request, Response, Output>,

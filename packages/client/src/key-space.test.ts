@@ -4,7 +4,7 @@ import { fromLatin1, latin1, toHex, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import { V1_KEYS, v2Keys } from './key-space.ts';
 
-test('key space: V1 keys are the same everywhere', () => {
+test('key space: all forms of a V1 key are equal', () => {
   const key = utf8('ab');
   assert.equal(V1_KEYS.storeKey(key), key);
   assert.equal(V1_KEYS.regionKey(key), 'ab');
@@ -19,7 +19,7 @@ test('key space: V2 keys carry mode and keyspace, regions are ordered by their e
   assert.deepEqual(fromLatin1(keys.regionKey(storeKey)), encodeBytes(storeKey));
 });
 
-test('key space: V2 borders are cut to the keyspace', () => {
+test('key space: V2 region boundaries are clamped to the keyspace', () => {
   const keys = v2Keys('raw', 7);
   const border = latin1(encodeBytes(keys.storeKey(utf8('m'))));
   assert.deepEqual(keys.userKey(keys.startOf(border)), utf8('m'));

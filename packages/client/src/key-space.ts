@@ -1,6 +1,7 @@
 /**
- * The three forms of a key: the user's; the *store key* sent in requests; the *region key* by which regions are ordered. API V1 knows one form. V2 puts mode and keyspace in front of the user's key, and orders
- * regions by the memcomparable encoding of that.
+ * A key has three forms: the *user key*, the *store key* that is sent in requests, and the *region key* by which
+ * regions are ordered. For raw keys in API V1, all three are equal. API V2 prefixes the user key with the mode and the
+ * keyspace, and orders regions by the memcomparable encoding of the result.
  */
 import { EMPTY_BYTES, fromLatin1, latin1, prefixEnd } from '@tessera/base';
 import { encodeBytes, keyAtBorder, keyspacePrefix } from '@tessera/codec';
@@ -8,16 +9,16 @@ import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 
 export interface KeySpace {
   readonly apiVersion: kvrpcpb.APIVersion;
-  /** All store keys of this space: `[start, end)`; an empty end is no end. */
+  /** The store keys of this key space are `[start, end)`. An empty end means unbounded. */
   readonly start: Uint8Array;
   readonly end: Uint8Array;
-  /** May be the argument itself. */
+  /** Returns the store key, which may be the argument itself. */
   storeKey(userKey: Uint8Array): Uint8Array;
-  /** A view of the argument. */
+  /** Returns the user key as a view of the argument. */
   userKey(storeKey: Uint8Array): Uint8Array;
-  /** The region key, as a latin1 string. */
+  /** Returns the region key as a latin1 string. */
   regionKey(storeKey: Uint8Array): string;
-  /** The store key where a region begins or ends, no further out than the space: `border` is a region key. */
+  /** Converts a region boundary, given as a region key, to a store key that is clamped to this key space. */
   startOf(border: string): Uint8Array;
   endOf(border: string): Uint8Array;
 }
@@ -33,7 +34,7 @@ export const V1_KEYS: KeySpace = {
   endOf: fromLatin1,
 };
 
-/** Transactions under API V1: keys as they are, regions ordered by their memcomparable encoding. */
+/** Transactional keys in API V1. They are sent unchanged, but regions are ordered by their memcomparable encoding. */
 export const TXN_V1_KEYS: KeySpace = {
   ...V1_KEYS,
   regionKey: (key) => latin1(encodeBytes(key)),
@@ -41,12 +42,12 @@ export const TXN_V1_KEYS: KeySpace = {
   endOf: (border) => (border === '' ? EMPTY_BYTES : keyAtBorder(fromLatin1(border))),
 };
 
-/** Keys of one keyspace under API V2: raw, or of transactions. */
+/** Returns the raw or transactional key space of one API V2 keyspace. */
 export function v2Keys(mode: 'raw' | 'txn', keyspaceId: number): KeySpace {
   return keysBehind(keyspacePrefix(mode, keyspaceId));
 }
 
-/** Transactions of all keyspaces under API V2: a user's key begins with the id of its keyspace. */
+/** The transactional keys of all API V2 keyspaces. Here a user key starts with the ID of its keyspace. */
 export const TXN_V2_KEYS = keysBehind(keyspacePrefix('txn', 0).subarray(0, 1));
 
 function keysBehind(prefix: Uint8Array): KeySpace {

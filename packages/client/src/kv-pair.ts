@@ -1,16 +1,16 @@
-/** What reads give: pairs of key and value, and pages of them. */
+/** The results of reads: key-value pairs and pages of them. */
 import type { CachedRegion } from './region-cache.ts';
 
 export interface KvPair {
   readonly key: Uint8Array;
-  /** Empty for `keyOnly` scans. */
+  /** The value, which is empty in `keyOnly` scans. */
   readonly value: Uint8Array;
 }
 
-/** One answer of a region. */
+/** One scan response from one region. */
 export interface Page {
   readonly pairs: readonly KvPair[];
   readonly region: CachedRegion;
-  /** The store key of the last pair the region counted when it stopped at the limit; undefined: it was read to its border. */
+  /** The last store key if the region stopped at the limit, or undefined if it was read to its boundary. */
   readonly last: Uint8Array | undefined;
 }

@@ -1,4 +1,4 @@
-/** Finding the region of a place for operations that group keys before they send anything; the pauses are theirs. */
+/** Region lookup with retries, for operations that group their keys before they send anything. */
 import { describeError, must } from '@tessera/base';
 import { type Env, sleep } from '@tessera/env';
 import { PdError } from '@tessera/pd-client';
@@ -11,7 +11,9 @@ import type { BackoffClass } from './reaction.ts';
 import type { CachedRegion } from './region-cache.ts';
 import type { Place } from './region-loader.ts';
 
-/** Asks until PD knows, the deadline passes or the signal is aborted. Rejects with ClientError only. */
+/**
+ * Queries PD until it returns a region, the deadline passes or the signal is aborted. Rejects with ClientError only.
+ */
 export async function locate(
   env: Pick<Env, 'clock' | 'random'>,
   map: ClusterMap,
@@ -22,7 +24,7 @@ export async function locate(
 ): Promise<CachedRegion> {
   for (;;) {
     if (isAborted(limits)) throw new AbortedError(`${what} was aborted`, { cause: limits.signal?.reason });
-    let failure: unknown = 'PD knows no region there';
+    let failure: unknown = 'PD has no region for the key';
     let backoff: BackoffClass = 'regionScheduling';
     try {
       const region = map.region(place) ?? (await map.loadRegion(place, limits));
@@ -41,16 +43,17 @@ export async function locate(
   }
 }
 
-/** A function, because a property that was false a moment ago is narrowed to false. */
+/** This is a function because TypeScript narrows a property that was checked earlier to false. */
 function isAborted({ signal }: CallLimits): boolean {
   return signal?.aborted === true;
 }
 
-/** What no retry will cure; undefined: ask again. */
+/** Converts a PD error that cannot be retried to a client error. Returns undefined if the call should be retried. */
 export function fatalPdError(error: unknown, what: string): ClientError | undefined {
   if (!(error instanceof PdError)) return new ClientError('Client:Protocol', what, { cause: error });
   if (error.kind === 'aborted') return new ClosedError({ cause: error });
-  // A refusal with a type is PD's own, such as of a cluster that is still empty; one without is that of the user.
+  // A rejection with an error type comes from PD's state, such as a cluster that is not bootstrapped yet. One without a
+  // type is an authorization failure.
   const isDenied = error.kind === 'refused' && error.type === ErrorType.OK;
   if (isDenied || error.kind === 'cluster-mismatch')
     return new RefusedError(`${what}: ${error.message}`, { cause: error });

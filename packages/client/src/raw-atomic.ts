@@ -1,6 +1,6 @@
 /**
- * Raw writes that happen together, in one entry of one region's log. Their keys must lie in one region, which the client makes sure of; a split in
- * between sends it back to look again.
+ * Atomic raw batches, which are written as one entry in the Raft log of one region. The client verifies that all keys
+ * are in one region, and verifies it again if the region splits before the request arrives.
  */
 import { copyBytes } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
@@ -15,14 +15,14 @@ import { type Bytes, type PutOptions, type RawOptions, toBytes, ttlOf } from './
 import type { CachedRegion } from './region-cache.ts';
 import type { Router } from './router.ts';
 
-/** Whether an {@link AtomicBatch} was written; else what it met. */
+/** The result of an {@link AtomicBatch}: whether it was applied, and otherwise which comparison failed. */
 export type AtomicResult =
   | { readonly applied: true }
   | {
       readonly applied: false;
-      /** Of the first comparison that does not hold. */
+      /** The key of the first comparison that failed. */
       readonly key: Uint8Array;
-      /** What the key has; undefined: nothing. */
+      /** The current value of that key, or undefined if it does not exist. */
       readonly value: Uint8Array | undefined;
     };
 
@@ -44,13 +44,18 @@ function commandOf(effect: Command<Request, tesserapb.RawAtomicResponse, tessera
 function explain(error: unknown): never {
   const { cause } = error as Error;
   if (!(cause instanceof GrpcError) || cause.status !== Status.UNIMPLEMENTED) throw error;
-  throw new RefusedError('this store has no atomic batches: TiKV does not offer them', { cause });
+  throw new RefusedError('this store does not support atomic batches, which are a Tessera extension to TiKV', {
+    cause,
+  });
 }
 
 const BLIND = commandOf('write');
 const COMPARING = commandOf('once');
 
-/** Gathers writes and comparisons; nothing is sent before {@link AtomicBatch.commit}. Made by {@link RawClient.atomic}. */
+/**
+ * Collects writes and comparisons. Create one with {@link RawClient.atomic}, and send it with {@link
+ * AtomicBatch.commit}.
+ */
 export class AtomicBatch {
   readonly #router: Router;
   readonly #keys: KeySpace;
@@ -62,7 +67,7 @@ export class AtomicBatch {
     this.#keys = keys;
   }
 
-  /** The writes happen only if the key has this value; undefined: if it has none. */
+  /** Applies the writes only if `key` has this value. Pass undefined to require that the key does not exist. */
   compare(key: Bytes, value: Bytes | undefined): this {
     const storeKey = this.#keys.storeKey(toBytes(key));
     this.#comparisons.push(
@@ -83,8 +88,9 @@ export class AtomicBatch {
   }
 
   /**
-   * Writes all, or nothing. Other writers of keys that are compared must use `atomic` batches, compareAndSwap, or `atomic: true`. Rejects with
-   * KeysApartError when the keys lie in several regions, and with RefusedError beside stores of TiKV, which have no such call.
+   * Applies all writes or none. Other writers of the compared keys must use atomic batches, `compareAndSwap` or
+   * `atomic: true`. Rejects with {@link CrossRegionError} if the keys span several regions, and with {@link
+   * RequestRejectedError} on TiKV stores, which do not support atomic batches.
    */
   async commit(options: RawOptions = {}): Promise<AtomicResult> {
     RAW_ATOMIC_OPTIONS.check('atomic.commit', options);
@@ -121,7 +127,7 @@ export class AtomicBatch {
       }
       region = other;
     }
-    if (region === undefined) throw new InvalidArgumentError('an atomic batch without keys');
+    if (region === undefined) throw new InvalidArgumentError('an atomic batch must have at least one key');
     return region;
   }
 

@@ -36,7 +36,7 @@ test('raw client: time to live counts down, expired keys are gone', async () => 
   await cluster.stop();
 });
 
-test('raw client: compare and swap says what was there', async () => {
+test('raw client: compare-and-swap returns the previous value', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   assert.deepEqual(await raw.compareAndSwap('k', undefined, '1'), { swapped: true, previous: undefined });
@@ -49,7 +49,7 @@ test('raw client: compare and swap says what was there', async () => {
   await cluster.stop();
 });
 
-test('raw client: batches cross regions, keep the order of keys and know what is missing', async () => {
+test('raw client: batches span regions, keep the key order and report missing keys', async () => {
   const cluster = await TestCluster.start({ splits: ['key-200', 'key-500', 'key-900'] });
   const { raw } = await cluster.client();
   const keys = Array.from({ length: 1000 }, (_, i) => `key-${String(i).padStart(3, '0')}`);
@@ -64,7 +64,7 @@ test('raw client: batches cross regions, keep the order of keys and know what is
   await cluster.stop();
 });
 
-test('raw client: large batches are cut by size, the last of equal keys wins', async () => {
+test('raw client: large batches are split by size, and the last value of a repeated key wins', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   const value = 'x'.repeat(6000);
@@ -78,7 +78,7 @@ test('raw client: large batches are cut by size, the last of equal keys wins', a
   await cluster.stop();
 });
 
-test('raw client: a batch whose region splits meanwhile is cut again', async () => {
+test('raw client: a batch is regrouped if its region splits', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   await raw.get('warm the cache');
@@ -96,7 +96,7 @@ test('raw client: a batch whose region splits meanwhile is cut again', async () 
   await cluster.stop();
 });
 
-test('raw client: delete range and checksum walk all regions of the range', async () => {
+test('raw client: deleteRange and checksum cover all regions of the range', async () => {
   const cluster = await TestCluster.start({ splits: ['c', 'e', 'g'] });
   const { raw } = await cluster.client();
   cluster.load('abcdefgh');
@@ -108,7 +108,7 @@ test('raw client: delete range and checksum walk all regions of the range', asyn
   await cluster.stop();
 });
 
-test('raw client: column family and the order of atomic writes reach the store', async () => {
+test('raw client: the column family and the atomic flag reach the store', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   await raw.put('k', 'v', { cf: 'lock', atomic: true });
@@ -116,7 +116,7 @@ test('raw client: column family and the order of atomic writes reach the store',
   await cluster.stop();
 });
 
-test('raw client: bad arguments are refused before anything is sent', async () => {
+test('raw client: invalid arguments are rejected before anything is sent', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   const invalid = { name: 'InvalidArgumentError', code: 'Client:InvalidArgument' };
@@ -125,14 +125,14 @@ test('raw client: bad arguments are refused before anything is sent', async () =
   await assert.rejects(raw.deleteRange('b', 'a'), invalid);
   await assert.rejects(raw.deleteRange('b', ''), invalid);
   const ofScan = [{ key: utf8('k'), value: utf8('v') }] as never;
-  await assert.rejects(raw.batchPut(ofScan), { ...invalid, message: /as \[key, value\]/ });
+  await assert.rejects(raw.batchPut(ofScan), { ...invalid, message: /must be an array \[key, value\]/ });
   assert.throws(() => raw.scanPages({ limit: -1 }), InvalidArgumentError);
   assert.throws(() => raw.scanPages({ pageSize: 0 }), InvalidArgumentError);
   assert.deepEqual(cluster.store(1).commands, []);
   await cluster.stop();
 });
 
-test("raw client: the store's refusal is the caller's error, with its text", async () => {
+test('raw client: an error of the store reaches the caller with its message', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   cluster.inject = () => ({ message: 'entry is 9 MiB', raftEntryTooLarge: { regionId: 1, entrySize: 9 << 20 } });
@@ -144,10 +144,13 @@ test("raw client: the store's refusal is the caller's error, with its text", asy
   await cluster.stop();
 });
 
-test('raw client: a store without atomic batches says so at once', async () => {
+test('raw client: an atomic batch fails immediately on a store that does not support it', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
-  await assert.rejects(raw.atomic().put('k', 'v').commit(), { name: 'RefusedError', message: /TiKV does not offer/ });
+  await assert.rejects(raw.atomic().put('k', 'v').commit(), {
+    name: 'RefusedError',
+    message: /does not support atomic batches/,
+  });
   await cluster.stop();
 });
 
@@ -206,7 +209,7 @@ test('raw client: agrees with a map under random commands over random regions', 
   );
 });
 
-test('raw client: API V2 sends keys under mode and keyspace, and gives back user keys', async () => {
+test('raw client: API V2 prefixes keys with the mode and keyspace, and returns user keys', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client({ apiVersion: 2, keyspace: 'seven' });
   await raw.put('k', 'v');

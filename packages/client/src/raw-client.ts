@@ -1,13 +1,13 @@
 /**
  * The raw key-value API: single keys, batches, ranges and scans, without transactions.
  *
- * Keys and values are strings (taken as UTF-8) or bytes; results are bytes. Arguments are copied, so the caller may
- * reuse its buffers as soon as a method returns. Results are owned by the caller, but small ones share a buffer like Node's Buffers do:
- * copy before transferring `value.buffer`.
+ * Keys and values are UTF-8 strings or bytes, and results are bytes. Arguments are copied, so the caller may reuse its
+ * buffers as soon as a method returns. The caller owns the results, but small ones share an ArrayBuffer, as Node's
+ * Buffers do. Copy a value before you transfer `value.buffer`.
  *
- * Every method rejects with a {@link ClientError} only. Writes are retried until they are answered or their deadline
- * passes, so a write that races with another client's may take effect more than once before its promise settles;
- * compareAndSwap is never sent twice.
+ * Every method rejects with a {@link ClientError} only. Writes are retried until they are acknowledged or time out, so
+ * a write that races with another client may take effect more than once before its promise settles. A compare-and-swap
+ * is never applied twice.
  */
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Command, RegionRequest, RegionResponse } from './call.ts';
@@ -46,10 +46,10 @@ import type { RawChange } from './watch/change.ts';
 import { type WatchWorld, watchRaw } from './watch/open-watch.ts';
 import type { Watch, WatchOptions } from './watch/watch.ts';
 
-/** One frame. */
+/** The number of requests that fit in one BatchCommands frame. */
 const SCANS_AT_A_TIME = 128;
 
-/** Pairs without transactions: each call is by itself, the last write of a key counts. */
+/** The raw key-value API. Calls are independent of each other, and the last write to a key wins. */
 export class RawClient {
   readonly #router: Router;
   readonly #keys: KeySpace;
@@ -67,14 +67,16 @@ export class RawClient {
 
   // Single keys
 
-  /** The value; undefined when there is none. */
+  /** Returns the value of `key`, or undefined if it does not exist. */
   get(key: Bytes, options: RawOptions = {}): Promise<Uint8Array | undefined> {
     RAW_OPTIONS.check('raw.get', options);
     const storeKey = this.#storeKey(key);
     return this.#single(this.#commands.get, { key: storeKey, cf: options.cf ?? '' }, storeKey, options);
   }
 
-  /** Resolves when the pair is on the disks of a majority. Repeated until it is answered. */
+  /**
+   * Writes a value, and resolves when a majority of replicas has stored it durably. It is retried until the deadline.
+   */
   put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<void> {
     RAW_PUT_OPTIONS.check('raw.put', options);
     const storeKey = this.#storeKey(key);
@@ -89,7 +91,7 @@ export class RawClient {
     return this.#single(this.#commands.put, request, storeKey, options, sizeBytes);
   }
 
-  /** Deleting a key that is not there succeeds. */
+  /** Deletes a key. Deleting a key that does not exist succeeds. */
   delete(key: Bytes, options: WriteOptions = {}): Promise<void> {
     RAW_WRITE_OPTIONS.check('raw.delete', options);
     const storeKey = this.#storeKey(key);
@@ -97,7 +99,7 @@ export class RawClient {
     return this.#single(this.#commands.delete, request, storeKey, options);
   }
 
-  /** Remaining seconds; 0 when the pair does not expire, undefined when there is none. */
+  /** Returns the remaining TTL in seconds, 0 if the key does not expire, or undefined if it does not exist. */
   getTtl(key: Bytes, options: RawOptions = {}): Promise<number | undefined> {
     RAW_OPTIONS.check('raw.getTtl', options);
     const storeKey = this.#storeKey(key);
@@ -105,8 +107,9 @@ export class RawClient {
   }
 
   /**
-   * Puts `value` if the present value is `previous` (undefined: if there is none). All other writers of the key must
-   * use compareAndSwap too, or `atomic: true`. Rejects with UndeterminedError when the answer was lost.
+   * Writes `value` if the current value equals `previous`. Pass undefined as `previous` to require that the key does
+   * not exist. All other writers of the key must also use `compareAndSwap`, or pass `atomic: true`. Rejects with {@link
+   * UndeterminedError} if the response was lost.
    */
   compareAndSwap(
     key: Bytes,
@@ -118,14 +121,14 @@ export class RawClient {
     return this.#swap(key, previous, { value: toBytes(value), ttl: ttlOf(options) }, options);
   }
 
-  /** Deletes the key if its value is `previous`. As {@link RawClient.compareAndSwap}. */
+  /** Deletes the key if its value equals `previous`. The rules of {@link RawClient.compareAndSwap} apply. */
   compareAndDelete(key: Bytes, previous: Bytes, options: RawOptions = {}): Promise<CompareAndSwapResult> {
     RAW_WRITE_OPTIONS.check('raw.compareAndDelete', options);
     return this.#swap(key, previous, { delete: true }, options);
   }
 
   /**
-   * Writes that all happen or none, if all comparisons hold. Their keys must lie in one region.
+   * Starts a batch of writes that is applied atomically if all its comparisons succeed. All keys must be in one region.
    *
    *   await raw.atomic().compare('stock', '3').put('stock', '2').put('order/17', 'book').commit();
    */
@@ -133,9 +136,9 @@ export class RawClient {
     return new AtomicBatch(this.#router, this.#keys);
   }
 
-  // Batches: cut by region and by size, sent side by side; not atomic
+  // Batches. They are split by region and by size and sent concurrently, so they are not atomic.
 
-  /** Values in the order of `keys`; undefined where there is none. */
+  /** Returns the values in the order of `keys`, with undefined for each key that does not exist. */
   async batchGet(keys: Iterable<Bytes>, options: RawOptions = {}): Promise<(Uint8Array | undefined)[]> {
     RAW_OPTIONS.check('raw.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#storeKey(key));
@@ -149,27 +152,30 @@ export class RawClient {
     return storeKeys.map((key) => found.get(this.#keys.regionKey(key)));
   }
 
-  /** On failure some pairs may have been written. Later pairs of the same key win. */
+  /**
+   * Writes many keys. It is not atomic, so some may be written after a failure. For a repeated key, the last value
+   * wins.
+   */
   async batchPut(pairs: Iterable<readonly [Bytes, Bytes]>, options: PutOptions = {}): Promise<void> {
     RAW_PUT_OPTIONS.check('raw.batchPut', options);
     const latest = new Map<string, StorePair>();
     for (const pair of pairs) {
-      // Scans give objects, and JavaScript does not notice.
-      if (!Array.isArray(pair)) throw new InvalidArgumentError('batchPut takes pairs as [key, value]');
+      // Scans return objects, which a JavaScript caller can pass here by mistake.
+      if (!Array.isArray(pair)) throw new InvalidArgumentError('batchPut: each entry must be an array [key, value]');
       const [userKey, value] = pair as readonly [Bytes, Bytes];
       const key = this.#storeKey(userKey);
       latest.set(this.#keys.regionKey(key), { key, value: toBytes(value) });
     }
     const { cf = '', atomic: forCas = false } = options;
     const ttl = ttlOf(options);
-    // `ttl` is what stores before 6.0 read; `ttls` of one element is for all pairs.
+    // TiKV before 6.0 reads `ttl`. A `ttls` list with one element applies to all keys.
     const ttls = ttl === 0 ? [] : [ttl];
     const request = (piece: readonly StorePair[]) => ({ pairs: piece, cf, ttl, ttls, forCas });
     const limits = this.#router.limits(options);
     await fanOutKeys(this.#route, this.#commands.batchPut, PAIR, request, [...latest.values()], limits);
   }
 
-  /** On failure some pairs may have been deleted. */
+  /** Deletes many keys. It is not atomic, so some may be deleted after a failure. */
   async batchDelete(keys: Iterable<Bytes>, options: WriteOptions = {}): Promise<void> {
     RAW_WRITE_OPTIONS.check('raw.batchDelete', options);
     const storeKeys = Array.from(keys, (key) => this.#storeKey(key));
@@ -181,17 +187,17 @@ export class RawClient {
 
   // Ranges
 
-  /** Deletes `[start, end)`; not atomic across regions. The end must be given: nothing is deleted to "the end" by slip. */
+  /** Deletes `[start, end)`. It is not atomic across regions. `end` must not be empty, which prevents accidents. */
   async deleteRange(start: Bytes, end: Bytes, options: RawOptions = {}): Promise<void> {
     RAW_OPTIONS.check('raw.deleteRange', options);
-    if (end.length === 0) throw new InvalidArgumentError('deleteRange needs an end');
+    if (end.length === 0) throw new InvalidArgumentError('deleteRange: the end key must not be empty');
     const { cf = '' } = options;
     const request = (part: StoreRange) => ({ startKey: part.start, endKey: part.end, cf });
     const limits = this.#router.limits(options);
     await fanOutRange(this.#route, this.#commands.deleteRange, request, rangeOf(this.#keys, { start, end }), limits);
   }
 
-  /** Over all pairs of the range as they are stored; every region at its own moment. */
+  /** Computes a checksum of the range as it is stored. Each region is read at a different time. */
   async checksum(options: RangeOptions = {}): Promise<Checksum> {
     RAW_RANGE_OPTIONS.check('raw.checksum', options);
     const request = (part: StoreRange) => ({ ranges: [{ startKey: part.start, endKey: part.end }] });
@@ -206,7 +212,7 @@ export class RawClient {
     return sum;
   }
 
-  /** Pairs in key order, each once. Leaving the loop early stops fetching. */
+  /** Iterates over a range in key order, and returns each key once. Leaving the loop stops the scan. */
   scan(options: ScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
     RAW_SCAN_OPTIONS.check('raw.scan', options);
     return this.#scan(ownRange(options));
@@ -216,7 +222,7 @@ export class RawClient {
     for await (const page of this.#scanPages(options)) yield* page;
   }
 
-  /** As {@link RawClient.scan}, a page at a time: cheaper by a promise per pair. Pages are never empty. */
+  /** Like {@link RawClient.scan}, but yields non-empty pages, which saves one promise per key. */
   scanPages(options: ScanOptions = {}): AsyncGenerator<readonly KvPair[], void, undefined> {
     RAW_SCAN_OPTIONS.check('raw.scanPages', options);
     return this.#scanPages({ ...options });
@@ -233,7 +239,7 @@ export class RawClient {
     });
   }
 
-  /** The first `eachLimit` pairs of every range, in the order of `ranges`. Their requests share frames. */
+  /** Returns the first `eachLimit` entries of each range, in the order of `ranges`. The requests are batched. */
   async batchScan(
     ranges: Iterable<KeyRange>,
     eachLimit: number,
@@ -260,14 +266,15 @@ export class RawClient {
   }
 
   /**
-   * Changes as they happen, over all regions. API V2 has versions: as {@link Client.watch}, but for ranges that are deleted. API V1 has none: only from
-   * now on, in the order of each key, without timestamps; a `gap` says where changes may have been missed.
+   * Streams changes to raw keys across all regions. In API V2 it works like {@link Client.watch}. API V1 has no
+   * versions, so the watch starts at the current time, is ordered only per key and has no timestamps. A `gap` marks a
+   * range in which changes may have been missed.
    */
   watch(options: WatchOptions = {}): Watch<RawChange> {
     return watchRaw(this.#watching, this.#keys, options);
   }
 
-  // Below: how they are sent
+  // Sending
 
   #storeKey(key: Bytes): Uint8Array {
     return this.#keys.storeKey(toBytes(key));

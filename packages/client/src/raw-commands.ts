@@ -1,6 +1,6 @@
 /**
- * The raw commands of a store: how each is sent, whether it may run twice, and what its answer means to the user. Values
- * leave here as copies; keys of scans as user keys.
+ * The raw store commands: how each is sent, whether it is idempotent, and how its response becomes a result. Values are
+ * copied, and the keys of scans are converted to user keys.
  */
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
@@ -11,17 +11,17 @@ import type { KvPair, Page } from './kv-pair.ts';
 import type { CachedRegion } from './region-cache.ts';
 import type { ValueSlab } from './value-slab.ts';
 
-/** A request as the generated code wants it, whose context the router fills in. */
+/** A request type of the generated code whose context the router fills in. */
 type Open<Init> = Omit<Init, 'context'> & RegionRequest;
 
 export interface CompareAndSwapResult {
   readonly swapped: boolean;
-  /** What was there; undefined: nothing. */
+  /** The value before the call, or undefined if the key did not exist. */
   readonly previous: Uint8Array | undefined;
 }
 
 export interface Checksum {
-  /** crc64-xor over all pairs, in no particular order. */
+  /** The XOR of the CRC-64 of every key-value pair, which does not depend on their order. */
   readonly checksum: bigint;
   readonly totalKvs: number;
   readonly totalBytes: number;
@@ -54,7 +54,7 @@ const write = <Init>(
   output: ({ error }) => (error === '' ? undefined : refused(name, error)),
 });
 
-/** All commands, for one key space; the slab holds the values of their answers. */
+/** Returns the commands for one key space. The values of their responses are copied into `slab`. */
 export function rawCommands(keys: KeySpace, slab: ValueSlab) {
   const get: Command<Open<kvrpcpb.RawGetRequestInit>, kvrpcpb.RawGetResponse, Uint8Array | undefined> = {
     name: 'RawGet',
@@ -67,7 +67,7 @@ export function rawCommands(keys: KeySpace, slab: ValueSlab) {
     },
   };
 
-  /** Found pairs only; keys are store keys and views, for the caller to match. */
+  /** Returns only the keys that exist. They are store keys and views of the response, for the caller to match. */
   const batchGet: Command<Open<kvrpcpb.RawBatchGetRequestInit>, kvrpcpb.RawBatchGetResponse, readonly KvPair[]> = {
     name: 'RawBatchGet',
     kind: 'rawBatchGet',
@@ -89,7 +89,7 @@ export function rawCommands(keys: KeySpace, slab: ValueSlab) {
     },
   };
 
-  /** Remaining seconds; 0 without expiry, undefined without the key. */
+  /** Returns the remaining seconds, 0 if the key does not expire, or undefined if it does not exist. */
   const getTtl: Command<Open<kvrpcpb.RawGetKeyTTLRequestInit>, kvrpcpb.RawGetKeyTTLResponse, number | undefined> = {
     name: 'RawGetKeyTTL',
     kind: undefined,

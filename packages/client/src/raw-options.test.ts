@@ -6,13 +6,22 @@ import { type Bytes, toBytes } from './raw-options.ts';
 import { TestCluster } from './testing/test-cluster.ts';
 
 const NO_BYTES: readonly unknown[] = [
-  ...[5, 5n, true, null, undefined, { a: 1 }, [1, 2], new Date(0)],
-  ...[new ArrayBuffer(4), new DataView(new ArrayBuffer(4)), new Uint16Array([1, 300])],
+  5,
+  5n,
+  true,
+  null,
+  undefined,
+  { a: 1 },
+  [1, 2],
+  new Date(0),
+  new ArrayBuffer(4),
+  new DataView(new ArrayBuffer(4)),
+  new Uint16Array([1, 300]),
 ];
 
-test('keys and values: what is neither text nor bytes is refused, not stored as something else', async () => {
+test('keys and values: anything other than a string or bytes is rejected', async () => {
   for (const given of NO_BYTES) assert.throws(() => toBytes(given as Bytes), InvalidArgumentError);
-  assert.throws(() => toBytes(5 as never), /keys and values are strings or Uint8Arrays, not Number/);
+  assert.throws(() => toBytes(5 as never), /keys and values must be strings or Uint8Arrays, not Number/);
   const cluster = await TestCluster.start();
   try {
     const client = await cluster.client();
@@ -32,7 +41,7 @@ test('keys and values: what is neither text nor bytes is refused, not stored as 
   }
 });
 
-test('keys and values: bytes of another realm are bytes', () => {
+test('keys and values: byte arrays from another realm are accepted', () => {
   const foreign = runInNewContext('new Uint8Array([1, 2])') as Uint8Array;
   assert.deepEqual([...toBytes(foreign)], [1, 2]);
   assert.deepEqual([...toBytes(Buffer.from('ab'))], [97, 98]);

@@ -1,54 +1,54 @@
-/** What raw calls take: keys, values and options, and how they are checked. */
+/** The arguments and options of raw calls, and their validation. */
 import { prefixEnd } from '@tessera/base';
 import { InvalidArgumentError } from './errors.ts';
 import type { StoreRange } from './fan-out.ts';
 import type { KeySpace } from './key-space.ts';
 import type { CallOptions } from './router.ts';
 
-/** A string is its UTF-8. */
+/** A key or value. A string is encoded as UTF-8. */
 export type Bytes = string | Uint8Array;
 
-/** Of every raw call. */
+/** Options of every raw call. */
 export interface RawOptions extends CallOptions {
   /** Column family: 'default' (also when empty), 'lock' or 'write'. */
   readonly cf?: string;
 }
 
-/** Of raw writes. */
+/** Options of raw writes. */
 export interface WriteOptions extends RawOptions {
-  /** Takes part in the same order as compareAndSwap: needed for every writer of keys that are swapped. */
+  /** Serializes this write with `compareAndSwap`. It is required for every write to a key that is also swapped. */
   readonly atomic?: boolean;
 }
 
-/** Of writes with values. */
+/** Options of raw writes that store a value. */
 export interface PutOptions extends WriteOptions {
-  /** The pair disappears after so many seconds; needs a store with `enable-ttl` or API V2. Default: never. */
+  /** The time to live (TTL) in seconds. It requires `storage.enable-ttl` or API V2. Default: the key never expires. */
   readonly ttlSeconds?: number;
 }
 
-/** Half open. */
+/** Selects the half-open key range `[start, end)`. */
 export interface RangeOptions extends RawOptions {
   /** Only the keys that start with this prefix. With `start` or `end`, only those that are also in that range. */
   readonly prefix?: Bytes;
-  /** Inclusive. Default: the first key. */
+  /** The start of the range, inclusive. Default: the first key. */
   readonly start?: Bytes;
-  /** Exclusive. Default: after the last key. */
+  /** The end of the range, exclusive. Default: unbounded. */
   readonly end?: Bytes;
 }
 
-/** Of scans of raw pairs. */
+/** Options of raw scans. */
 export interface ScanOptions extends RangeOptions {
-  /** Pairs in all. Default: no limit. */
+  /** The maximum number of entries to return. Default: no limit. */
   readonly limit?: number;
-  /** From the end of the range to its start. */
+  /** Scans in descending key order. */
   readonly reverse?: boolean;
-  /** Values stay empty. */
+  /** Returns only keys, with empty values. */
   readonly keyOnly?: boolean;
-  /** Pairs fetched at a time, 1 to 10,240. Default 256. `timeoutMs` is for each page. */
+  /** The number of entries per request, from 1 to 10,240. `timeoutMs` applies to each page. Default: 256. */
   readonly pageSize?: number;
 }
 
-/** A page is an answer in memory on both sides: client-go's MaxRawKVScanLimit. */
+/** The same limit as client-go's MaxRawKVScanLimit, because both the store and the client hold a page in memory. */
 export const MAX_PAGE_SIZE = 10_240;
 const DEFAULT_PAGE_SIZE = 256;
 
@@ -103,24 +103,24 @@ export function ownRange<O extends KeyRange>(options: O): O {
 
 function notBytes(given: unknown): InvalidArgumentError {
   const kind = (given as { constructor?: { name?: string } } | null | undefined)?.constructor?.name ?? String(given);
-  return new InvalidArgumentError(`keys and values are strings or Uint8Arrays, not ${kind}`);
+  return new InvalidArgumentError(`keys and values must be strings or Uint8Arrays, not ${kind}`);
 }
 
 export function ttlOf({ ttlSeconds = 0 }: PutOptions): number {
   if (!Number.isSafeInteger(ttlSeconds) || ttlSeconds < 0) {
-    throw new InvalidArgumentError(`ttlSeconds must be a whole number from 0, not ${ttlSeconds}`);
+    throw new InvalidArgumentError(`ttlSeconds must be a non-negative integer, not ${ttlSeconds}`);
   }
   return ttlSeconds;
 }
 
-/** Pairs in all (Infinity: no limit) and at a time. */
+/** Validates and returns the total limit (Infinity if there is none) and the page size. */
 export function pagingOf(options: ScanOptions): { readonly limit: number; readonly pageSize: number } {
   const { limit = Number.POSITIVE_INFINITY, pageSize = DEFAULT_PAGE_SIZE } = options;
   if (!(limit >= 0) || (Number.isFinite(limit) && !Number.isInteger(limit))) {
-    throw new InvalidArgumentError(`limit must be a whole number from 0, not ${limit}`);
+    throw new InvalidArgumentError(`limit must be a non-negative integer, not ${limit}`);
   }
   if (!Number.isInteger(pageSize) || pageSize < 1 || pageSize > MAX_PAGE_SIZE) {
-    throw new InvalidArgumentError(`pageSize must be 1 to ${MAX_PAGE_SIZE}, not ${pageSize}`);
+    throw new InvalidArgumentError(`pageSize must be an integer from 1 to ${MAX_PAGE_SIZE}, not ${pageSize}`);
   }
   return { limit, pageSize };
 }

@@ -6,7 +6,7 @@ import { Budget } from './budget.ts';
 import { DeadlineExceededError, RegionUnavailableError, ServerBusyError } from './errors.ts';
 import { reactTo } from './reaction.ts';
 
-/** As a store sends it: encoded and decoded. */
+/** Encodes and decodes the error, as if a store had sent it. */
 const error = (init: errorpb.ErrorInit): errorpb.Error => errorpb.Error.decode(errorpb.Error.encode(init));
 
 const table: readonly (readonly [string, errorpb.ErrorInit, string, string | undefined])[] = [
@@ -47,14 +47,14 @@ test('reaction: too large entries and flashbacks are not retried', () => {
   }
 });
 
-test('reaction: StoreNotMatch makes the address be asked again, lost proposals count as maybe applied', () => {
+test('reaction: StoreNotMatch refreshes the address, and lost proposals count as maybe applied', () => {
   assert.equal(reactTo(error({ storeNotMatch: {} })).resolveStore, true);
   assert.equal(reactTo(error({ staleCommand: {} })).maybeApplied, true);
   assert.equal(reactTo(error({ undeterminedResult: {} })).maybeApplied, true);
   assert.equal(reactTo(error({ notLeader: {} })).maybeApplied, undefined);
 });
 
-test('budget: pauses of a class double from its base to its cap, other classes start afresh', () => {
+test('budget: the backoff doubles from its base to its cap, separately for each class', () => {
   const budget = new Budget(60_000, 60_000);
   const random = new Prng(1);
   const pause = (): number => budget.pauseMs('regionMiss', 'x', undefined, random);
@@ -66,7 +66,7 @@ test('budget: pauses of a class double from its base to its cap, other classes s
   assert.ok(busy >= 1000 && busy <= 2000, 'half of it is jitter');
 });
 
-test("budget: the store's own wish wins when it is longer; the first change of leader is free", () => {
+test('budget: a longer backoff requested by the store wins, and the first leader change has none', () => {
   const budget = new Budget(60_000, 60_000);
   const random = new Prng(1);
   assert.equal(budget.pauseMs('regionMiss', 'x', undefined, random, 77), 77);
@@ -74,7 +74,7 @@ test("budget: the store's own wish wins when it is longer; the first change of l
   assert.ok(budget.pauseMs('updateLeader', 'x', undefined, random) > 0);
 });
 
-test('budget: the error at the end names the last reason and its class', () => {
+test('budget: the final error reports the last reason and its class', () => {
   const budget = new Budget(20, 20);
   assert.equal(budget.failure('RawGet'), undefined);
   budget.pauseMs('serverBusy', 'ServerIsBusy', undefined, new Prng(1));

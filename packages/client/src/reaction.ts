@@ -1,17 +1,20 @@
 /**
- * What to do about a region error, as one pure function. The table follows client-go: `onRegionError` in
+ * Decides how to handle a region error, as one pure function. It follows `onRegionError` in client-go's
  * `internal/locate/region_request.go`.
  *
- * Only the field that is set counts; `message` alone is the class 'other'. Reactions touch three things: the cached
- * region, the cached store, and the pause before the next attempt.
+ * Only the error field that is set matters, and an error with just a `message` is classified as 'Other'. A reaction
+ * affects three things: the cached region, the cached store, and the backoff before the next attempt.
  */
 import type { BackoffPolicy } from '@tessera/pd-client';
 import type * as errorpb from '@tessera/proto/errorpb';
 import type * as metapb from '@tessera/proto/metapb';
 
-/** One counter per class and call: a busy store does not lengthen the pause after a split. Values are client-go's. */
+/**
+ * Backoff policies, with client-go's values. Each call counts attempts per class, so a busy store does not lengthen the
+ * backoff after a split.
+ */
 export const BACKOFF = {
-  /** The first switch is free: see Budget. The rest is for replicas that name each other. */
+  /** The first leader switch has no backoff (see Budget). Later ones do, in case replicas name each other as leader. */
   updateLeader: { baseMs: 1, capMs: 100, jitter: 'equal' },
   regionMiss: { baseMs: 2, capMs: 500, jitter: 'none' },
   regionScheduling: { baseMs: 2, capMs: 500, jitter: 'none' },
@@ -20,13 +23,13 @@ export const BACKOFF = {
   regionNotInitialized: { baseMs: 2, capMs: 1000, jitter: 'none' },
   tikvRpc: { baseMs: 100, capMs: 2000, jitter: 'equal' },
   recoveryInProgress: { baseMs: 100, capMs: 10_000, jitter: 'equal' },
-  /** The lock of another transaction, met by a writer. */
+  /** A writer encountered the lock of another transaction. */
   txnLock: { baseMs: 10, capMs: 3000, jitter: 'equal' },
-  /** The same for a reader: it was asked to make way. */
+  /** A reader encountered the lock of another transaction, and has tried to push its commit timestamp. */
   txnLockFast: { baseMs: 2, capMs: 3000, jitter: 'equal' },
-  /** A lock that was resolved: the first time is free, see Budget. The rest is for locks that come back. */
+  /** A lock was resolved. The first retry has no backoff (see Budget). Later ones do, in case locks keep appearing. */
   txnLockGone: { baseMs: 2, capMs: 500, jitter: 'equal' },
-  /** A lock is there, its transaction's primary not yet. */
+  /** A secondary lock exists, but the primary lock of its transaction does not exist yet. */
   txnNotFound: { baseMs: 2, capMs: 500, jitter: 'none' },
   pdRpc: { baseMs: 500, capMs: 3000, jitter: 'equal' },
   diskFull: { baseMs: 500, capMs: 5000, jitter: 'none' },
@@ -37,30 +40,30 @@ export const BACKOFF = {
 export type BackoffClass = keyof typeof BACKOFF;
 
 export type RegionAction =
-  /** The cached region is right. */
+  /** The cached region is correct. */
   | { readonly kind: 'keep' }
-  /** Forget the region; the next attempt asks PD. */
+  /** Evicts the region, so that the next attempt queries PD. */
   | { readonly kind: 'invalidate' }
-  /** The same region, another leader; forget the region when this peer is not one of its own. */
+  /** Switches to another leader, or evicts the region if that peer is not one of its replicas. */
   | { readonly kind: 'switch-leader'; readonly leader: metapb.Peer }
-  /** Put these regions in its place; forget it when the list is empty. */
+  /** Replaces the region with these regions, or evicts it if the list is empty. */
   | { readonly kind: 'replace'; readonly regions: readonly metapb.Region[] }
-  /** Ask another replica of the region, or PD when there is none. */
+  /** Tries another replica of the region, or queries PD if there is none. */
   | { readonly kind: 'next-peer' };
 
 export interface Reaction {
   /** The name of the error, as in errorpb. */
   readonly reason: string;
   readonly region: RegionAction;
-  /** The pause before the next attempt; absent: at once. */
+  /** The backoff before the next attempt. If absent, the call is retried immediately. */
   readonly backoff?: BackoffClass;
-  /** The store's own wish for the pause; wins over the class's base when larger. */
+  /** The backoff that the store requested. It is used if it is longer than that of the class. */
   readonly pauseMs?: number;
-  /** The address of the store is to be asked from PD again, and its connection closed. */
+  /** The store's address must be looked up in PD again. */
   readonly resolveStore?: true;
-  /** No retry: the call fails with the message. */
+  /** The call fails with the message and is not retried. */
   readonly fatal?: true;
-  /** The command may have been proposed: a write that must not run twice has an unknown outcome. */
+  /** The command may have been proposed, so a non-idempotent write has an unknown outcome. */
   readonly maybeApplied?: true;
 }
 
@@ -96,7 +99,7 @@ function rareError(error: errorpb.Error): Reaction {
   if (error.diskFull !== undefined) return keep('DiskFull', 'diskFull');
   if (error.isWitness !== undefined) return { reason: 'IsWitness', region: INVALIDATE, backoff: 'isWitness' };
   if (error.raftEntryTooLarge !== undefined) {
-    // Scans have no error of their own kind; a store refuses a user by this one, which clients take for final.
+    // Scans have no error field of their own, so a store denies access with this error, which clients do not retry.
     return fatal(error.message.startsWith('permission denied') ? 'PermissionDenied' : 'RaftEntryTooLarge');
   }
   if (error.flashbackInProgress !== undefined) return fatal('FlashbackInProgress');

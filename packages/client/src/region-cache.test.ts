@@ -19,7 +19,7 @@ function region(id: number, start: string, end: string, version = 1, confVer = 1
   );
 }
 
-test('region cache: finds the region of a key, borders are half open', () => {
+test('region cache: finds the region of a key, with half-open ranges', () => {
   const cache = new RegionCache(BASE);
   cache.insert(region(1, '', 'b'), undefined);
   cache.insert(region(2, 'b', 'd'), undefined);
@@ -34,7 +34,7 @@ test('region cache: finds the region of a key, borders are half open', () => {
   );
 });
 
-test('region cache: a split replaces its parent, an older answer replaces nothing', () => {
+test('region cache: a split replaces its parent, and an older epoch replaces nothing', () => {
   const cache = new RegionCache(BASE);
   const parent = cache.insert(region(1, '', '', 1), undefined);
   assert.ok(parent !== undefined);
@@ -49,7 +49,7 @@ test('region cache: a split replaces its parent, an older answer replaces nothin
   assert.equal(cache.size, 2, 'an object that is no longer cached invalidates nothing');
 });
 
-test('region cache: a merge swallows its neighbour and forgets its id', () => {
+test('region cache: a merged region evicts its neighbour and the ID of that neighbour', () => {
   const cache = new RegionCache(BASE);
   cache.insert(region(1, '', 'm', 2), undefined);
   cache.insert(region(2, 'm', '', 2), undefined);
@@ -72,7 +72,7 @@ test('region cache: the leader is the named peer, else the first; switching need
   assert.equal(cached.context.clusterId, 7n);
 });
 
-test('region cache: a failed replica is passed over once, however many calls report it', () => {
+test('region cache: a failed replica is skipped once, however many calls report it', () => {
   const cache = new RegionCache(BASE);
   const cached = cache.insert(region(1, '', ''), undefined);
   assert.ok(cached !== undefined);
@@ -85,7 +85,7 @@ test('region cache: a failed replica is passed over once, however many calls rep
   assert.equal(single.switchFrom(single.leader), false);
 });
 
-test('region cache: learners are not asked while there is a voter', () => {
+test('region cache: learners are not used while there is a voter', () => {
   const cache = new RegionCache(BASE);
   const meta = region(1, '', '', 1, 1, 2);
   (meta.peers[0] as metapb.Peer).role = metapb.PeerRole.Learner;
@@ -94,7 +94,7 @@ test('region cache: learners are not asked while there is a voter', () => {
   assert.equal(cached?.switchFrom(cached.leader), false);
 });
 
-test('region cache: regions without peers or id are refused', () => {
+test('region cache: regions without peers or an ID are rejected', () => {
   const cache = new RegionCache(BASE);
   assert.equal(cache.insert(region(1, '', '', 1, 1, 0), undefined), undefined);
   assert.equal(cache.insert(region(0, '', ''), undefined), undefined);

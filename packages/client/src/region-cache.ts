@@ -1,17 +1,18 @@
 /**
- * Where keys live, as far as this client knows: regions ordered by start key, and by id.
+ * The region cache, indexed by start key and by region ID.
  *
- * Invariants: cached regions never overlap; an answer older than what is cached (by epoch version, then conf version)
- * never replaces it; a region that was found wrong is removed, never marked, so that everything in here is believed.
- * Keys are latin1 strings of encoded keys (base/bytes.ts): they order like bytes and compare in 5 ns. The cache is
- * bounded by the number of regions of the cluster: about 300 bytes a region.
+ * Invariants: cached regions never overlap. A region that is older than a cached one (by epoch version, then by conf
+ * version) never replaces it. A stale region is removed rather than marked, so every entry is trusted.
+ *
+ * Keys are latin1 strings of encoded keys (base/bytes.ts), which sort like bytes and compare in 5 ns. The size is
+ * bounded by the number of regions in the cluster, at about 300 bytes per region.
  */
 import { latin1 } from '@tessera/base';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as metapb from '@tessera/proto/metapb';
 import type { TraceContextInit } from '@tessera/proto/tracepb';
 
-/** What every request of this client carries beside the region. */
+/** The context fields that every request of this client carries in addition to its region. */
 export interface ContextBase {
   readonly clusterId: bigint;
   readonly apiVersion: kvrpcpb.APIVersion;
@@ -22,24 +23,24 @@ export interface ContextBase {
 
 export class CachedRegion {
   readonly id: number;
-  /** Encoded, inclusive. */
+  /** The encoded start key, inclusive. */
   readonly start: string;
-  /** Encoded, exclusive; empty: no end. */
+  /** The encoded end key, exclusive. An empty key means unbounded. */
   readonly end: string;
   readonly epoch: { readonly confVer: number; readonly version: number };
-  /** Never empty. */
+  /** The replicas that can serve requests. The list is never empty. */
   readonly peers: readonly metapb.Peer[];
   readonly #base: ContextBase;
   #leader: metapb.Peer;
   #context: kvrpcpb.ContextInit;
 
-  /** `meta` must have peers; a leader that is not one of them counts as unknown, and the first peer is asked. */
+  /** `meta` must have peers. If `leader` is not one of them, the first peer is tried. */
   constructor(meta: metapb.Region, leader: metapb.Peer | undefined, base: ContextBase) {
     this.id = meta.id;
     this.start = latin1(meta.startKey);
     this.end = latin1(meta.endKey);
     this.epoch = { confVer: meta.regionEpoch?.confVer ?? 0, version: meta.regionEpoch?.version ?? 0 };
-    // Learners never lead, and in a TiDB cluster they may be stores that serve no key-value calls at all.
+    // Learners never become leaders, and in a TiDB cluster they may be on stores that serve no key-value requests.
     const voters = meta.peers.filter((peer) => peer.role !== metapb.PeerRole.Learner);
     this.peers = voters.length > 0 ? voters : meta.peers;
     this.#base = base;
@@ -47,12 +48,12 @@ export class CachedRegion {
     this.#context = this.#makeContext();
   }
 
-  /** The replica to ask. */
+  /** The replica that is assumed to be the leader. */
   get leader(): metapb.Peer {
     return this.#leader;
   }
 
-  /** Shared by all requests to this region until the leader changes. */
+  /** The request context, shared by all requests to this region until the leader changes. */
   get context(): kvrpcpb.ContextInit {
     return this.#context;
   }
@@ -61,7 +62,7 @@ export class CachedRegion {
     return key >= this.start && (this.end === '' || key < this.end);
   }
 
-  /** False when the peer is not one of this region's. */
+  /** Returns false if the peer does not belong to this region. */
   switchLeader(peer: metapb.Peer): boolean {
     const own = this.peers.find((candidate) => candidate.id === peer.id && candidate.storeId === peer.storeId);
     if (own === undefined) return false;
@@ -70,7 +71,9 @@ export class CachedRegion {
     return true;
   }
 
-  /** Asks the replica after `failed` from now on, unless somebody switched already. False: there is no other. */
+  /**
+   * Switches to the replica after `failed`, unless another call has already switched. Returns false if there is none.
+   */
   switchFrom(failed: metapb.Peer): boolean {
     if (this.#leader !== failed) return true;
     const next = this.peers[(this.peers.indexOf(failed) + 1) % this.peers.length];
@@ -89,7 +92,7 @@ export class CachedRegion {
 
 export class RegionCache {
   readonly #base: ContextBase;
-  /** Parallel arrays in order of start keys: the search touches only the strings. */
+  /** Parallel arrays sorted by start key, so that the binary search touches only the strings. */
   readonly #starts: string[] = [];
   readonly #regions: CachedRegion[] = [];
   readonly #byId = new Map<number, CachedRegion>();
@@ -106,13 +109,13 @@ export class RegionCache {
     return this.#byId.get(id);
   }
 
-  /** The region that holds `key`. */
+  /** Returns the region that contains `key`. */
   locate(key: string): CachedRegion | undefined {
     const region = this.#regions[this.#upperBound(key) - 1];
     return region !== undefined && (region.end === '' || key < region.end) ? region : undefined;
   }
 
-  /** The region that holds the keys just before `key` (exclusive; empty: after all keys), for reverse scans. */
+  /** Returns the region with the keys just before `key`, for reverse scans. An empty key means after all keys. */
   locateBefore(key: string): CachedRegion | undefined {
     const index = key === '' ? this.#regions.length : this.#lowerBound(key);
     const region = this.#regions[index - 1];
@@ -120,8 +123,8 @@ export class RegionCache {
   }
 
   /**
-   * Adds what PD or a store said, in place of everything it overlaps. Undefined when the answer is unusable: no
-   * peers, or older than what is cached.
+   * Inserts a region reported by PD or a store, and evicts all regions that it overlaps. Returns undefined if the
+   * region has no peers or is older than a cached one.
    */
   insert(meta: metapb.Region, leader: metapb.Peer | undefined): CachedRegion | undefined {
     if (meta.id === 0 || meta.peers.length === 0) return undefined;
@@ -138,13 +141,13 @@ export class RegionCache {
     for (let i = from; i < to; i++) this.#byId.delete((this.#regions[i] as CachedRegion).id);
     this.#starts.splice(from, to - from, region.start);
     this.#regions.splice(from, to - from, region);
-    // The same id elsewhere: it moved away from its old range (a merge, or a split to the left).
+    // The same ID is cached for another range, so the region has moved by a merge or a split to the left.
     if (known !== undefined && this.#byId.get(known.id) === known) this.invalidate(known);
     this.#byId.set(region.id, region);
     return region;
   }
 
-  /** Forgets `region`, if it is still the one cached. */
+  /** Evicts `region` if it is still cached. */
   invalidate(region: CachedRegion): void {
     if (this.#byId.get(region.id) === region) this.#byId.delete(region.id);
     const index = this.#upperBound(region.start) - 1;

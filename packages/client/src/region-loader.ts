@@ -1,28 +1,28 @@
 /**
- * Asks PD for regions that are not cached. Callers that miss at the same time share the answers: after every answer
- * all that it covers are served, so a cold start with a thousand keys in one region costs a few calls, not a thousand.
+ * Loads uncached regions from PD. Concurrent cache misses share responses: each response serves every waiter that it
+ * covers, so a cold start with a thousand keys in one region costs only a few PD requests.
  */
 import { fromLatin1 } from '@tessera/base';
 import type { PdCallOptions, PdClient, PdRegion } from '@tessera/pd-client';
 import type { CachedRegion, RegionCache } from './region-cache.ts';
 
-/** Questions to PD at a time: enough to fill a round trip, few enough that waiting ones profit from the answers. */
+/** The maximum number of concurrent PD requests. It hides latency, yet lets queued waiters benefit from responses. */
 const MAX_LOADS = 4;
-/** Regions fetched at once for callers that will walk on: a few KiB of answer. */
+/** The number of regions prefetched for callers that iterate over a range. The response is a few KiB. */
 const AHEAD = 64;
-/** Above every key a store accepts (storage.max-key-size is 8 KiB): finds the region before the end of all keys. */
+/** Sorts after every key that a store accepts (`storage.max-key-size` is 8 KiB), so it locates the last region. */
 const BEYOND_KEYS = '\xff'.repeat(8192);
 
-/** Which region is wanted: the one that holds `key`, or the one that holds the keys before it ('' = after all). */
+/** Selects the region that contains `key` or, with `before`, the keys just before it ('' means after all keys). */
 export interface Place {
   readonly key: string;
   readonly before?: boolean;
-  /** Region key up to which the caller will walk: fetch more than one region. '' = to the end. */
+  /** Prefetches regions up to this region key. An empty string means unbounded. */
   readonly ahead?: string;
 }
 
 export interface LoadLimits {
-  /** Monotonic. */
+  /** The deadline on the monotonic clock. */
   readonly deadlineMs: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -51,7 +51,9 @@ export class RegionLoader {
     return place.before === true ? this.#cache.locateBefore(place.key) : this.#cache.locate(place.key);
   }
 
-  /** Undefined: PD knows no region there, or only one older than what was found out since. Rejects with PdError. */
+  /**
+   * Resolves to undefined if PD knows no region there, or only one older than the cached ones. Rejects with PdError.
+   */
   load(place: Place, limits: LoadLimits): Promise<CachedRegion | undefined> {
     return new Promise((resolve, reject) => {
       this.#waiters.push({ place, limits, resolve, reject });
@@ -96,7 +98,7 @@ export class RegionLoader {
     return await this.#pd.scanRegions(key, fromLatin1(place.ahead), AHEAD, options);
   }
 
-  /** PD finds regions by keys they hold, or their successors: a border may belong to either side. */
+  /** If `key` is a region boundary, PD returns the region that starts there, so the previous region is requested. */
   async #askBefore(key: string, options: PdCallOptions): Promise<PdRegion | undefined> {
     const probe = fromLatin1(key === '' ? BEYOND_KEYS : key);
     const found = await this.#pd.getRegion(probe, options);

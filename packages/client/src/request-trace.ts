@@ -1,20 +1,20 @@
-/** What stores tell of single requests, when they are asked to. */
+/** Per-request traces, which stores report on demand. */
 import type { GrpcClient } from '@tessera/grpc';
 import { type Span, type TraceRecord, TraceRecordPubSub } from '@tessera/proto/tracepb';
 
-/** One request's way through its store. */
+/** The server-side latency breakdown of one request. */
 export interface RequestTrace {
-  /** As the protocol calls it: `KvGet`. */
+  /** The RPC name, such as `KvGet`. */
   readonly command: string;
-  /** `host:port` of the store. */
+  /** The store's address, as `host:port`. */
   readonly store: string;
-  /** Unix time of its arrival there, in milliseconds. */
+  /** The Unix time in milliseconds at which the request arrived at the store. */
   readonly timeMs: number;
-  /** From its arrival to its answer. */
+  /** The time from the arrival of the request to its response. */
   readonly durationMs: number;
-  /** What it read and wrote: `versions`, `bytes` and others, as far as it did. */
+  /** Statistics about what the request read and wrote, such as `versions` and `bytes`, where they apply. */
   readonly properties: Readonly<Record<string, string>>;
-  /** In the order of their begin. */
+  /** The phases of the request, ordered by start time. */
   readonly parts: readonly { readonly name: string; readonly beginMs: number; readonly durationMs: number }[];
 }
 
@@ -37,7 +37,7 @@ function traceOf(spans: readonly Span[], store: string): RequestTrace | undefine
   };
 }
 
-/** Hears the traces of `traceId` until the channel closes. Must come before the first request on it. */
+/** Subscribes to the traces of `traceId` until the channel closes. Call it before the first request on the channel. */
 export function listenToTraces(
   channel: GrpcClient,
   store: string,
@@ -50,6 +50,6 @@ export function listenToTraces(
     const trace = remoteParentSpans.some((parent) => parent.traceId === traceId) ? traceOf(spans, store) : undefined;
     if (trace !== undefined) onTrace(trace);
   };
-  // Stores of others have no such service: then there are no traces.
+  // Other store implementations lack this service, and then there are no traces.
   channel.stream(TraceRecordPubSub.Subscribe, { message, end: () => undefined }).send({});
 }

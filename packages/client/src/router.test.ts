@@ -21,7 +21,7 @@ function once(cluster: TestCluster, ...errors: Injection[]): void {
   cluster.inject = () => errors.shift();
 }
 
-test('router: the calls of a turn leave in frames of up to 128, answers may come in any order', async () => {
+test('router: concurrent calls are sent in frames of up to 128, and responses may arrive in any order', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   await raw.get('warm');
@@ -39,7 +39,7 @@ test('router: the calls of a turn leave in frames of up to 128, answers may come
   await cluster.stop();
 });
 
-test('router: a cold start with many keys asks PD a few times only', async () => {
+test('router: a cold start with many keys needs only a few PD requests', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   await Promise.all(Array.from({ length: 500 }, (_, i) => raw.get(`k${i}`)));
@@ -60,7 +60,7 @@ test('router: NotLeader with a leader is followed at once', async () => {
   await cluster.stop();
 });
 
-test('router: NotLeader without a leader pauses and asks PD', async () => {
+test('router: NotLeader without a leader backs off and queries PD', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   await raw.get('k');
@@ -71,7 +71,7 @@ test('router: NotLeader without a leader pauses and asks PD', async () => {
   await cluster.stop();
 });
 
-test('router: EpochNotMatch brings the new regions, PD need not be asked', async () => {
+test('router: EpochNotMatch updates the cache without a PD request', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   await raw.put('a', '1');
@@ -82,7 +82,7 @@ test('router: EpochNotMatch brings the new regions, PD need not be asked', async
   await cluster.stop();
 });
 
-test('router: a store that lags behind the cache is asked again after a pause, not believed', async () => {
+test('router: an outdated epoch from a store is ignored, and the call is retried after a backoff', async () => {
   const cluster = await TestCluster.start({ splits: ['m'] });
   const { raw } = await cluster.client();
   await raw.get('z');
@@ -94,7 +94,7 @@ test('router: a store that lags behind the cache is asked again after a pause, n
   await cluster.stop();
 });
 
-test('router: RegionNotFound and KeyNotInRegion make PD be asked', async () => {
+test('router: RegionNotFound and KeyNotInRegion reload the region from PD', async () => {
   for (const error of [{ regionNotFound: {} }, { keyNotInRegion: {} }, { epochNotMatch: {} }]) {
     const cluster = await TestCluster.start();
     const { raw } = await cluster.client();
@@ -106,7 +106,7 @@ test('router: RegionNotFound and KeyNotInRegion make PD be asked', async () => {
   }
 });
 
-test('router: StaleCommand, ProposalInMergingMode and the like are tried again on the same replica', async () => {
+test('router: StaleCommand, ProposalInMergingMode and similar errors are retried on the same replica', async () => {
   for (const error of [{ staleCommand: {} }, { proposalInMergingMode: {} }, { maxTimestampNotSynced: {} }]) {
     const cluster = await TestCluster.start();
     const { raw } = await cluster.client();
@@ -118,7 +118,7 @@ test('router: StaleCommand, ProposalInMergingMode and the like are tried again o
   }
 });
 
-test('router: an error of no known kind makes another replica be asked', async () => {
+test('router: an unknown region error is retried on another replica', async () => {
   const cluster = await TestCluster.start({ stores: 2 });
   const { raw } = await cluster.client();
   once(cluster, { message: 'TiKV is Closing' });
@@ -128,7 +128,7 @@ test('router: an error of no known kind makes another replica be asked', async (
   await cluster.stop();
 });
 
-test('router: a write waits for a full disk, and ends in DiskFullError that says whose', async () => {
+test('router: a write to a full disk is retried, and fails with a DiskFullError that names the store', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   const full = {
@@ -147,7 +147,7 @@ test('router: a write waits for a full disk, and ends in DiskFullError that says
   await cluster.stop();
 });
 
-test('router: ServerIsBusy pauses for seconds and ends in ServerBusyError', async () => {
+test('router: ServerIsBusy backs off for seconds and fails with ServerBusyError', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   once(cluster, { serverIsBusy: { reason: 'scheduler is busy' } });
@@ -162,7 +162,7 @@ test('router: ServerIsBusy pauses for seconds and ends in ServerBusyError', asyn
   await cluster.stop();
 });
 
-test('router: a call that no replica serves ends in RegionUnavailableError, before its deadline would be overrun', async () => {
+test('router: a call that no replica serves fails with RegionUnavailableError before its deadline', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   cluster.inject = () => ({ regionNotFound: {} });
@@ -171,7 +171,7 @@ test('router: a call that no replica serves ends in RegionUnavailableError, befo
   await cluster.stop();
 });
 
-test('router: a broken stream is opened again, calls on it are repeated', async () => {
+test('router: a broken stream is reopened, and its calls are retried', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   await raw.get('warm');
@@ -209,7 +209,7 @@ test('router: when the leader dies the next replica is asked and names the new o
   await cluster.stop();
 });
 
-test('router: StoreNotMatch makes the address be resolved again', async () => {
+test('router: StoreNotMatch refreshes the address of the store', async () => {
   const cluster = await TestCluster.start({ stores: 2 });
   // PD's address of store 1 leads to store 2.
   cluster.pd.stores.set(1, { id: 1, address: cluster.store(2).address });
@@ -235,7 +235,7 @@ test('router: a store without BatchCommands gets unary calls', async () => {
   await cluster.stop();
 });
 
-test('router: reads that are not answered end with DeadlineExceededError, writes with UndeterminedError', async () => {
+test('router: without a response, reads fail with DeadlineExceededError and writes with UndeterminedError', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   cluster.inject = () => 'silent';
@@ -264,7 +264,7 @@ test('router: compare and swap is never sent twice when its first outcome is unk
   }
 });
 
-test('router: an aborted signal ends a call at once, wherever it waits', async () => {
+test('router: an aborted signal cancels a call immediately, wherever it is waiting', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   const { raw } = client;
@@ -288,7 +288,7 @@ test('router: an aborted signal ends a call at once, wherever it waits', async (
   await cluster.stop();
 });
 
-test('router: PD being away delays only calls that need it', async () => {
+test('router: a PD outage delays only the calls that need PD', async () => {
   const cluster = await TestCluster.start({ splits: ['m'] });
   const { raw } = await cluster.client();
   await raw.put('a', '1');
@@ -302,7 +302,7 @@ test('router: PD being away delays only calls that need it', async () => {
   await cluster.stop();
 });
 
-test('router: more calls in flight than allowed are refused, not queued', async () => {
+test('router: calls beyond maxInFlight are rejected, not queued', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client({ maxInFlight: 10 });
   cluster.inject = () => 'silent';
@@ -312,7 +312,7 @@ test('router: more calls in flight than allowed are refused, not queued', async 
   await cluster.stop();
 });
 
-test('router: closing ends what is open, later calls are refused, nothing is left that runs on', async () => {
+test('router: closing rejects pending and later calls, and leaves nothing running', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   await client.raw.get('k');
@@ -327,11 +327,11 @@ test('router: closing ends what is open, later calls are refused, nothing is lef
   await assert.rejects(client.raw.get('k'), ClosedError);
   await cluster.stop();
   await cluster.settle();
-  // Deadlines of calls that were answered long ago may still be looked at, once.
+  // The deadline wheel may still fire once for calls that completed long ago.
   while (cluster.env.clock.advanceToNextTimer()) assert.ok(cluster.env.clock.monotonicMs() < 10_000);
 });
 
-test('router: large values are cut into frames and wait for the stream to drain', async () => {
+test('router: large values are split across frames and wait for the stream to drain', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   const value = new Uint8Array(100_000).fill(7);
@@ -343,7 +343,7 @@ test('router: large values are cut into frames and wait for the stream to drain'
   await cluster.stop();
 });
 
-test('router: batches end with the abort of their signal, also while they wait for PD', async () => {
+test('router: an aborted signal cancels a batch, even while it waits for PD', async () => {
   const cluster = await TestCluster.start();
   const { raw } = await cluster.client();
   cluster.pd.intercept = () => 'silent';

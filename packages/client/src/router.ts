@@ -1,13 +1,12 @@
 /**
- * The heart of the client: takes a call to the replica that should serve it, and does what its answer asks for until
- * it is settled.
+ * Routes each call to the replica that should serve it, and retries it after region errors until it is settled.
  *
  *   start -> dispatch -> [region cached? store known?] -> connection -> answered -> settle
  *               ^              | no: PD (locate)                          | region error
- *               +---- pause ---+------------- react (reaction.ts) <-------+
+ *               +--- backoff --+------------- react (reaction.ts) <-------+
  *
- * Invariants: every call is settled exactly once; while it is open it is in the deadline wheel and counted against
- * the limit of calls in flight; every retry is paid from the call's budget, so none outlives its deadline.
+ * Invariants: every call is settled exactly once. While it is pending, it is in the deadline wheel and counts against
+ * the limit of calls in flight. Every retry is charged to the call's budget, so no call outlives its deadline.
  *
  * HOT: dispatch, answered and settle run once per call and allocate nothing.
  */
@@ -45,7 +44,7 @@ import type { CachedRegion, ContextBase } from './region-cache.ts';
 import type { Place } from './region-loader.ts';
 import type { CallSink, StoreConnection } from './store-connection.ts';
 
-/** Calls in flight that a client allows: about 1 KiB each without their keys and values. */
+/** The default limit of calls in flight. Each takes about 1 KiB, excluding its keys and values. */
 const DEFAULT_MAX_IN_FLIGHT = 100_000;
 
 export interface RouterOptions {
@@ -56,11 +55,13 @@ export interface RouterOptions {
   readonly openStore: (endpoint: Endpoint, sink: CallSink) => StoreConnection;
 }
 
-/** Of every call. */
+/** Options of every call. */
 export interface CallOptions {
-  /** From now, with all retries. */
+  /** The timeout of the call, including all retries. */
   readonly timeoutMs?: number | undefined;
-  /** Rejects with AbortedError, or UndeterminedError where a write is out. */
+  /**
+   * Cancels the call. It rejects with {@link AbortedError}, or with {@link UndeterminedError} if a write is in flight.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -70,9 +71,9 @@ export class Router implements CallOwner, CallSink {
   readonly #env: RouterEnv;
   readonly #timeoutMs: number;
   readonly #maxInFlight: number;
-  /** For what is no call: watches. */
+  /** Exposed for watches, which route their own streams. */
   readonly map: ClusterMap;
-  /** Those that are open end with the client. */
+  /** The open watches, which fail when the client closes. */
   readonly watches = new Set<{ fail(error: ClientError): void }>();
   readonly #wheel: DeadlineWheel;
   #closed = false;
@@ -90,7 +91,7 @@ export class Router implements CallOwner, CallSink {
     return this.#wheel.size;
   }
 
-  /** The limits of a user operation that starts now. */
+  /** Returns the limits of a user operation that starts now. */
   limits(options: CallOptions): CallLimits {
     const timeoutMs = options.timeoutMs ?? this.#timeoutMs;
     if (!(timeoutMs > 0)) throw new InvalidArgumentError(`timeoutMs must be positive, not ${timeoutMs}`);
@@ -112,12 +113,12 @@ export class Router implements CallOwner, CallSink {
     });
   }
 
-  /** The region of a place, for grouping keys. Rejects with ClientError only. */
+  /** Looks up the region for a location, in order to group keys. Rejects with ClientError only. */
   locate(place: Place, what: string, limits: CallLimits, budget: Budget): Promise<CachedRegion> {
     return this.#closed ? Promise.reject(new ClosedError()) : locate(this.#env, this.map, place, what, limits, budget);
   }
 
-  /** Open calls reject: ClosedError, or UndeterminedError for writes under way. */
+  /** Rejects all pending calls with ClosedError, or with UndeterminedError for writes in flight. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -129,7 +130,7 @@ export class Router implements CallOwner, CallSink {
     this.map.stores.close();
   }
 
-  // The life of a call
+  // Call lifecycle
 
   #start(call: AnyCall): void {
     if (this.#closed) {
@@ -179,7 +180,7 @@ export class Router implements CallOwner, CallSink {
     try {
       output = call.command.output(response as never, call);
     } catch (error) {
-      output = new ClientError('Client:Protocol', `${call.command.name}: unusable answer`, { cause: error });
+      output = new ClientError('Client:Protocol', `${call.command.name}: invalid response`, { cause: error });
     }
     this.#settle(call);
     if (output instanceof ClientError) call.reject(output);
@@ -237,7 +238,7 @@ export class Router implements CallOwner, CallSink {
     call.reject(error);
   }
 
-  // Finding the way
+  // Region and store lookup
 
   async #findRegion(call: AnyCall): Promise<void> {
     let region: CachedRegion | undefined;
@@ -248,7 +249,7 @@ export class Router implements CallOwner, CallSink {
       return;
     }
     if (call.settled) return;
-    if (region === undefined) this.#retry(call, 'regionScheduling', 'PD knows no region for the key', undefined);
+    if (region === undefined) this.#retry(call, 'regionScheduling', 'PD has no region for the key', undefined);
     else this.#dispatch(call);
   }
 
@@ -265,7 +266,7 @@ export class Router implements CallOwner, CallSink {
       if (call.region !== undefined && call.peer !== undefined) {
         this.map.apply(call.region, call.peer, { kind: 'next-peer' });
       }
-      this.#retry(call, 'regionMiss', `store ${storeId} is gone`, undefined);
+      this.#retry(call, 'regionMiss', `store ${storeId} has been removed or is unknown to PD`, undefined);
     } else {
       this.#dispatch(call);
     }
@@ -292,13 +293,13 @@ export class Router implements CallOwner, CallSink {
       const details = { reason: reaction.reason };
       this.#fail(call, new RefusedError(`${call.command.name}: ${reason}`, { details }));
     } else {
-      // A replica on a full disk does not read; the next attempt asks the leader, which need not wait.
+      // A replica with a full disk serves no reads. The next attempt goes to the leader and needs no backoff.
       const goesToLeader = call.reading !== undefined && error.diskFull !== undefined;
       this.#retry(call, goesToLeader ? undefined : reaction.backoff, reason, undefined, reaction.pauseMs);
     }
   }
 
-  // Trying again
+  // Retries
 
   #retry(call: AnyCall, backoff: BackoffClass | undefined, reason: string, error: unknown, wishMs?: number): void {
     if (call.command.effect === 'once' && call.maybeApplied) {

@@ -32,7 +32,7 @@ test('scan: forwards and backwards over many regions, whatever the size of a pag
   await cluster.stop();
 });
 
-test('scan: empty ranges and a limit of 0 ask nobody', async () => {
+test('scan: empty ranges and a limit of 0 send no request', async () => {
   const cluster = await TestCluster.start();
   cluster.load(KEYS);
   const { raw } = await cluster.client();
@@ -87,7 +87,7 @@ test('scan: one page is fetched ahead, leaving the loop stops it', async () => {
   await cluster.stop();
 });
 
-test('scan: an error of a later page is thrown when the reader gets there', async () => {
+test('scan: an error in a later page is thrown when the reader reaches it', async () => {
   const cluster = await TestCluster.start();
   cluster.load(KEYS);
   const { raw } = await cluster.client();

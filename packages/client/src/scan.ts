@@ -1,9 +1,9 @@
 /**
- * Walks a range region by region, page by page, forwards or backwards. The page after the one being consumed is
- * fetched already; leaving the loop early aborts it.
+ * Scans a range region by region and page by page, forward or in reverse. The next page is prefetched while the current
+ * one is consumed, and leaving the loop cancels it.
  *
- * Every key comes once, whatever splits and merges happen meanwhile: a page says which region it was read from, under
- * that region's epoch, and the walk goes on where the page ended.
+ * Every key is returned once, even during splits and merges: each page records the region and epoch that it was read
+ * from, and the scan continues exactly where the page ended.
  */
 import type { CallLimits } from './call.ts';
 import type { StoreRange } from './fan-out.ts';
@@ -15,21 +15,21 @@ import type { Router } from './router.ts';
 export interface WalkPlan {
   readonly range: StoreRange;
   readonly reverse: boolean;
-  /** Pairs in all; Infinity: no limit. */
+  /** The maximum number of entries, or Infinity. */
   readonly limit: number;
   readonly pageSize: number;
 }
 
-/** A page, and the part of the range that is known with it. */
+/** A page, together with the part of the range that it covers. */
 export interface Step {
   readonly pairs: readonly KvPair[];
   readonly covered: StoreRange;
 }
 
-/** Reads up to `limit` pairs from where `range` begins (backwards: ends), from one region. */
+/** Reads up to `limit` entries from one region, at the start of `range` or, in reverse, at its end. */
 export type FetchPage = (range: StoreRange, limit: number, stop: AbortSignal) => Promise<Page>;
 
-/** Upper bound for walking backwards from the end of all keys: above every key a store accepts (8 KiB). */
+/** The upper bound of an unbounded reverse scan. It sorts after every key that a store accepts (8 KiB). */
 export const BEYOND_KEYS: Uint8Array = new Uint8Array(8192).fill(0xff);
 
 export async function* walk(
@@ -42,7 +42,7 @@ export async function* walk(
   if (isEmpty(plan.range) || left <= 0) return;
   const fetch = (range: StoreRange): Fetch => {
     const page = fetchPage(range, Math.min(plan.pageSize, left), stop.signal);
-    // It may never be awaited: the reader leaves, or an earlier page fails.
+    // The page may never be awaited, if the reader leaves the loop or an earlier page fails.
     page.catch(() => {});
     return { range, page };
   };
@@ -61,7 +61,7 @@ export async function* walk(
   }
 }
 
-/** One page under way. */
+/** A page request in flight. */
 interface Fetch {
   readonly range: StoreRange;
   readonly page: Promise<Page>;
@@ -70,11 +70,11 @@ interface Fetch {
 export interface RawScanPlan extends WalkPlan {
   readonly keyOnly: boolean;
   readonly cf: string;
-  /** Limits of each page. */
+  /** Returns the call limits for each page. */
   readonly limits: () => CallLimits;
 }
 
-/** Raw pairs; pages are never empty. */
+/** Scans raw keys. Pages are never empty. */
 export async function* scanPages(
   router: Router,
   commands: RawCommands,
@@ -99,7 +99,7 @@ export async function* scanPages(
   for await (const { pairs } of walk(keys, plan, fetchPage)) if (pairs.length > 0) yield pairs;
 }
 
-/** The region where a walk of `range` begins. */
+/** Returns the location of the first region that a scan of `range` reads. */
 export function walkPlace(
   keys: KeySpace,
   reverse: boolean,
@@ -109,12 +109,12 @@ export function walkPlace(
   return { key: border ?? (end.length === 0 ? '' : keys.regionKey(end)), before: true };
 }
 
-/** The limits of a page that is not wanted any more when its walk ends. */
+/** Adds a signal to the limits of a page, so that the request is cancelled when its scan stops. */
 export function withStop<L extends CallLimits>(limits: L, stop: AbortSignal): L {
   return { ...limits, signal: limits.signal === undefined ? stop : AbortSignal.any([limits.signal, stop]) };
 }
 
-/** What is left of the range after `page`. */
+/** Returns the part of the range that remains after `page`. */
 function remainder(
   keys: KeySpace,
   reverse: boolean,

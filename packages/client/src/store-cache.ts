@@ -1,8 +1,8 @@
 /**
- * Connections to stores, by store id. An address comes from PD; doubts about it (a lost connection, StoreNotMatch)
- * make PD be asked again in the background while the old address goes on being used: when PD is away, a store that
- * came back is found all the same. A connection whose address changed is retired: it takes no new calls and closes
- * when its last one is answered.
+ * Connections to stores, by store ID. Addresses come from PD. After a lost connection or a StoreNotMatch error, the
+ * address is refreshed in the background while the old one remains in use, so that a restarted store is reachable even
+ * when PD is down. If the address has changed, the old connection is retired: it accepts no new calls and closes after
+ * its last response.
  */
 import { type Endpoint, type PdClient, PdError, parseEndpoint } from '@tessera/pd-client';
 import * as metapb from '@tessera/proto/metapb';
@@ -25,12 +25,12 @@ export class StoreCache {
     this.#open = open;
   }
 
-  /** Undefined: ask {@link resolve}. */
+  /** Returns the cached connection. If there is none, call {@link resolve}. */
   connection(storeId: number): StoreConnection | undefined {
     return this.#entries.get(storeId)?.connection;
   }
 
-  /** Undefined when PD says that the store is gone. Rejects with PdError when PD cannot be asked. */
+  /** Resolves to undefined if the store has been removed. Rejects with PdError if PD is unavailable. */
   resolve(storeId: number): Promise<StoreConnection | undefined> {
     let pending = this.#resolving.get(storeId);
     if (pending === undefined) {
@@ -40,9 +40,9 @@ export class StoreCache {
     return pending;
   }
 
-  /** The address may be wrong by now. */
+  /** Refreshes the store's address in the background, because it may have changed. */
   doubt(storeId: number): void {
-    // A failure leaves things as they were; the next call that needs the store finds out.
+    // A failure leaves the cache unchanged. The next call that needs the store triggers another refresh.
     if (this.#entries.has(storeId)) this.resolve(storeId).catch(() => {});
   }
 
@@ -69,7 +69,7 @@ export class StoreCache {
       const { store } = await this.#pd.getStore(storeId);
       return store.state === metapb.StoreState.Tombstone ? undefined : parseEndpoint(store.address);
     } catch (error) {
-      // PD answers "invalid store ID" for stores it has never seen.
+      // PD returns "invalid store ID" for unknown stores.
       if (error instanceof PdError && error.kind === 'refused') return undefined;
       throw error;
     }

@@ -1,8 +1,9 @@
 /**
- * One store: a channel and, on it, one BatchCommands stream that carries most calls.
+ * The connection to one store: a gRPC channel with one BatchCommands stream that carries most calls.
  *
- * Calls of one turn leave in one frame of up to 128; answers come in any order and are matched by request id. When the stream breaks, every call on it is handed back; the next call opens a new one. A store that
- * does not know BatchCommands, or a command within it, gets unary calls.
+ * Calls made in the same event-loop iteration are sent in frames of up to 128. Responses arrive in any order and are
+ * matched by request ID. If the stream breaks, all its calls are returned to the router, and the next call opens a new
+ * stream. Unary calls are used if the store does not support BatchCommands, or a particular command in it.
  *
  * HOT: per call, one map entry and no closure.
  */
@@ -22,17 +23,17 @@ import * as tikvpb from '@tessera/proto/tikvpb';
 import type { AnyCall, RegionResponse } from './call.ts';
 import { listenToTraces, type RequestTrace } from './request-trace.ts';
 
-/** client-go's max-batch-size: an answer to the first is not held up by the decoding of the last. */
+/** client-go's max-batch-size. It limits how long decoding a frame delays the first request in it. */
 const MAX_BATCH = 128;
-/** A frame stops growing here: one message must fit limits of servers and proxies whatever is put into it. */
+/** No more calls are added to a frame of this size, so that it fits the message limits of servers and proxies. */
 const MAX_FRAME_BYTES = 1024 * 1024;
 
 export type ConnectionEnv = Pick<Env, 'clock' | 'network' | 'tasks' | 'log'>;
 
-/** Where answers go. */
+/** Receives the outcome of each attempt. */
 export interface CallSink {
   answered(call: AnyCall, response: RegionResponse): void;
-  /** `error.unprocessed`: the store has not seen the call. */
+  /** If `error.unprocessed` is set, the store did not receive the call. */
   failed(call: AnyCall, error: GrpcError): void;
 }
 
@@ -48,11 +49,11 @@ export class StoreConnection {
   readonly #channel: GrpcClient;
   readonly #sink: CallSink;
   readonly #pending = new TransientMap<number, AnyCall>();
-  /** Calls of this turn, or of a time when the stream took no more. At most the client's limit of calls in flight. */
+  /** Calls that wait for the next flush or for the stream to become writable. `maxInFlight` bounds the length. */
   #queue: AnyCall[] = [];
   #flushDue = false;
   #stream: Stream | undefined;
-  /** Of the present stream: what an older one still says is not heard. */
+  /** The receiver of the current stream. Events of older streams are ignored. */
   #receiver: ClientReceiver<tikvpb.BatchCommandsResponse> | undefined;
   #nextId = 1;
   #unaryCalls = 0;
@@ -69,7 +70,7 @@ export class StoreConnection {
     this.#sink = sink;
     const { clock, network, tasks, log } = env;
     const { host, port } = address;
-    // The router paces retries; a backoff below it would only hide a store that came back.
+    // The router paces retries. A long reconnect backoff would only delay the detection of a restarted store.
     const pacing = { connectTimeoutMs: 5000, backoffMinMs: 1, backoffMaxMs: 100 };
     this.#channel = new GrpcClient({ clock, network, tasks, log, ...address, ...pacing });
     if (traces !== undefined) listenToTraces(this.#channel, `${host}:${port}`, traces.traceId, traces.onTrace);
@@ -79,7 +80,7 @@ export class StoreConnection {
     return this.#pending.size + this.#queue.length + this.#unaryCalls;
   }
 
-  /** Sends the call at the end of this turn. */
+  /** Sends the call at the end of this event-loop iteration. */
   submit(call: AnyCall): void {
     call.connection = this;
     if (call.command.kind === undefined || this.#unaryOnly) {
@@ -95,14 +96,14 @@ export class StoreConnection {
     });
   }
 
-  /** The call was settled without an answer; one that comes later is dropped. */
+  /** Unregisters a call that was settled without a response. A late response is dropped. */
   forget(call: AnyCall): void {
     if (call.requestId !== 0) this.#pending.delete(call.requestId);
     call.requestId = 0;
     this.#closeIfDone();
   }
 
-  /** A streaming call of its own. It ends with the connection. */
+  /** Opens a separate streaming call, which is cancelled when the connection closes. */
   stream<Q, QI, R, RI>(
     method: Method<Q, QI, R, RI>,
     receiver: ClientReceiver<R>,
@@ -111,7 +112,7 @@ export class StoreConnection {
     return this.#channel.stream(method, receiver, { metadata });
   }
 
-  /** No new calls will come: closes after the last answer. */
+  /** Closes the connection after the last pending response. No new calls may be submitted. */
   retire(): void {
     this.#retired = true;
     this.#closeIfDone();
@@ -139,7 +140,7 @@ export class StoreConnection {
     this.#closeIfDone();
   }
 
-  /** One frame of the calls from index `from`; returns the index after its last. */
+  /** Sends one frame of calls, starting at index `from`. Returns the index of the first call that was not sent. */
   #sendFrame(stream: Stream, queue: readonly AnyCall[], from: number): number {
     const requests: AnyCall[] = [];
     const requestIds: number[] = [];
@@ -164,7 +165,8 @@ export class StoreConnection {
         if (this.#receiver === receiver) this.#answered(frame);
       },
       end: (error) => {
-        if (this.#receiver === receiver) this.#broken(error ?? new GrpcError(Status.UNAVAILABLE, 'the store hung up'));
+        if (this.#receiver === receiver)
+          this.#broken(error ?? new GrpcError(Status.UNAVAILABLE, 'the store closed the stream'));
       },
       drained: () => {
         if (this.#receiver === receiver) this.#flush();
@@ -184,10 +186,13 @@ export class StoreConnection {
       call.requestId = 0;
       const cmd = responses[i]?.cmd;
       if (cmd === undefined) {
-        // An empty response: this store does not know the command within BatchCommands.
+        // An empty response means that the store does not support this command in BatchCommands.
         this.#unary(call);
       } else if (cmd.kind !== call.command.kind) {
-        this.#sink.failed(call, new GrpcError(Status.INTERNAL, `${call.command.name} was answered with ${cmd.kind}`));
+        this.#sink.failed(
+          call,
+          new GrpcError(Status.INTERNAL, `${call.command.name} got a response of type ${cmd.kind}`),
+        );
       } else {
         this.#sink.answered(call, cmd.value as RegionResponse);
       }
@@ -203,7 +208,7 @@ export class StoreConnection {
     this.#closeIfDone();
   }
 
-  /** Every call that waits here goes back to the router, or out by itself when the store knows only unary calls. */
+  /** Returns all pending calls to the router, or resends them as unary calls if the store lacks BatchCommands. */
   #giveBack(error: GrpcError): void {
     const calls = [...Array.from(this.#pending, ([, call]) => call), ...this.#queue];
     this.#pending.clear();
@@ -231,7 +236,7 @@ export class StoreConnection {
       }
       this.#closeIfDone();
     });
-    // `done` may have run already, and the call may be waiting for something else by now.
+    // The callback may have run already, in which case the call may now be waiting for something else.
     if (!ended) call.cancelWait = () => unary.cancel();
   }
 }

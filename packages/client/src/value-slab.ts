@@ -1,12 +1,12 @@
 /**
- * Copies of values for the user. Answers are views into received chunks of up to 64 KiB, and one kept value would keep its
- * whole chunk alive. A buffer of its own for each value would cost 0.7-1.3 us, and a whole get costs about 1.2 us. So
- * small values share slabs, as Node's Buffers share their pool: keeping one value keeps at most one slab.
+ * Copies values for the application. Responses are views of receive buffers of up to 64 KiB, so one retained value
+ * would keep a whole buffer alive. A separate buffer for each value would cost 0.7-1.3 us, while a whole get costs
+ * about 1.2 us. Small values therefore share slabs, like Node's Buffer pool, and one value retains at most one slab.
  */
 import { EMPTY_BYTES } from '@tessera/base';
 
 const SLAB_BYTES = 16 * 1024;
-/** Larger values get a buffer of their own: a slab should hold at least a few. */
+/** Larger values get their own buffer, so that a slab always holds several values. */
 const OWN_BUFFER_FROM = SLAB_BYTES / 4;
 
 export class ValueSlab {

@@ -37,17 +37,17 @@ for (const options of [{ apiVersion: 1 }, { apiVersion: 1, enableTtl: true }, { 
       /RawAtomic: RaftEntryTooLarge/,
     );
     if (options.apiVersion !== 1) return;
-    // Regions are cut where the keys of API V2 would begin.
+    // Regions are split where the keys of API V2 would begin.
     await assert.rejects(raw.atomic().put('a', '1').put('z', '2').commit(), (error) => {
       assert.ok(error instanceof KeysApartError);
-      assert.match(error.message, /keys "a" and "z" lie in different regions/);
+      assert.match(error.message, /keys "a" and "z" are in different regions/);
       return true;
     });
     assert.equal(await raw.get('a'), undefined);
   });
 }
 
-test('atomic batch: of many that compare the same key each wins once', async () => {
+test('atomic batch: concurrent batches that compare the same key each succeed once', async () => {
   await using db = await openEmbedded(join(ROOT, 'race'));
   await db.raw.put('n', '0');
   const raise = async (): Promise<void> => {
@@ -62,10 +62,12 @@ test('atomic batch: of many that compare the same key each wins once', async () 
   assert.equal((await db.raw.batchGet(Array.from({ length: 30 }, (_, i) => `n/${i + 1}`))).filter(Boolean).length, 30);
 });
 
-test('atomic batch: keys that begin with the same word in braces stay together while regions are split', async () => {
+test('atomic batch: keys with the same tag in braces stay in one region during splits', async () => {
   const storeConfig = {
-    ...{ 'coprocessor.region-max-size': '150KB', 'coprocessor.region-split-size': '100KB' },
-    ...{ 'raftstore.split-region-check-tick-interval': '100ms', 'raftstore.region-split-check-diff': '20KB' },
+    'coprocessor.region-max-size': '150KB',
+    'coprocessor.region-split-size': '100KB',
+    'raftstore.split-region-check-tick-interval': '100ms',
+    'raftstore.region-split-check-diff': '20KB',
   };
   await using db = await openEmbedded(join(ROOT, 'groups'), { storeConfig });
   const GROUPS = 30;

@@ -6,11 +6,11 @@ import { createMemoryEnv, ManualClock, MemoryDisk, withTime } from '@tessera/env
 import { openEmbedded } from './open-embedded.ts';
 
 const MIB = 1 << 20;
-/** Not to be compressed. */
+/** Incompressible data. */
 const VALUE = new Prng(1).fill(new Uint8Array(100_000));
 const keyOf = (i: number): string => `k${String(i).padStart(4, '0')}`;
 
-test('embedded: a full disk refuses writes by name, and takes them again after a deletion, also when opened anew', async () => {
+test('embedded: a full disk rejects writes with DiskFullError and accepts them after a deletion, also after reopening', async () => {
   const clock = new ManualClock();
   const disk = new MemoryDisk({ clock, quota: { totalBytes: 24 * MIB } });
   const env = createMemoryEnv({ clock, disk });
@@ -43,7 +43,7 @@ test('embedded: a full disk refuses writes by name, and takes them again after a
   await assert.rejects(inTime(fill()), (error) => error instanceof DiskFullError);
 
   await inTime(db.deleteRange(keyOf(0), keyOf(first - 3)));
-  // Tables go with the next flush.
+  // The SST files are removed with the next flush.
   await inTime(new Promise<void>((resolve) => void clock.setTimer(12_000, resolve)));
   await inTime(fill()).catch((error) => assert.ok(error instanceof DiskFullError));
   assert.ok(count > first + 5, `${count - first} more fit`);

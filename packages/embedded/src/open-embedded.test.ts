@@ -13,7 +13,7 @@ const ROOT = await mkdtemp(join(tmpdir(), 'tessera-embedded-'));
 after(() => rm(ROOT, { recursive: true, force: true }));
 const text = (value: Uint8Array | undefined): string | undefined => value && Buffer.from(value).toString();
 
-test('embedded: raw pairs and transactions, and all of it is there again after closing', async () => {
+test('embedded: raw and transactional data survives closing and reopening', async () => {
   const directory = join(ROOT, 'reopen');
   {
     await using db = await openEmbedded(directory);
@@ -30,7 +30,7 @@ test('embedded: raw pairs and transactions, and all of it is there again after c
   assert.deepEqual((await snapshot.batchGet(['txn/a', 'txn/b', 'txn/c'])).map(text), ['1', '2', '3']);
 });
 
-test('embedded: a keyspace is made when it is opened first, and has keys of its own', async () => {
+test('embedded: a keyspace is created when it is first opened, and has its own keys', async () => {
   const directory = join(ROOT, 'keyspaces');
   const found: (string | undefined)[] = [];
   for (const keyspace of ['shop', 'bank', 'shop']) {
@@ -42,13 +42,13 @@ test('embedded: a keyspace is made when it is opened first, and has keys of its 
   assert.deepEqual(found, [undefined, undefined, undefined, undefined, 'shop', 'shop']);
 });
 
-test('embedded: a transaction whose first key is too long leaves nothing in the way of others', async () => {
+test('embedded: a transaction whose first key is too long leaves no blocking locks', async () => {
   await using db = await openEmbedded(join(ROOT, 'long'));
   for (const size of [7300, 100_000]) {
     const long = 'a'.repeat(size);
     const refused = db.transaction(async (txn) => {
       await txn.put(long, 'x');
-      // Pieces of a transaction are sent side by side: the second is locked though the first is refused.
+      // Prewrite requests are sent concurrently, so the second key is locked although the first is rejected.
       for (let i = 0; i < 9; i++) await txn.put(`b${i}`, 'x'.repeat(9000));
     });
     await assert.rejects(refused, /KeyTooLarge/);
@@ -59,12 +59,12 @@ test('embedded: a transaction whose first key is too long leaves nothing in the 
   }
 });
 
-test('embedded: one opener at a time', async () => {
+test('embedded: a directory can be open only once', async () => {
   const directory = join(ROOT, 'locked');
   const db = await openEmbedded(directory);
   await assert.rejects(
     openEmbedded(directory),
-    (error) => error instanceof EmbeddedError && error.code === 'Embedded:Locked' && /open already/.test(error.message),
+    (error) => error instanceof EmbeddedError && error.code === 'Embedded:Locked' && /already open/.test(error.message),
   );
   await db.raw.put('k', 'still works');
   await db.close();
@@ -74,7 +74,7 @@ test('embedded: one opener at a time', async () => {
   await again.close();
 });
 
-test('embedded: what cannot be opened is said so, and leaves nothing behind', async () => {
+test('embedded: a failed open reports its cause and leaves nothing running', async () => {
   await writeFile(join(ROOT, 'file'), 'in the way');
   await assert.rejects(openEmbedded(join(ROOT, 'file', 'data')), (error) => {
     return error instanceof EmbeddedError && error.code === 'Embedded:Open' && /ENOTDIR/.test(error.message);
@@ -90,7 +90,7 @@ test('embedded: what cannot be opened is said so, and leaves nothing behind', as
   await (await openEmbedded(directory)).close();
 });
 
-test('embedded: an opening that is aborted ends soon, wherever it is, and leaves the directory free', async () => {
+test('embedded: an aborted open stops promptly at any stage and releases the directory', async () => {
   const directory = join(ROOT, 'aborted');
   let opened = false;
   for (let turns = 0; !opened; turns = turns * 2 + 1) {
@@ -110,13 +110,13 @@ test('embedded: an opening that is aborted ends soon, wherever it is, and leaves
   }
 });
 
-test('embedded: values that expire', async () => {
+test('embedded: raw values expire after their TTL', async () => {
   await using db = await openEmbedded(join(ROOT, 'ttl'), { enableTtl: true });
   await db.raw.put('k', 'v', { ttlSeconds: 100 });
   assert.ok(((await db.raw.getTtl('k')) ?? 0) > 90);
 });
 
-test('embedded: API V2 has raw pairs that expire beside transactions, and keyspaces that do not see each other', async () => {
+test('embedded: API V2 supports raw TTL alongside transactions, and isolates keyspaces', async () => {
   const directory = join(ROOT, 'v2');
   {
     await using db = await openEmbedded(directory, { apiVersion: 2 });
@@ -162,7 +162,7 @@ test('embedded: keys that look like those of TiDB prevent a switch to API V2 too
   assert.ok(await (await db.snapshot()).get('todo/1'));
 });
 
-/** Writes numbered pairs and transactions for ever and says what has been acknowledged. */
+/** A program that writes numbered raw keys and transactions forever, and prints each acknowledged one. */
 const WRITER = `
 import { openEmbedded } from '@tessera/embedded';
 const db = await openEmbedded(process.argv[1]);
@@ -212,7 +212,7 @@ test('embedded: kill -9 loses nothing that was acknowledged', async () => {
   assert.equal(await count('txn/a/'), await count('txn/b/'));
 });
 
-test('embedded: another process is refused as long as the first one lives, and is let in when it is killed', async () => {
+test('embedded: a second process is rejected until the first one is killed', async () => {
   const directory = join(ROOT, 'two-processes');
   const args = ['--input-type=module', '-e', WRITER, '--', directory, '0'];
   const child = spawn(process.execPath, args, { cwd: import.meta.dirname, stdio: ['ignore', 'pipe', 'inherit'] });
@@ -229,7 +229,7 @@ test('embedded: another process is refused as long as the first one lives, and i
   assert.equal(text(await db.raw.get('raw/0')), '0');
 });
 
-test('embedded: closing with transactions open ends them, and their locks are in nobody’s way afterwards', async () => {
+test('embedded: closing aborts open transactions, and their locks block nothing after reopening', async () => {
   const directory = join(ROOT, 'open-transactions');
   const db = await openEmbedded(directory);
   await db.transaction(async (txn) => await txn.put('k', 'before'));

@@ -49,7 +49,7 @@ export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'max
 /** The directory cannot be opened. `cause` is the underlying error. */
 export class EmbeddedError extends TesseraError {
   override name = 'EmbeddedError';
-  /** `Embedded:Locked`: another process, or another `openEmbedded` of this one, has the directory. */
+  /** The code `Embedded:Locked` means that the directory is already open, in this or another process. */
   constructor(code: 'Embedded:Locked' | 'Embedded:Open', message: string, cause: unknown) {
     super(code, message, { cause });
   }
@@ -180,7 +180,11 @@ async function takeDirectory({ disk }: Env, directory: string, parts: AsyncDispo
     parts.defer(() => lock.release());
   } catch (error) {
     if (!(error instanceof DiskError) || error.errno !== 'ELOCKED') throw error;
-    throw new EmbeddedError('Embedded:Locked', `${directory} is open already, here or in another process`, error);
+    throw new EmbeddedError(
+      'Embedded:Locked',
+      `${directory} is already open in this or another process; close it there first`,
+      error,
+    );
   }
 }
 

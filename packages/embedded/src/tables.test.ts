@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { openEmbedded } from './open-embedded.ts';
 
 for (const apiVersion of [1, 2] as const) {
-  test(`tables: an embedded database of API V${apiVersion} has them, also after it was closed`, async () => {
+  test(`tables: an embedded database of API V${apiVersion} keeps its tables after reopening`, async () => {
     const directory = mkdtempSync(join(tmpdir(), 'tessera-tables-'));
     for (const visit of [1, 2]) {
       await using db = await openEmbedded(directory, { apiVersion });

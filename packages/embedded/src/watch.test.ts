@@ -1,4 +1,4 @@
-/** Watches of an embedded database: transactions and raw pairs, in both API versions, from now on and from before. */
+/** Tests watches in an embedded database: transactional and raw keys, both API versions, current and past starts. */
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -44,7 +44,7 @@ async function write(db: Client, pairs: Record<string, string | undefined>): Pro
 }
 
 for (const apiVersion of [1, 2] as const) {
-  test(`watch: transactions of API V${apiVersion}, with what they replaced, and again from a token`, async () => {
+  test(`watch: transactions in API V${apiVersion}, with previous values and resuming from a token`, async () => {
     const directory = join(ROOT, `txn${apiVersion}`);
     let token: string | undefined;
     {
@@ -70,8 +70,8 @@ for (const apiVersion of [1, 2] as const) {
   });
 }
 
-test('watch: in the order of each key, without waiting', async () => {
-  // Nothing is settled in the time of this test.
+test('watch: key order delivers changes without waiting', async () => {
+  // The resolved timestamp does not advance during this test.
   const slow = { 'cdc.min-ts-interval': '1h' };
   await using db = await openEmbedded(join(ROOT, 'key-order'), { storeConfig: slow });
   const watch = db.watch({ order: 'key' });
@@ -81,14 +81,15 @@ test('watch: in the order of each key, without waiting', async () => {
   await write(db, { a: '2' });
   await write(db, { a: undefined });
   assert.deepEqual(await taken, ['a=1', 'a=2', '-a']);
-  // It would never tell anything.
+  // Such a watch would never deliver anything.
   await assert.rejects(db.watch({ from: 2n ** 60n }).next(), /ahead of the cluster's clock/);
 });
 
-test('watch: raw pairs of API V1 from now on, ranges that are deleted included', async () => {
+test('watch: raw keys in API V1 from the current time, including range deletions', async () => {
   await using db = await openEmbedded(join(ROOT, 'raw1'), { storeConfig });
   assert.throws(() => db.raw.watch({ from: 1n }), /have no history/);
-  // A new database has its regions split, and what is written at that moment is a gap. The end is written until it is heard of.
+  // A new database splits its regions, and writes during a split appear as a gap. So the end marker is rewritten until
+  // the watch delivers it.
   let seen: string[] = ['gap'];
   for (let attempt = 0; attempt < 20 && seen.some((one) => one.startsWith('gap')); attempt++) {
     await using watch = db.raw.watch({ prefix: 'k' });
@@ -106,7 +107,7 @@ test('watch: raw pairs of API V1 from now on, ranges that are deleted included',
   assert.deepEqual(seen, ['k1=one', '-k1', 'deleteRange a..m']);
 });
 
-test('watch: raw pairs of API V2 have versions: also from before', async () => {
+test('watch: raw keys in API V2 can be watched from an earlier timestamp', async () => {
   await using db = await openEmbedded(join(ROOT, 'raw2'), { apiVersion: 2, storeConfig });
   const before = await db.pd.getTimestamp();
   await new Promise((resolve) => setTimeout(resolve, 150));
@@ -119,7 +120,7 @@ test('watch: raw pairs of API V2 have versions: also from before', async () => {
   assert.deepEqual(await take(watch, 4), ['k1=one', 'k1=two', 'k2=three', '-k1']);
 });
 
-test('watch: ends with its signal, with its client, and when it asks for what is garbage', async () => {
+test('watch: fails when it is aborted, when its client closes, and when it starts before the GC safe point', async () => {
   const db = await openEmbedded(join(ROOT, 'ends'), { storeConfig });
   const stop = new AbortController();
   const watch = db.watch({ signal: stop.signal });

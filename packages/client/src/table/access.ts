@@ -1,12 +1,12 @@
 /**
- * Chooses what a query reads, by rules:
+ * Chooses the access path of a query, by these rules:
  *
- *   1. The rows in a range of the primary key, when the conditions say something of its first column.
- *   2. Else the index of whose columns they say most; of two such the one defined first.
- *   3. Else the whole table.
+ * 1. A range of the primary key, if the conditions restrict its first column.
+ * 2. Otherwise, the index with the longest restricted prefix of columns. A tie goes to the index defined first.
+ * 3. Otherwise, a full table scan.
  *
- * Only conditions that all rows must meet count (those in `or` and `not` do not). They are all checked on the rows again, so ranges may
- * hold more than is wanted.
+ * Only conditions that every row must satisfy are used, so those inside `or` and `not` are ignored. All conditions are
+ * checked again on the rows, so the ranges may be wider than necessary.
  */
 import { concatBytes, prefixEnd, utf8 } from '@tessera/base';
 import { ByteSink, type Value, writeKeyDatum } from '@tessera/coprocessor/format';
@@ -17,25 +17,25 @@ import type { Index } from './index-entry.ts';
 import type { Layout } from './layout.ts';
 import { orderedInt, rangeOfPrefix } from './table-keys.ts';
 
-/** Lists multiply: beyond so many ranges the next columns are left to the check of the rows. */
+/** `in` lists multiply the number of ranges. Beyond this limit, further columns are checked only on the rows. */
 const RANGES_MAX = 1000;
 const PATTERN_BYTES = utf8('%_\\');
 
 export interface Access {
-  /** Undefined: rows by the primary key. */
+  /** The index to scan, or undefined to read rows by primary key. */
   readonly index: Index | undefined;
-  /** In key order, apart from each other. */
+  /** Sorted ranges that do not overlap. */
   readonly ranges: readonly StoreRange[];
 }
 
-/** What the conditions say of one column. */
+/** The bounds that the conditions imply for one column. */
 interface Bounds {
   readonly equal?: readonly Value[] | undefined;
   readonly lower?: Value | undefined;
   readonly upper?: Value | undefined;
 }
 
-/** `indexes`: those that are complete in the snapshot that the query reads. */
+/** `indexes` are the indexes that are complete in the snapshot that the query reads. */
 export function chooseAccess(layout: Layout, indexes: readonly Index[], terms: readonly Term[]): Access {
   const encode = (value: Value, { type }: Column): Uint8Array => {
     const sink = new ByteSink();
@@ -55,7 +55,7 @@ export function chooseAccess(layout: Layout, indexes: readonly Index[], terms: r
   return best;
 }
 
-/** `used`: of how many columns something is known; a range counts for half. */
+/** `used` is the number of restricted columns. A column with a range condition counts as half. */
 function rangesOf(
   prefix: Uint8Array,
   columns: readonly Column[],
@@ -121,14 +121,14 @@ function boundsOfTerm(column: Column, term: Term): Bounds {
   }
 }
 
-/** Of the characters in front of the first one that means something else. */
+/** Returns the bounds of the literal prefix of a LIKE pattern, up to its first wildcard or escape. */
 function boundsOfPattern(pattern: Uint8Array): Bounds {
   const end = pattern.findIndex((byte) => PATTERN_BYTES.includes(byte));
   const fixed = end < 0 ? pattern : pattern.subarray(0, end);
   return fixed.length === 0 ? {} : { lower: fixed, upper: prefixEnd(fixed) };
 }
 
-/** Without empty ranges and those that come twice: equal values give equal ranges. */
+/** Sorts ranges, and removes empty ones and the duplicates that equal values produce. */
 function inOrder(ranges: readonly StoreRange[]): StoreRange[] {
   const sorted = ranges
     .filter(({ start, end }) => Buffer.compare(start, end) < 0)

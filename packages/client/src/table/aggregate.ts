@@ -1,4 +1,4 @@
-/** Aggregates of rows: each region answers with those of its rows, and they are put together here. */
+/** Aggregation. Each region returns partial aggregates of its rows, and the client merges them. */
 import { latin1 } from '@tessera/base';
 import {
   ByteSink,
@@ -24,7 +24,7 @@ import { readTable } from './table-read.ts';
 
 const { ExecType, ExprType } = tipb;
 
-/** Columns that can be added up. */
+/** The names of the numeric columns. */
 export type NumericName<C extends Columns> = {
   [N in ColumnName<C>]: C[N] extends `${'int' | 'bigint' | 'real' | 'decimal'}${string}` ? N : never;
 }[ColumnName<C>];
@@ -36,13 +36,13 @@ export type Aggregate<C extends Columns> =
   | { readonly min: ColumnName<C> }
   | { readonly max: ColumnName<C> };
 
-/** By the names that results get. */
+/** The aggregates to compute, by the name that each has in the result. */
 export type Aggregates<C extends Columns> = Readonly<Record<string, Aggregate<C>>>;
 
 type Sum<T> = T extends `bigint${string}` ? bigint : T extends `decimal${string}` ? string : number;
 type Average<T> = T extends `decimal${string}` ? string : number;
 
-/** What an aggregate gives; null when no row has a value. */
+/** The result type of an aggregate. Except for `count`, it is null if no row has a value. */
 export type Result<C extends Columns, A> = A extends 'count'
   ? number
   : A extends { readonly sum: infer N extends keyof C }
@@ -63,7 +63,7 @@ const COUNT = new FieldType({ type: ColumnType.LongLong });
 const DECIMAL = new FieldType({ type: ColumnType.NewDecimal, length: 65 });
 const REAL = new FieldType({ type: ColumnType.Double, length: 23, decimal: -1 });
 
-/** One aggregate: what stores compute, how two parts become one, and what the whole is in JavaScript. */
+/** One aggregate: the expression for the stores, how to merge partial results, and how to convert the final one. */
 interface Fold {
   readonly expression: tipb.ExprInit;
   readonly types: readonly FieldType[];
@@ -73,7 +73,7 @@ interface Fold {
 
 type Combine = (a: Value, b: Value) => Value;
 
-/** Null is nothing. */
+/** Combines two partial results, ignoring nulls. */
 function combined(combine: Combine, a: Value | null | undefined, b: Value | null | undefined): Value | null {
   if (a === null || a === undefined) return b ?? null;
   return b === null || b === undefined ? a : combine(a, b);
@@ -103,7 +103,8 @@ function extremumFold(plan: TablePlan, column: Column, sign: 1 | -1): Fold {
 }
 
 function sumFold(plan: TablePlan, column: Column, isAverage: boolean): Fold {
-  if (!column.isNumeric) throw new InvalidArgumentError(`column ${column.name} has no numbers to add`);
+  if (!column.isNumeric)
+    throw new InvalidArgumentError(`column ${column.name} is not numeric, so it has no sum or average`);
   const isReal = column.type.evalType === 'Real';
   const type = isReal ? REAL : DECIMAL;
   const add = (isReal ? REALS : DECIMALS).add as Combine;
@@ -139,12 +140,12 @@ function foldOf(layout: Layout, plan: TablePlan, wanted: Aggregate<Columns>): Fo
 }
 
 export interface Grouping {
-  /** Names of columns. */
+  /** The names of the grouping columns. */
   readonly groups: readonly string[];
   readonly aggregates: Aggregates<Columns>;
 }
 
-/** One result a group, in the order of the groups; exactly one without `groups`. */
+/** Returns one result per group, sorted by group. Without `groups` there is exactly one result. */
 export async function aggregate(
   layout: Layout,
   source: RowSource,
@@ -184,11 +185,11 @@ export async function aggregate(
 
 interface Group {
   readonly keys: Values;
-  /** Of each aggregate. */
+  /** The partial result of each aggregate. */
   parts: readonly Values[];
 }
 
-/** The same for equal values, and in their order. */
+/** Encodes a group key as a string that is equal for equal values and sorts like them. */
 function nameOf(keys: Values, columns: readonly Column[]): string {
   const sink = new ByteSink();
   for (const [i, { type }] of columns.entries()) writeKeyDatum(keys[i] ?? null, type, sink);

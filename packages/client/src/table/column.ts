@@ -1,4 +1,4 @@
-/** One column: how its values are stored, and what they are in JavaScript. */
+/** Column types, and the conversion of their values between JavaScript and storage. */
 import { copyBytes, fromUtf8, utf8 } from '@tessera/base';
 import {
   ColumnType,
@@ -16,16 +16,16 @@ import {
 import { InvalidArgumentError } from '../errors.ts';
 import { dateOfText, dateOfTime, MILLIS, timeOfDate } from './dates.ts';
 
-/** How a kind of column goes to and from storage. `toStored` gives undefined for what is no value of it. */
+/** Converts values of one column type. `toStored` returns undefined for an invalid value. */
 interface Kind {
   readonly type: FieldType;
   toStored(value: unknown): Value | undefined;
   fromStored(value: Value): unknown;
 }
 
-/** `utf8mb4_0900_bin`. */
+/** The ID of the collation `utf8mb4_0900_bin`. */
 export const BYTEWISE = -309;
-/** MySQL's numbers; negative ones are those of clusters that know collations. */
+/** MySQL's collation IDs. They are negated to select TiDB's new collation framework. */
 const COLLATIONS: Readonly<Record<string, number>> = {
   utf8mb4_0900_bin: BYTEWISE,
   utf8mb4_general_ci: -45,
@@ -52,7 +52,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   },
   real: {
     type: new FieldType({ type: ColumnType.Double, length: 22, decimal: -1 }),
-    // Zero has one sign in keys and in comparisons.
+    // Adding 0 turns -0 into 0, so that zero has one representation in keys and comparisons.
     toStored: (value) => (Number.isFinite(value) ? (value as number) + 0 : undefined),
     fromStored: (value) => value,
   },
@@ -91,7 +91,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
 export function safeNumber(value: bigint): number {
   const number = Number(value);
   if (Number.isSafeInteger(number)) return number;
-  throw new RangeError(`${value} is too large for a column of type int: make it a bigint`);
+  throw new RangeError(`${value} is too large for a column of type int; use the type bigint`);
 }
 
 function durationOfMs(value: unknown): Duration | undefined {
@@ -139,19 +139,19 @@ export class Column {
   readonly id: number;
   readonly name: string;
   readonly isNullable: boolean;
-  /** As plans have it. */
+  /** The field type in coprocessor plans. */
   readonly type: FieldType;
   readonly #spelled: string;
   readonly #kind: Kind;
 
-  /** Throws InvalidArgumentError when there is no such type. */
+  /** Throws InvalidArgumentError if the type is unknown. */
   constructor(id: number, name: string, spelled: string) {
     this.id = id;
     this.name = name;
     this.#spelled = spelled;
     this.isNullable = spelled.endsWith('?');
     const kind = kindOf(this.isNullable ? spelled.slice(0, -1) : spelled);
-    if (kind === undefined) throw new InvalidArgumentError(`column ${name}: there is no type "${spelled}"`);
+    if (kind === undefined) throw new InvalidArgumentError(`column ${name}: unknown type "${spelled}"`);
     this.#kind = kind;
     this.type = kind.type;
   }
@@ -164,7 +164,7 @@ export class Column {
     return this.isInteger || this.type.evalType === 'Real' || this.type.evalType === 'Decimal';
   }
 
-  /** A text whose order is that of its bytes. */
+  /** Whether this is a text column that sorts bytewise. */
   get isBytewise(): boolean {
     return this.type.collate === BYTEWISE;
   }
@@ -173,7 +173,7 @@ export class Column {
     return this.type.type === ColumnType.Json;
   }
 
-  /** A whole number in this column's own type; sums may be longer than what it stores. */
+  /** Converts an integer to this column's JavaScript type. A sum may exceed the range that the column stores. */
   ofInteger(value: bigint): unknown {
     return this.#kind.fromStored(value);
   }
@@ -183,7 +183,7 @@ export class Column {
     if (this.isNullable && (isAbsent || value === null)) return null;
     const stored = isAbsent ? undefined : this.#kind.toStored(value);
     if (stored !== undefined) return stored;
-    throw new InvalidArgumentError(`column ${this.name}: ${shown(value)} is no ${this.#spelled}`);
+    throw new InvalidArgumentError(`column ${this.name}: ${shown(value)} is not a valid ${this.#spelled}`);
   }
 
   fromStored(value: Value | null): unknown {

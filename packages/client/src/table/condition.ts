@@ -1,10 +1,10 @@
 /**
- * Conditions on rows:
+ * Filter conditions on rows:
  *
- *   { city: 'Oslo', age: { '>=': 18, '<': 65 } }                         all of them hold
+ *   { city: 'Oslo', age: { '>=': 18, '<': 65 } }                         all must be true
  *   { or: [{ name: { like: 'A%' } }, { born: null }], not: { city: 'Rome' } }
  *
- * They follow SQL: a comparison with a null in the row is neither true nor false, and such rows are left out.
+ * As in SQL, a comparison with a null column is neither true nor false, and the row is excluded.
  */
 import type { Value } from '@tessera/coprocessor/format';
 import { isPlain } from '../copy-argument.ts';
@@ -22,16 +22,16 @@ type Comparisons<V> = {
 
 interface Equality<V> {
   readonly '='?: V;
-  /** `{ '<>': null }`: there is a value. */
+  /** Not equal. `{ '<>': null }` matches rows in which the column is not null. */
   readonly '<>'?: V;
 }
 
-/** What is asked of one column; a value alone stands for `=`. */
+/** The condition on one column. A plain value is shorthand for `=`. */
 export type Test<T extends string> = T extends `json${string}`
   ? null | Equality<null>
   : ValueOf<T> | (Equality<ValueOf<T> | null> & Comparisons<NonNullable<ValueOf<T>>> & Like<T>);
 
-/** `%`: any characters, `_`: one, `\` before them: they themselves. */
+/** In a pattern, `%` matches any characters and `_` matches one. A preceding `\` escapes them. */
 type Like<T extends string> = T extends `text${string}` ? { readonly like?: string } : unknown;
 
 export type Condition<C extends Columns> = { readonly [N in keyof C]?: Test<C[N]> } & {
@@ -40,7 +40,7 @@ export type Condition<C extends Columns> = { readonly [N in keyof C]?: Test<C[N]
   readonly not?: Condition<C>;
 };
 
-/** Names that columns cannot have. */
+/** Reserved words that cannot be column names. */
 export const CONNECTIVES: readonly string[] = ['and', 'or', 'not'];
 
 export type Operator = '=' | '<>' | '<' | '<=' | '>' | '>=' | 'in' | 'like' | 'is null';
@@ -52,14 +52,14 @@ export type Term =
 
 const OPERATORS: readonly string[] = ['=', '<>', '<', '<=', '>', '>=', 'in', 'like', 'between'];
 
-/** What must hold, all of it. Throws InvalidArgumentError. */
+/** Parses a condition into terms that must all be true. Throws InvalidArgumentError. */
 export function termsOf(condition: unknown, layout: Layout): Term[] {
   if (!isPlain(condition))
-    throw new InvalidArgumentError('a condition is an object with columns and what they must be');
+    throw new InvalidArgumentError('a condition must be an object that maps columns to values or comparisons');
   return Object.entries(condition).flatMap(([name, wanted]): Term[] => {
     if (name === 'not') return [{ kind: 'not', term: { kind: 'and', terms: termsOf(wanted, layout) } }];
     if (name !== 'and' && name !== 'or') return testsOf(layout.column(name), wanted);
-    if (!Array.isArray(wanted)) throw new InvalidArgumentError(`"${name}" takes a list of conditions`);
+    if (!Array.isArray(wanted)) throw new InvalidArgumentError(`"${name}" requires an array of conditions`);
     const all = wanted.map((part): Term => ({ kind: 'and', terms: termsOf(part, layout) }));
     return name === 'and' ? all : [{ kind: 'or', terms: all }];
   });
@@ -69,7 +69,9 @@ function testsOf(column: Column, wanted: unknown): Term[] {
   if (!isPlain(wanted)) return [testOf(column, '=', wanted)];
   return Object.entries(wanted).flatMap(([operator, value]) => {
     if (!OPERATORS.includes(operator)) {
-      throw new InvalidArgumentError(`column ${column.name}: there is no "${operator}", only ${OPERATORS.join(' ')}`);
+      throw new InvalidArgumentError(
+        `column ${column.name}: unknown operator "${operator}"; use one of ${OPERATORS.join(' ')}`,
+      );
     }
     if (operator !== 'between') return [testOf(column, operator as Operator, value)];
     const [from, to] = Array.isArray(value) ? value : [];
@@ -86,7 +88,7 @@ function testOf(column: Column, operator: Operator, value: unknown): Term {
   const values = given.map((one) => {
     const stored = one === undefined ? null : column.toStored(one);
     if (stored !== null) return stored;
-    throw new InvalidArgumentError(`column ${column.name}: "${operator}" takes no ${String(one)}`);
+    throw new InvalidArgumentError(`column ${column.name}: "${operator}" does not accept ${String(one)}`);
   });
   return { kind: 'test', column, operator, values };
 }

@@ -1,12 +1,12 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
-/** Dates and moments, between JavaScript and storage. */
+/** Converts dates and datetimes between JavaScript and storage. */
 import { Time } from '@tessera/coprocessor/format';
 
-/** Digits behind the second. */
+/** The number of fractional digits of a second. */
 export const MILLIS = 3;
 const DATE = /^(\d{4})-(\d{2})-(\d{2})$/;
 
-/** Undefined for what is no date. */
+/** Returns undefined unless `value` is a valid date in the form YYYY-MM-DD. */
 export function dateOfText(value: unknown): Time | undefined {
   const [, year, month, day] = (DATE.exec(String(value)) ?? []).map(Number);
   if (year === undefined || month === undefined || day === undefined) return undefined;
@@ -16,15 +16,21 @@ export function dateOfText(value: unknown): Time | undefined {
   return new Time({ type: 'date', year, month, day, hour: 0, minute: 0, second: 0, micro: 0, fsp: 0 });
 }
 
-/** Undefined for what is no moment between the years 1 and 9999. */
+/** Returns undefined unless `value` is a Date in the years 1 to 9999. */
 export function timeOfDate(value: unknown): Time | undefined {
   if (!(value instanceof Date)) return undefined;
   const year = value.getUTCFullYear();
   if (!(year >= 1 && year <= 9999)) return undefined;
   return new Time({
-    ...{ type: 'datetime', year, month: value.getUTCMonth() + 1, day: value.getUTCDate() },
-    ...{ hour: value.getUTCHours(), minute: value.getUTCMinutes(), second: value.getUTCSeconds() },
-    ...{ micro: value.getUTCMilliseconds() * 1000, fsp: MILLIS },
+    type: 'datetime',
+    year,
+    month: value.getUTCMonth() + 1,
+    day: value.getUTCDate(),
+    hour: value.getUTCHours(),
+    minute: value.getUTCMinutes(),
+    second: value.getUTCSeconds(),
+    micro: value.getUTCMilliseconds() * 1000,
+    fsp: MILLIS,
   });
 }
 

@@ -1,6 +1,6 @@
-/** How a table is described, and the types of its rows that follow from that. */
+/** Table definitions, and the row types that are inferred from them. */
 
-/** Orders of texts that are not byte by byte: without case, and without accents where the name says `ai`. */
+/** Case-insensitive collations for text columns. Those with `ai` in the name are also accent-insensitive. */
 export type Collation = 'utf8mb4_general_ci' | 'utf8mb4_unicode_ci' | 'utf8mb4_0900_ai_ci';
 
 export type JsonValue =
@@ -26,19 +26,19 @@ type PlainType =
   | 'json';
 
 /**
- * What a column holds; `?` behind it: or null.
+ * The type of a column. A trailing `?` makes it nullable.
  *
- *   int            number    a whole number that JavaScript has exactly, up to 2^53
- *   bigint         bigint    a whole number of 64 bits
+ *   int            number    a safe integer, below 2^53 in magnitude
+ *   bigint         bigint    a signed 64-bit integer
  *   real           number
- *   decimal(12,2)  string    '10.50': 12 digits, 2 of them behind the point
- *   text           string    `text collate utf8mb4_0900_ai_ci`: compared without case and accents
+ *   decimal(12,2)  string    '10.50': 12 digits, 2 of them after the decimal point
+ *   text           string    `text collate utf8mb4_0900_ai_ci` ignores case and accents
  *   bytes          Uint8Array
  *   boolean        boolean
  *   date           string    '1815-12-10'
- *   datetime       Date      a moment, to the millisecond
+ *   datetime       Date      millisecond precision
  *   duration       number    milliseconds, up to 838 hours
- *   json           anything that JSON has
+ *   json           any JSON value
  */
 export type ColumnType = PlainType | `${PlainType}?`;
 
@@ -64,20 +64,20 @@ export type ValueOf<T extends string> = T extends `${infer Plain}?` ? PlainValue
 
 type NullableName<C extends Columns> = { [N in keyof C]: C[N] extends `${string}?` ? N : never }[keyof C];
 
-/** A row as it is read. */
+/** A row as it is returned by reads. */
 export type Row<C extends Columns> = { -readonly [N in keyof C]: ValueOf<C[N]> };
 
-/** A row as it is written: columns that may be null may be left out. */
+/** A row for an insert or upsert. Nullable columns may be omitted. */
 export type NewRow<C extends Columns> = { readonly [N in Exclude<keyof C, NullableName<C>>]: ValueOf<C[N]> } & {
   readonly [N in NullableName<C>]?: ValueOf<C[N]> | undefined;
 };
 
 export type ColumnName<C extends Columns> = keyof C & string;
 
-/** One column, or several in order. */
+/** The name of one column, or the ordered columns of a composite key. */
 export type PrimaryKey<C extends Columns> = ColumnName<C> | readonly [ColumnName<C>, ...ColumnName<C>[]];
 
-/** What names a row: the value of the primary key, or a list of its values. */
+/** The primary key of a row: one value, or an array of values for a composite key. */
 export type Key<C extends Columns, P extends PrimaryKey<C>> =
   P extends ColumnName<C>
     ? ValueOf<C[P]>
@@ -88,10 +88,10 @@ export type Indexes<C extends Columns> = Readonly<Record<string, readonly [Colum
 export interface TableDefinition<C extends Columns = Columns, P extends PrimaryKey<C> = PrimaryKey<C>> {
   readonly name: string;
   readonly columns: C;
-  /** Columns that are never null. One of type `int` or `bigint` is the fastest. */
+  /** The primary key columns, which must not be nullable. A single `int` or `bigint` column is the fastest. */
   readonly primaryKey: P;
-  /** By name, the columns of each in order. */
+  /** The secondary indexes by name, each with its columns in order. */
   readonly indexes?: Indexes<C>;
-  /** As `indexes`; no two rows have the same values there, unless one of them is null. */
+  /** The unique indexes by name. No two rows may have the same values in one, unless one of the values is null. */
   readonly uniqueIndexes?: Indexes<C>;
 }

@@ -12,13 +12,16 @@ const FIRST_TABLE = 2 ** 40 + 1;
 const open = (client: Client) => client.table({ name: 'people', columns: COLUMNS, primaryKey: 'id' });
 const openIndexed = (client: Client) =>
   client.table({
-    ...{ name: 'people', primaryKey: 'id', indexes: { byCity: ['city', 'id'] }, uniqueIndexes: { byMail: ['mail'] } },
+    name: 'people',
+    primaryKey: 'id',
+    indexes: { byCity: ['city', 'id'] },
+    uniqueIndexes: { byMail: ['mail'] },
     columns: { ...COLUMNS, born: 'date?' },
   });
 
 type IndexedPeople = Awaited<ReturnType<typeof openIndexed>>;
 
-/** Keys behind the id of the table. */
+/** Returns keys without their table ID prefix. */
 async function entriesOf(client: Client, table: number, index: number): Promise<string[]> {
   const found: string[] = [];
   const snapshot = await client.snapshot();
@@ -28,7 +31,7 @@ async function entriesOf(client: Client, table: number, index: number): Promise<
   return found;
 }
 
-test('index build: finds all rows, while others write and although the first builder dies', async () => {
+test('index build: indexes all rows despite concurrent writes and a crash of the first builder', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   const run = <T>(answer: Promise<T>): Promise<T> => cluster.until(answer);
@@ -42,7 +45,7 @@ test('index build: finds all rows, while others write and although the first bui
   assert.deepEqual(await run(building.where({ mail: '5@here' }).all()), [{ ...person(5), born: null }]);
   let second: IndexedPeople | undefined;
   let isBuilt = false;
-  // One program has the old definition and writes all the time; a row is changed, one goes and one comes.
+  // A client with the old definition writes continuously: it updates one row, deletes one and inserts one.
   for (let i = 0; !isBuilt; i++) {
     assert.ok(i < 700);
     cluster.env.clock.advance(50);
@@ -72,8 +75,11 @@ test('index build: finds all rows, while others write and although the first bui
   // A table that had the indexes from the beginning has the same entries.
   const copy = await run(
     client.table({
-      ...{ name: 'copy', columns: COLUMNS, primaryKey: 'id' },
-      ...{ indexes: { byCity: ['city', 'id'] }, uniqueIndexes: { byMail: ['mail'] } },
+      name: 'copy',
+      columns: COLUMNS,
+      primaryKey: 'id',
+      indexes: { byCity: ['city', 'id'] },
+      uniqueIndexes: { byMail: ['mail'] },
     }),
   );
   await run(copy.insert(rows.map(({ id, city, mail }) => ({ id, city, mail }))));
@@ -86,7 +92,7 @@ test('index build: finds all rows, while others write and although the first bui
   await cluster.stop();
 });
 
-test('index build: rows that are not unique are named, and the next try succeeds', async () => {
+test('index build: duplicate rows are reported, and the next attempt succeeds', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   const run = <T>(answer: Promise<T>): Promise<T> => cluster.until(answer);
@@ -101,7 +107,7 @@ test('index build: rows that are not unique are named, and the next try succeeds
   await cluster.stop();
 });
 
-test('table: a definition that changed is refused with what changed', async () => {
+test('table: an incompatible definition is rejected with a list of the differences', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   await open(client);
@@ -109,7 +115,7 @@ test('table: a definition that changed is refused with what changed', async () =
   await assert.rejects(client.table({ name: 'people', columns: changed, primaryKey: 'city' }), (error) => {
     assert.ok(error instanceof TableChangedError);
     assert.deepEqual(error.changes, [
-      'column born is new, and its rows there have no value for it: let it be null',
+      'column born is new and must be nullable, because existing rows have no value for it',
       'column id is int, not bigint',
       'column mail is missing',
       'the primary key is id, not city',

@@ -1,4 +1,4 @@
-/** Entries are in the format that TiDB writes: the coprocessor's index scan gives back what was indexed, and the primary key. */
+/** Index entries use TiDB's format, so the coprocessor's index scan returns the indexed values and the primary key. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes } from '@tessera/base';
@@ -40,8 +40,13 @@ for (const primaryKey of ['id', ['name', 'id']] as const) {
         const scanned = [...columns, ...layout.primary];
         const idxScan = {
           columns: scanned.map(({ id, type }, i) => ({
-            ...{ columnId: id, tp: type.type, flag: type.flag, columnLen: type.length, decimal: type.decimal },
-            ...{ collation: type.collate, pkHandle: layout.hasIntHandles && i === columns.length },
+            columnId: id,
+            tp: type.type,
+            flag: type.flag,
+            columnLen: type.length,
+            decimal: type.decimal,
+            collation: type.collate,
+            pkHandle: layout.hasIntHandles && i === columns.length,
           })),
           primaryColumnIds: layout.hasIntHandles ? [] : layout.primary.map(({ id }) => id),
           unique: isUnique,
@@ -51,11 +56,9 @@ for (const primaryKey of ['id', ['name', 'id']] as const) {
           outputOffsets: scanned.map((_, i) => i),
         });
         const answer = openRequest(DAG_REQUEST, plan, {
-          ...{
-            ranges: [{ ...rangeOfPrefix(prefix), start: concatBytes(prefix, new Uint8Array(1)) }],
-            reader: new MemoryRows(entries).reader(),
-            pagingSize: 0,
-          },
+          ranges: [{ ...rangeOfPrefix(prefix), start: concatBytes(prefix, new Uint8Array(1)) }],
+          reader: new MemoryRows(entries).reader(),
+          pagingSize: 0,
           world: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
         }).step();
         const { chunks, error } = tipb.SelectResponse.decode(answer?.data ?? new Uint8Array());

@@ -1,6 +1,7 @@
 /**
- * Entries of indexes in TiDB's format. The key has the indexed values, and the row's handle unless the index is unique and no value is
- * null; then the value has the handle. Texts whose keys are sort keys are in the value too, as a row.
+ * Index entries in TiDB's format. The key holds the indexed values, followed by the row's handle. If the index is
+ * unique and no value is null, the handle is in the value instead. Strings that appear in the key only as collation
+ * sort keys are also stored in the value, in row format.
  */
 import { copyBytes, utf8 } from '@tessera/base';
 import { ByteSink, keyDatumsEnd, type Value, writeKeyDatum, writeRow } from '@tessera/coprocessor/format';
@@ -11,10 +12,10 @@ import { indexPrefix } from './table-keys.ts';
 const COMMON_HANDLE = 127;
 const INT_DATUM = 3;
 const INT_HANDLE_BYTES = 8;
-/** Shorter values are read as handles alone. */
+/** A shorter value is interpreted as a bare handle. */
 const LONG_VALUE_BYTES = 10;
 const NO_VALUE = utf8('0');
-/** No tail, and version 1: only those texts are in the row that need it. */
+/** The header for a clustered index: no tail, and version 1, which stores only the strings that need restoring. */
 const CLUSTERED = Uint8Array.of(0, 125, 1);
 
 export interface IndexEntry {
@@ -40,7 +41,7 @@ export class Index {
   readonly #primary: readonly Column[];
   readonly #hasIntHandles: boolean;
 
-  /** `primary`: the columns of the primary key. */
+  /** `primary` lists the columns of the primary key. */
   constructor(tableId: number, primary: readonly Column[], { id, name, state, isUnique, columns }: IndexOptions) {
     this.id = id;
     this.name = name;
@@ -52,7 +53,7 @@ export class Index {
     this.#hasIntHandles = isIntHandle(primary);
   }
 
-  /** `values`: of the indexed columns. `handle`: as it stands in the row's key, made of `primary`. */
+  /** `values` are the indexed values. `handle` is the encoding of the `primary` values in the row's key. */
   entry(values: readonly (Value | null)[], handle: Uint8Array, primary: readonly (Value | null)[]): IndexEntry {
     const sink = new ByteSink();
     sink.raw(this.prefix);
@@ -65,7 +66,7 @@ export class Index {
     return { key: sink.take(), value: this.#value(values, isDistinct ? handle : undefined, primary) };
   }
 
-  /** `handle`: when the key does not have it. */
+  /** `handle` is given only if the key does not contain it. */
   #value(
     values: readonly (Value | null)[],
     handle: Uint8Array | undefined,
@@ -85,7 +86,7 @@ export class Index {
       if (restored.size > 0) sink.raw(writeRow([...restored.values()]));
       return sink.take();
     }
-    const intHandle = handle && turned(handle);
+    const intHandle = handle && flipSignBit(handle);
     const stored = pairs(this.columns, values);
     if (!stored.some(needsRestoring)) return intHandle ?? NO_VALUE;
     sink.u8(0);
@@ -97,18 +98,18 @@ export class Index {
     return sink.take();
   }
 
-  /** Of the row that an entry is for. */
+  /** Returns the handle of the row that an entry refers to. */
   handleOf({ key, value }: IndexEntry): Uint8Array {
     const end = keyDatumsEnd(key, this.prefix.length, this.columns.length);
     if (end < key.length) return copyBytes(key.subarray(this.#hasIntHandles ? end + 1 : end));
-    if (this.#hasIntHandles) return turned(value.subarray(value.length - INT_HANDLE_BYTES));
+    if (this.#hasIntHandles) return flipSignBit(value.subarray(value.length - INT_HANDLE_BYTES));
     const start = CLUSTERED.length + 3;
     const length = ((value[start - 2] as number) << 8) | (value[start - 1] as number);
     return copyBytes(value.subarray(start, start + length));
   }
 }
 
-/** The primary key is one integer, which keys have instead of datums. */
+/** Whether the primary key is a single integer, which keys store directly instead of as datums. */
 export function isIntHandle(primary: readonly Column[]): boolean {
   return primary.length === 1 && primary[0]?.isInteger === true;
 }
@@ -123,13 +124,13 @@ function pairs(columns: readonly Column[], values: readonly (Value | null)[]): S
   return columns.map(({ id, type }, i) => ({ id, type, value: values[i] ?? null }));
 }
 
-/** The key has a sort key, from which the text cannot be told. */
+/** Whether the key holds only a collation sort key, from which the string cannot be restored. */
 function needsRestoring({ type }: StoredPair): boolean {
   return type.collate < 0 && type.collate !== BYTEWISE;
 }
 
-/** Between an integer as values have it and as keys have it: the sign bit. */
-function turned(handle: Uint8Array): Uint8Array {
+/** Flips the sign bit, which converts an integer between its encodings in values and in keys. */
+function flipSignBit(handle: Uint8Array): Uint8Array {
   const copy = copyBytes(handle);
   copy[0] = (copy[0] as number) ^ 0x80;
   return copy;

@@ -1,4 +1,4 @@
-/** A table as it is stored: ids of columns and indexes, rows to pairs and back. */
+/** The storage layout of a table: its column and index IDs, and the encoding of rows as key-value pairs. */
 
 import { concatBytes } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
@@ -9,13 +9,13 @@ import { Index, type IndexEntry, isIntHandle } from './index-entry.ts';
 import type { StoredTable } from './stored-table.ts';
 import { orderedInt, rowPrefix } from './table-keys.ts';
 
-/** Values of a row in the order of the columns. */
+/** The values of a row, in column order. */
 export type Values = readonly (Value | null)[];
 
 /** Stored values by column name. They share no memory with the application's objects. */
 export type Assignments = ReadonlyMap<string, Value | null>;
 
-/** A row in JavaScript. */
+/** A row as a JavaScript object. */
 export type PlainRow = Readonly<Record<string, unknown>>;
 
 export class Layout {
@@ -24,15 +24,15 @@ export class Layout {
   readonly columns: readonly Column[];
   readonly primary: readonly Column[];
   readonly indexes: readonly Index[];
-  /** The primary key is one integer, which the row's key has instead of datums. */
+  /** Whether the primary key is a single integer, which the row key stores directly instead of as datums. */
   readonly hasIntHandles: boolean;
-  /** Of all keys of the table. */
+  /** The prefix of all keys of the table. */
   readonly prefix: Uint8Array;
   readonly rowPrefix: Uint8Array;
   readonly #shown: readonly string[];
   readonly #places: ReadonlyMap<string, number>;
 
-  /** `shown`: columns that rows of JavaScript have; default: all. */
+  /** `shown` lists the columns that the application sees. The default is all columns. */
   constructor({ id, name, columns, primaryKey, indexes }: StoredTable, shown?: readonly string[]) {
     this.id = id;
     this.name = name;
@@ -122,12 +122,12 @@ export class Layout {
     );
   }
 
-  /** What names a row in its key. */
+  /** Returns the handle, which identifies the row in its key. */
   handleOf(values: Values): Uint8Array {
     return this.#handle(this.valuesAt(this.primary, values));
   }
 
-  /** `key`: values of the primary key, as in rows of JavaScript. */
+  /** `key` holds the primary key values as JavaScript values. */
   handleOfKey(key: readonly unknown[]): Uint8Array {
     if (key.length !== this.primary.length) {
       const names = this.primary.map(({ name }) => name).join(', ');
@@ -153,7 +153,7 @@ export class Layout {
     return concatBytes(this.rowPrefix, handle);
   }
 
-  /** Integer handles are in the key only. */
+  /** Encodes a row. An integer handle is stored only in the key. */
   rowValue(values: Values): Uint8Array {
     const columns = this.columns.map(({ id, type }, i) => ({ id, type, value: values[i] ?? null }));
     return writeRow(this.hasIntHandles ? columns.filter(({ id }) => id !== this.primary[0]?.id) : columns);

@@ -1,4 +1,4 @@
-/** Definitions as they are kept, checked, and compared with those that programs have. */
+/** Validates table definitions, and compares the application's definition with the stored one. */
 import { InvalidArgumentError } from '../errors.ts';
 import { advise, OptionCheck } from '../option-check.ts';
 import { CONNECTIVES } from './condition.ts';
@@ -15,14 +15,14 @@ const DEFINITION = new OptionCheck<TableDefinition>(
   ),
 );
 
-/** Without an id. Throws InvalidArgumentError on what is no table. */
+/** Converts a definition to a stored table that has no ID yet. Throws InvalidArgumentError if it is invalid. */
 export function tableOf(definition: TableDefinition): StoredTable {
   DEFINITION.check('table', definition);
   const { name, columns, primaryKey, indexes = {}, uniqueIndexes = {} } = definition;
-  if (name === '') throw new InvalidArgumentError('a table needs a name');
+  if (name === '') throw new InvalidArgumentError('the table name must not be empty');
   const reserved = CONNECTIVES.find((word) => word in columns);
   if (reserved !== undefined) {
-    throw new InvalidArgumentError(`a column cannot be called "${reserved}": conditions use that word`);
+    throw new InvalidArgumentError(`a column cannot be named "${reserved}", which is a reserved word in conditions`);
   }
   const all = [
     ...Object.entries(indexes).map(([index, names]) => ({ name: index, isUnique: false, columns: names })),
@@ -43,13 +43,15 @@ export function tableOf(definition: TableDefinition): StoredTable {
 
 function check({ primary, indexes }: Layout): void {
   const nullable = primary.find(({ isNullable }) => isNullable);
-  if (nullable !== undefined) throw new InvalidArgumentError(`column ${nullable.name} is in the primary key: not null`);
-  if (primary.length === 0) throw new InvalidArgumentError('the primary key needs a column');
+  if (nullable !== undefined)
+    throw new InvalidArgumentError(`column ${nullable.name} is in the primary key and must not be nullable`);
+  if (primary.length === 0) throw new InvalidArgumentError('the primary key must have at least one column');
   const json = [...primary, ...indexes.flatMap(({ columns }) => columns)].find(({ isJson }) => isJson);
-  if (json !== undefined) throw new InvalidArgumentError(`column ${json.name}: an index cannot keep json in order`);
+  if (json !== undefined)
+    throw new InvalidArgumentError(`column ${json.name}: a json column cannot be part of a primary key or an index`);
   const names = indexes.map(({ name }) => name);
   const twice = names.find((name, i) => names.indexOf(name) !== i);
-  if (twice !== undefined) throw new InvalidArgumentError(`there are two indexes ${twice}`);
+  if (twice !== undefined) throw new InvalidArgumentError(`duplicate index name "${twice}"`);
 }
 
 /**
@@ -62,7 +64,9 @@ export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable 
   const indexes = compared('index', stored.indexes, wanted.indexes, shownIndex);
   const needed = columns.added.filter(({ type }) => !type.endsWith('?'));
   const changes = [
-    ...needed.map(({ name }) => `column ${name} is new, and its rows there have no value for it: let it be null`),
+    ...needed.map(
+      ({ name }) => `column ${name} is new and must be nullable, because existing rows have no value for it`,
+    ),
     ...columns.changes,
     ...columns.omitted.filter(({ type }) => !type.endsWith('?')).map(({ name }) => `column ${name} is missing`),
     ...indexes.changes,

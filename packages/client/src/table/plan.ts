@@ -1,4 +1,4 @@
-/** Plans of the coprocessor: what stores do with the rows of a table. */
+/** Builds the coprocessor plans that stores run on the rows of a table. */
 import { type FieldType, type Value, writeConstant } from '@tessera/coprocessor/format';
 import * as tipb from '@tessera/proto/tipb';
 import type { Column } from './column.ts';
@@ -8,7 +8,7 @@ import { orderedInt } from './table-keys.ts';
 
 const { ExecType, ExprType, ScalarFuncSig } = tipb;
 
-/** By how values are computed with: the end of a signature's name, and what a constant is. */
+/** Maps each evaluation type to the suffix of its function signatures and the expression type of its constants. */
 const TYPES: Readonly<Record<string, readonly [name: string, constant: tipb.ExprType]>> = {
   Int: ['Int', ExprType.Int64],
   Real: ['Real', ExprType.Float64],
@@ -20,7 +20,12 @@ const TYPES: Readonly<Record<string, readonly [name: string, constant: tipb.Expr
 };
 
 const SIGNATURES: Readonly<Record<Exclude<Operator, 'in' | 'like' | 'is null'>, string>> = {
-  ...{ '=': 'EQ', '<>': 'NE', '<': 'LT', '<=': 'LE', '>': 'GT', '>=': 'GE' },
+  '=': 'EQ',
+  '<>': 'NE',
+  '<': 'LT',
+  '<=': 'LE',
+  '>': 'GT',
+  '>=': 'GE',
 };
 
 const LONG_LONG = 8;
@@ -34,12 +39,12 @@ function int(value: bigint): tipb.ExprInit {
   return { tp: ExprType.Int64, val: orderedInt(value), fieldType: { tp: LONG_LONG } };
 }
 
-/** A constant, for counting rows. */
+/** Returns the constant 1, which is the argument for counting rows. */
 export function constantOne(): tipb.ExprInit {
   return int(1n);
 }
 
-/** The scan of a table, which reads those columns that the rest of the plan has asked for. */
+/** A plan that starts with a table scan. The scan reads only the columns that later executors refer to. */
 export class TablePlan {
   readonly columns: Column[] = [];
   readonly #layout: Layout;
@@ -49,7 +54,7 @@ export class TablePlan {
     this.#layout = layout;
   }
 
-  /** A column, for the next steps. */
+  /** Returns a reference to a column for later executors, and adds the column to the scan. */
   ref(column: Column): tipb.ExprInit {
     let offset = this.columns.indexOf(column);
     if (offset < 0) offset = this.columns.push(column) - 1;
@@ -70,8 +75,13 @@ export class TablePlan {
     const { hasIntHandles, primary } = this.#layout;
     if (this.columns.length === 0) this.ref(primary[0] as Column);
     const columns = this.columns.map(({ id, type }) => ({
-      ...{ columnId: id, tp: type.type, flag: type.flag, columnLen: type.length, decimal: type.decimal },
-      ...{ collation: type.collate, pkHandle: hasIntHandles && id === primary[0]?.id },
+      columnId: id,
+      tp: type.type,
+      flag: type.flag,
+      columnLen: type.length,
+      decimal: type.decimal,
+      collation: type.collate,
+      pkHandle: hasIntHandles && id === primary[0]?.id,
     }));
     const primaryColumnIds = hasIntHandles ? [] : primary.map(({ id }) => id);
     const tblScan = { columns, desc: isReverse, primaryColumnIds };
@@ -100,7 +110,9 @@ export class TablePlan {
     const { type } = column;
     const [name, constant] = TYPES[type.evalType] as readonly [string, tipb.ExprType];
     const constants = values.map((value) => ({
-      ...{ tp: constant, val: writeConstant(value, type), fieldType: typeOf(type) },
+      tp: constant,
+      val: writeConstant(value, type),
+      fieldType: typeOf(type),
     }));
     const args = [this.ref(column), ...constants];
     switch (operator) {

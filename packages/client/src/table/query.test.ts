@@ -1,4 +1,4 @@
-/** Any query over random rows gives what plain code gives, wherever regions begin. */
+/** Random queries over random rows must match a reference implementation, wherever the region boundaries are. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, latin1 } from '@tessera/base';
@@ -45,7 +45,7 @@ const row = fc.record(
   Object.fromEntries(names.map((name) => [name, isNullable(name) ? fc.option(VALUES[name]) : VALUES[name]])),
 );
 
-// Plain code: what a query means
+// The reference implementation
 
 function key(name: string, value: unknown): string | number | bigint | Uint8Array {
   if (name === 'price') return Number(value);
@@ -62,7 +62,7 @@ function compare(name: string, a: unknown, b: unknown): number {
   return first < second ? -1 : first > second ? 1 : 0;
 }
 
-/** Undefined: neither true nor false. */
+/** Returns undefined if the condition is neither true nor false. */
 type Truth = boolean | undefined;
 interface Wanted {
   readonly condition: object;
@@ -75,8 +75,12 @@ const not = (truth: Truth): Truth => (truth === undefined ? undefined : !truth);
 
 const OPERATORS = ['=', '<>', '<', '<=', '>', '>='] as const;
 const MEANINGS: Readonly<Record<(typeof OPERATORS)[number], (order: number) => boolean>> = {
-  ...{ '=': (order) => order === 0, '<>': (order) => order !== 0, '<': (order) => order < 0 },
-  ...{ '<=': (order) => order <= 0, '>': (order) => order > 0, '>=': (order) => order >= 0 },
+  '=': (order) => order === 0,
+  '<>': (order) => order !== 0,
+  '<': (order) => order < 0,
+  '<=': (order) => order <= 0,
+  '>': (order) => order > 0,
+  '>=': (order) => order >= 0,
 };
 
 const comparable = fc.constantFrom(...names.filter((name) => name !== 'json'));
@@ -136,15 +140,15 @@ const table = fc.record({
   primaryKey: fc.constantFrom<Name | readonly [Name, Name]>('id', 'id', ['name', 'id']),
   indexes: fc.array(fc.uniqueArray(comparable, { minLength: 1, maxLength: 3 }), { maxLength: 2 }),
   rows: fc.array(row, { maxLength: 25 }),
-  /** Asked by the transaction that has written the rows, before it commits. */
+  /** Whether the query runs in the transaction that wrote the rows, before it commits. */
   isInside: fc.boolean(),
   splits: fc.uniqueArray(VALUES.id as fc.Arbitrary<number>, { maxLength: 3 }),
 });
 
-test('query: any of them over random rows is what plain code says', async () => {
+test('query: random queries over random rows match a reference implementation', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
-  // Regions that moved are asked for again after a pause.
+  // Requests to regions that have moved are retried after a backoff.
   const run = <T>(answer: Promise<T>): Promise<T> => cluster.until(answer);
   await client.table({ name: 'first', columns: { id: 'int' }, primaryKey: 'id' });
   let tables = 1;
@@ -152,7 +156,9 @@ test('query: any of them over random rows is what plain code says', async () => 
     const { primaryKey, indexes, splits, isInside } = given;
     const made = await run(
       client.table({
-        ...{ name: `things ${++tables}`, columns: COLUMNS, primaryKey: primaryKey as 'id' },
+        name: `things ${++tables}`,
+        columns: COLUMNS,
+        primaryKey: primaryKey as 'id',
         indexes: Object.fromEntries(indexes.map((columns, i) => [`index${i}`, columns as [Name]])),
       }),
     );
@@ -165,7 +171,7 @@ test('query: any of them over random rows is what plain code says', async () => 
         .join('/');
     const rows = [...new Map((given.rows as Plain[]).map((one) => [keyOfRow(one), one])).values()];
     await run(things.upsert(given.rows as never));
-    // Ids of tables are given one after the other.
+    // Table IDs are allocated sequentially.
     for (const id of splits) {
       const border = latin1(encodeBytes(concatBytes(rowPrefix(2 ** 40 + tables), orderedInt(BigInt(id)))));
       if (cluster.regionOf(border).start !== border) cluster.split(border);

@@ -1,6 +1,6 @@
 /**
- * Questions to a table. Each method gives a new query; nothing is read before rows are awaited. Stores check the conditions, and sort, cut
- * and aggregate what they have; this side puts the parts together.
+ * Table queries. Each method returns a new query, and nothing is read until the rows are awaited. The stores filter,
+ * sort, limit and aggregate their own rows, and the client merges the partial results.
  */
 // biome-ignore-all lint/complexity/noArguments: detects surplus arguments without adding them to public signatures
 import { orderOf } from '@tessera/coprocessor/format';
@@ -72,22 +72,23 @@ export class Query<C extends Columns> {
     this.#parts = parts;
   }
 
-  /** Rows for which the condition holds, and all that were given before. */
+  /** Keeps only the rows that satisfy this condition and all earlier ones. */
   where(condition: Condition<C>): Query<C> {
     rejectSurplus('where', arguments[1], 'call where() once for each condition');
     return this.#with({ conditions: [...this.#parts.conditions, copyArgument(condition)] });
   }
 
-  /** After the columns given before. Nulls come first. Without it rows come in any order. */
+  /** Sorts by a column, after any earlier sort columns. Nulls sort lowest. Without it, the order is unspecified. */
   orderBy(column: ColumnName<C>, direction: Direction = 'ascending'): Query<C> {
     const name = String(direction).toLowerCase();
     checkChoice('the direction of orderBy', name, ['ascending', 'descending', 'asc', 'desc']);
     return this.#with({ order: [...this.#parts.order, [column, name.startsWith('desc')]] });
   }
 
-  /** At most so many rows. */
+  /** Limits the result to this number of rows. */
   limit(rows: number): Query<C> {
-    if (!(Number.isSafeInteger(rows) && rows >= 0)) throw new InvalidArgumentError(`limit: ${rows} is no count`);
+    if (!(Number.isSafeInteger(rows) && rows >= 0))
+      throw new InvalidArgumentError(`limit must be a non-negative integer, not ${rows}`);
     return this.#with({ limit: Math.min(rows, this.#parts.limit) });
   }
 
@@ -97,12 +98,12 @@ export class Query<C extends Columns> {
 
   // Rows
 
-  /** Leaving the loop early stops reading. */
+  /** Iterates over the rows. Leaving the loop stops the query. */
   async *[Symbol.asyncIterator](): AsyncGenerator<Row<C>, void, undefined> {
     for await (const page of this.pages()) yield* page;
   }
 
-  /** Rows as they arrive, many at a time. Pages are never empty. */
+  /** Iterates over the rows in non-empty batches, as they arrive. */
   async *pages(): AsyncGenerator<Row<C>[], void, undefined> {
     const { layout, source } = await this.#world.view();
     for await (const page of readRows(layout, source, this.#parts)) {
@@ -110,7 +111,7 @@ export class Query<C extends Columns> {
     }
   }
 
-  /** All rows at once. */
+  /** Returns all rows as an array. */
   async all(): Promise<Row<C>[]> {
     rejectSurplus('all', arguments[0], USE_WHERE);
     const rows: Row<C>[] = [];
@@ -118,20 +119,20 @@ export class Query<C extends Columns> {
     return rows;
   }
 
-  /** Undefined when there is none. */
+  /** Returns the first row, or undefined if there is none. */
   async first(): Promise<Row<C> | undefined> {
     rejectSurplus('first', arguments[0], USE_WHERE);
     return (await this.limit(1).all())[0];
   }
 
-  // Numbers
+  // Aggregates
 
   async count(): Promise<number> {
     rejectSurplus('count', arguments[0], USE_WHERE);
     return (await this.aggregate({ count: 'count' })).count as number;
   }
 
-  /** Null when no row has a value, as of all that follow. */
+  /** Returns the sum of a column. Like `avg`, `min` and `max`, it returns null if no row has a value. */
   async sum<N extends NumericName<C>>(column: N): Promise<Result<C, { sum: N }>> {
     return (await this.aggregate({ value: { sum: column } })).value;
   }
@@ -148,12 +149,12 @@ export class Query<C extends Columns> {
     return (await this.aggregate({ value: { max: column } })).value;
   }
 
-  /** Several at once: `{ people: 'count', oldest: { max: 'age' } }`. */
+  /** Computes several aggregates in one query, such as `{ people: 'count', oldest: { max: 'age' } }`. */
   async aggregate<const A extends Aggregates<C>>(aggregates: A): Promise<Results<C, A>> {
     return (await this.#aggregate([], aggregates))[0] as Results<C, A>;
   }
 
-  /** One result for each combination of values, in their order. */
+  /** Groups rows by these columns. Its `aggregate` returns one result per group, sorted by the group's values. */
   groupBy<const G extends readonly ColumnName<C>[]>(
     ...columns: G
   ): { aggregate<const A extends Aggregates<C>>(aggregates: A): Promise<GroupRow<C, G, A>[]> } {
@@ -166,7 +167,7 @@ export class Query<C extends Columns> {
   async #aggregate(groups: readonly string[], aggregates: Aggregates<C>): Promise<object[]> {
     const { conditions, order, limit } = this.#parts;
     if (order.length > 0 || limit !== Number.POSITIVE_INFINITY) {
-      throw new InvalidArgumentError('aggregates are of all rows: leave out orderBy and limit');
+      throw new InvalidArgumentError('aggregates cannot be combined with orderBy or limit; remove them from the query');
     }
     const grouping = { groups, aggregates: copyArgument(aggregates) as Grouping['aggregates'] };
     const { layout, source } = await this.#world.view();
@@ -192,7 +193,7 @@ async function* readRows(
     else plan.add({ tp: ExecType.TypeTopN, topN: { limit, orderBy: orderingOf(plan, ordering) } });
   }
   const types = layout.columns.map(({ type }) => type);
-  // Sorting without a limit takes all rows.
+  // A sort without a limit has to fetch all rows, so it is paged too.
   const isPaged = isSorted || limit === Number.POSITIVE_INFINITY;
   const reverse = isSorted && ordering[0]?.isDescending === true;
   const pages = readTable(layout, source, { terms, plan, types, reverse, isPaged });
@@ -208,7 +209,7 @@ async function* readRows(
   yield await sorted(layout, ordering, limit, pages);
 }
 
-/** The order of the rows' keys, forwards or backwards, or none at all. */
+/** Whether the scan already yields the requested order: primary key order in either direction, or no order. */
 function isKeyOrder({ layout, source }: TableView, ordering: readonly Ordering[], terms: readonly Term[]): boolean {
   if (ordering.length === 0) return true;
   const isPrefix = ordering.every(
@@ -242,7 +243,7 @@ async function sorted(
   let rows: Values[] = [];
   for await (const page of pages) {
     for (const row of page) rows.push(row);
-    // What is beyond the limit now stays there.
+    // Rows that are beyond the limit now can never enter the result.
     if (rows.length > 2 * limit) rows = rows.sort(compare).slice(0, limit);
   }
   return rows.sort(compare).slice(0, limit === Number.POSITIVE_INFINITY ? undefined : limit);

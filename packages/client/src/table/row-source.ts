@@ -18,12 +18,12 @@ const PAGE_ROWS = 1024;
 const PAGES = { first: 128, most: PAGE_ROWS };
 
 export interface SourcePlan {
-  /** A `tipb.DAGRequest`. */
+  /** An encoded `tipb.DAGRequest`. */
   readonly data: Uint8Array;
-  /** In key order. */
+  /** The ranges to read, in key order. */
   readonly ranges: readonly StoreRange[];
   readonly reverse: boolean;
-  /** Each range stands for its start key only. */
+  /** Whether each range selects only its start key. */
   readonly arePoints: boolean;
   /** Whether rows arrive in pages. Otherwise each region responds once. */
   readonly isPaged: boolean;

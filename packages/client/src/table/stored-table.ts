@@ -1,9 +1,9 @@
-/** A table as the cluster keeps it. */
+/** The stored form of a table definition. */
 
 export interface StoredColumn {
   readonly id: number;
   readonly name: string;
-  /** As in the definition. */
+  /** The type as it is written in the definition. */
   readonly type: string;
 }
 
@@ -26,7 +26,7 @@ export interface StoredIndex {
   readonly columns: readonly string[];
 }
 
-/** What the cluster keeps of a table. */
+/** The catalog entry of a table. */
 export interface StoredTable {
   readonly id: number;
   readonly name: string;

@@ -1,4 +1,4 @@
-/** What tables need of the client. */
+/** The parts of the client that tables use. */
 import type { RunOptions } from '../txn/run-transaction.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';

@@ -1,22 +1,22 @@
-/** What tables can fail with, beside the errors of transactions. */
+/** Errors that are specific to tables. */
 import { ClientError } from '../errors.ts';
 import { TransactionError } from '../txn/txn-errors.ts';
 
-/** There is a row with this primary key, or with these values in a unique index. Nothing was written. */
+/** A row with the same primary key, or the same values in a unique index, already exists. Nothing was written. */
 export class DuplicateRowError extends TransactionError {
   override name = 'DuplicateRowError';
   readonly table: string;
-  /** The columns that must be unique, with the values that are not. */
+  /** The duplicate values, by column name. */
   readonly values: Readonly<Record<string, unknown>>;
   constructor(table: string, values: Readonly<Record<string, unknown>>) {
     const shown = Object.entries(values).map(([name, value]) => `${name} ${String(value)}`);
-    super('Client:DuplicateRow', `table ${table} has a row with ${shown.join(', ')} already`, false);
+    super('Client:DuplicateRow', `table ${table} already has a row with ${shown.join(', ')}`, false);
     this.table = table;
     this.values = values;
   }
 }
 
-/** The table in the cluster is not as the definition has it. */
+/** The stored table is incompatible with the application's definition, or has been dropped. */
 export class TableChangedError extends ClientError {
   override name = 'TableChangedError';
   readonly table: string;

@@ -1,4 +1,7 @@
-/** Keys of tables, as TiDB has them: `t`, the id of the table, then `_r` and a row's handle, or `_i`, the id of an index and its entry. */
+/**
+ * Table keys in TiDB's format: `t` and the table ID, followed by either `_r` and a row handle, or `_i`, an index ID and
+ * the index entry.
+ */
 import { concatBytes, prefixEnd, utf8 } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { ByteSink } from '@tessera/coprocessor/format';
@@ -6,7 +9,7 @@ import type { StoreRange } from '../fan-out.ts';
 
 const SIGN = 1n << 63n;
 
-/** Eight bytes that order as integers do. */
+/** Encodes an integer as eight bytes that sort in numeric order. */
 export function orderedInt(value: bigint): Uint8Array {
   const sink = new ByteSink();
   sink.u64be(value ^ SIGN);
@@ -21,7 +24,7 @@ export function indexPrefix(tableId: number, indexId: number): Uint8Array {
   return concatBytes(tablePrefix(tableId), utf8('_i'), orderedInt(BigInt(indexId)));
 }
 
-/** All keys that begin with `prefix`. */
+/** Returns the range of all keys that start with `prefix`. */
 export function rangeOfPrefix(prefix: Uint8Array): StoreRange {
   return { start: prefix, end: prefixEnd(prefix) };
 }

@@ -1,4 +1,4 @@
-/** One run of a plan over those rows that its conditions leave: by the primary key, by an index, or all. */
+/** Runs a plan over the candidate rows of a query: a primary key range, an index lookup or a full scan. */
 import { concatBytes } from '@tessera/base';
 import { type FieldType, readRows } from '@tessera/coprocessor/format';
 import * as tipb from '@tessera/proto/tipb';
@@ -10,21 +10,21 @@ import type { Layout, Values } from './layout.ts';
 import type { TablePlan } from './plan.ts';
 import type { RowSource } from './row-source.ts';
 
-/** Rows that an index has named and that are asked for at a time. */
+/** The number of rows that an index lookup fetches at a time. */
 const LOOKUP_ROWS = 1024;
 
 export interface TableRead {
   readonly terms: readonly Term[];
-  /** With its steps. */
+  /** The plan, with all its executors added. */
   readonly plan: TablePlan;
-  /** What comes out of it. */
+  /** The types of the plan's output columns. */
   readonly types: readonly FieldType[];
   readonly reverse: boolean;
-  /** Rows come in pages; else each region answers once. */
+  /** Whether rows arrive in pages. Otherwise each region responds once. */
   readonly isPaged: boolean;
 }
 
-/** Answers of regions, in the order of the table's keys when no index is used. */
+/** Yields the rows of each response. They are in primary key order if no index is used. */
 export async function* readTable(
   layout: Layout,
   source: RowSource,
@@ -64,7 +64,7 @@ function inKeyOrder(ranges: readonly StoreRange[]): StoreRange[] {
   return ranges.toSorted((a, b) => Buffer.compare(a.start, b.start));
 }
 
-/** The range of one key, in the form that stores read as a point. */
+/** Returns the range of one key, in the form that stores treat as a point lookup. */
 function pointOf(key: Uint8Array): StoreRange {
   const end = key.slice();
   for (let i = end.length - 1; i >= 0; i--) {

@@ -49,7 +49,7 @@ test('table: rows are written, read by key, found by conditions and counted', as
   await cluster.stop();
 });
 
-test('table: what is unique stays unique, and an error writes nothing', async () => {
+test('table: unique constraints are enforced, and a failed write changes nothing', async () => {
   const cluster = await TestCluster.start();
   const people = await openPeople(await cluster.client());
   await people.insert([ADA, GRACE]);
@@ -61,7 +61,7 @@ test('table: what is unique stays unique, and an error writes nothing', async ()
     DuplicateRowError,
   );
   await assert.rejects(people.insert({ id: 6, name: 'Ada' }), {
-    message: 'table people has a row with name Ada already',
+    message: 'table people already has a row with name Ada',
   });
   await assert.rejects(people.update(2, { name: 'Ada' }), DuplicateRowError);
   assert.equal(await people.update(2, { name: 'Grace Hopper', age: null }), true);
@@ -83,7 +83,7 @@ test('table: what is unique stays unique, and an error writes nothing', async ()
   await cluster.stop();
 });
 
-test('table: a transaction sees what it has written, others do not', async () => {
+test('table: uncommitted writes are visible only to their own transaction', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   const people = await openPeople(client);
@@ -104,7 +104,7 @@ test('table: a transaction sees what it has written, others do not', async () =>
   await cluster.stop();
 });
 
-test('table: a query goes on through splits, locks and a moved leader, and has every row once', async () => {
+test('table: a query returns every row once despite splits, locks and a leader change', async () => {
   const cluster = await TestCluster.start({ stores: 2 });
   const client = await cluster.client();
   const people = await openPeople(client);
@@ -131,7 +131,7 @@ test('table: a query goes on through splits, locks and a moved leader, and has e
   await cluster.stop();
 });
 
-test('table: a dropped one leaves nothing, and may be made again', async () => {
+test('table: dropping a table removes all its data, and it can be created again', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   const people = await openPeople(client);
@@ -146,7 +146,7 @@ test('table: a dropped one leaves nothing, and may be made again', async () => {
   await cluster.stop();
 });
 
-test('table: a transaction that takes long commits, unless the table was changed meanwhile', async () => {
+test('table: a slow transaction commits unless the table has changed', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   const people = await openPeople(client);
@@ -155,7 +155,7 @@ test('table: a transaction that takes long commits, unless the table was changed
   const slow = await client.begin({ asyncCommit: false, onePc: false });
   await people.within(slow).insert(GRACE);
   cluster.env.clock.advance(5000);
-  // The prewrite takes longer than a definition holds.
+  // The prewrite takes longer than the lease of the definition.
   cluster.inject = ({ kind }) => {
     if (kind === 'prewrite') cluster.env.clock.advance(5000);
     return undefined;
@@ -164,12 +164,10 @@ test('table: a transaction that takes long commits, unless the table was changed
   assert.deepEqual(await cluster.until(people.get(1)), ADA);
   await cluster.until(
     client.table({
-      ...{
-        name: 'people',
-        primaryKey: 'id',
-        uniqueIndexes: { byName: ['name'] },
-        indexes: { byCity: ['city', 'age'], byMail: ['mail'] },
-      },
+      name: 'people',
+      primaryKey: 'id',
+      uniqueIndexes: { byName: ['name'] },
+      indexes: { byCity: ['city', 'age'], byMail: ['mail'] },
       columns: { id: 'int', name: 'text', city: 'text?', age: 'int?', mail: 'text?' },
     }),
   );
@@ -177,21 +175,21 @@ test('table: a transaction that takes long commits, unless the table was changed
   await cluster.stop();
 });
 
-test('table: values and definitions that do not fit are refused', async () => {
+test('table: invalid values and definitions are rejected', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   const people = await openPeople(client);
   await people.insert(ADA);
-  await assert.rejects(people.insert({ ...ADA, id: 1.5 }), { message: 'column id: 1.5 is no int' });
+  await assert.rejects(people.insert({ ...ADA, id: 1.5 }), { message: 'column id: 1.5 is not a valid int' });
   await assert.rejects(people.insert({ ...ADA, nmae: 'Ada' } as never), {
     message: 'table people has no column "nmae"',
   });
-  await assert.rejects(people.update(1, { name: null } as never), { message: 'column name: null is no text' });
+  await assert.rejects(people.update(1, { name: null } as never), { message: 'column name: null is not a valid text' });
   await assert.rejects(people.where({ age: { '>': null } } as never).all(), InvalidArgumentError);
   await assert.rejects(people.where({ age: undefined } as never).all(), InvalidArgumentError);
   await assert.rejects(people.limit(3).count(), InvalidArgumentError);
   const define = (columns: object) => client.table({ name: 'x', columns, primaryKey: 'id' } as never);
-  await assert.rejects(define({ id: 'integer' }), { message: 'column id: there is no type "integer"' });
+  await assert.rejects(define({ id: 'integer' }), { message: 'column id: unknown type "integer"' });
   await assert.rejects(define({ id: 'int?' }), InvalidArgumentError);
   await assert.rejects(define({ name: 'text' }), InvalidArgumentError);
   await assert.rejects(define({ id: 'int', or: 'text' }), InvalidArgumentError);

@@ -1,7 +1,7 @@
 /**
- * A small TiKV for the client's tests: a placement driver and stores over real gRPC on a network in memory. Stores
- * share one map of data (replication is not the client's business) and check requests in TiKV's order with its
- * errors. Tests split, move and break things, and inject any answer.
+ * A fake TiKV cluster for client tests: PD and stores that use real gRPC over an in-memory network. The stores share
+ * one map of data, because replication is invisible to the client. They validate requests in TiKV's order and return
+ * its errors. Tests can split and move regions, stop stores and inject any response.
  */
 import { fromLatin1, latin1, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
@@ -17,7 +17,7 @@ import { TestTxn } from './test-txn.ts';
 
 export interface ClusterRegion {
   id: number;
-  /** latin1. */
+  /** The boundaries, as latin1 strings. */
   start: string;
   end: string;
   version: number;
@@ -25,21 +25,24 @@ export interface ClusterRegion {
   readonly peers: readonly metapb.PeerInit[];
 }
 
-/** What a store does instead of answering: a region error, no answer at all, or a broken stream. `lost` and `unanswered` are the same after the command has run. */
+/**
+ * A fault that replaces a store's response: a region error, no response ('silent') or a broken stream ('break').
+ * 'unanswered' and 'lost' are like the last two, but the command runs first.
+ */
 export type Injection = errorpb.ErrorInit | 'silent' | 'break' | 'lost' | 'unanswered' | undefined;
 export interface Injected {
   readonly kind: string;
   readonly storeId: number;
-  /** Region key; empty for commands on ranges. */
+  /** The region key. It is empty for range commands. */
   readonly key: string;
   readonly request: unknown;
 }
-/** Asked for every command, before the store's own checks. */
+/** Called for every command, before the store's own checks. */
 export type Inject = (command: Injected) => Injection;
 
 export interface Stored {
   readonly value: Uint8Array;
-  /** On the wall clock; 0: never. */
+  /** The expiry time on the wall clock, or 0 for none. */
   readonly expiresMs: number;
 }
 
@@ -60,7 +63,7 @@ export class TestCluster {
     this.txn = new TestTxn(this, api);
   }
 
-  /** `stores` replicas of one region without borders, led by store 1, cut at `splits`. */
+  /** Starts a cluster in which every store has a replica of every region, and store 1 is the leader. */
   static async start({
     stores = 1,
     splits = [] as readonly string[],
@@ -104,7 +107,7 @@ export class TestCluster {
     return region;
   }
 
-  /** The right part keeps the id, as in TiKV's default. PD hears of it with {@link tellPd}. */
+  /** Splits a region. The right part keeps the ID, as is TiKV's default. Call {@link tellPd} to update PD. */
   split(key: string): void {
     const right = this.regionOf(key);
     const id = this.#nextId++;
@@ -127,7 +130,7 @@ export class TestCluster {
     return { id, startKey: fromLatin1(start), endKey: fromLatin1(end), regionEpoch, peers };
   }
 
-  /** The region error a store would answer with, or undefined: the first check that fails, in TiKV's order. */
+  /** Returns the region error of the first check that fails, in TiKV's order, or undefined. */
   check(storeId: number, context: kvrpcpb.Context | undefined, key: string | undefined): errorpb.ErrorInit | undefined {
     const region = this.regions.find(({ id }) => id === context?.regionId);
     if (context === undefined || region === undefined) {
@@ -150,7 +153,7 @@ export class TestCluster {
     return inside ? undefined : { message: 'key not in region', keyNotInRegion: { regionId: region.id } };
   }
 
-  /** Fills keys without a client. */
+  /** Writes keys directly, without a client. */
   load(keys: Iterable<string>): void {
     for (const key of keys) this.data.set(key, { value: fromLatin1(`value of ${key}`), expiresMs: 0 });
   }
@@ -162,12 +165,12 @@ export class TestCluster {
       : stored;
   }
 
-  /** Lets everything that needs no time happen: microtasks, deferred work, bytes in memory. */
+  /** Runs everything that does not wait for a timer: microtasks, deferred work and in-memory network traffic. */
   async settle(): Promise<void> {
     for (let i = 0; i < 200; i++) await null;
   }
 
-  /** Runs time on, a timer at a time, until `promise` settles; for at most `limitMs`. */
+  /** Advances virtual time timer by timer until `promise` settles, for at most `limitMs`. */
   async until<T>(promise: Promise<T>, limitMs = 60_000): Promise<T> {
     let done = false;
     const mark = (): void => {

@@ -1,4 +1,4 @@
-/** Plans over the rows of a test store, each in one step. */
+/** Runs coprocessor plans on the rows of a test store, synchronously. */
 import { compareBytes } from '@tessera/base';
 import { encodeBytes, txnDataKey } from '@tessera/codec';
 import { type CoprocessorAnswer, openRequest, QueryError } from '@tessera/coprocessor';

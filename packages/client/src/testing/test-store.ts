@@ -1,4 +1,4 @@
-/** One store of a {@link TestCluster}: the raw API and transactions of tikvpb, by themselves and through BatchCommands. */
+/** One store of a {@link TestCluster}. It serves raw and transactional commands as unary calls and in BatchCommands. */
 import { EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
 import { GrpcServer, type ServerCall, Status } from '@tessera/grpc';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -44,7 +44,7 @@ function compareAndSwap(cluster: TestCluster, request: kvrpcpb.RawCASRequest): A
   return { succeed, previousNotExist: stored === undefined, previousValue: stored?.value };
 }
 
-/** By the name in BatchCommands, or `raw` and the method for what is not in it. */
+/** The commands by their name in BatchCommands. Those that it lacks are named after their method. */
 const COMMANDS: Readonly<Record<string, { readonly method: keyof typeof tikvpb.Tikv; readonly run: Run }>> = {
   rawGet: {
     method: 'RawGet',
@@ -120,7 +120,7 @@ const COMMANDS: Readonly<Record<string, { readonly method: keyof typeof tikvpb.T
   },
 };
 
-/** What routing reads of any raw request. */
+/** The fields of a raw request that routing uses. */
 interface Routed {
   readonly context?: kvrpcpb.Context;
   readonly key?: Uint8Array;
@@ -131,7 +131,7 @@ interface Routed {
   readonly reverse?: boolean;
 }
 
-/** The key that must be in the region. Backwards the upper bound is outside: the start of the region will do. */
+/** Returns the key that must be in the region. A reverse scan starts outside it, so the region's start is used. */
 function routeOf(cluster: TestCluster, request: Routed): string {
   if (request.reverse === true) {
     return cluster.regions.find(({ id }) => id === request.context?.regionId)?.start ?? '';
@@ -146,13 +146,13 @@ export class TestStore {
   readonly #cluster: TestCluster;
   #server: GrpcServer | undefined;
   #close: (() => Promise<void>) | undefined;
-  /** Requests per frame, in order of arrival. */
+  /** The number of requests in each frame, in order of arrival. */
   readonly frames: number[] = [];
-  /** Commands in order of arrival, by kind. */
+  /** The kinds of the received commands, in order of arrival. */
   readonly commands: string[] = [];
-  /** Answer the requests of a frame in reverse order. */
+  /** Whether to respond to the requests of a frame in reverse order. */
   backwards = false;
-  /** Serve without BatchCommands. */
+  /** Whether to disable BatchCommands. */
   unaryOnly = false;
   streams = 0;
 
@@ -188,12 +188,12 @@ export class TestStore {
     this.#close = () => listener.close();
   }
 
-  /** Takes no new connections; those that are open stay. */
+  /** Stops accepting connections, but keeps the open ones. */
   async stopListening(): Promise<void> {
     await this.#close?.();
   }
 
-  /** As `kill -9`: connections break, new ones are refused. */
+  /** Stops as `kill -9` would: open connections break and new ones fail. */
   async stop(): Promise<void> {
     await this.#close?.();
     this.#server?.close();
@@ -230,7 +230,7 @@ export class TestStore {
     };
   }
 
-  /** Answers now or later. */
+  /** Calls `done` with the response, either synchronously or later. */
   #answer(kind: string, request: Routed, done: (answer: Answer) => void): 'break' | undefined {
     this.commands.push(kind);
     const cluster = this.#cluster;

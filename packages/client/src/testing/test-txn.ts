@@ -1,6 +1,7 @@
 /**
- * The transactional side of a {@link TestCluster}: our own storage over one engine in memory, which all its stores share, with
- * the cluster's regions in front of it. Locks wait, deadlocks are found and timestamps are kept as in a real store.
+ * The transactional part of a {@link TestCluster}: Tessera's storage layer on one in-memory engine that all stores
+ * share, with the cluster's region checks in front. Lock waits, deadlock detection and timestamps work as in a real
+ * store.
  */
 import { concatBytes, fromUtf8, latin1, silentLogger } from '@tessera/base';
 import { composeTimestamp, encodeBytes, userKeyOfDataKey } from '@tessera/codec';
@@ -38,7 +39,7 @@ const run = (method: keyof typeof tikvpb.Tikv, name: keyof TxnStorage): TxnRun =
   run: (storage, request, reply) => (storage[name] as (request: never, reply: Reply<object>) => void)(request, reply),
 });
 
-/** By the name in BatchCommands. */
+/** The commands by their name in BatchCommands. */
 export const TXN_RUNS: Readonly<Record<string, TxnRun>> = {
   get: run('KvGet', 'get'),
   batchGet: run('KvBatchGet', 'batchGet'),
@@ -60,7 +61,7 @@ export const TXN_RUNS: Readonly<Record<string, TxnRun>> = {
   },
 };
 
-/** The region key that must be in the region; undefined: the storage checks. */
+/** Returns the region key that must be in the region, or undefined if the storage layer checks the keys. */
 export function txnRouteOf({ key }: { readonly key?: Uint8Array }): string | undefined {
   return key === undefined ? undefined : latin1(encodeBytes(key));
 }
@@ -69,7 +70,7 @@ export class TestTxn implements RaftKv {
   readonly #cluster: TestCluster;
   readonly engine = new MemoryEngine();
   readonly storage: TxnStorage;
-  /** What a store says instead of its answer. */
+  /** Lets a test replace a store's response. */
   alter: (kind: string, answer: Answer, request: never) => Answer = (_kind, answer) => answer;
 
   constructor(cluster: TestCluster, api: StorageApi) {
@@ -87,7 +88,7 @@ export class TestTxn implements RaftKv {
     });
   }
 
-  /** The stores lead all regions there are. */
+  /** Notifies the storage layer that it leads every region. */
   lead(): void {
     for (const { id } of this.#cluster.regions) {
       const region = this.#region(id) as metapb.Region;
@@ -150,7 +151,7 @@ export class TestTxn implements RaftKv {
     listener.written(error);
   }
 
-  /** Keys that are locked, as text. */
+  /** Returns the locked keys as strings. */
   locks(): string[] {
     const found: string[] = [];
     using snapshot = this.engine.snapshot();

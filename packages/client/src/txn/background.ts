@@ -1,7 +1,7 @@
 /**
- * Work that goes on after its operation was answered: commits of secondaries, locks that readers found, roll-backs. None of
- * it is needed for what was promised; what fails here others find and finish. At most {@link MAX_TASKS} at a time: then the
- * operation waits for its own.
+ * Runs work that continues after its operation has returned: committing secondary keys, resolving locks that readers
+ * encountered, and rollbacks. Correctness does not depend on it, because other clients finish whatever fails here.
+ * Beyond {@link MAX_TASKS} concurrent tasks, an operation waits for its own task.
  */
 import { describeError, type Logger } from '@tessera/base';
 import { ClosedError } from '../errors.ts';
@@ -26,7 +26,7 @@ export class Background {
     return this.#closing.signal;
   }
 
-  /** Resolves at once while there is room. Never rejects. */
+  /** Starts a task. Resolves immediately unless there are too many tasks, and never rejects. */
   async run(what: string, task: () => Promise<unknown>): Promise<void> {
     if (this.closed) return;
     const running = task().then(
@@ -42,7 +42,7 @@ export class Background {
     if (this.#running.size > MAX_TASKS) await done;
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when no task is running. */
   async drain(): Promise<void> {
     while (this.#running.size > 0) await Promise.all(this.#running);
   }

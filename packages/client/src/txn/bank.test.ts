@@ -1,4 +1,4 @@
-/** Money moves between accounts while regions split, leaders move, streams break and answers are lost: none is made or lost. */
+/** Transfers must preserve the total while regions split, leaders move, streams break and responses are lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, latin1, Prng, utf8 } from '@tessera/base';
@@ -46,7 +46,7 @@ async function total(client: Client): Promise<number> {
   return sum;
 }
 
-/** Trouble for one command in thirty. */
+/** Injects a fault into one command in thirty. */
 function trouble(cluster: TestCluster, prng: Prng): void {
   cluster.inject = () => {
     if (!prng.chance(0.03)) return undefined;
@@ -70,7 +70,7 @@ function trouble(cluster: TestCluster, prng: Prng): void {
 }
 
 for (const seed of [1, 2, 3, 4]) {
-  test(`bank: the sum stays under trouble, seed ${seed}`, async () => {
+  test(`bank: the total is preserved under faults, seed ${seed}`, async () => {
     const prng = new Prng(seed);
     const cluster = await TestCluster.start({ stores: 3 });
     const client = await cluster.client({ timeoutMs: 120_000 });

@@ -1,13 +1,13 @@
 /**
- * Commits the mutations of one transaction, in the first of three ways that is possible:
+ * Commits the mutations of one transaction with the first protocol that applies:
  *
- *   one phase     everything in one request, no locks           -> prewrite answers with the commit timestamp
- *   async commit  few keys; committed when all are prewritten   -> answered then; commits go out in the background
- *   two phases    prewrite all, then commit the primary         -> answered then; secondaries in the background
+ *   one-phase commit  one request and no locks; the prewrite response has the commit timestamp
+ *   async commit      few keys; committed once all are prewritten, and the commit requests follow in the background
+ *   two-phase commit  prewrite all keys, then commit the primary; the secondaries follow in the background
  *
- * Stores may refuse either of the first two: then it goes on as the next one down. Until the primary is committed (or all is
- * prewritten) nothing has happened, and everything is rolled back on failure. Where the outcome cannot be told the error is
- * UndeterminedError and nothing is rolled back: others will find out and finish.
+ * If a store declines one of the first two, the commit falls back to the next. Until the commit point, a failure rolls
+ * everything back. If the outcome cannot be determined, the error is UndeterminedError and nothing is rolled back.
+ * Other clients then resolve the locks.
  */
 import { equalBytes } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -32,21 +32,21 @@ import type { Prewritten } from './txn-commands.ts';
 import { KeyLockedError, TransactionAbortedError } from './txn-errors.ts';
 import type { TxnWorld } from './txn-world.ts';
 
-/** client-go's: beyond, resolving such a transaction costs more than its second round. */
+/** client-go's limits. Above them, resolving an async commit costs more than the second round trip that it saves. */
 const ASYNC_COMMIT_KEYS = 256;
 const ASYNC_COMMIT_BYTES = 4096;
 
 export interface CommitPlan {
   readonly startTs: bigint;
-  /** In key order, at least one. */
+  /** At least one mutation, in key order. */
   readonly mutations: readonly Mutation[];
   readonly primary: Uint8Array;
-  /** 0: optimistic. */
+  /** The for-update timestamp, or 0 for an optimistic transaction. */
   readonly forUpdateTs: bigint;
   readonly asyncCommit: boolean;
   readonly onePc: boolean;
   readonly causalConsistency: boolean;
-  /** The last timestamp that it may be committed at, as far as is known now; 0: any. */
+  /** Returns the maximum commit timestamp that is currently allowed, or 0 if there is no limit. */
   readonly commitLimit: () => Promise<bigint>;
   readonly extra: ContextExtra | undefined;
   readonly heartbeat: Heartbeat;
@@ -62,7 +62,7 @@ export class Committer {
   #onePc: boolean;
   #minCommitTs: bigint;
   #maxCommitTs = 0n;
-  /** Something was sent that commits the transaction by itself. */
+  /** Whether a request may have been sent that commits the transaction without further requests. */
   #mayBeCommitted: boolean;
 
   constructor(world: TxnWorld, plan: CommitPlan, operation: Operation) {
@@ -74,7 +74,7 @@ export class Committer {
     const keyBytes = mutations.reduce((sum, { key }) => sum + key.length, 0);
     this.#sizeBytes = mutations.reduce((sum, mutation) => sum + MUTATION.sizeBytes(mutation), 0);
     const fitsAsync = mutations.length <= ASYNC_COMMIT_KEYS && keyBytes <= ASYNC_COMMIT_BYTES;
-    // Stores choose no commit timestamp for keys that others may commit at the same time.
+    // Stores do not choose a commit timestamp for shared keys, which other transactions may commit concurrently.
     const mayBeShort = mutations.some(leavesLock) && !mutations.some(({ op }) => op === kvrpcpb.Op.SharedLock);
     this.#asyncCommit = plan.asyncCommit && fitsAsync && mayBeShort;
     this.#onePc = plan.onePc && mayBeShort;
@@ -82,7 +82,7 @@ export class Committer {
     this.#minCommitTs = largest([forUpdateTs, startTs]) + 1n;
   }
 
-  /** The commit timestamp; 0 when there was nothing but checks. */
+  /** Returns the commit timestamp, or 0 if the transaction contained only existence checks. */
   async run(): Promise<bigint> {
     try {
       return await this.#commit();
@@ -118,17 +118,24 @@ export class Committer {
     }
     this.#asyncCommit = false;
     const commitTs = await this.#world.timestamp(this.#operation);
-    if (commitTs <= startTs) throw new TransactionAbortedError(`timestamps went back: ${commitTs}`, true);
+    if (commitTs <= startTs)
+      throw new TransactionAbortedError(
+        `commit timestamp ${commitTs} from PD is not after the start timestamp ${startTs}`,
+        true,
+      );
     await this.#checkLimit(commitTs);
     return await this.#commitPrimary(commitTs);
   }
 
-  /** Stores look after it where they choose the timestamp. */
+  /** Enforces the commit limit in a two-phase commit. When the stores choose the timestamp, they enforce it. */
   async #checkLimit(commitTs: bigint): Promise<void> {
     if (this.#maxCommitTs === 0n || commitTs <= this.#maxCommitTs) return;
     this.#maxCommitTs = await this.#plan.commitLimit();
     if (commitTs <= this.#maxCommitTs) return;
-    throw new TransactionAbortedError(`committing took too long: ${commitTs} is after ${this.#maxCommitTs}`, true);
+    throw new TransactionAbortedError(
+      `the commit took too long: timestamp ${commitTs} exceeds the limit ${this.#maxCommitTs}; retry the transaction`,
+      true,
+    );
   }
 
   // First phase
@@ -139,7 +146,7 @@ export class Committer {
     const operation = keyedFanOut<Mutation, Prewritten>(this.#route, 'prewrite', MUTATION, (items, place, within) =>
       this.#prewritePiece(items, place, within),
     );
-    // One phase is for one request: as soon as it takes two, also after a split, it is over.
+    // One-phase commit needs a single request. It is disabled as soon as there are two, even after a region split.
     const counted: FanOut<Mutation, Prewritten> = {
       ...operation,
       cut: async (items, within) => {
@@ -166,7 +173,7 @@ export class Committer {
       const waitMs = await resolver.resolve(output.locks, this.#operation);
       const late = (): ClientError => new KeyLockedError('commit', keys.userKey(lock.key), lock.startTs);
       if (waitMs > 0) await this.#operation.pause('txnLock', 'a key is locked', late, waitMs);
-      else await this.#operation.pause('txnLockGone', 'a lock was in the way', late);
+      else await this.#operation.pause('txnLockGone', 'blocked by a lock', late);
     }
   }
 
@@ -193,7 +200,7 @@ export class Committer {
         forUpdateTs === 0n
           ? []
           : items.map(({ isLocked }) => (isLocked ? DO_PESSIMISTIC_CHECK : SKIP_PESSIMISTIC_CHECK)),
-      // A lock that got lost may have been taken again by a request that was late, after others had committed.
+      // A lost lock may have been acquired again by a delayed request, after other transactions committed the key.
       forUpdateTsConstraints: items.flatMap(({ lockedAt }, index) =>
         lockedAt === 0n ? [] : [{ index, expectedForUpdateTs: lockedAt }],
       ),
@@ -217,7 +224,7 @@ export class Committer {
         await this.#inBackground(operation, pieces);
         return output;
       }
-      // A reader has pushed us: only a younger timestamp will do.
+      // A reader has pushed the minimum commit timestamp, so retry with a newer one.
       pieces.splice(0, pieces.length, ...all);
       commitTs = await this.#world.timestamp(this.#operation);
       if (commitTs < output.minCommitTs) commitTs = output.minCommitTs;
@@ -225,7 +232,7 @@ export class Committer {
     }
   }
 
-  /** Everything is decided: the rest is tidying up. */
+  /** Commits the remaining locks in the background. The transaction is already committed. */
   async #finish(commitTs: bigint): Promise<void> {
     const operation = this.#commitOperation(() => commitTs);
     await this.#inBackground(operation, undefined);
@@ -257,8 +264,9 @@ export class Committer {
   }
 
   /**
-   * An answer was lost that may have been the commit. Asks, as any other client would, while the deadline lasts. Returns the
-   * commit timestamp, 0 when it is certain that nothing was committed; throws UndeterminedError.
+   * Determines the outcome after a lost response, by checking the primary key as any other client would. Returns the
+   * commit timestamp, or 0 if the transaction certainly did not commit. Throws UndeterminedError if the deadline passes
+   * first.
    */
   async #findOut(error: ClientError): Promise<bigint> {
     const { startTs, primary } = this.#plan;
@@ -279,7 +287,7 @@ function largest(timestamps: readonly bigint[]): bigint {
   return most;
 }
 
-/** Removes locks of every kind, in the background. */
+/** Rolls back both prewrite locks and pessimistic locks, in the background. */
 async function rollBack(world: TxnWorld, startTs: bigint, keys: readonly Uint8Array[]): Promise<void> {
   const { route, commands } = world;
   const { limits } = world.operation('rollback', {});

@@ -10,7 +10,7 @@ const settle = async (): Promise<void> => {
   for (let i = 0; i < 10; i++) await undefined;
 };
 
-test('conflict queues: those that lost a key go one at a time, the oldest first', async () => {
+test('conflict queues: transactions that lost on a key retry one at a time, oldest first', async () => {
   const clock = new ManualClock(0);
   const queues = new ConflictQueues(clock);
   const contenders = Array.from({ length: 4 }, () => queues.contender());
@@ -47,7 +47,7 @@ test('conflict queues: those that lost a key go one at a time, the oldest first'
   );
 });
 
-test('conflict queues: who is aborted while it waits leaves its place', async () => {
+test('conflict queues: an aborted waiter leaves the queue', async () => {
   const queues = new ConflictQueues(new ManualClock(0));
   const [first, second, third] = [queues.contender(), queues.contender(), queues.contender()];
   const claim = { key: utf8('k'), isPrefix: false };
@@ -62,7 +62,7 @@ test('conflict queues: who is aborted while it waits leaves its place', async ()
   await last;
 });
 
-test('client.transaction: writers of one key take turns, optimistic and pessimistic ones', async () => {
+test('client.transaction: optimistic and pessimistic writers of one key are served in order', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   for (const pessimistic of [false, true]) {
@@ -89,7 +89,7 @@ test('client.transaction: writers of one key take turns, optimistic and pessimis
   await cluster.stop();
 });
 
-test('conflict queues: who lost several keys waits for all that begin like them', async () => {
+test('conflict queues: a transaction that lost on several keys queues on their common prefix', async () => {
   const queues = new ConflictQueues(new ManualClock(0));
   const [unlucky, other] = [queues.contender(), queues.contender()];
   assert.deepEqual(unlucky.lose(utf8('job/17'), 0), { key: utf8('job/17'), isPrefix: false });
@@ -116,7 +116,7 @@ test('conflict queues: who lost several keys waits for all that begin like them'
   );
 });
 
-test('client.transaction: many workers take jobs from one queue, and none of them gives up', async () => {
+test('client.transaction: many workers claim jobs from one queue without exhausting their attempts', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   const random = new Prng(1);

@@ -1,44 +1,45 @@
 /**
- * Optimistic transactions of one client that write the same keys at the same time. Of two, one must begin again; if all that lost came back
- * together, one would win and the others lose again, and whoever has only just begun would win most often, as it is not pausing.
+ * Orders the optimistic transactions of one client that write the same keys concurrently. After a write conflict, the
+ * loser must restart. If all losers restarted together, all but one would lose again, and new transactions would win
+ * most often because they are not backing off.
  *
- * So those that lost a key go one at a time, the one whose first attempt began first before the others, and a new transaction that has written such a
- * key goes behind them instead of committing. The next one goes when the one before has ended, or when it takes much longer than it did before:
- * nobody is held up by work that takes long.
+ * Transactions that lost on a key are therefore retried one at a time, ordered by the start of their first attempt. A
+ * new transaction that has written such a key joins the queue instead of committing. The next transaction runs when the
+ * previous one finishes or takes much longer than its last attempt, so slow work does not block the queue.
  *
- * Those that take the first job of a queue lose another key each time. After some losses such a one waits for all that begins like the keys that it
- * lost, so that new transactions let it go first there, too.
+ * Workers that claim the first job of a job queue lose on a different key each time. After several such conflicts, a
+ * transaction queues on the common prefix of those keys, so that new transactions yield to it on the whole prefix.
  */
 import { equalBytes, latin1 } from '@tessera/base';
 import type { Clock, Timer } from '@tessera/env';
 
-/** Longer than a transaction of a few calls takes. */
+/** The minimum time slice. It is longer than a transaction of a few calls takes. */
 const TURN_MS = 50;
 const TURN_MS_MAX = 2000;
-/** Fewer are bad luck, and nobody has to wait for a whole range. */
+/** Fewer conflicts than this may be chance, and do not justify queueing on a whole prefix. */
 const LOSSES_OF_RANGE = 3;
 
-/** What a transaction lost, and waits for. */
+/** The key or prefix on which a transaction lost a conflict and now queues. */
 export interface Claim {
-  /** Store key, or what the keys begin with. */
+  /** A store key or a prefix of store keys. */
   readonly key: Uint8Array;
   readonly isPrefix: boolean;
 }
 
-/** One run of `client.transaction`, over all its attempts. */
+/** One call of `client.transaction`, across all its attempts. */
 export class Contender {
   readonly #queues: ConflictQueues;
-  /** Order of the first attempts. */
+  /** The position in the order of first attempts. */
   readonly sequence: number;
   queue: Queue | undefined;
-  /** So far. */
+  /** How many times this contender has reached the head of a queue. */
   turns = 0;
   turnMs = TURN_MS;
   #losses = 0;
-  /** What all lost keys begin with. */
+  /** The common prefix of all keys on which it lost. */
   #lost: Uint8Array | undefined;
   #lostSeveral = false;
-  /** Lets it go on; undefined: it is not waiting. */
+  /** Wakes the contender. It is undefined while the contender is not waiting. */
   go: (() => void) | undefined;
 
   constructor(queues: ConflictQueues, sequence: number) {
@@ -46,7 +47,7 @@ export class Contender {
     this.sequence = sequence;
   }
 
-  /** Another transaction was faster at `key`, a store key, after an attempt that took `attemptMs`. The answer is what to wait for. */
+  /** Records a conflict on the store key `key` after an attempt of `attemptMs`. Returns what to queue on. */
   lose(key: Uint8Array, attemptMs: number): Claim {
     this.turnMs = Math.min(Math.max(TURN_MS, attemptMs * 2), TURN_MS_MAX);
     this.#losses++;
@@ -61,7 +62,7 @@ export class Contender {
     return { key: isPrefix ? this.#lost : key, isPrefix };
   }
 
-  /** Resolves when it is its turn there; rejects with the signal's reason as soon as `signal` aborts. */
+  /** Resolves when the contender reaches the head of the queue. Rejects with the signal's reason if `signal` aborts. */
   async turn(claim: Claim, signal: AbortSignal | undefined): Promise<void> {
     signal?.throwIfAborted();
     const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -76,18 +77,18 @@ export class Contender {
     }
   }
 
-  /** The run is over. */
+  /** Leaves the queue after the last attempt. */
   end(): void {
     this.#queues.leave(this);
   }
 }
 
 interface Queue {
-  /** Grows when somebody waits for more. */
+  /** The claim widens when a contender queues on a shorter prefix. */
   claim: Claim;
-  /** By sequence. */
+  /** Sorted by `sequence`. */
   readonly waiting: Contender[];
-  /** Those whose turn it is. */
+  /** The contenders that have been allowed to run. */
   readonly running: Set<Contender>;
   timer: Timer | undefined;
 }
@@ -95,7 +96,7 @@ interface Queue {
 export class ConflictQueues {
   readonly #clock: Clock;
   readonly #queues = new Map<string, Queue>();
-  /** Those of ranges: few. */
+  /** The queues of prefixes, of which there are few. */
   readonly #ranges = new Set<Queue>();
   #sequence = 0;
 
@@ -107,7 +108,7 @@ export class ConflictQueues {
     return new Contender(this, this.#sequence++);
   }
 
-  /** What others wait for and the new transaction has written, as `hasWritten` says. */
+  /** Returns a claim that other transactions queue on and for which `hasWritten` is true. */
   contended(hasWritten: (claim: Claim) => boolean): Claim | undefined {
     for (const { claim } of this.#ranges) if (hasWritten(claim)) return claim;
     for (const { claim } of this.#queues.values()) if (hasWritten(claim)) return claim;

@@ -1,4 +1,7 @@
-/** A client dies at every step of its commit, before or after the store has done it; another one finds all of it or nothing. */
+/**
+ * A client crashes at every step of its commit, before or after the store has executed that step. Another client must
+ * see either all of the transaction or none of it.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8 } from '@tessera/base';
@@ -36,11 +39,11 @@ async function writeAll(client: Client, value: string, { options, shares }: Omit
   await txn.commit();
 }
 
-/** The number of the last command that was let through; undefined when the transaction was over before it came to `step`. */
+/** Returns the number of the last command that was let through, or undefined if the commit finished before `step`. */
 async function dieAt(step: number, how: 'silent' | 'unanswered', mode: string): Promise<boolean> {
   const terms = MODES[mode] as Mode;
   const cluster = await TestCluster.start({ txnSplits: terms.splits });
-  // Locks of the dead live for 20 s.
+  // The locks of the crashed client expire after 20 s.
   const [dying, living] = [await cluster.client(), await cluster.client({ timeoutMs: 60_000 })];
   await cluster.until(writeAll(dying, 'old', { options: {} }));
   await dying.drain();
@@ -92,7 +95,7 @@ for (const mode of Object.keys(MODES)) {
     }
   });
 
-  test(`lost answers: ${mode}, whatever answer is lost the outcome is told as it is`, async () => {
+  test(`lost answers: ${mode}, the outcome is reported correctly whichever response is lost`, async () => {
     const terms = MODES[mode] as Mode;
     for (let step = 1; ; step++) {
       const cluster = await TestCluster.start({ txnSplits: terms.splits });
@@ -120,7 +123,7 @@ for (const [mode, kind] of [
   ['one phase', 'prewrite'],
 ] as const) {
   for (const how of ['silent', 'unanswered'] as const) {
-    test(`undetermined: ${mode}, no answer to ${kind} (${how}) before the deadline`, async () => {
+    test(`undetermined: ${mode}, no response to ${kind} (${how}) before the deadline`, async () => {
       const { options, splits } = MODES[mode] as Mode;
       const cluster = await TestCluster.start({ txnSplits: splits });
       const client = await cluster.client();
@@ -141,7 +144,7 @@ for (const [mode, kind] of [
   }
 }
 
-test('undetermined: a prewrite of two phases that is not answered is no commit', async () => {
+test('undetermined: a two-phase prewrite without a response is not a commit', async () => {
   const cluster = await TestCluster.start({ txnSplits: ['b'] });
   const client = await cluster.client();
   cluster.inject = ({ kind }) => (kind === 'prewrite' ? 'unanswered' : undefined);

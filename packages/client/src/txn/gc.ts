@@ -1,8 +1,8 @@
 /**
- * Garbage collection of old versions, the client's part: choose a safe point, resolve every lock that is older, then tell
- * PD; stores collect what is below by themselves. For clusters where no TiDB does that.
+ * The client's part of MVCC garbage collection, for clusters in which TiDB does not run it. The client chooses a safe
+ * point, resolves all older locks and reports the safe point to PD. The stores then collect old versions automatically.
  *
- * The safe point never passes what holds it back: a service's safe point or a barrier in PD, or a transaction that is alive.
+ * The safe point never passes a service safe point or GC barrier in PD, or a live transaction.
  */
 import { equalBytes } from '@tessera/base';
 import { composeTimestamp, physicalMsOf, TS_MAX } from '@tessera/codec';
@@ -19,21 +19,21 @@ import type { Operation } from './operation.ts';
 import { TxnWorld } from './txn-world.ts';
 
 export interface GcOptions extends CallOptions {
-  /** Versions that were replaced before this may go. Default: `keepMs` ago. */
+  /** Versions that were overwritten before this timestamp may be removed. Default: `keepMs` ago. */
   readonly safePoint?: bigint;
-  /** How far back snapshots can be read. Default 10 minutes. */
+  /** How far back snapshots remain readable. Default: 10 minutes. */
   readonly keepMs?: number;
-  /** Of a keyspace with its own garbage collection. Default: of the whole cluster. */
+  /** The ID of a keyspace that has its own garbage collection. Default: the whole cluster. */
   readonly keyspaceId?: number;
 }
 
 export interface ResolveLocksOptions extends CallOptions {
-  /** API V2: of all keyspaces, not only of the client's own. */
+  /** In API V2, resolves the locks of all keyspaces instead of only the client's own. */
   readonly allKeyspaces?: boolean;
 }
 
 export interface GcResult {
-  /** What PD has now. Stores begin to collect within half a minute, when all clients know. */
+  /** The safe point now stored in PD. Stores start collecting within half a minute, once all clients know it. */
   readonly safePoint: bigint;
   readonly resolvedLocks: number;
 }
@@ -41,10 +41,10 @@ export interface GcResult {
 const DEFAULT_KEEP_MS = 10 * 60_000;
 const DEFAULT_TIMEOUT_MS = 10 * 60_000;
 const LOCKS_A_PAGE = 1024;
-/** TiDB's and PD's name for the collector itself; its entry never expires. */
+/** The service ID that TiDB and PD use for the garbage collector itself. Its entry never expires. */
 const GC_WORKER = new TextEncoder().encode('gc_worker');
 const FOR_EVER_SECONDS = 2n ** 63n - 1n;
-/** "No keyspace", as PD wants it: `NullKeyspaceID` of its Go client. */
+/** PD's value for "no keyspace", which its Go client calls `NullKeyspaceID`. */
 const NULL_KEYSPACE_ID = 0xffff_ffff;
 
 export async function collectGarbage(world: TxnWorld, options: GcOptions): Promise<GcResult> {
@@ -53,29 +53,31 @@ export async function collectGarbage(world: TxnWorld, options: GcOptions): Promi
   const operation = world.operation('gc', { timeoutMs: DEFAULT_TIMEOUT_MS, ...options });
   const now = await world.timestamp(operation);
   const wanted = options.safePoint ?? composeTimestamp(Math.max(0, physicalMsOf(now) - Math.ceil(keepMs)), 0);
-  if (wanted > now) throw new InvalidArgumentError('the safe point must not be in the future');
+  if (wanted > now)
+    throw new InvalidArgumentError(`the safe point ${wanted} must not be in the future (the cluster is at ${now})`);
   try {
-    // Also where versions are still needed: by a log backup, which waits for the end of these transactions. Whoever commits from now on does
-    // so above `wanted`: the scan for locks raises the stores' newest timestamp to it.
+    // Locks are resolved even where a service still needs the versions, because a log backup waits for these
+    // transactions to finish. Later commits are above `wanted`, because the lock scan raises the stores' max timestamp
+    // to it.
     const collected = worldOf(world, keyspaceId);
     const { oldestAlive, resolvedLocks } = await resolveLocks(collected, collected.keys, wanted, operation);
     const pd = new GcPd(world, keyspaceId, operation);
-    // Reads below what is announced are refused: also those of a transaction that is alive.
+    // Reads below the announced safe point are rejected, even those of a live transaction.
     const target = oldestAlive <= wanted ? oldestAlive - 1n : wanted;
     const allowed = await pd.announce(target);
     const safePoint = await pd.advance(allowed < target ? allowed : target);
     if (keyspaceId === undefined || keyspaceId === world.keyspaceId) world.safePoints.learn(safePoint);
     return { safePoint, resolvedLocks };
   } catch (error) {
-    // Else it looks as if the client were closed.
+    // Without this check, an abort would be reported as a closed client.
     if (options.signal?.aborted === true) throw new AbortedError('gc was aborted', { cause: error });
     throw error instanceof PdError ? (fatalPdError(error, 'gc') ?? refused(error)) : error;
   }
 }
 
 /**
- * The transactions of one keyspace, or of all. A safe point of the cluster holds for every keyspace: the commit of a primary may be collected
- * then, and locks that still depend on it would look as if it had never been.
+ * Returns the transaction context for one keyspace, or for all. The cluster's safe point applies to every keyspace.
+ * Once a primary's commit record is collected, any remaining secondary locks would appear to be uncommitted.
  */
 export function worldOf(world: TxnWorld, keyspaceId: number | undefined): TxnWorld {
   if (world.keys.apiVersion !== APIVersion.V2) return world;
@@ -87,13 +89,13 @@ function refused(error: PdError): RefusedError {
   return new RefusedError(`gc: ${error.message}`, { cause: error });
 }
 
-/** Start timestamp of the oldest living transaction whose locks were met; {@link TS_MAX}: none. */
+/** `oldestAlive` is the start timestamp of the oldest live transaction found, or {@link TS_MAX} if there was none. */
 interface Resolved {
   readonly oldestAlive: bigint;
   readonly resolvedLocks: number;
 }
 
-/** Ends the transactions whose locks lie in the range and began at or before `upTo`, but for living ones. */
+/** Resolves the locks in the range that started at or before `upTo`, except those of live transactions. */
 export async function resolveLocks(
   world: TxnWorld,
   range: StoreRange,
@@ -114,7 +116,7 @@ export async function resolveLocks(
   return { oldestAlive, resolvedLocks };
 }
 
-/** It was one region's; that may have been split since. */
+/** Resolves the locks in the range of one region, which may have split since the range was computed. */
 async function resolveRange(world: TxnWorld, range: StoreRange, upTo: bigint, operation: Operation): Promise<Resolved> {
   let oldestAlive = TS_MAX;
   let resolvedLocks = 0;
@@ -166,7 +168,7 @@ async function scanLocks(
   }
 }
 
-/** PD's two ways to keep safe points: the newer one with barriers, and the older one with services. */
+/** Wraps PD's two safe point APIs: the newer one with GC barriers, and the older one with service safe points. */
 class GcPd {
   readonly #world: TxnWorld;
   readonly #keyspaceId: number | undefined;
@@ -179,11 +181,11 @@ class GcPd {
     this.#operation = operation;
   }
 
-  /** From now on nobody begins to read below; answers with what others allow. */
+  /** Announces that no new read may start below `target`. Returns the highest safe point that other services allow. */
   async announce(target: bigint): Promise<bigint> {
     const { pd } = this.#world;
     try {
-      // Points only grow: a smaller one is refused.
+      // Safe points only increase, and PD rejects a lower one.
       const { txnSafePoint } = await pd.getGcState(this.#keyspaceId, this.#limits);
       if (target <= txnSafePoint) return txnSafePoint;
       const request = { keyspaceScope: this.#scope, target };
@@ -196,7 +198,7 @@ class GcPd {
     return minSafePoint < target ? minSafePoint : target;
   }
 
-  /** Stores may collect; the point that holds now. */
+  /** Advances the GC safe point, below which stores may collect. Returns the safe point now in effect. */
   async advance(target: bigint): Promise<bigint> {
     const { pd } = this.#world;
     if (this.#isOld) return await pd.updateGcSafePoint(target, this.#limits);
@@ -215,7 +217,7 @@ class GcPd {
   }
 }
 
-/** Deletes all versions of `[start, end)` at once, without a transaction: nothing of it can be read or undone afterwards. */
+/** Destroys all versions in `[start, end)` without a transaction. They cannot be read or recovered afterwards. */
 export async function deleteRange(world: TxnWorld, range: StoreRange, options: CallOptions): Promise<void> {
   const { limits } = world.operation('deleteRange', options);
   const request = (part: StoreRange) => ({ startKey: part.start, endKey: part.end });

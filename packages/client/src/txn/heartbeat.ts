@@ -1,11 +1,11 @@
-/** Keeps the locks of a living transaction from expiring: its primary's time to live is raised again and again. */
+/** Keeps the locks of a live transaction from expiring, by periodically extending the TTL of its primary lock. */
 import type { Timer } from '@tessera/env';
 import { elapsedMs, MANAGED_TTL_MS } from './mutations.ts';
 import type { TxnWorld } from './txn-world.ts';
 
-/** Half of the time to live: one heartbeat may be lost. */
+/** Half of the TTL, so that one heartbeat may be lost. */
 const INTERVAL_MS = MANAGED_TTL_MS / 2;
-/** A transaction that nobody ends must not block others for ever (client-go's max-txn-ttl). */
+/** An abandoned transaction must not block other transactions forever (client-go's max-txn-ttl). */
 const MAX_AGE_MS = 60 * 60_000;
 
 export class Heartbeat {
@@ -19,7 +19,7 @@ export class Heartbeat {
     this.#startTs = startTs;
   }
 
-  /** `primary` is locked, or is being locked. Idempotent. */
+  /** Starts the heartbeats for `primary`, which is locked or being locked. It is idempotent. */
   start(primary: Uint8Array): void {
     if (this.#primary !== undefined) return;
     this.#primary = primary;
@@ -55,7 +55,7 @@ export class Heartbeat {
     try {
       isAlive = (await router.run(commands.txnHeartBeat, request, place, operation.limits)) !== undefined;
     } finally {
-      // Without the lock there is nothing to keep; the next command of the transaction finds out what happened.
+      // Heartbeats stop if the lock no longer exists. The transaction's next command detects the loss.
       if (isAlive && this.#primary !== undefined) this.#arm();
     }
   }

@@ -1,11 +1,12 @@
 /**
- * What stores say about keys (`kvrpcpb.KeyError`), as values: locks to be resolved, or the error that the user gets. Bytes
- * are copied here: answers are views into what was received.
+ * Converts a `kvrpcpb.KeyError` to locks that must be resolved, or to an error for the application. Bytes are copied,
+ * because responses are views of receive buffers.
  */
-import { copyBytes, toHex } from '@tessera/base';
+import { copyBytes } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type ClientError, RefusedError } from '../errors.ts';
 import type { KeySpace } from '../key-space.ts';
+import { quoteKey } from '../quote-key.ts';
 import {
   AlreadyExistsError,
   type Conflict,
@@ -14,7 +15,7 @@ import {
   WriteConflictError,
 } from './txn-errors.ts';
 
-/** A lock of another transaction; keys are store keys. */
+/** A lock of another transaction. Its keys are store keys. */
 export interface Lock {
   readonly key: Uint8Array;
   readonly primary: Uint8Array;
@@ -28,7 +29,7 @@ export interface Lock {
   readonly secondaries: readonly Uint8Array[];
 }
 
-/** The answer was: not before these locks are out of the way. */
+/** The result of a request that is blocked until these locks are resolved. */
 export class Locked {
   readonly locks: readonly Lock[];
   constructor(locks: readonly Lock[]) {
@@ -36,7 +37,7 @@ export class Locked {
   }
 }
 
-/** The commit came too early: another transaction has pushed it. */
+/** The result of a commit whose timestamp is too low, because a reader has pushed the minimum commit timestamp. */
 export class CommitTsTooSmall {
   readonly minCommitTs: bigint;
   constructor(minCommitTs: bigint) {
@@ -59,12 +60,12 @@ export function toLock(info: kvrpcpb.LockInfo): Lock {
   };
 }
 
-/** One for each transaction that holds the key: several may share it. */
+/** Returns one lock for each transaction that holds the key. A shared lock can have several holders. */
 export function toLocks(info: kvrpcpb.LockInfo): Lock[] {
   return info.lockType === kvrpcpb.Op.SharedLock ? info.sharedLockInfos.map(toLock) : [toLock(info)];
 }
 
-/** The first error that is no lock, else all locks. */
+/** Returns the first error that is not a lock, or otherwise all locks. */
 export function keyErrors(
   name: string,
   keys: KeySpace,
@@ -79,13 +80,14 @@ export function keyErrors(
   return new Locked(locks);
 }
 
-/** An error that is no lock: the user's. */
+/** Converts a key error other than a lock to the error for the application. */
 export function keyFailure(name: string, keys: KeySpace, error: kvrpcpb.KeyError): ClientError {
   if (error.conflict !== undefined) return new WriteConflictError(toConflict(keys, error.conflict));
   if (error.alreadyExist !== undefined) return new AlreadyExistsError(userKey(keys, error.alreadyExist.key));
   if (error.deadlock !== undefined) return toDeadlock(keys, error.deadlock);
   const text = error.retryable || error.abort || reasonOf(error);
-  // TiDB and client-go know this one by its name: the lock got lost with a leader, the transaction may be run again.
+  // TiDB and client-go recognize these by name: the lock was lost in a leader change, and the transaction can be
+  // retried.
   const retryable = error.retryable !== '' || error.txnLockNotFound !== undefined || error.txnNotFound !== undefined;
   if (retryable || /PessimisticLockNotFound|PessimisticLockRolledBack/.test(text)) {
     return new TransactionAbortedError(`${name}: ${text}`, true);
@@ -94,16 +96,18 @@ export function keyFailure(name: string, keys: KeySpace, error: kvrpcpb.KeyError
 }
 
 function reasonOf(error: kvrpcpb.KeyError): string {
-  if (error.txnLockNotFound !== undefined) return `the lock of key ${toHex(error.txnLockNotFound.key)} is gone`;
-  if (error.txnNotFound !== undefined) return `transaction ${error.txnNotFound.startTs} is gone`;
-  if (error.commitTsExpired !== undefined) return 'the commit timestamp has been passed';
+  if (error.txnLockNotFound !== undefined)
+    return `the lock on key ${quoteKey(error.txnLockNotFound.key)} no longer exists`;
+  if (error.txnNotFound !== undefined) return `transaction ${error.txnNotFound.startTs} was not found`;
+  if (error.commitTsExpired !== undefined)
+    return 'the commit timestamp is below the minimum commit timestamp of the lock';
   if (error.commitTsTooLarge !== undefined) return 'the commit timestamp would be too large';
-  if (error.assertionFailed !== undefined) return `assertion failed on key ${toHex(error.assertionFailed.key)}`;
-  if (error.primaryMismatch !== undefined) return 'the lock names another primary';
-  return 'the key could not be used';
+  if (error.assertionFailed !== undefined) return `assertion failed on key ${quoteKey(error.assertionFailed.key)}`;
+  if (error.primaryMismatch !== undefined) return 'the lock refers to a different primary key';
+  return 'the store returned an unknown key error';
 }
 
-/** Answers that name no transaction of ours at fault: the key is too long, the API version is another one. */
+/** Builds the error for an invalid request, such as a key that is too long or a wrong API version. */
 function refused(name: string, text: string): RefusedError {
   return new RefusedError(`${name}: ${text}`);
 }
@@ -133,7 +137,7 @@ function toDeadlock(keys: KeySpace, deadlock: kvrpcpb.Deadlock): DeadlockError {
   return new DeadlockError(userKey(keys, deadlock.lockKey), deadlock.lockTs, chain, deadlock.deadlockKeyHash);
 }
 
-/** A copy. */
+/** Returns a copy of the user key. */
 function userKey(keys: KeySpace, storeKey: Uint8Array): Uint8Array {
   return copyBytes(keys.userKey(storeKey));
 }

@@ -1,10 +1,10 @@
 /**
- * Gets the locks of others out of the way: asks the primary what became of their transaction, and does to its other locks
- * what was done to the primary. Nothing here ends a transaction that is alive.
+ * Resolves the locks of other transactions. It checks the transaction's status at its primary key, and then commits or
+ * rolls back the secondary locks accordingly. It never aborts a live transaction.
  *
- *   lock -> CheckTxnStatus(primary) -> alive: wait, or (for readers) read below the commit that was pushed away
+ *   lock -> CheckTxnStatus(primary) -> alive: wait, or (readers) push the commit timestamp and read below it
  *                                   -> committed / rolled back: ResolveLock
- *                                   -> async commit whose client is gone: CheckSecondaryLocks decides
+ *                                   -> expired async commit: CheckSecondaryLocks decides
  */
 import { latin1 } from '@tessera/base';
 import { physicalMsOf, TS_MAX } from '@tessera/codec';
@@ -19,28 +19,28 @@ import type { Operation } from './operation.ts';
 import { type CheckedStatus, PRIMARY_MISMATCH, TXN_NOT_FOUND, type TxnCommands } from './txn-commands.ts';
 
 export type TxnStatus =
-  /** `pushed`: it cannot commit at or before the reader's timestamp any more. */
+  /** `pushed` means that the transaction can no longer commit at or before the reader's timestamp. */
   | { readonly kind: 'alive'; readonly ttlMs: number; readonly pushed: boolean }
   | {
       readonly kind: 'ended';
-      /** 0: rolled back. */
+      /** The commit timestamp, or 0 if the transaction was rolled back. */
       readonly commitTs: bigint;
-      /** All keys of an async commit that was decided here: they are resolved together. */
+      /** All keys of an async commit whose outcome was decided here. They are resolved together. */
       readonly allKeys: readonly Uint8Array[] | undefined;
     };
 
-/** Locks of transactions a reader need not wait for: to be skipped, or read through. */
+/** Records transactions whose locks a reader may ignore (`resolved`) or read through (`committed`). */
 export interface ReadMarks {
   resolved(startTs: bigint): void;
   committed(startTs: bigint): void;
 }
 
-/** From this size on a transaction's locks are resolved by region instead of by key (client-go's). */
+/** From this many keys, a transaction's locks are resolved per region instead of per key, as in client-go. */
 const BIG_TXN_KEYS = 16;
-/** Ended transactions that are remembered: their locks tend to be met in numbers. */
+/** The size of the cache of finished transactions. Readers tend to encounter many locks of the same transaction. */
 const MAX_REMEMBERED = 2048;
 
-/** What resolving needs of the client. */
+/** The parts of the client that lock resolution needs. */
 interface LockWorld {
   readonly router: Router;
   readonly keys: KeySpace;
@@ -60,7 +60,7 @@ export class LockResolver {
     this.#world = world;
   }
 
-  /** For a writer: removes what can be removed. How long the longest-lived of the others may live; 0: none is left. */
+  /** Resolves locks for a writer. Returns the longest remaining TTL of the live ones, or 0 if none is left. */
   async resolve(locks: readonly Lock[], operation: Operation): Promise<number> {
     let waitMs = 0;
     for (const group of byTxn(locks)) {
@@ -85,7 +85,9 @@ export class LockResolver {
     return alive;
   }
 
-  /** For a reader at `readTs`: marks what it may skip or read, and clears away in the background. As {@link resolve}. */
+  /**
+   * Like {@link resolve}, for a reader at `readTs`. Marks the locks it may bypass, and resolves them in the background.
+   */
   async makeWay(locks: readonly Lock[], readTs: bigint, marks: ReadMarks, operation: Operation): Promise<number> {
     let waitMs = 0;
     for (const group of byTxn(locks)) {
@@ -104,7 +106,7 @@ export class LockResolver {
     return waitMs;
   }
 
-  /** What became of a transaction of our own that will do nothing more: it is ended now if it was not. */
+  /** Determines the outcome of one of this client's own commits. If it is still undecided, this call decides it. */
   async conclude(startTs: bigint, primary: Uint8Array, operation: Operation): Promise<TxnStatus & { kind: 'ended' }> {
     const lock: Lock = {
       key: primary,
@@ -119,7 +121,8 @@ export class LockResolver {
       secondaries: [],
     };
     const status = await this.status(lock, 0n, TS_MAX, operation);
-    if (status.kind === 'alive') throw new RefusedError(`transaction ${startTs} cannot be ended`);
+    if (status.kind === 'alive')
+      throw new RefusedError(`cannot determine the outcome of transaction ${startTs}: it is still alive`);
     return status;
   }
 
@@ -133,7 +136,7 @@ export class LockResolver {
     return { status, leftMs: physicalMsOf(lock.startTs) + ttlMs - physicalMsOf(now) };
   }
 
-  /** What became of the lock's transaction; what has expired by `now` is ended. */
+  /** Returns the status of the lock's transaction, and finishes the transaction if it has expired by `now`. */
   async status(lock: Lock, callerTs: bigint, now: bigint, operation: Operation): Promise<TxnStatus> {
     let currentTs = now;
     let rollbackIfNotExist = false;
@@ -141,15 +144,15 @@ export class LockResolver {
     for (;;) {
       const answer = await this.#check(lock, callerTs, currentTs, rollbackIfNotExist, forceSyncCommit, operation);
       if (answer === PRIMARY_MISMATCH) {
-        // The transaction chose another primary after this lock was taken; only pessimistic ones can.
+        // The transaction chose another primary after it took this lock. Only pessimistic transactions can do that.
         if (lock.isPessimistic) return { kind: 'ended', commitTs: 0n, allKeys: undefined };
-        throw new RefusedError(`transaction ${lock.startTs}: the lock names a key that is not its primary`);
+        throw new RefusedError(`transaction ${lock.startTs}: a lock refers to a key that is not the primary key`);
       }
       if (answer === TXN_NOT_FOUND) {
-        // Its prewrite may be on the way to the primary: only after its time nothing can come of it.
+        // The primary's prewrite may still be in flight, so the transaction is rolled back only after its TTL.
         if (isExpired(lock, lock.ttlMs, currentTs)) rollbackIfNotExist = true;
         else if (lock.isPessimistic) return { kind: 'alive', ttlMs: lock.ttlMs, pushed: false };
-        else await operation.pause('txnNotFound', 'a lock without its primary');
+        else await operation.pause('txnNotFound', 'the primary lock was not found');
         currentTs = now === TS_MAX ? now : await this.#world.timestamp(operation);
         continue;
       }
@@ -190,7 +193,7 @@ export class LockResolver {
       // Only pinned calls settle with MOVED.
       const answer = await router.run(commands.checkTxnStatus, { ...request }, place, operation.limits);
       if (typeof answer !== 'symbol' && answer instanceof Locked) {
-        // Only while a lock is written to: it is there in a moment.
+        // An in-memory lock exists only while the lock is being written, so a short backoff is enough.
         await operation.pause('txnLockFast', 'the primary is locked in memory');
       } else {
         return answer as CheckedStatus | typeof TXN_NOT_FOUND | typeof PRIMARY_MISMATCH;
@@ -198,7 +201,10 @@ export class LockResolver {
     }
   }
 
-  /** All keys prewritten: it is committed. One that is not, and never will be: rolled back. Undefined: it is no async commit after all. */
+  /**
+   * Decides an async commit. It is committed if all keys are prewritten, and rolled back if one is not and never can
+   * be. Returns undefined if the transaction fell back to two-phase commit.
+   */
   async #decideAsyncCommit(primary: Lock, operation: Operation): Promise<TxnStatus | undefined> {
     const { route, commands } = this.#world;
     const startVersion = primary.startTs;
@@ -227,7 +233,7 @@ export class LockResolver {
     return status;
   }
 
-  /** `locks` are of one transaction, which has ended. */
+  /** Resolves `locks`, which all belong to one finished transaction. */
   async #clear(
     locks: readonly Lock[],
     status: TxnStatus & { kind: 'ended' },
@@ -257,7 +263,7 @@ export class LockResolver {
   }
 }
 
-/** Where only a pessimistic lock was looked after, the transaction itself may go on. */
+/** Returns false if the check only concerned a pessimistic lock, in which case the transaction may still continue. */
 function isFinal({ commitTs, action }: CheckedStatus): boolean {
   const { TTLExpirePessimisticRollback, LockNotExistDoNothing } = kvrpcpb.Action;
   return commitTs > 0n || (action !== TTLExpirePessimisticRollback && action !== LockNotExistDoNothing);
@@ -272,7 +278,7 @@ function txnId({ startTs, primary }: Lock): string {
   return `${startTs} ${latin1(primary)}`;
 }
 
-/** The locks of each transaction together; one that was written first: what is said of it holds for the others too. */
+/** Groups locks by transaction. A prewrite lock comes first, because its status also applies to pessimistic locks. */
 function byTxn(locks: readonly Lock[]): Iterable<readonly Lock[]> {
   const groups = new Map<string, Lock[]>();
   for (const lock of locks) {

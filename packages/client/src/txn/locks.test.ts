@@ -1,4 +1,4 @@
-/** Locks of others, splits in the middle, replicas, old snapshots, garbage collection. */
+/** Tests lock resolution, splits during a commit, replica reads, old snapshots and garbage collection. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, latin1, utf8 } from '@tessera/base';
@@ -21,7 +21,7 @@ async function put(client: Client, pairs: Readonly<Record<string, string>>, opti
   return await txn.commit();
 }
 
-/** A transaction whose prewrite has been done and whose commit is not let through. */
+/** Creates a transaction that is prewritten and whose commit is blocked. */
 async function stuck(
   cluster: TestCluster,
   client: Client,
@@ -36,7 +36,7 @@ async function stuck(
   return txn;
 }
 
-test('locks: a reader pushes the commit of a living transaction and reads below it', async () => {
+test('locks: a reader pushes the commit timestamp of a live transaction and reads below it', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   await put(client, { a: 'old', b: 'old' });
@@ -73,10 +73,10 @@ test('locks: the pushed transaction commits later than the read, with another ti
   await cluster.stop();
 });
 
-test('locks: a writer waits for a living transaction until its deadline', async () => {
+test('locks: a writer waits for a live transaction until its deadline', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
-  // More than 1 MiB is renewed while it commits.
+  // A transaction larger than 1 MiB sends heartbeats while it commits.
   const txn = await client.begin(TWO_PHASES);
   await txn.put('a', 'x'.repeat(2_000_000));
   cluster.inject = ({ kind }) => (kind === 'commit' ? 'silent' : undefined);
@@ -93,7 +93,7 @@ test('locks: a writer waits for a living transaction until its deadline', async 
   await cluster.stop();
 });
 
-test('locks: one whose primary is still on its way is waited for, not ended', async () => {
+test('locks: a transaction whose primary prewrite is in flight is not rolled back', async () => {
   const cluster = await TestCluster.start({ txnSplits: ['b'] });
   const [writer, reader] = [await cluster.client(), await cluster.client()];
   let held = true;
@@ -116,12 +116,12 @@ test('locks: one whose primary is still on its way is waited for, not ended', as
   await cluster.stop();
 });
 
-test('locks: what was committed after the snapshot is not shown, though a lock of it is met', async () => {
+test('locks: a lock that was committed after the snapshot is not visible', async () => {
   const cluster = await TestCluster.start({ txnSplits: ['b'] });
   const [writer, reader] = [await cluster.client(), await cluster.client()];
   let held = true;
   cluster.inject = ({ kind, request }) => {
-    // Whoever meets the lock has to judge it as it is.
+    // The reader that encounters the lock must decide its outcome.
     const isHeld = (kind === 'prewrite' && held) || kind === 'resolveLock';
     if (isHeld) return { message: 'held', serverIsBusy: { reason: 'held' } };
     const { keys } = request as kvrpcpb.CommitRequest;
@@ -155,7 +155,7 @@ test('locks: many locks of a large dead transaction are resolved by region', asy
   );
   await cluster.until(living.drain());
   assert.deepEqual(seen, []);
-  // The reader met them in the first region only: after that it knew that they do not count.
+  // The reader was blocked only in the first region. After that it knew that it could ignore these locks.
   assert.equal(cluster.txn.locks().length, 100);
   assert.equal(await cluster.until(living.resolveLocks()), 100);
   assert.deepEqual(cluster.txn.locks(), []);
@@ -195,7 +195,7 @@ for (const [name, options] of [
   });
 }
 
-test('async commit: a store that falls back makes it two phases', async () => {
+test('async commit: the client falls back to two-phase commit if a store does', async () => {
   const cluster = await TestCluster.start({ txnSplits: ['b'] });
   const client = await cluster.client();
   cluster.txn.alter = (kind, answer, request: kvrpcpb.PrewriteRequest) => {
@@ -206,7 +206,7 @@ test('async commit: a store that falls back makes it two phases', async () => {
   await cluster.until(client.drain());
   assert.equal(text(await (await client.snapshot(commitTs)).get('c')), '3');
   assert.deepEqual(cluster.txn.locks(), []);
-  // Nobody is told of a commit before the primary has heard of it.
+  // The commit is not acknowledged before the primary key is committed.
   cluster.inject = ({ kind }) => (kind === 'commit' ? 'silent' : undefined);
   let told = false;
   put(client, { a: '2', c: '4' }, { onePc: false }).then(
@@ -218,7 +218,7 @@ test('async commit: a store that falls back makes it two phases', async () => {
   await cluster.stop();
 });
 
-test('async commit: of a dead client that lacks a secondary nothing is committed', async () => {
+test('async commit: the transaction of a crashed client is rolled back if a secondary lock is missing', async () => {
   const cluster = await TestCluster.start({ txnSplits: ['b'] });
   const [dying, living] = [await cluster.client(), await cluster.client({ timeoutMs: 60_000 })];
   cluster.inject = ({ kind, request }) => {
@@ -237,7 +237,7 @@ test('async commit: of a dead client that lacks a secondary nothing is committed
   await cluster.stop();
 });
 
-test('async commit: what a dead client left is committed at the latest timestamp that a key asks for', async () => {
+test('async commit: the transaction of a crashed client commits at the highest minimum commit timestamp', async () => {
   const cluster = await TestCluster.start({ txnSplits: ['b'] });
   const [dying, living] = [await cluster.client(), await cluster.client({ timeoutMs: 60_000 })];
   let least = 0n;
@@ -246,7 +246,7 @@ test('async commit: what a dead client left is committed at the latest timestamp
     if (kind === 'resolveLock') commits.push(request.commitVersion);
     if (kind !== 'checkSecondaryLocks') return answer;
     const { locks } = answer as unknown as kvrpcpb.CheckSecondaryLocksResponse;
-    // Of another store, that was read later.
+    // This simulates another store, which has served a later read.
     for (const lock of locks) {
       lock.minCommitTs += 5n;
       least = lock.minCommitTs;
@@ -266,7 +266,7 @@ test('async commit: what a dead client left is committed at the latest timestamp
   await cluster.stop();
 });
 
-test('requests: what is sent for one phase, async commit and two phases', async () => {
+test('requests: the contents of one-phase, async and two-phase commit requests', async () => {
   const cluster = await TestCluster.start({ txnSplits: ['b'] });
   const client = await cluster.client();
   const sent: kvrpcpb.PrewriteRequest[] = [];
@@ -298,7 +298,7 @@ test('requests: what is sent for one phase, async commit and two phases', async 
   await cluster.stop();
 });
 
-test('replica reads: followers in turn, the leader when they fail', async () => {
+test('replica reads: followers are used round-robin, with a fallback to the leader', async () => {
   const cluster = await TestCluster.start({ stores: 3 });
   const client = await cluster.client();
   await put(client, { a: '1' });
@@ -355,7 +355,7 @@ test('context: priority, isolation and the cache hint reach the store', async ()
 });
 
 for (const api of ['new', 'old'] as const) {
-  test(`gc (${api} calls of PD): locks of the dead go, the living hold the safe point back`, async () => {
+  test(`gc (${api} calls of PD): expired locks are resolved, and live transactions hold the safe point back`, async () => {
     const cluster = await TestCluster.start({ txnSplits: ['m'] });
     if (api === 'old') {
       cluster.pd.intercept = (path) => {
@@ -389,7 +389,7 @@ for (const api of ['new', 'old'] as const) {
   });
 }
 
-test('garbage collection: a young snapshot of another client is not read when its versions may be gone', async () => {
+test('garbage collection: a recent snapshot is rejected after another client has advanced the safe point', async () => {
   const cluster = await TestCluster.start();
   const [reader, collector] = [await cluster.client(), await cluster.client()];
   const snapshot = await reader.snapshot();
@@ -399,7 +399,7 @@ test('garbage collection: a young snapshot of another client is not read when it
   await cluster.stop();
 });
 
-test('delete range: versions and all are gone, over regions', async () => {
+test('delete range: all versions are removed, across regions', async () => {
   const cluster = await TestCluster.start({ txnSplits: ['c', 'e'] });
   const client = await cluster.client();
   await put(client, { a: '1', b: '1', c: '1', d: '1', e: '1', f: '1' });
@@ -412,7 +412,7 @@ test('delete range: versions and all are gone, over regions', async () => {
   await cluster.stop();
 });
 
-test('client.transaction: runs again after conflicts, gives up after the last attempt, keeps the error of the work', async () => {
+test('client.transaction: retries conflicts up to maxAttempts, and rethrows errors of the function', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   let runs = 0;
@@ -441,7 +441,7 @@ test('client.transaction: runs again after conflicts, gives up after the last at
   await cluster.stop();
 });
 
-test('API V2: transactions and raw pairs of a keyspace live beside each other', async () => {
+test('API V2: transactional and raw keys coexist in a keyspace', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client({ apiVersion: 2, keyspace: 'team' });
   const keys: string[] = [];

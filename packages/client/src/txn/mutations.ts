@@ -1,4 +1,4 @@
-/** What a transaction sends to be prewritten, and the numbers that go with it. */
+/** The mutations that a transaction prewrites, and the TTLs of their locks. */
 import { latin1 } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -9,11 +9,11 @@ const { Op } = kvrpcpb;
 
 export interface Mutation {
   readonly op: kvrpcpb.Op;
-  /** Store key. */
+  /** The store key. */
   readonly key: Uint8Array;
   readonly value?: Uint8Array;
   readonly isLocked: boolean;
-  /** The for-update timestamp that its pessimistic lock must have; 0: any. */
+  /** The for-update timestamp that the key's pessimistic lock must have, or 0 for any. */
   readonly lockedAt: bigint;
 }
 
@@ -22,7 +22,9 @@ export const MUTATION: Measure<Mutation> = {
   sizeBytes: ({ key, value }) => key.length + (value?.length ?? 0),
 };
 
-/** In key order. `locks`: keys that must not change before the commit, by latin1 name. */
+/**
+ * Returns the mutations in key order. `locks` has the keys that must not change before the commit, as latin1 strings.
+ */
 export function mutationsOf(writes: Iterable<BufferedWrite>, locks: ReadonlyMap<string, HeldLock>): Mutation[] {
   const mutations = new Map<string, Mutation>();
   for (const { key, isShared } of locks.values()) {
@@ -32,7 +34,7 @@ export function mutationsOf(writes: Iterable<BufferedWrite>, locks: ReadonlyMap<
     const name = latin1(key);
     if (value !== undefined)
       mutations.set(name, { op: mustBeNew ? Op.Insert : Op.Put, key, value, isLocked: false, lockedAt: 0n });
-    // Inserted and deleted again: nothing to write, but the promise that it was new stands.
+    // A key that was inserted and then deleted needs no write, but the commit must still check that it did not exist.
     else mutations.set(name, { op: mustBeNew ? Op.CheckNotExists : Op.Del, key, isLocked: false, lockedAt: 0n });
   }
   const names = [...mutations.keys()].sort();
@@ -43,40 +45,40 @@ export function mutationsOf(writes: Iterable<BufferedWrite>, locks: ReadonlyMap<
   });
 }
 
-/** A key of the transaction that is locked, or to be locked at the end (optimistic transactions). */
+/** A key that the transaction has locked or, in an optimistic transaction, will lock when it commits. */
 export interface HeldLock {
   readonly key: Uint8Array;
-  /** A pessimistic lock is in the store. */
+  /** Whether the store holds a pessimistic lock for the key. */
   readonly isHeld: boolean;
-  /** The for-update timestamp of that lock; 0: not checked. */
+  /** The for-update timestamp of that lock, or 0 if it is not checked. */
   readonly lockedAt: bigint;
-  /** Others may hold it too; the key is not written. */
+  /** Whether other transactions may hold the lock too. A shared key is not written. */
   readonly isShared: boolean;
 }
 
-/** A lock row is left by a prewrite of this. */
+/** Whether prewriting this mutation creates a lock. */
 export function leavesLock({ op }: Mutation): boolean {
   return op !== Op.CheckNotExists;
 }
 
-// Times to live are client-go's (`txnkv/transaction/2pc.go`), so that both clients wait for each other equally long.
+// The TTLs match client-go's (`txnkv/transaction/2pc.go`), so that both clients wait equally long for each other.
 
-/** Of locks that are renewed while their transaction lives. */
+/** The TTL of locks that heartbeats renew. */
 export const MANAGED_TTL_MS = 20_000;
 const SHORTEST_TTL_MS = 3000;
 const TTL_MS_PER_ROOT_MIB = 6000;
 const MIB = 1024 * 1024;
-/** Larger transactions are renewed while they are prewritten. */
+/** Transactions of at least this size send heartbeats during the prewrite. */
 export const RENEWED_FROM_BYTES = MIB;
 
-/** Time to live of optimistic locks, from the start timestamp on: long enough for the rest of the transaction. */
+/** Returns the TTL of optimistic locks. It counts from the start timestamp, and covers the rest of the commit. */
 export function lockTtlMs(startTs: bigint, nowMs: number, sizeBytes: number): number {
   const bySize = sizeBytes >= RENEWED_FROM_BYTES ? MANAGED_TTL_MS : TTL_MS_PER_ROOT_MIB * Math.sqrt(sizeBytes / MIB);
   const ttlMs = Math.min(MANAGED_TTL_MS, Math.max(SHORTEST_TTL_MS, Math.ceil(bySize)));
   return elapsedMs(startTs, nowMs) + ttlMs;
 }
 
-/** Since the timestamp was made; the clocks of PD and of this process may differ a little. */
+/** Returns the age of a timestamp. It is never negative, although the clocks of PD and this process may differ. */
 export function elapsedMs(startTs: bigint, nowMs: number): number {
   return Math.max(0, Math.ceil(nowMs) - physicalMsOf(startTs));
 }

@@ -1,4 +1,4 @@
-/** One operation of a user on transactional data: its deadline, what it may still spend, and how it waits. */
+/** One user operation on transactional data, with its deadline, retry budget and backoff. */
 import { type Env, sleep } from '@tessera/env';
 import { Budget } from '../budget.ts';
 import { AbortedError, type ClientError, DeadlineExceededError } from '../errors.ts';
@@ -22,7 +22,7 @@ export class Operation {
     return new Operation(env, name, { ...limits, budget: new Budget(limits.deadlineMs, limits.timeoutMs) });
   }
 
-  /** The same deadline and budget, ended by another signal too. */
+  /** Returns the same operation with other limits, such as an additional abort signal. */
   with(limits: OperationLimits): Operation {
     return new Operation(this.#env, this.name, limits);
   }
@@ -32,8 +32,8 @@ export class Operation {
   }
 
   /**
-   * Waits before the next attempt, at most `atMostMs`; rejects with `late` when the deadline would pass meanwhile, with
-   * AbortedError on abort.
+   * Backs off before the next attempt, for at most `atMostMs`. Rejects with the result of `late` if the deadline would
+   * pass during the backoff, and with AbortedError if the signal is aborted.
    */
   async pause(backoff: BackoffClass, reason: string, late?: () => ClientError, atMostMs?: number): Promise<void> {
     const { signal, budget } = this.limits;
@@ -43,7 +43,7 @@ export class Operation {
       throw (
         late?.() ??
         budget.failure(this.name) ??
-        new DeadlineExceededError(`${this.name}: not done within ${this.limits.timeoutMs} ms`)
+        new DeadlineExceededError(`${this.name}: timed out after ${this.limits.timeoutMs} ms`)
       );
     }
     if (pauseMs <= 0) return;

@@ -1,17 +1,19 @@
 /**
- * The pessimistic locks of one transaction: taken key by key or many at a time, each at the newest committed version,
- * waiting for the transactions that hold them. The first locked key is the transaction's primary; from then on a heartbeat keeps the
- * locks alive.
+ * The pessimistic locks of one transaction. Keys are locked individually or in batches, each at its newest committed
+ * version, after waiting for the current holder. The first locked key is the transaction's primary key, and heartbeats
+ * keep its lock alive.
  *
- * Invariants: nothing is locked before the primary is; a call that fails leaves none of its own locks behind; calls that name the same key
- * take turns, so a key is locked at one version. Locks are given back in the background: one that this takes from a later call counts as lost.
+ * Invariants: no key is locked before the primary. A failed call leaves none of its own locks behind. Calls for the
+ * same key are serialized, so a key is locked at only one version. Locks are released in the background. If such a
+ * release removes the lock of a later call, that lock is treated as lost.
  */
-import { equalBytes, latin1, toHex } from '@tessera/base';
+import { equalBytes, latin1 } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { CallPlace, ContextExtra, Moved } from '../call.ts';
 import { InvalidArgumentError, UndeterminedError } from '../errors.ts';
 import { fanOutKeys, KEY, keyedFanOut, type Measure, type OperationLimits, runFirst, runPieces } from '../fan-out.ts';
+import { quoteKey } from '../quote-key.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import { elapsedMs, type HeldLock, MANAGED_TTL_MS } from './mutations.ts';
@@ -20,27 +22,27 @@ import { LockWaitTimeoutError, WriteConflictError } from './txn-errors.ts';
 import type { TxnWorld } from './txn-world.ts';
 
 export interface LockRequest {
-  /** Store key. */
+  /** The store key. */
   readonly key: Uint8Array;
-  /** Fails with AlreadyExistsError when it has a value. */
+  /** If true, locking fails with AlreadyExistsError when the key has a value. */
   readonly mustBeNew: boolean;
 }
 
 export interface LockWish {
-  /** Others may hold these locks too. */
+  /** Whether other transactions may hold these locks too. */
   readonly isShared: boolean;
   readonly returnValues: boolean;
-  /** 0: not at all; undefined: until the deadline. */
+  /** The lock wait timeout. 0 means no waiting, and undefined means until the deadline. */
   readonly lockWaitMs: number | undefined;
 }
 
-/** Values by latin1 name of the store key. */
+/** Values, indexed by the store key as a latin1 string. */
 type Values = Map<string, Uint8Array>;
 
 const REQUEST: Measure<LockRequest> = { key: ({ key }) => key, sizeBytes: ({ key }) => key.length };
-/** The answer must be here before the deadline. */
+/** The time reserved for the response to arrive before the deadline. */
 const ANSWER_MS = 20;
-/** A store that waits says no after up to a second; one that says no at once is not asked again at once. */
+/** A store normally waits up to a second for a lock. If it responds faster than this, the client backs off. */
 const QUICK_MS = 10;
 
 export class PessimisticLocks {
@@ -50,15 +52,15 @@ export class PessimisticLocks {
   readonly #heartbeat: Heartbeat;
   readonly held = new Map<string, HeldLock>();
   primary: Uint8Array | undefined;
-  /** The newest version anything was locked at. */
+  /** The highest timestamp at which any key was locked. */
   forUpdateTs = 0n;
-  /** The last one that the oracle gave. */
+  /** The last for-update timestamp obtained from the timestamp oracle (TSO). */
   #askedTs = 0n;
-  /** Commits of others, after the request's timestamp, above which keys were locked. */
+  /** For keys that were locked despite a newer commit by another transaction, the timestamp of that commit. */
   readonly #conflicts = new Map<string, bigint>();
-  /** The call that locks the primary is under way. */
+  /** The pending call that locks the primary key. */
   #first: Promise<unknown> | undefined;
-  /** The call under way for each key. */
+  /** The pending call for each key. */
   readonly #locking = new Map<string, Promise<unknown>>();
 
   constructor(world: TxnWorld, startTs: bigint, extra: ContextExtra | undefined, heartbeat: Heartbeat) {
@@ -72,7 +74,7 @@ export class PessimisticLocks {
     return this.held.get(latin1(storeKey))?.isHeld === true;
   }
 
-  /** Nothing has to be asked for: a lock of the transaction alone is good for all. */
+  /** Whether the key is already locked in a sufficient mode. An exclusive lock also satisfies a shared request. */
   holds(storeKey: Uint8Array, isShared: boolean): boolean {
     return this.isHeld(storeKey) && (isShared || !this.#isShared(storeKey));
   }
@@ -81,7 +83,7 @@ export class PessimisticLocks {
     return this.held.get(latin1(storeKey))?.isShared === true;
   }
 
-  /** The newest committed values, when asked for. */
+  /** Locks the keys, and returns their newest committed values if `wish.returnValues` is set. */
   async lock(requests: readonly LockRequest[], wish: LockWish, operation: Operation): Promise<Values> {
     const names = requests.map(({ key }) => latin1(key));
     for (let other = this.#awaited(names); other !== undefined; other = this.#awaited(names)) {
@@ -110,31 +112,32 @@ export class PessimisticLocks {
     }
   }
 
-  /** A call under way that one for these keys must wait for. */
+  /** Returns a pending call that a call for these keys must wait for. */
   #awaited(names: readonly string[]): Promise<unknown> | undefined {
     if (this.#first !== undefined) return this.#first;
     const name = names.find((one) => this.#locking.has(one));
     return name === undefined ? undefined : this.#locking.get(name);
   }
 
-  /** What the protocol cannot do. */
+  /** Rejects requests that the protocol does not support. */
   #check(requests: readonly LockRequest[], { isShared }: LockWish): void {
     if (isShared && this.primary === undefined) {
       throw new InvalidArgumentError(
-        'a shared lock cannot be the first of a transaction: write or lock another key before',
+        'a shared lock cannot be the first lock of a transaction; write or exclusively lock another key first',
       );
     }
     const shared = isShared ? undefined : requests.find(({ key }) => this.#isShared(key));
     if (shared === undefined) return;
-    const key = toHex(this.#world.keys.userKey(shared.key));
+    const key = quoteKey(this.#world.keys.userKey(shared.key));
     throw new InvalidArgumentError(
-      `key ${key} is locked in share mode by this transaction, which cannot write it any more`,
+      `key ${key} is locked in share mode by this transaction, and the lock cannot be upgraded; use getForUpdate for keys that you write`,
     );
   }
 
   /**
-   * Keys that are held are asked for again only for their values, and at the version that they were locked at. A store may have lost the lock, and
-   * at a newer version it would be taken anew above what others have committed since. So that is a WriteConflictError.
+   * Requests keys that are already locked again, only to read their values, and at their original lock timestamp. A
+   * store may have lost a lock, and a newer timestamp would silently reacquire it above the commits of other
+   * transactions. With the original timestamp, that case is a WriteConflictError.
    */
   async #lockAgain(
     requests: readonly LockRequest[],
@@ -165,7 +168,8 @@ export class PessimisticLocks {
         return values;
       } catch (error) {
         if (error instanceof WriteConflictError && error.conflict.reason === 'PessimisticRetry') {
-          // Somebody committed in between: lock at a newer version. At once, as stores keep the key for a moment for whoever has waited for it.
+          // Another transaction committed in between, so lock at a newer timestamp. There is no backoff, because the
+          // store reserves the key only briefly for the transaction that waited.
           if (operation.leftMs > 0) continue;
         }
         await this.release(requests);
@@ -175,8 +179,8 @@ export class PessimisticLocks {
   }
 
   /**
-   * Something was locked above a commit whose timestamp a store has chosen: the oracle may not have reached it. One that is committed above that
-   * without asking would be missed by who begins next.
+   * Whether a key was locked above a commit timestamp that a store chose and that the TSO may not have reached yet. If
+   * this transaction committed above it without querying the TSO, the next transaction could miss the commit.
    */
   get isAheadOfOracle(): boolean {
     return this.forUpdateTs > this.#askedTs;
@@ -242,7 +246,7 @@ export class PessimisticLocks {
       }
       const aliveMs = await resolver.resolve(output.locks, operation);
       if (aliveMs === 0) {
-        await operation.pause('txnLockGone', 'a lock was in the way');
+        await operation.pause('txnLockGone', 'blocked by a lock');
         continue;
       }
       const nowMs = env.clock.monotonicMs();
@@ -262,11 +266,12 @@ export class PessimisticLocks {
 
   #request(items: readonly LockRequest[], forUpdateTs: bigint, wish: LockWish, leftMs: number) {
     const { PessimisticLock, SharedPessimisticLock } = kvrpcpb.Op;
-    // A key that is locked for this transaction alone stays so.
+    // A key that this transaction has locked exclusively remains exclusive.
     const isShared = (key: Uint8Array): boolean => wish.isShared && (!this.isHeld(key) || this.#isShared(key));
     const { NotExist, None } = kvrpcpb.Assertion;
     const { WakeUpModeForceLock, WakeUpModeNormal } = kvrpcpb.PessimisticLockWakeUpMode;
-    // Fair locking: the answer after a wait brings the lock, instead of a conflict after which the client must ask again. For one key only.
+    // With fair locking, the response after a wait grants the lock instead of reporting a conflict that needs another
+    // request. It works only for a single key.
     const isFair = items.length === 1 && !wish.isShared && !this.isHeld((items[0] as LockRequest).key);
     return {
       mutations: items.map(({ key, mustBeNew }) => ({
@@ -287,7 +292,7 @@ export class PessimisticLocks {
     };
   }
 
-  /** Gives locks back in the background. */
+  /** Releases locks in the background. */
   async release(locks: readonly { readonly key: Uint8Array }[]): Promise<void> {
     if (locks.length === 0) return;
     const { route, commands, background } = this.#world;

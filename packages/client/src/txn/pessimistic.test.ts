@@ -19,7 +19,7 @@ async function start(txnSplits: readonly string[] = ['m']): Promise<{ cluster: T
   return { cluster, client };
 }
 
-/** As a failover does to a lock in memory. */
+/** Drops the lock, as a failover does to an in-memory lock. */
 function loseLock(cluster: TestCluster, key: string): void {
   const gone = new WriteBatch();
   gone.delete(CF.lock, txnDataKey(utf8(key)));
@@ -47,7 +47,7 @@ test('pessimistic: a writer waits for the lock, then sees the newest value', asy
   await cluster.stop();
 });
 
-test('pessimistic: locks are waited for as long as asked, or not at all', async () => {
+test('pessimistic: lockWaitMs limits or disables the wait for a lock', async () => {
   const { cluster, client } = await start();
   const [a, b] = [await client.begin(PESSIMISTIC), await client.begin(PESSIMISTIC)];
   await a.lockKeys(['k']);
@@ -63,7 +63,7 @@ test('pessimistic: locks are waited for as long as asked, or not at all', async 
   const waitedMs = nowMs() - startedMs;
   assert.ok(waitedMs >= 2400 && waitedMs < 4000, `${waitedMs} ms`);
   await assert.rejects(cluster.until(b.put('k', 'b', { timeoutMs: 3000 })), LockWaitTimeoutError);
-  // The transaction is as it was.
+  // The transaction is unchanged.
   await b.put('l', 'b');
   await cluster.until(b.commit());
   await cluster.until(a.rollback());
@@ -72,7 +72,7 @@ test('pessimistic: locks are waited for as long as asked, or not at all', async 
   await cluster.stop();
 });
 
-test('pessimistic: an aborted wait ends at once', async () => {
+test('pessimistic: an abort cancels a lock wait immediately', async () => {
   const { cluster, client } = await start();
   const [a, b] = [await client.begin(PESSIMISTIC), await client.begin(PESSIMISTIC)];
   await a.lockKeys(['k']);
@@ -84,7 +84,7 @@ test('pessimistic: an aborted wait ends at once', async () => {
   await cluster.stop();
 });
 
-test('pessimistic: a deadlock is told to one of the two, the other one goes on', async () => {
+test('pessimistic: a deadlock fails one transaction, and the other continues', async () => {
   const { cluster, client } = await start();
   const [a, b] = [await client.begin(PESSIMISTIC), await client.begin(PESSIMISTIC)];
   await a.lockKeys(['x']);
@@ -110,7 +110,7 @@ test('pessimistic: heartbeats keep the locks of a slow transaction alive', async
   const slow = await client.begin(PESSIMISTIC);
   await slow.put('k', 'slow');
   await slow.put('z', 'slow');
-  // A minute in steps, so that connections see their pings answered.
+  // Advance a minute in steps, so that keep-alive pings get their responses.
   for (let i = 0; i < 60; i++) {
     cluster.env.clock.advance(1000);
     await cluster.settle();
@@ -122,7 +122,7 @@ test('pessimistic: heartbeats keep the locks of a slow transaction alive', async
   await cluster.stop();
 });
 
-test('pessimistic: without heartbeats the locks expire, and the commit is refused', async () => {
+test('pessimistic: without heartbeats the locks expire, and the commit is rejected', async () => {
   const { cluster, client } = await start();
   cluster.inject = ({ kind }) => (kind === 'txnHeartBeat' ? 'silent' : undefined);
   const lost = await client.begin(PESSIMISTIC);
@@ -143,7 +143,7 @@ test('pessimistic: without heartbeats the locks expire, and the commit is refuse
 });
 
 for (const [way, keys] of Object.entries({ alone: ['k'], 'with another key': ['j', 'k'] })) {
-  test(`pessimistic: a key whose lock got lost is not locked anew above a commit when it is read again, ${way}`, async () => {
+  test(`pessimistic: reading a key again does not reacquire its lost lock above a newer commit, ${way}`, async () => {
     const { cluster, client } = await start();
     await cluster.until(client.transaction((txn) => txn.put('k', '1')));
     const lost = await client.begin(PESSIMISTIC);
@@ -159,7 +159,7 @@ for (const [way, keys] of Object.entries({ alone: ['k'], 'with another key': ['j
   });
 }
 
-test('pessimistic: a shared lock that got lost is not taken anew above a commit when its key is read again', async () => {
+test('pessimistic: reading a key again does not reacquire its lost shared lock above a newer commit', async () => {
   const { cluster, client } = await start();
   const lost = await client.begin(PESSIMISTIC);
   await cluster.until(lost.put('j', 'depends on k'));
@@ -173,7 +173,7 @@ test('pessimistic: a shared lock that got lost is not taken anew above a commit 
   await cluster.stop();
 });
 
-test('pessimistic: calls that lock one key at the same time ask for it at one version', async () => {
+test('pessimistic: concurrent calls lock the same key at one timestamp', async () => {
   const { cluster, client } = await start();
   const txn = await client.begin(PESSIMISTIC);
   await cluster.until(txn.put('j', 'the primary'));
@@ -184,13 +184,13 @@ test('pessimistic: calls that lock one key at the same time ask for it at one ve
   };
   const values = await cluster.until(Promise.all([txn.getForUpdate('k'), txn.getForUpdate('k')]));
   assert.deepEqual(values.map(text), ['0', '0']);
-  // At a newer one, the second would take anew what the first has lost.
+  // With a newer timestamp, the second call would reacquire a lock that the first one had lost.
   assert.deepEqual(versions, [versions[0], versions[0]]);
   await cluster.until(txn.commit());
   await cluster.stop();
 });
 
-test('pessimistic: a call that fails does not give back a key that another call has locked meanwhile', async () => {
+test('pessimistic: a failed call does not release a key that another call has locked', async () => {
   const { cluster, client } = await start();
   const [holder, txn] = [await client.begin(PESSIMISTIC), await client.begin(PESSIMISTIC)];
   await cluster.until(holder.put('z', 'in the way'));
@@ -206,7 +206,7 @@ test('pessimistic: a call that fails does not give back a key that another call 
   await cluster.stop();
 });
 
-test('pessimistic: a lock that got lost, and is taken again by a request that was late, protects nothing', async () => {
+test('pessimistic: a lost lock that a delayed request reacquired does not protect the key', async () => {
   const { cluster, client } = await start();
   await cluster.until(client.transaction((txn) => txn.put('k', '1')));
   const sent: Uint8Array[] = [];
@@ -262,7 +262,7 @@ test('pessimistic: concurrent calls of one transaction share its primary', async
   await cluster.stop();
 });
 
-test('pessimistic: counters that everybody increments lose nothing', async () => {
+test('pessimistic: concurrent increments of counters lose no updates', async () => {
   const { cluster, client } = await start();
   const increment = (): Promise<void> =>
     client.transaction(async (txn) => {
@@ -274,7 +274,7 @@ test('pessimistic: counters that everybody increments lose nothing', async () =>
   await cluster.stop();
 });
 
-test('pessimistic: who begins after a causally consistent commit sees it, also above a commit that the oracle has not reached', async () => {
+test('pessimistic: a causally consistent commit is visible to later transactions, even if it is ahead of the TSO', async () => {
   const { cluster, client } = await start();
   const first = await client.begin(PESSIMISTIC);
   await first.getForUpdate('k');
@@ -290,7 +290,7 @@ test('pessimistic: who begins after a causally consistent commit sees it, also a
   await cluster.stop();
 });
 
-test('pessimistic: a write that nobody awaited belongs to the commit, and leaves no lock behind', async () => {
+test('pessimistic: a write that was not awaited is part of the commit, and leaves no lock behind', async () => {
   const { cluster, client } = await start();
   const written: Promise<void>[] = [];
   const commitTs = await cluster.until(
@@ -307,7 +307,7 @@ test('pessimistic: a write that nobody awaited belongs to the commit, and leaves
   await cluster.stop();
 });
 
-test('pessimistic: a lock that comes after the rollback is given back', async () => {
+test('pessimistic: a lock that is granted after the rollback is released', async () => {
   const { cluster, client } = await start();
   const [a, b] = [await client.begin(PESSIMISTIC), await client.begin(PESSIMISTIC)];
   await cluster.until(a.lockKeys(['k']));
@@ -321,7 +321,7 @@ test('pessimistic: a lock that comes after the rollback is given back', async ()
   await cluster.stop();
 });
 
-test('pessimistic: the time limit and the signal of a transaction hold for its calls', async () => {
+test('pessimistic: the timeout and signal of a transaction apply to its calls', async () => {
   const { cluster, client } = await start();
   const a = await client.begin(PESSIMISTIC);
   await cluster.until(a.lockKeys(['k']));

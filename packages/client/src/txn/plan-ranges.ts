@@ -1,20 +1,20 @@
-/** The ranges that a plan still has to read, in key order and apart from each other. */
+/** The ranges that a coprocessor plan still has to read. They are sorted and do not overlap. */
 import { compareBytes } from '@tessera/base';
 import type { StoreRange } from '../fan-out.ts';
 
-/** `tp` of requests with a `tipb.DAGRequest`. */
+/** The `tp` value of requests that carry a `tipb.DAGRequest`. */
 export const DAG_REQUEST = 103;
 
-/** What one request of a plan asks for. */
+/** The ranges and paging options of one coprocessor request. */
 export interface PlanPart {
-  /** At least one. */
+  /** At least one range. */
   readonly ranges: readonly StoreRange[];
   readonly reverse: boolean;
-  /** Rows after which the answer ends; 0: all that the region has. */
+  /** The number of rows after which the response ends, or 0 for the whole region. */
   readonly pagingSize: number;
 }
 
-/** The parts within `[start, end)`; an empty end is no end. */
+/** Returns the parts of `ranges` within `[start, end)`. An empty end means unbounded. */
 export function cutRanges(ranges: readonly StoreRange[], { start, end }: StoreRange): StoreRange[] {
   const parts: StoreRange[] = [];
   for (const range of ranges) {

@@ -1,6 +1,7 @@
 /**
- * Runs a plan over ranges of keys, region by region in their order. The next answer is fetched while one is consumed; leaving the loop
- * aborts it. Every row comes once, whatever splits and merges happen meanwhile, because an answer says how far it has read.
+ * Runs a coprocessor plan over key ranges, region by region in key order. The next response is prefetched while the
+ * current one is consumed, and leaving the loop cancels it. Every row is returned once, even during splits and merges,
+ * because each response reports the range that it covers.
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import { cutAtRegions, type StoreRange } from '../fan-out.ts';
@@ -12,24 +13,24 @@ import type { ReadOptions } from './txn-options.ts';
 import type { TxnWorld } from './txn-world.ts';
 
 export interface WalkedPlan {
-  /** A `tipb.DAGRequest`. */
+  /** An encoded `tipb.DAGRequest`. */
   readonly data: Uint8Array;
-  /** In key order. */
+  /** The ranges to read, in key order. */
   readonly ranges: readonly StoreRange[];
   readonly reverse: boolean;
 }
 
-/** Rows of the first answer, and of the largest later; 0: as many as a region has. */
+/** The number of rows in the first response, and the maximum in later ones. 0 means a whole region. */
 export interface PageSizes {
   readonly first: number;
   readonly most: number;
 }
 
 const WHOLE_REGIONS: PageSizes = { first: 0, most: 0 };
-/** Regions that are asked at a time. */
+/** The number of regions that are queried concurrently. */
 const CONCURRENCY = 16;
 
-/** Each is a `tipb.SelectResponse`. */
+/** Yields encoded `tipb.SelectResponse` messages. */
 export async function* walkPlan(
   snapshot: Snapshot,
   keys: KeySpace,
@@ -43,7 +44,7 @@ export async function* walkPlan(
   const fetch = (ranges: readonly StoreRange[]): Promise<PlanPage> | undefined => {
     if (ranges.length === 0) return undefined;
     const page = snapshot.runPlan(data, { ranges, reverse, pagingSize }, options, stop.signal);
-    // It may never be awaited: the reader leaves, or an earlier one fails.
+    // The page may never be awaited, if the reader leaves the loop or an earlier page fails.
     page.catch(() => {});
     pagingSize = Math.min(pages.most, pagingSize * 2);
     return page;
@@ -61,7 +62,7 @@ export async function* walkPlan(
   }
 }
 
-/** As {@link walkPlan}, with many regions at a time: each answers once, in no order. */
+/** Like {@link walkPlan}, but queries many regions concurrently and without paging. The results are unordered. */
 export async function gatherPlan(
   world: TxnWorld,
   snapshot: Snapshot,
@@ -75,7 +76,7 @@ export async function gatherPlan(
   const work = async (): Promise<void> => {
     for (let part = parts.pop(); part !== undefined; part = parts.pop()) {
       const ranges = part.flatMap(({ items }) => items);
-      // A region that was split meanwhile answers in several parts.
+      // A region that has split in the meantime yields several responses.
       for await (const answer of walkPlan(snapshot, keys, { ...plan, ranges }, WHOLE_REGIONS, options)) {
         answers.push(answer);
       }
@@ -89,7 +90,7 @@ export async function gatherPlan(
   return answers;
 }
 
-/** What lies behind an answer, in the order of the walk. */
+/** Returns the key range that follows a response, in the direction of the scan. */
 function rest(keys: KeySpace, reverse: boolean, { region, covered }: PlanPage): StoreRange {
   if (reverse) {
     const end = covered?.start ?? keys.startOf(region.start);
@@ -99,5 +100,5 @@ function rest(keys: KeySpace, reverse: boolean, { region, covered }: PlanPage): 
   return start.length === 0 ? NOTHING : { start, end: EMPTY_BYTES };
 }
 
-/** No key is below this one. */
+/** A range that contains no valid key. */
 const NOTHING: StoreRange = { start: EMPTY_BYTES, end: new Uint8Array(1) };

@@ -1,4 +1,4 @@
-/** Runs a function in a transaction, again and again where another transaction was faster, until it commits or nothing helps. */
+/** Runs a function in a transaction, and retries it after conflicts until it commits or the attempts are exhausted. */
 import { sleep } from '@tessera/env';
 import { backoffMs } from '@tessera/pd-client';
 import { AbortedError, InvalidArgumentError } from '../errors.ts';
@@ -8,14 +8,14 @@ import { TransactionError, WriteConflictError } from './txn-errors.ts';
 import type { BeginOptions } from './txn-options.ts';
 import type { TxnEnv, TxnWorld } from './txn-world.ts';
 
-/** Of `client.transaction`. */
+/** Options of `client.transaction`. */
 export interface RunOptions extends BeginOptions {
-  /** Default 10; then the last error is thrown. */
+  /** The maximum number of attempts, after which the last error is thrown. Default: 10. */
   readonly maxAttempts?: number;
 }
 
 const DEFAULT_ATTEMPTS = 10;
-/** Long enough for a winner to finish, so that losers do not all lose to each other again. */
+/** The backoff lets the winner finish, so that the losers do not all conflict with each other again. */
 const PAUSE = { baseMs: 2, capMs: 500, jitter: 'equal' } as const;
 
 export async function runTransaction<T>(
@@ -30,11 +30,11 @@ export async function runTransaction<T>(
     for (let attempt = 1; ; attempt++) {
       const txn = await begin();
       const beganMs = world.env.clock.monotonicMs();
-      /** What another transaction was faster at, or waits for. */
+      /** The key on which this attempt lost a conflict, or on which other transactions are queued. */
       let lost: Claim | undefined;
       try {
         const result = await work(txn);
-        // Once: after its turn it competes.
+        // A transaction yields to the queue only on its first attempt.
         const mayGiveWay = attempt === 1 && maxAttempts > 1 && txn.state === 'active' && !txn.isPessimistic;
         if (mayGiveWay) lost = world.conflicts.contended((claim) => txn.hasWritten(claim));
         if (lost === undefined) {
@@ -66,7 +66,7 @@ async function pause(
 ): Promise<void> {
   try {
     if (lost !== undefined) await contender.turn(lost, signal);
-    // Who had its turn and lost nevertheless competes with other clients.
+    // A transaction that lost although it was first in the queue is competing with other clients, so it backs off.
     const lostTurns = lost === undefined ? attempt : contender.turns - 1;
     if (lostTurns > 0) await sleep(clock, backoffMs(PAUSE, lostTurns - 1, random), signal);
   } catch (error) {

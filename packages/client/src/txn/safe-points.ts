@@ -1,17 +1,18 @@
 /**
- * The point below which old versions may be gone, as far as this client knows it: asked from PD when a read is old enough to
- * be in danger, at most every {@link FRESH_MS}. Any client may collect up to now (`gc({ keepMs: 0 })`), so only the youngest are safe:
- * stores notice a new point within about as long.
+ * The client's cached GC safe point, below which old versions may have been removed. It is refreshed from PD when a
+ * read is old enough to be at risk, at most every {@link FRESH_MS}. Any client may advance the safe point to the
+ * current time (`gc({ keepMs: 0 })`), so only reads younger than that interval skip the check. Stores take about as
+ * long to notice a new safe point.
  */
 import { physicalMsOf } from '@tessera/codec';
 import type { Clock } from '@tessera/env';
 import { type PdClient, PdError } from '@tessera/pd-client';
 import { SnapshotTooOldError } from './txn-errors.ts';
 
-/** As often as official clients ask. */
+/** The refresh interval of the official clients. */
 const FRESH_MS = 10_000;
-/** Then the read goes on without an answer. */
-const PATIENCE_MS = 3000;
+/** If PD does not respond within this time, the read proceeds without the check. */
+const PD_TIMEOUT_MS = 3000;
 
 export class SafePoints {
   readonly #pd: PdClient;
@@ -27,12 +28,12 @@ export class SafePoints {
     this.#keyspaceId = keyspaceId;
   }
 
-  /** This client moved the point itself. */
+  /** Records a safe point, for example one that this client has just set. */
   learn(safePoint: bigint): void {
     if (safePoint > this.#known) this.#known = safePoint;
   }
 
-  /** Whether {@link check} has to be awaited: nearly never. */
+  /** Whether {@link check} must be awaited, which is rare. */
   needsCheck(ts: bigint): boolean {
     return ts < this.#known || (this.#clock.wallMs() - physicalMsOf(ts) > FRESH_MS && this.#isDue());
   }
@@ -41,7 +42,7 @@ export class SafePoints {
     return this.#clock.monotonicMs() - this.#askedAtMs > FRESH_MS;
   }
 
-  /** Rejects with SnapshotTooOldError. When PD cannot say, the read goes on: its store knows better than no answer. */
+  /** Rejects with SnapshotTooOldError if `ts` is below the safe point. If PD is unavailable, the read proceeds. */
   async check(ts: bigint): Promise<void> {
     if (ts >= this.#known && this.#isDue()) {
       this.#asking ??= this.#ask().finally(() => {
@@ -63,10 +64,10 @@ export class SafePoints {
 
   async #safePoint(): Promise<bigint> {
     try {
-      return (await this.#pd.getGcState(this.#keyspaceId, { timeoutMs: PATIENCE_MS })).txnSafePoint;
+      return (await this.#pd.getGcState(this.#keyspaceId, { timeoutMs: PD_TIMEOUT_MS })).txnSafePoint;
     } catch (error) {
       if (!(error instanceof PdError) || error.kind !== 'unimplemented') throw error;
-      return await this.#pd.getGcSafePoint({ timeoutMs: PATIENCE_MS });
+      return await this.#pd.getGcSafePoint({ timeoutMs: PD_TIMEOUT_MS });
     }
   }
 }

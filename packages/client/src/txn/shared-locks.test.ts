@@ -18,7 +18,7 @@ async function start(): Promise<{ cluster: TestCluster; client: Client }> {
   return { cluster, client };
 }
 
-test('shared locks: many read a key and keep it as it is, a writer waits for all of them', async () => {
+test('shared locks: many readers hold a key, and a writer waits for all of them', async () => {
   const { cluster, client } = await start();
   const readers = await Promise.all([1, 2, 3].map(() => client.begin(PESSIMISTIC)));
   for (const [i, reader] of readers.entries()) {
@@ -56,7 +56,7 @@ test('shared locks: many read a key and keep it as it is, a writer waits for all
   await cluster.stop();
 });
 
-test('shared locks: what they cannot do is refused before anything is sent', async () => {
+test('shared locks: unsupported uses are rejected before anything is sent', async () => {
   const { cluster, client } = await start();
   const txn = await client.begin(PESSIMISTIC);
   await assert.rejects(txn.getForShare('parent'), InvalidArgumentError);
@@ -64,7 +64,7 @@ test('shared locks: what they cannot do is refused before anything is sent', asy
   await txn.getForShare('parent');
   await assert.rejects(txn.put('parent', '1'), /locked in share mode/);
   await assert.rejects(txn.getForUpdate('parent'), InvalidArgumentError);
-  // The other way round the stronger lock stays.
+  // In the opposite order, the lock remains exclusive.
   assert.equal(text(await txn.getForShare('mine')), '1');
   await txn.put('mine', '2');
   await cluster.until(txn.commit());
@@ -78,7 +78,7 @@ test('shared locks: what they cannot do is refused before anything is sent', asy
   await cluster.stop();
 });
 
-test('shared locks: those of the dead are resolved, whatever they had come to', async () => {
+test('shared locks: the locks of crashed clients are resolved at every stage of their commit', async () => {
   for (const lastStep of ['lock', 'prewrite', 'commit'] as const) {
     const { cluster, client } = await start();
     const [dying, other] = [await cluster.client(), await cluster.client()];
@@ -90,7 +90,7 @@ test('shared locks: those of the dead are resolved, whatever they had come to', 
     await dead.getForShare('parent');
     let committed = false;
     if (lastStep !== 'lock') {
-      // Of the second phase only the primary is committed, or nothing.
+      // In the second phase, either only the primary or nothing is committed.
       cluster.inject = ({ kind }) =>
         kind === 'commit' && (lastStep === 'prewrite' || committed) ? 'silent' : undefined;
       const end = dead.commit().then(
@@ -120,7 +120,7 @@ test('shared locks: those of the dead are resolved, whatever they had come to', 
   }
 });
 
-test('shared locks: garbage collection meets every holder of a key', async () => {
+test('shared locks: garbage collection finds every holder of a key', async () => {
   const { cluster, client } = await start();
   const dying = await cluster.client();
   for (let i = 0; i < 5; i++) {
@@ -137,11 +137,11 @@ test('shared locks: garbage collection meets every holder of a key', async () =>
   await cluster.stop();
 });
 
-test('shared locks: garbage collection forgets no holder of the key where a page of locks ends', async () => {
+test('shared locks: garbage collection finds every holder of the last key in a page of locks', async () => {
   const { cluster, client } = await start();
   const lock = { ...LOCK_DEFAULTS, primary: utf8('gone'), ttlMs: 1 };
   const batch = new WriteBatch();
-  // One less than a page, of one transaction.
+  // One transaction holds one lock less than a full page.
   for (let i = 0; i < 1023; i++) {
     const key = txnDataKey(utf8(`a${i}`));
     batch.put(CF.lock, key, encodeLockRecord({ ...lock, kind: 'lock', startTs: 1n }));

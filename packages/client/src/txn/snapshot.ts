@@ -1,6 +1,6 @@
 /**
- * Reads at one moment: every value as it was committed at or before the snapshot's timestamp, over all keys and regions.
- * Locks that stand in the way are resolved; a reader waits only for commits that may still come out before its timestamp.
+ * Snapshot reads, which return each value as it was committed at or before one timestamp, across all regions. Blocking
+ * locks are resolved. A reader waits only for transactions that may still commit before its timestamp.
  */
 import { must } from '@tessera/base';
 import type { CallPlace, Command, ContextExtra, RegionRequest, RegionResponse, ReplicaChoice } from '../call.ts';
@@ -19,12 +19,15 @@ import { KeyLockedError } from './txn-errors.ts';
 import { pageSizeOf, type ReadOptions, rangeOf, type TxnScanOptions } from './txn-options.ts';
 import type { TxnWorld } from './txn-world.ts';
 
-/** Marks are a help, not needed for the result: the oldest go when there are too many to send. */
+/** The limit of lock marks per request. Marks are only an optimization, so the oldest ones are dropped. */
 const MAX_MARKS = 256;
 
-/** Reads of one moment: the same however often it is read, until garbage collection. Made by `client.snapshot`; nothing has to be closed. */
+/**
+ * A consistent, read-only view of the database at one timestamp. Reads are repeatable until garbage collection passes
+ * that timestamp. Create one with `client.snapshot`. It does not need to be closed.
+ */
 export class Snapshot implements ReadMarks {
-  /** Commits up to here are seen. */
+  /** The snapshot sees all commits up to and including this timestamp. */
   readonly ts: bigint;
   readonly #world: TxnWorld;
   readonly #base: ContextExtra | undefined;
@@ -41,13 +44,13 @@ export class Snapshot implements ReadMarks {
     this.#reading = reading;
   }
 
-  /** The value; undefined when there is none. */
+  /** Returns the value of `key`, or undefined if it does not exist. */
   get(key: Bytes, options: ReadOptions = {}): Promise<Uint8Array | undefined> {
     CALL_OPTIONS.check('snapshot.get', options);
     return this.getStoreKey(this.#world.keys.storeKey(toBytes(key)), options);
   }
 
-  /** Values in the order of `keys`; undefined where there is none. */
+  /** Returns the values in the order of `keys`, with undefined for each key that does not exist. */
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
     CALL_OPTIONS.check('snapshot.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#world.keys.storeKey(toBytes(key)));
@@ -55,7 +58,7 @@ export class Snapshot implements ReadMarks {
     return storeKeys.map((key) => found.get(this.#world.keys.regionKey(key)));
   }
 
-  /** Pairs in key order. Leaving the loop early stops fetching. */
+  /** Iterates over a range in key order. Leaving the loop stops the scan. */
   scan(options: TxnScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
     TXN_SCAN_OPTIONS.check('snapshot.scan', options);
     return this.#scan(ownRange(options));
@@ -66,14 +69,14 @@ export class Snapshot implements ReadMarks {
     for await (const { pairs } of this.steps(rangeOf(this.#world.keys, options), options, limit)) yield* pairs;
   }
 
-  /** With the store key; internal. */
+  /** For internal use. Reads a value by its store key. */
   async getStoreKey(key: Uint8Array, options: ReadOptions): Promise<Uint8Array | undefined> {
     const { keys, commands } = this.#world;
     const place = { key: keys.regionKey(key) };
     return await this.#ask(commands.get, { key, version: this.ts }, place, this.#world.operation('get', options));
   }
 
-  /** What a plan finds in the region where `ranges` begin, backwards: end; internal. */
+  /** For internal use. Runs a coprocessor plan on the first region of `ranges`, or in reverse on the last. */
   async runPlan(
     data: Uint8Array,
     { ranges, reverse, pagingSize }: PlanPart,
@@ -90,7 +93,7 @@ export class Snapshot implements ReadMarks {
     return await this.#ask(commands.plan, request, place, operation.with(withStop(operation.limits, stop)));
   }
 
-  /** One answer of one region, after locks have made way. */
+  /** Sends a request to one region, and retries it after resolving any blocking locks. */
   async #ask<Request extends RegionRequest, Response extends RegionResponse, Output>(
     command: Command<Request, Response, Output | Locked>,
     request: Request,
@@ -108,7 +111,7 @@ export class Snapshot implements ReadMarks {
     }
   }
 
-  /** Values by region key; internal. */
+  /** For internal use. Reads values by store key, and returns them indexed by region key. */
   async getStoreKeys(storeKeys: readonly Uint8Array[], operation: Operation): Promise<Map<string, Uint8Array>> {
     const { keys, commands, resolver } = this.#world;
     await this.#checkAge();
@@ -126,12 +129,12 @@ export class Snapshot implements ReadMarks {
       }
       if (locks.length === 0) return found;
       await this.#wait(locks, await resolver.makeWay(locks, this.ts, this, operation), operation);
-      // Where whole requests were refused it is not known which keys they had: those without a value are asked for again.
+      // If a whole request was rejected, its keys are unknown here, so all keys without a value are read again.
       wanted = all ? wanted.filter((key) => !found.has(keys.regionKey(key))) : locks.map(({ key }) => key);
     }
   }
 
-  /** Pairs with user keys, with the part of the range that they cover; internal. */
+  /** For internal use. Yields pages with user keys, each with the part of the range that it covers. */
   steps(range: StoreRange, options: TxnScanOptions, limit: number): AsyncGenerator<Step, void, undefined> {
     const { reverse = false, keyOnly = false } = options;
     const pageSize = Math.min(pageSizeOf(options), limit);
@@ -171,7 +174,7 @@ export class Snapshot implements ReadMarks {
     }
   }
 
-  /** Pairs with user keys; those that were locked are read one by one. */
+  /** Converts scan entries to key-value pairs with user keys. Keys that were locked are read again separately. */
   async #fill(
     entries: readonly (KvPair | Lock)[],
     locks: readonly Lock[],
@@ -195,7 +198,7 @@ export class Snapshot implements ReadMarks {
     const late = (): ClientError =>
       new KeyLockedError(operation.name, this.#world.keys.userKey(lock.key), lock.startTs);
     if (waitMs > 0) await operation.pause('txnLockFast', 'a key is locked', late, waitMs);
-    else await operation.pause('txnLockGone', 'a lock was in the way', late);
+    else await operation.pause('txnLockGone', 'blocked by a lock', late);
   }
 
   async #checkAge(): Promise<void> {
@@ -207,14 +210,14 @@ export class Snapshot implements ReadMarks {
     return { ...this.#world.route, extra: this.#extra, reading: this.#reading };
   }
 
-  // What the resolver found out
+  // Results of lock resolution
 
-  /** Internal. */
+  /** For internal use. Marks a transaction whose locks this snapshot may ignore. */
   resolved(startTs: bigint): void {
     this.#mark(this.#resolved, startTs);
   }
 
-  /** Internal. */
+  /** For internal use. Marks a transaction whose locks this snapshot may read as committed. */
   committed(startTs: bigint): void {
     this.#mark(this.#committed, startTs);
   }

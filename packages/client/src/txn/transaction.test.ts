@@ -29,7 +29,7 @@ async function write(client: Client, pairs: Readonly<Record<string, string | und
 for (const pessimistic of [false, true]) {
   const kind = pessimistic ? 'pessimistic' : 'optimistic';
 
-  test(`${kind} transaction: reads its own writes, others see them from the commit on`, async () => {
+  test(`${kind} transaction: reads its own writes, which other transactions see after the commit`, async () => {
     const cluster = await TestCluster.start({ txnSplits: ['b', 'd'] });
     const client = await cluster.client();
     await write(client, { a: '1', c: '3', e: '5' });
@@ -67,7 +67,7 @@ for (const pessimistic of [false, true]) {
     await cluster.stop();
   });
 
-  test(`${kind} transaction: insert wants a key without a value`, async () => {
+  test(`${kind} transaction: insert requires that the key does not exist`, async () => {
     const cluster = await TestCluster.start();
     const client = await cluster.client();
     await write(client, { taken: '1' });
@@ -94,7 +94,7 @@ for (const pessimistic of [false, true]) {
   });
 }
 
-test('optimistic transaction: who is first wins, the other one is told by whom', async () => {
+test('optimistic transaction: the first committer wins, and the conflict error identifies it', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   await write(client, { k: '0' });
@@ -135,7 +135,7 @@ test('optimistic transaction: write skew happens, unless what was read is locked
   await cluster.stop();
 });
 
-test('transaction: the end is the end', async () => {
+test('transaction: a finished transaction cannot be used', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   const txn = await client.begin();
@@ -152,7 +152,7 @@ test('transaction: the end is the end', async () => {
   await cluster.stop();
 });
 
-test('transaction: too much is refused before anything is sent', async () => {
+test('transaction: writes beyond the size limits are rejected before anything is sent', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   const txn = await client.begin({ maxTxnBytes: 100 });
@@ -202,7 +202,7 @@ test('transaction: scans merge pages of every size, both ways, with what was wri
   await cluster.stop();
 });
 
-test('transaction: a placement driver that refuses the user ends it at once, not at the deadline', async () => {
+test('transaction: an authentication failure at PD is reported immediately', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   await write(client, { a: '1' });

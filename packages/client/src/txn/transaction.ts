@@ -1,11 +1,11 @@
 /**
- * One transaction. It reads a snapshot of its start and its own writes, keeps writes in memory, and commits all of them at
- * once or none (snapshot isolation: two transactions that write the same key do not both commit; two that only read what
- * the other writes do).
+ * A transaction with snapshot isolation. It reads the snapshot at its start timestamp plus its own writes, buffers
+ * writes in memory, and commits them atomically. Two concurrent transactions that write the same key cannot both
+ * commit, but two that only read what the other writes can (write skew).
  *
- * Keys and values are strings (UTF-8) or bytes, and are copied. Rejects with ClientError only. After an error of `commit` the
- * transaction is over and rolled back, except after UndeterminedError. A program that neither commits nor rolls back a pessimistic
- * transaction keeps its locks until its client is closed.
+ * Keys and values are UTF-8 strings or bytes, and are copied. Methods reject with ClientError only. If `commit` fails,
+ * the transaction is rolled back, except after UndeterminedError. A pessimistic transaction that is neither committed
+ * nor rolled back keeps its locks until its client is closed.
  */
 import { copyBytes, latin1, prefixEnd } from '@tessera/base';
 import type { ContextExtra } from '../call.ts';
@@ -45,7 +45,7 @@ import { detached, WriteBuffer } from './write-buffer.ts';
 
 const DEFAULT_MAX_BYTES = 100 * 1024 * 1024;
 
-/** `undetermined`: the commit was sent, its answer was lost, and the cluster could not be asked. */
+/** The state of a transaction. `undetermined` means that the commit response was lost and the outcome is unknown. */
 export type TransactionState = 'active' | 'committing' | 'committed' | 'rolled back' | 'undetermined';
 
 /** A put, or a deletion if the value is undefined. */
@@ -63,7 +63,7 @@ export interface ReadView {
   readonly options: ReadOptions;
 }
 
-/** What a lock is wanted for. */
+/** The purpose of a lock request. */
 interface LockPurpose {
   readonly returnValues?: boolean;
   readonly mustBeNew?: boolean;
@@ -71,13 +71,14 @@ interface LockPurpose {
 }
 
 /**
- * All or nothing, over any keys and regions. Reads see what was committed when it began, and its own writes, which stay in memory until
- * the commit. Calls may overlap. End it with `commit` or `rollback`; `await using` rolls back what was not committed.
+ * An ACID transaction over any keys and regions, with snapshot isolation. Reads see the data committed before it began,
+ * and its own writes, which are buffered in memory until the commit. Calls may overlap. Finish it with `commit` or
+ * `rollback`. With `await using`, an uncommitted transaction is rolled back automatically.
  */
 export class Transaction {
-  /** It sees what was committed up to here. */
+  /** The start timestamp. The transaction sees all commits up to and including it. */
   readonly startTs: bigint;
-  /** Writes take their locks at once and wait for those of others; else conflicts show in `commit`. */
+  /** If true, writes lock their keys immediately and wait for other locks. Otherwise `commit` detects conflicts. */
   readonly isPessimistic: boolean;
   readonly #world: TxnWorld;
   readonly #options: BeginOptions;
@@ -111,19 +112,19 @@ export class Transaction {
     this.#locks = new PessimisticLocks(world, startTs, this.#extra, this.#heartbeat);
   }
 
-  /** Calls of a transaction that is not active reject with TransactionEndedError. */
+  /** The current state. Unless it is 'active', reads, writes and `commit` reject with {@link TransactionEndedError}. */
   get state(): TransactionState {
     return this.#state;
   }
 
-  /** Of `client.transaction`: whether this transaction would write what others wait for. */
+  /** Used by `client.transaction` to check whether this transaction writes a key on which other ones are queued. */
   hasWritten({ key, isPrefix }: Claim): boolean {
     return isPrefix ? this.#buffer.touches({ start: key, end: prefixEnd(key) }) : this.#buffer.get(key) !== undefined;
   }
 
   // Reads
 
-  /** The value; undefined when there is none. */
+  /** Returns the value of `key`, or undefined if it does not exist. */
   async get(key: Bytes, options: ReadOptions = {}): Promise<Uint8Array | undefined> {
     CALL_OPTIONS.check('txn.get', options);
     const storeKey = this.#start(key);
@@ -132,7 +133,7 @@ export class Transaction {
     return await this.#snapshot.getStoreKey(storeKey, this.#limited(options));
   }
 
-  /** Values in the order of `keys`; undefined where there is none. */
+  /** Returns the values in the order of `keys`, with undefined for each key that does not exist. */
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
     CALL_OPTIONS.check('txn.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#start(key));
@@ -141,7 +142,7 @@ export class Transaction {
     return storeKeys.map((key) => this.#newest(key, found.get(this.#world.keys.regionKey(key))));
   }
 
-  /** Pairs in key order, with what this transaction has written. Leaving the loop early stops fetching. */
+  /** Iterates over a range in key order, including this transaction's own writes. Leaving the loop stops the scan. */
   scan(options: TxnScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
     TXN_SCAN_OPTIONS.check('txn.scan', options);
     return this.#scan(ownRange(options));
@@ -152,7 +153,7 @@ export class Transaction {
     const { keys } = this.#world;
     const { limit = Number.POSITIVE_INFINITY, reverse = false, keyOnly = false } = options;
     const range = rangeOf(keys, options);
-    // What is deleted here counts for the store: then it cannot be told how many pairs are wanted.
+    // Keys deleted in this transaction still count toward the store's limit, so the limit cannot be pushed down.
     const storeLimit = limit > 0 && this.#buffer.touches(range) ? Number.POSITIVE_INFINITY : limit;
     let left = limit;
     for await (const { pairs, covered } of this.#snapshot.steps(range, this.#limited(options), storeLimit)) {
@@ -175,7 +176,7 @@ export class Transaction {
 
   // Writes
 
-  /** In pessimistic transactions this locks the key, as all writes do. */
+  /** Writes a value. In a pessimistic transaction this locks the key, as every write does. */
   async put(key: Bytes, value: Bytes, options: LockOptions = {}): Promise<void> {
     TXN_PUT_OPTIONS.check('txn.put', options);
     const storeKey = this.#start(key);
@@ -183,7 +184,7 @@ export class Transaction {
     await this.#write([storeKey], {}, options, () => this.#buffer.put(storeKey, bytes));
   }
 
-  /** As many puts, with one round of locking. */
+  /** Writes many values. A pessimistic transaction locks all their keys in one operation. */
   async batchPut(pairs: Iterable<readonly [Bytes, Bytes]>, options: LockOptions = {}): Promise<void> {
     TXN_PUT_OPTIONS.check('txn.batchPut', options);
     const writes = Array.from(pairs, ([key, value]) => ({ key: this.#start(key), value: own(value) }));
@@ -218,8 +219,8 @@ export class Transaction {
   }
 
   /**
-   * Puts a value where there must be none: otherwise AlreadyExistsError, here in pessimistic transactions, from `commit` in
-   * optimistic ones.
+   * Writes a value for a key that must not exist. If it does, a pessimistic transaction rejects here with {@link
+   * AlreadyExistsError}, and an optimistic one rejects in `commit`.
    */
   async insert(key: Bytes, value: Bytes, options: LockOptions = {}): Promise<void> {
     TXN_PUT_OPTIONS.check('txn.insert', options);
@@ -232,7 +233,7 @@ export class Transaction {
     else insert();
   }
 
-  /** Deleting a key that is not there succeeds. */
+  /** Deletes a key. Deleting a key that does not exist succeeds. */
   async delete(key: Bytes, options: LockOptions = {}): Promise<void> {
     LOCK_OPTIONS.check('txn.delete', options);
     const storeKey = this.#start(key);
@@ -242,8 +243,8 @@ export class Transaction {
   // Locks
 
   /**
-   * Nobody else changes these keys before this transaction ends: locked now (pessimistic), or found out by `commit`
-   * (optimistic: WriteConflictError).
+   * Ensures that no other transaction changes these keys before this one finishes. A pessimistic transaction locks them
+   * now. An optimistic one checks them in `commit`, which rejects with {@link WriteConflictError}.
    */
   async lockKeys(keys: Iterable<Bytes>, options: LockKeysOptions = {}): Promise<void> {
     LOCK_KEYS_OPTIONS.check('txn.lockKeys', options);
@@ -251,22 +252,26 @@ export class Transaction {
     await this.#lock(storeKeys, { isShared: options.shared === true }, options);
   }
 
-  /** The newest committed value, or the own one; locked as by {@link Transaction.lockKeys}. In optimistic transactions the snapshot's. */
+  /**
+   * Locks a key like {@link Transaction.lockKeys} and returns its value. That is the transaction's own write if there
+   * is one. Otherwise it is the newest committed value in a pessimistic transaction, and the snapshot's value in an
+   * optimistic one.
+   */
   async getForUpdate(key: Bytes, options: LockOptions = {}): Promise<Uint8Array | undefined> {
     return (await this.batchGetForUpdate([key], options))[0];
   }
 
-  /** As {@link Transaction.getForUpdate}, in the order of `keys`. */
+  /** Like {@link Transaction.getForUpdate} for many keys. Returns the values in the order of `keys`. */
   batchGetForUpdate(keys: Iterable<Bytes>, options: LockOptions = {}): Promise<(Uint8Array | undefined)[]> {
     return this.#getLocked(keys, false, options);
   }
 
-  /** As {@link Transaction.getForUpdate}, with a shared lock: see {@link LockKeysOptions.shared}. */
+  /** Like {@link Transaction.getForUpdate}, but takes a shared lock. See {@link LockKeysOptions.shared}. */
   async getForShare(key: Bytes, options: LockOptions = {}): Promise<Uint8Array | undefined> {
     return (await this.#getLocked([key], true, options))[0];
   }
 
-  /** As {@link Transaction.getForShare}, in the order of `keys`. */
+  /** Like {@link Transaction.getForShare} for many keys. Returns the values in the order of `keys`. */
   batchGetForShare(keys: Iterable<Bytes>, options: LockOptions = {}): Promise<(Uint8Array | undefined)[]> {
     return this.#getLocked(keys, true, options);
   }
@@ -287,11 +292,12 @@ export class Transaction {
     return storeKeys.map((key) => this.#newest(key, values.get(latin1(key))));
   }
 
-  // The end
+  // Commit and rollback
 
   /**
-   * The commit timestamp; the start timestamp when nothing was written. UndeterminedError: the answer was lost, it may be
-   * committed or not. Waits for writes that nobody has awaited: they belong to it.
+   * Commits the transaction, including pending writes that were not awaited. Returns the commit timestamp, or the start
+   * timestamp if nothing was written. Rejects with {@link UndeterminedError} if the response was lost and the outcome
+   * is unknown.
    */
   async commit(options: CallOptions = {}): Promise<bigint> {
     CALL_OPTIONS.check('txn.commit', options);
@@ -330,8 +336,9 @@ export class Transaction {
   }
 
   /**
-   * `limit` is asked at the commit until which timestamp that may be, or refuses it by an error; again when it takes longer. Only the
-   * first one of an owner counts; internal.
+   * For internal use. Registers a function that returns the maximum commit timestamp, or throws to prevent the commit.
+   * It is called when the commit starts, and again if that limit is exceeded. Only the first function of each owner is
+   * kept.
    */
   limitCommit(owner: object, limit: () => Promise<bigint>): void {
     if (!this.#commitLimits.has(owner)) this.#commitLimits.set(owner, limit);
@@ -346,14 +353,14 @@ export class Transaction {
     return least;
   }
 
-  /** Gives up all writes and locks. Does nothing when the transaction has ended. */
+  /** Discards all writes and releases all locks. It has no effect if the transaction is no longer active. */
   async rollback(): Promise<void> {
     if (this.#state !== 'active') return;
     this.#end('rolled back');
     await this.#locks.release([...this.#locks.held.values()].filter(({ isHeld }) => isHeld));
   }
 
-  /** `await using`: rolls back what was not committed. */
+  /** Rolls back the transaction unless it was committed. Called by `await using`. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.rollback();
   }
@@ -362,7 +369,7 @@ export class Transaction {
     return this.#world.operation(name, this.#limited(options));
   }
 
-  /** What the transaction was begun with holds for its calls that say nothing else. */
+  /** Applies the transaction's timeout and signal to a call that does not specify its own. */
   #limited<O extends CallOptions>(options: O): O {
     return this.#limits === undefined ? options : { ...this.#limits, ...options };
   }
@@ -376,7 +383,7 @@ export class Transaction {
     if (this.#state !== 'active') throw new TransactionEndedError(this.startTs, this.#state);
   }
 
-  /** The store key, owned. */
+  /** Validates the state and the key, and returns a private copy of the store key. */
   #start(key: Bytes): Uint8Array {
     this.#check();
     if (key.length === 0) throw new InvalidArgumentError('a key must not be empty');
@@ -388,7 +395,7 @@ export class Transaction {
     return written === undefined ? committed : detached(written.value);
   }
 
-  /** What is written is locked before, in pessimistic transactions. */
+  /** Runs `write`. A pessimistic transaction locks the keys first. */
   async #write(
     storeKeys: readonly Uint8Array[],
     purpose: LockPurpose,
@@ -399,7 +406,7 @@ export class Transaction {
     else write();
   }
 
-  /** Values by latin1 name, for pessimistic transactions; `then` belongs to the call. */
+  /** Locks keys. A pessimistic transaction runs `then` as part of the call, and returns values by latin1 key. */
   async #lock(
     storeKeys: readonly Uint8Array[],
     { returnValues = false, mustBeNew = false, isShared = false }: LockPurpose,
@@ -436,7 +443,7 @@ export class Transaction {
     }
   }
 
-  /** Rolled back while they were waited for, as when another call of a `Promise.all` has failed. */
+  /** Releases locks that were granted after a rollback, for example because another call in a `Promise.all` failed. */
   async #giveBack(locks: readonly { readonly key: Uint8Array }[]): Promise<never> {
     this.#heartbeat.stop();
     await this.#locks.release(locks);

@@ -1,6 +1,7 @@
 /**
- * The transactional commands of a store: how each is sent and what its answer means here. All may be sent again, because
- * stores know a transaction by its start timestamp. Locks of others come back as {@link Locked}, values.
+ * The transactional store commands: how each is sent and how its response is interpreted. All are safe to retry,
+ * because stores identify a transaction by its start timestamp. Locks of other transactions are returned as {@link
+ * Locked} values, not thrown.
  */
 import { copyBytes } from '@tessera/base';
 import type * as coprocessor from '@tessera/proto/coprocessor';
@@ -20,25 +21,25 @@ import { cutRanges } from './plan-ranges.ts';
 
 type Open<Init> = Omit<Init, 'context'> & RegionRequest;
 
-/** Found pairs, by store key, and what stood in the way. */
+/** The result of a batch read: the entries found, with store keys, and the locks that blocked other keys. */
 export interface BatchRead {
   readonly pairs: readonly KvPair[];
   readonly locks: readonly Lock[];
-  /** The whole request was refused, not single keys. */
+  /** Whether the whole request was rejected, rather than individual keys. */
   readonly all: boolean;
 }
 
 export interface ScanPage {
-  /** In the order of the walk; keys are store keys. A lock stands where its key's pair belongs. */
+  /** The entries in scan order, with store keys. A locked key is represented by its lock. */
   readonly entries: readonly (KvPair | Lock)[];
-  /** The lock that the whole request was refused for. */
+  /** The lock that caused the whole request to be rejected. */
   readonly refusedFor: Lock | undefined;
   readonly region: CachedRegion;
-  /** The region stopped at the limit. */
+  /** Whether the region stopped at the limit. */
   readonly full: boolean;
 }
 
-/** Bounds as the user has them: a reverse scan is cut to each region it goes to. */
+/** A scan request that keeps the caller's bounds, because it is clipped again for each region that it is sent to. */
 export type ScanRequest = Open<kvrpcpb.ScanRequestInit> & {
   readonly lower: Uint8Array;
   readonly upper: Uint8Array;
@@ -46,17 +47,17 @@ export type ScanRequest = Open<kvrpcpb.ScanRequestInit> & {
   endKey: Uint8Array;
 };
 
-/** The ranges of a plan as its user has them: each region gets those parts that it holds. */
+/** A coprocessor request that keeps the caller's ranges. Each region receives only the parts that it contains. */
 export type PlanRequest = Open<coprocessor.RequestInit> & {
   readonly wanted: readonly StoreRange[];
   ranges: readonly coprocessor.KeyRangeInit[];
 };
 
 export interface PlanPage {
-  /** A `tipb.SelectResponse`. */
+  /** An encoded `tipb.SelectResponse`. */
   readonly data: Uint8Array;
   readonly region: CachedRegion;
-  /** What a page has covered; undefined: all that the region holds. */
+  /** The range that this page covers, or undefined if it covers the whole region. */
   readonly covered: StoreRange | undefined;
 }
 
@@ -66,9 +67,9 @@ export interface Prewritten {
 }
 
 export interface PessimisticallyLocked {
-  /** In the order of the request, when asked for; undefined where there is none. */
+  /** The values in request order, if they were requested, with undefined for each key that does not exist. */
   readonly values: readonly (Uint8Array | undefined)[];
-  /** Not 0: locked although the key was committed after the request's timestamp, then. */
+  /** If not 0, the key was locked despite a commit at this timestamp, which is newer than that of the request. */
   readonly conflictTs: bigint;
 }
 
@@ -79,7 +80,7 @@ export interface CheckedStatus {
   readonly primary: Lock | undefined;
 }
 
-/** The two answers that say the primary is not what the lock says. */
+/** The two responses which indicate that the primary key does not match the lock. */
 export const TXN_NOT_FOUND: unique symbol = Symbol('txn not found');
 export const PRIMARY_MISMATCH: unique symbol = Symbol('primary mismatch');
 
@@ -90,7 +91,7 @@ export interface CheckedSecondaries {
 
 export interface ScannedLocks {
   readonly locks: readonly Lock[];
-  /** Several transactions share the last key: the limit may have cut off some of them. */
+  /** Whether the last key has a shared lock, in which case the limit may have omitted some of its holders. */
   readonly endsShared: boolean;
   readonly region: CachedRegion;
 }
@@ -171,12 +172,12 @@ function readCommands(keys: KeySpace, slab: ValueSlab) {
   return { get, batchGet, scan, plan } as const;
 }
 
-/** Stores refuse ranges that leave the region. */
+/** Clips ranges to the region, because stores reject ranges that extend beyond it. */
 function cutToRegion(keys: KeySpace, ranges: readonly StoreRange[], region: CachedRegion): StoreRange[] {
   return cutRanges(ranges, { start: keys.startOf(region.start), end: keys.endOf(region.end) });
 }
 
-/** Stores refuse a scan that begins outside of the region or would go on behind it. */
+/** Clips a scan to the region, because stores reject a scan that starts or ends outside it. */
 function fitScan(keys: KeySpace, request: ScanRequest, region: CachedRegion): void {
   const start = keys.startOf(region.start);
   const end = keys.endOf(region.end);
@@ -184,7 +185,7 @@ function fitScan(keys: KeySpace, request: ScanRequest, region: CachedRegion): vo
   const first = Buffer.compare(start, lower) > 0 ? start : lower;
   const last = upper.length === 0 || (end.length > 0 && Buffer.compare(end, upper) < 0) ? end : upper;
   if (request.reverse === true) {
-    // Backwards an empty start is the smallest key to them, not the end of all.
+    // In a reverse scan, stores treat an empty start key as the smallest key, not as unbounded.
     request.startKey = last.length === 0 ? BEYOND_KEYS : last;
     request.endKey = first;
   } else {
@@ -204,7 +205,7 @@ function writeCommands(keys: KeySpace, slab: ValueSlab) {
       keyErrors('KvPrewrite', keys, errors) ?? { minCommitTs, onePcCommitTs },
   };
 
-  /** The commit timestamp. */
+  /** Returns the commit timestamp. */
   const commit: Command<Open<kvrpcpb.CommitRequestInit>, kvrpcpb.CommitResponse, bigint | CommitTsTooSmall> = {
     name: 'KvCommit',
     kind: 'commit',
@@ -264,7 +265,7 @@ function endCommands(keys: KeySpace) {
     output: ({ error }) => done('KvBatchRollback', keys, error === undefined ? [] : [error]),
   };
 
-  /** The time to live in force; undefined: the lock is gone. */
+  /** Returns the current TTL, or undefined if the lock no longer exists. */
   const txnHeartBeat: Command<
     Open<kvrpcpb.TxnHeartBeatRequestInit>,
     kvrpcpb.TxnHeartBeatResponse,
@@ -345,7 +346,7 @@ function lockCommands(keys: KeySpace) {
   return { checkTxnStatus, checkSecondaryLocks, resolveLock, scanLock } as const;
 }
 
-/** For commands that are not stopped by locks: one that is reported is an error like any other. */
+/** Converts the errors of a command that locks should not block. A reported lock is treated as an ordinary error. */
 function done(name: string, keys: KeySpace, errors: readonly kvrpcpb.KeyError[]): ClientError | undefined {
   const failure = keyErrors(name, keys, errors);
   if (!(failure instanceof Locked)) return failure;

@@ -1,14 +1,15 @@
 /**
- * What a transaction can fail with, beside the errors of any call. `retryable` says whether the same transaction, begun
- * again, may well succeed: `client.transaction` does that by itself.
+ * Errors that are specific to transactions. `retryable` indicates whether running the transaction again may succeed,
+ * which `client.transaction` does automatically.
  */
-import { type ErrorDetails, toHex } from '@tessera/base';
+import type { ErrorDetails } from '@tessera/base';
 import { ClientError, type ClientErrorOptions, DeadlineExceededError } from '../errors.ts';
+import { quoteKey } from '../quote-key.ts';
 
-/** The base of all of them. The transaction did not commit. */
+/** The base class of transaction errors. The transaction did not commit. */
 export class TransactionError extends ClientError {
   override name = 'TransactionError';
-  /** The same work, begun again, may well succeed. */
+  /** Whether running the transaction again from the start may succeed. */
   readonly retryable: boolean;
   constructor(code: string, message: string, retryable: boolean, options?: ClientErrorOptions) {
     super(code, message, options);
@@ -16,19 +17,19 @@ export class TransactionError extends ClientError {
   }
 }
 
-/** The transaction that was first, and where. */
+/** Describes a write conflict between two transactions. */
 export interface Conflict {
-  /** The user's key. */
+  /** The key on which the transactions conflict. */
   readonly key: Uint8Array;
-  /** Of the transaction that lost, as the store has it. */
+  /** The primary key of the failed transaction, as reported by the store. */
   readonly primary: Uint8Array;
-  /** Of the transaction that lost. */
+  /** The start timestamp of the failed transaction. */
   readonly startTs: bigint;
-  /** Of the transaction that was first. */
+  /** The start timestamp of the conflicting transaction. */
   readonly conflictStartTs: bigint;
-  /** 0: it is not known, or was rolled back. */
+  /** The commit timestamp of the conflicting transaction, or 0 if it is unknown or was rolled back. */
   readonly conflictCommitTs: bigint;
-  /** As in kvrpcpb: Optimistic, PessimisticRetry, SelfRolledBack, ... */
+  /** The name of the `kvrpcpb` conflict reason, such as Optimistic, PessimisticRetry or SelfRolledBack. */
   readonly reason: string;
 }
 
@@ -38,7 +39,7 @@ export class WriteConflictError extends TransactionError {
   readonly conflict: Conflict;
   constructor(conflict: Conflict, options?: ClientErrorOptions) {
     const { key, startTs, conflictStartTs, conflictCommitTs, reason } = conflict;
-    const text = `write conflict (${reason}) on key ${toHex(key)}: transaction ${startTs} lost to ${conflictStartTs}`;
+    const text = `write conflict (${reason}) on key ${quoteKey(key)}: transaction ${startTs} conflicts with transaction ${conflictStartTs}; retry the transaction`;
     super('Client:WriteConflict', text, true, {
       ...options,
       details: { startTs, conflictStartTs, conflictCommitTs, reason },
@@ -47,26 +48,29 @@ export class WriteConflictError extends TransactionError {
   }
 }
 
-/** Transaction `txn` waits for the lock that `waitsFor` has on `key` (as the store has it); both by their start timestamps. */
+/**
+ * One edge of a deadlock cycle: transaction `txn` waits for the lock that `waitsFor` holds on `key`. Both are
+ * identified by their start timestamps.
+ */
 export interface DeadlockLink {
   readonly txn: bigint;
   readonly waitsFor: bigint;
   readonly key: Uint8Array;
 }
 
-/** Waiting for this lock would never end: its holder waits for us. */
+/** Waiting for a lock would cause a deadlock, because its holder is waiting for this transaction. */
 export class DeadlockError extends TransactionError {
   override name = 'DeadlockError';
-  /** The user's key whose lock was wanted. */
+  /** The key that this transaction tried to lock. */
   readonly key: Uint8Array;
-  /** Start timestamp of who holds it. */
+  /** The start timestamp of the lock holder. */
   readonly lockTs: bigint;
-  /** Which transaction waits for which; empty from stores that do not say. */
+  /** The cycle of waiting transactions. It is empty if the store does not report it. */
   readonly waitChain: readonly DeadlockLink[];
   constructor(key: Uint8Array, lockTs: bigint, waitChain: readonly DeadlockLink[], keyHash: bigint) {
     super(
       'Client:Deadlock',
-      `deadlock: key ${toHex(key)} is locked by transaction ${lockTs}, which waits for us`,
+      `deadlock: key ${quoteKey(key)} is locked by transaction ${lockTs}, which is waiting for this transaction; retry the transaction`,
       true,
       {
         details: { lockTs, keyHash },
@@ -78,27 +82,27 @@ export class DeadlockError extends TransactionError {
   }
 }
 
-/** `insert` met a value. */
+/** `insert` was called for a key that already exists. */
 export class AlreadyExistsError extends TransactionError {
   override name = 'AlreadyExistsError';
-  /** The user's key. */
+  /** The key that already exists. */
   readonly key: Uint8Array;
   constructor(key: Uint8Array) {
-    super('Client:AlreadyExists', `key ${toHex(key)} exists already`, false);
+    super('Client:AlreadyExists', `key ${quoteKey(key)} already exists`, false);
     this.key = key;
   }
 }
 
-/** The lock of a key was not free within `lockWaitMs`, or, with `lockWaitMs: 0`, at once. The transaction is as before. */
+/** A lock could not be acquired within `lockWaitMs`. The transaction remains active and unchanged. */
 export class LockWaitTimeoutError extends TransactionError {
   override name = 'LockWaitTimeoutError';
-  /** The user's key. */
+  /** The key that this transaction tried to lock. */
   readonly key: Uint8Array;
-  /** Start timestamp of who holds its lock. */
+  /** The start timestamp of the lock holder. */
   readonly lockTs: bigint;
   constructor(key: Uint8Array, lockTs: bigint, waitedMs: number) {
-    const how = waitedMs > 0 ? `was not released within ${waitedMs} ms` : 'is taken';
-    super('Client:LockWaitTimeout', `the lock of key ${toHex(key)} ${how} (transaction ${lockTs})`, false, {
+    const how = waitedMs > 0 ? `was not released within ${waitedMs} ms` : 'is held by another transaction';
+    super('Client:LockWaitTimeout', `the lock on key ${quoteKey(key)} ${how} (transaction ${lockTs})`, false, {
       details: { lockTs, waitedMs },
     });
     this.key = key;
@@ -106,7 +110,7 @@ export class LockWaitTimeoutError extends TransactionError {
   }
 }
 
-/** More bytes or keys than a transaction may have, or one entry that is too large. Nothing of it was sent. */
+/** The transaction or one of its entries exceeds the maximum size. The write was not sent. */
 export class TxnTooLargeError extends TransactionError {
   override name = 'TxnTooLargeError';
   constructor(message: string, details: ErrorDetails) {
@@ -114,7 +118,7 @@ export class TxnTooLargeError extends TransactionError {
   }
 }
 
-/** Rolled back: by another transaction because its locks had expired, or because the store said so. */
+/** The transaction was rolled back, either by another transaction after its locks expired, or by the store. */
 export class TransactionAbortedError extends TransactionError {
   override name = 'TransactionAbortedError';
   constructor(message: string, retryable: boolean, options?: ClientErrorOptions) {
@@ -122,7 +126,7 @@ export class TransactionAbortedError extends TransactionError {
   }
 }
 
-/** The timestamp is so old that versions it would see may be gone. */
+/** The timestamp is before the GC safe point, so the versions that it needs may have been garbage-collected. */
 export class SnapshotTooOldError extends TransactionError {
   override name = 'SnapshotTooOldError';
   constructor(ts: bigint, safePoint: bigint) {
@@ -132,7 +136,7 @@ export class SnapshotTooOldError extends TransactionError {
   }
 }
 
-/** The transaction was committed or rolled back before. */
+/** The transaction has already been committed or rolled back. */
 export class TransactionEndedError extends TransactionError {
   override name = 'TransactionEndedError';
   constructor(startTs: bigint, state: string) {
@@ -140,15 +144,15 @@ export class TransactionEndedError extends TransactionError {
   }
 }
 
-/** A key was locked by a living transaction until the deadline. */
+/** A live transaction held the lock on a key until the deadline passed. */
 export class KeyLockedError extends DeadlineExceededError {
   override name = 'KeyLockedError';
-  /** The user's key. */
+  /** The locked key. */
   readonly key: Uint8Array;
-  /** Start timestamp of who holds its lock. */
+  /** The start timestamp of the lock holder. */
   readonly lockTs: bigint;
   constructor(what: string, key: Uint8Array, lockTs: bigint, options?: ClientErrorOptions) {
-    const text = `${what}: key ${toHex(key)} was locked by transaction ${lockTs} until the deadline`;
+    const text = `${what}: key ${quoteKey(key)} was locked by transaction ${lockTs} until the deadline`;
     super(text, { ...options, details: { lockTs } }, 'Client:KeyIsLocked');
     this.key = key;
     this.lockTs = lockTs;

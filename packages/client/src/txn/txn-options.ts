@@ -1,4 +1,4 @@
-/** What transactions and snapshots take, and how it is checked. */
+/** The options of transactions and snapshots, and their validation. */
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { CommandPri, IsolationLevel } from '@tessera/proto/kvrpcpb';
 import type { ContextExtra, ReplicaChoice } from '../call.ts';
@@ -9,63 +9,66 @@ import type { CallOptions } from '../router.ts';
 
 export { rangeOf } from '../raw-options.ts';
 
-/** Of reads of a transaction or a snapshot. */
+/** Options of reads in a transaction or snapshot. */
 export type ReadOptions = CallOptions;
 
-/** Of scans of a transaction or a snapshot. */
+/** Options of scans in a transaction or snapshot. */
 export interface TxnScanOptions extends ReadOptions {
   /** Only the keys that start with this prefix. With `start` or `end`, only those that are also in that range. */
   readonly prefix?: Bytes;
-  /** Inclusive. Default: the first key. */
+  /** The start of the range, inclusive. Default: the first key. */
   readonly start?: Bytes;
-  /** Exclusive. Default: after the last key. */
+  /** The end of the range, exclusive. Default: unbounded. */
   readonly end?: Bytes;
-  /** Pairs in all. Default: no limit. */
+  /** The maximum number of entries to return. Default: no limit. */
   readonly limit?: number;
-  /** From the end of the range to its start. */
+  /** Scans in descending key order. */
   readonly reverse?: boolean;
-  /** Values stay empty. */
+  /** Returns only keys, with empty values. */
   readonly keyOnly?: boolean;
-  /** Pairs fetched at a time, 1 to 10,240. Default 256. `timeoutMs` is for each page. */
+  /** The number of entries per request, from 1 to 10,240. `timeoutMs` applies to each page. Default: 256. */
   readonly pageSize?: number;
 }
 
-/** Which requests stores prefer when they have a choice. */
+/** The scheduling priority of requests in the stores. */
 export type Priority = 'low' | 'normal' | 'high';
 
-/** How a snapshot is read. */
+/** Options that control how a snapshot is read. */
 export interface SnapshotOptions {
-  /** Which replicas answer reads. Default 'leader'. Answers are as fresh from all of them. */
+  /** The replicas that serve reads. Follower reads are as up to date as leader reads. Default: 'leader'. */
   readonly replicaRead?: 'leader' | 'follower' | 'any';
   /**
-   * Any replica answers by itself when it knows that nothing more can be committed before the snapshot's timestamp, which must
-   * be in the past for that (seconds, up to the stores' `resolved-ts.advance-ts-interval`); otherwise the leader does.
+   * Lets any replica serve the read without contacting the leader, if its resolved timestamp has passed the snapshot's
+   * timestamp. Otherwise the leader serves it. The snapshot must be some seconds old for this, up to the stores'
+   * `resolved-ts.advance-ts-interval`.
    */
   readonly staleRead?: boolean;
-  /** Default 'normal'. */
+  /** The scheduling priority of the requests. Default: 'normal'. */
   readonly priority?: Priority;
-  /** 'RC' reads what is committed now, without regard to locks. Default 'SI'. */
+  /** The isolation level: snapshot isolation ('SI'), or read committed ('RC'), which ignores locks. Default: 'SI'. */
   readonly isolation?: 'SI' | 'RC';
-  /** The stores' block caches are left alone: for scans of everything. */
+  /** Does not add the blocks that are read to the stores' block cache. Use it for full scans. */
   readonly notFillCache?: boolean;
 }
 
-/** How a transaction reads, locks and commits. `timeoutMs` and `signal` are for each of its calls that has none of its own. */
+/** Options of a transaction. `timeoutMs` and `signal` apply to each of its calls that does not specify its own. */
 export interface BeginOptions extends Omit<SnapshotOptions, 'staleRead' | 'isolation'>, CallOptions {
-  /** Keys are locked when they are written, not at the end: waits instead of conflicts. Default false. */
+  /** Locks keys when they are written, so that transactions wait instead of conflicting at commit. Default: false. */
   readonly pessimistic?: boolean;
-  /** Committed after one round instead of two, where the stores allow it. Default true. */
+  /** Uses async commit, which takes one round trip instead of two, where the stores allow it. Default: true. */
   readonly asyncCommit?: boolean;
-  /** No locks at all when everything is in one region. Default true. */
+  /**
+   * Uses one-phase commit, which writes no locks, if the transaction fits in one request to one region. Default: true.
+   */
   readonly onePc?: boolean;
   /**
-   * Leaves out the timestamp that orders asynchronous and one-phase commits after everything that was committed before them
-   * anywhere: only transactions that read or wrote the same keys are ordered. One question to PD less. Default false.
+   * Saves one PD request in async and one-phase commits. The commit is then ordered only relative to transactions that
+   * read or wrote the same keys, not after every earlier commit in the cluster. Default: false.
    */
   readonly causalConsistency?: boolean;
-  /** How long to wait for the lock of another transaction; 0: not at all. Default: until the call's deadline. */
+  /** How long to wait for another transaction's lock. 0 fails immediately. Default: until the call's deadline. */
   readonly lockWaitMs?: number;
-  /** Limit of keys and values together. Default 100 MiB. */
+  /** The maximum total size of the keys and values written. Default: 100 MiB. */
   readonly maxTxnBytes?: number;
 }
 
@@ -78,8 +81,9 @@ export interface LockOptions extends CallOptions {
 /** Options of `Transaction.lockKeys`. */
 export interface LockKeysOptions extends LockOptions {
   /**
-   * Other transactions may lock these keys in share mode too, and nobody may write them, this transaction included. For pessimistic
-   * transactions that have written or locked another key before; optimistic ones take it for an ordinary lock. Default false.
+   * Takes shared locks. Other transactions may also lock these keys in share mode, but no transaction may write them,
+   * including this one. A pessimistic transaction must have written or locked another key first. An optimistic
+   * transaction treats a shared lock as an ordinary one. Default: false.
    */
   readonly shared?: boolean;
 }
@@ -90,9 +94,10 @@ const PRIORITIES: Readonly<Record<Priority, kvrpcpb.CommandPri>> = {
   high: CommandPri.High,
 };
 
-/** Undefined when there is nothing to say: requests then share the context of their region. */
+/** Returns the additional request context, or undefined if requests can share the context of their region. */
 export function extraOf({ priority = 'normal', isolation = 'SI', notFillCache = false }: SnapshotOptions) {
-  if (PRIORITIES[priority] === undefined) throw new InvalidArgumentError(`no such priority: "${priority}"`);
+  if (PRIORITIES[priority] === undefined)
+    throw new InvalidArgumentError(`priority must be one of low, normal, high, not "${priority}"`);
   if (isolation !== 'SI') checkChoice('isolation', isolation, ['SI', 'RC']);
   if (priority === 'normal' && isolation === 'SI' && !notFillCache) return undefined;
   const isolationLevel = isolation === 'RC' ? IsolationLevel.RC : IsolationLevel.SI;

@@ -1,4 +1,4 @@
-/** What all transactions of a client share. */
+/** The state that all transactions of a client share. */
 import type { Env } from '@tessera/env';
 import type { PdClient } from '@tessera/pd-client';
 import { AbortedError } from '../errors.ts';
@@ -21,16 +21,16 @@ export class TxnWorld {
   readonly pd: PdClient;
   readonly router: Router;
   readonly keys: KeySpace;
-  /** Of requests that say nothing beside their region. */
+  /** The route of requests that need no additional context. */
   readonly route: Route;
   readonly commands: TxnCommands;
   readonly background: Background;
   readonly resolver: LockResolver;
   readonly safePoints: SafePoints;
   readonly conflicts: ConflictQueues;
-  /** API V2. */
+  /** The keyspace ID in API V2, otherwise undefined. */
   readonly keyspaceId: number | undefined;
-  /** Transactions that began before are over: no client but this one is there. 0n: others may be. */
+  /** If this is the only client, transactions that began before this timestamp are dead. Otherwise it is 0n. */
   readonly aloneSince: bigint;
 
   constructor(
@@ -59,7 +59,7 @@ export class TxnWorld {
     return Operation.start(this.env, this.router, name, options);
   }
 
-  /** Larger than every timestamp before. Rejects with ClientError only. */
+  /** Returns a timestamp that is greater than all earlier ones. Rejects with ClientError only. */
   async timestamp(operation: Operation): Promise<bigint> {
     for (;;) {
       const { signal } = operation.limits;
@@ -69,7 +69,7 @@ export class TxnWorld {
       } catch (error) {
         const fatal = fatalPdError(error, operation.name);
         if (fatal !== undefined) throw fatal;
-        await operation.pause('pdRpc', `no timestamp (${(error as Error).message})`);
+        await operation.pause('pdRpc', `cannot get a timestamp from PD (${(error as Error).message})`);
       }
     }
   }

@@ -1,23 +1,24 @@
 /**
- * What a transaction will write, in memory until it commits: its own reads see it, its scans merge it with the snapshot.
+ * Buffers the writes of a transaction in memory until it commits. The transaction's reads see them, and its scans merge
+ * them with the snapshot.
  *
- * Keys are latin1 strings of store keys, which order like bytes. Order is made when somebody asks for it: transactions that
- * never scan do not pay for it.
+ * Keys are latin1 strings of store keys, which sort like bytes. They are sorted lazily, so transactions that never scan
+ * do not pay for sorting.
  */
 import { latin1, lowerBound } from '@tessera/base';
 import type { StoreRange } from '../fan-out.ts';
 import type { KvPair } from '../kv-pair.ts';
 import { AlreadyExistsError, TxnTooLargeError } from './txn-errors.ts';
 
-/** client-go's: far below what a raft entry may hold (8 MiB), with room for what else is in it. */
+/** client-go's limit. It leaves space for overhead within the maximum size of a Raft entry (8 MiB). */
 const MAX_ENTRY_BYTES = 6 * 1024 * 1024;
 
 export interface BufferedWrite {
-  /** Store key. */
+  /** The store key. */
   readonly key: Uint8Array;
-  /** Undefined: deleted. */
+  /** The value, or undefined for a deletion. */
   readonly value: Uint8Array | undefined;
-  /** The key must have no value before the transaction. */
+  /** Whether the key must not have existed before the transaction. */
   readonly mustBeNew: boolean;
 }
 
@@ -46,7 +47,7 @@ export class WriteBuffer {
     return this.#sizeBytes;
   }
 
-  /** In no particular order. */
+  /** Returns the writes in no particular order. */
   writes(): Iterable<BufferedWrite> {
     return this.#writes.values();
   }
@@ -76,7 +77,9 @@ export class WriteBuffer {
     for (const [name, write] of writes) this.#store(name, write);
   }
 
-  /** `isNew`: it is known already that the key has no value. Throws AlreadyExistsError when this transaction wrote one. */
+  /**
+   * `isNew` means that the key is already known not to exist. Throws AlreadyExistsError if this transaction wrote it.
+   */
   insert(key: Uint8Array, value: Uint8Array, userKey: Uint8Array, isNew: boolean): void {
     const before = this.get(key);
     if (before?.value !== undefined) throw new AlreadyExistsError(userKey);
@@ -93,7 +96,7 @@ export class WriteBuffer {
   #growth(name: string, write: BufferedWrite): number {
     const entryBytes = write.key.length + (write.value?.length ?? 0);
     if (entryBytes > MAX_ENTRY_BYTES) {
-      const text = `an entry of ${entryBytes} bytes; at most ${MAX_ENTRY_BYTES} fit`;
+      const text = `a key and value of ${entryBytes} bytes exceed the maximum entry size of ${MAX_ENTRY_BYTES} bytes; split the value`;
       throw new TxnTooLargeError(text, { entryBytes, limit: MAX_ENTRY_BYTES });
     }
     const before = this.#writes.get(name);
@@ -102,7 +105,7 @@ export class WriteBuffer {
 
   #resize(sizeBytes: number): void {
     if (sizeBytes > this.#maxBytes) {
-      const text = `a transaction of more than ${this.#maxBytes} bytes`;
+      const text = `the transaction exceeds the maximum size of ${this.#maxBytes} bytes; split it or raise maxTxnBytes`;
       throw new TxnTooLargeError(text, { sizeBytes, limit: this.#maxBytes });
     }
     this.#sizeBytes = sizeBytes;
@@ -124,7 +127,7 @@ export class WriteBuffer {
     return this.#writes.size > 0 && this.#slice(range).length > 0;
   }
 
-  /** `pairs` of the snapshot, which cover `range`, with this transaction's writes in it. Keys of the result are user keys. */
+  /** Merges this transaction's writes into the snapshot's `pairs`, which cover `range`. The result has user keys. */
   merge(
     pairs: readonly KvPair[],
     range: StoreRange,
@@ -157,7 +160,7 @@ export class WriteBuffer {
 
   #slice({ start, end }: StoreRange): string[] {
     if (this.#unsorted.length > 0) {
-      // Two sorted runs: Timsort merges them in one pass.
+      // The array consists of two sorted runs, which Timsort merges in one pass.
       this.#sorted = this.#sorted.concat(this.#unsorted.sort()).sort();
       this.#unsorted = [];
     }

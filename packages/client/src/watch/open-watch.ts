@@ -68,7 +68,13 @@ function open<C extends RawChange>(
     const abort = (): void => watcher.fail(new AbortedError('watch was aborted', { cause: signal?.reason }));
     const watcher: Watcher = new Watcher(
       {
-        ...{ env, router, keys, kind, previous: previous && kind === 'txn', maxBufferBytes, ...range },
+        env,
+        router,
+        keys,
+        kind,
+        previous: previous && kind === 'txn',
+        maxBufferBytes,
+        ...range,
         clusterId: txn.pd.clusterId,
         order: kind === 'live-raw' ? 'key' : order,
         check: async (ts) => {

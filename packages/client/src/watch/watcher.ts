@@ -143,7 +143,10 @@ export class Watcher implements FeedCallOwner, SpanHost {
 
   #follow(span: Span, again = false): Follower {
     const follower: Follower = {
-      ...{ region: undefined, peer: undefined, timer: undefined, again },
+      region: undefined,
+      peer: undefined,
+      timer: undefined,
+      again,
       budget: new Budget(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY),
     };
     this.#followers.set(span, follower);
