@@ -1,4 +1,4 @@
-/** Runs every example against a placement driver and a store on real sockets. The manual shows lines of them (tools/manual). */
+/** Runs every example against a placement driver and a store on real sockets. The manual shows them in full. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -15,51 +15,39 @@ import { createPd, parsePdConfig } from '@tessera/pd';
 import { createStore, parseStoreConfig } from '@tessera/store';
 
 const HERE = new URL('.', import.meta.url);
-const EXPECTED: Readonly<Record<string, string>> = {
+/** The output of the examples that use raw keys. Their store has TTL enabled, so it serves no transactions. */
+const RAW = {
   'quick-start.ts': 'hello\nundefined',
-  'scans.ts': [
-    'planet/mars MARS\nplanet/mercury MERCURY\nplanet/neptune NEPTUNE\nplanet/saturn SATURN',
-    'planet/uranus URANUS\nplanet/venus VENUS\nthe last planet is planet/venus\n8 planets',
-    "[ [ 'planet/mars', 'planet/mercury' ], [ 'planet/venus' ] ]",
-  ].join('\n'),
-  'ttl-and-cas.ts':
-    'got the lease: true\nworker-2 got it: false held by worker-1\nseconds left: 30\ncounter: 10\nsold: true',
-  'batch-loading.ts': '6 10 undefined\n1000 of 1000\n20000 users',
-  'error-handling.ts': 'the cluster is in trouble; try later\nwe wanted that\nfix the program',
-  'bank.ts': 'after 200 transfers: 2000\naccount 0 has its money: true',
-  'snapshots.ts': ["[ 'snow', 'sun', undefined ]", 'weather/rome sun\nweather/paris rain\ntoo old\nundefined'].join(
-    '\n',
-  ),
-  'transactions.ts': 'blue\nsecond lost on color/sky\nblue -> grey',
-  'embedded.ts': 'visits: 1',
-  'embedded-backup.ts': 'pairs: 1\nLondon\nLondon',
-  'hello-embedded.ts': 'hello',
-  'servers.ts': 'hello',
-  'hello-cluster.ts': 'hello',
-  'tables.ts': [
-    '1815 Emma\n1817 Persuasion\n2 books',
-    "[\n  { author: 'Austen', books: 3, total: '25.40' },\n  { author: 'Shelley', books: 1, total: '12.00' }\n]",
-    '12.00 3\ntable books has a row with title Emma already',
-  ].join('\n'),
-  'watch.ts': "Map(1) { 'user/grace' => 'New York' }\nuser/edsger",
-  'own-indexes.ts': "taken: user.email/ada@example.com\n[ 'ada@example.com', 'edsger@example.com' ]",
+  'scans.ts': 'mars\nmercury\nplanet/venus',
+  'ttl-and-cas.ts': 'true false worker-1\nseconds left: 30',
+  'atomic-batch.ts': '{ applied: true }',
+  'batch-loading.ts': 'value 4999 undefined',
+  'error-handling.ts': 'cancelled\nfix the arguments',
 };
-/** Programs without a `main`, as a reader types them: each runs in a process of its own. */
-const WHOLE = new Set(['hello-embedded.ts', 'hello-cluster.ts']);
-/** They need no cluster. */
-const OWN_DIRECTORY = new Set(['embedded.ts', 'embedded-backup.ts', 'servers.ts']);
-/** Tested with more than its output. */
+const EXPECTED: Readonly<Record<string, string>> = {
+  ...RAW,
+  'hello-cluster.ts': 'hello',
+  'bank.ts': '70',
+  'transactions.ts': 'conflict on color/sky',
+  'shared-locks.ts': 'order for Ada',
+  'snapshots.ts': 'sun\nrain',
+  'custom-indexes.ts': 'ada@example.com',
+  'tables.ts': [
+    '1815 Emma\n1817 Persuasion\n2',
+    "[\n  { author: 'Austen', books: 3, total: '25.40' },\n  { author: 'Shelley', books: 1, total: '12.00' }\n]",
+  ].join('\n'),
+  'table-transactions.ts': "{ item: 'pen', count: 2 }",
+  'watch.ts': 'job/1\njob/2',
+  'watch-cache.ts': "[ 'London', 'New York' ]",
+  'hello-embedded.ts': 'hello',
+  'embedded.ts': 'visits: 1',
+  'embedded-backup.ts': 'London',
+  'servers.ts': 'hello',
+};
+/** This example has its own test. */
 const EXPORT = 'export.ts';
-/** Stores whose raw values may expire serve no transactions, as in TiKV. */
-const TRANSACTIONS = new Set([
-  'bank.ts',
-  'snapshots.ts',
-  'transactions.ts',
-  'hello-cluster.ts',
-  'tables.ts',
-  'own-indexes.ts',
-  'watch.ts',
-]);
+/** These run in a child process, which also verifies that the process exits after `close`. */
+const IN_CHILD_PROCESS = new Set(['hello-embedded.ts', 'hello-cluster.ts']);
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'tessera-examples-'));
 
 interface Cluster {
@@ -105,40 +93,45 @@ after(async () => {
   rmSync(DIRECTORY, { recursive: true, force: true });
 });
 
-function argumentsOf(name: string): readonly string[] {
-  if (OWN_DIRECTORY.has(name)) return [join(DIRECTORY, name)];
-  return (TRANSACTIONS.has(name) ? transactional : raw).pdEndpoints;
-}
-
-test('examples: every program has its output written down', async () => {
+test('examples: every program has an expected output', async () => {
   const files = (await readdir(HERE)).filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'));
   assert.deepEqual(files.sort(), [...Object.keys(EXPECTED), EXPORT].sort());
 });
 
-/** What a program prints. */
+let runs = 0;
+
+/** Runs an example in an empty working directory, and returns what it prints. */
 async function output(t: TestContext, name: string, args: readonly string[]): Promise<string> {
   const file = new URL(name, HERE);
-  if (WHOLE.has(name)) {
+  const cwd = mkdtempSync(join(DIRECTORY, 'run-'));
+  if (IN_CHILD_PROCESS.has(name)) {
     const run = promisify(execFile);
-    return (await run(process.execPath, [fileURLToPath(file), ...args], { cwd: DIRECTORY })).stdout.trimEnd();
+    return (await run(process.execPath, [fileURLToPath(file), ...args], { cwd })).stdout.trimEnd();
   }
   const log = t.mock.method(console, 'log', () => {});
-  const example = (await import(file.href)) as { main(args: readonly string[]): Promise<void> };
-  await example.main(args);
-  const printed = log.mock.calls.map((call) => format(...call.arguments)).join('\n');
-  log.mock.restore();
-  return printed;
+  const [argv, home] = [process.argv, process.cwd()];
+  process.argv = [process.execPath, fileURLToPath(file), ...args];
+  process.chdir(cwd);
+  try {
+    // The query makes Node evaluate the module again on each run.
+    await import(`${file.href}?run=${++runs}`);
+    return log.mock.calls.map((call) => format(...call.arguments)).join('\n');
+  } finally {
+    process.argv = argv;
+    process.chdir(home);
+    log.mock.restore();
+  }
 }
 
 for (const [name, expected] of Object.entries(EXPECTED)) {
-  test(`examples: ${name} prints what it says`, async (t) => {
-    const printed = await output(t, name, argumentsOf(name));
+  test(`examples: ${name} prints the expected output`, async (t) => {
+    const printed = await output(t, name, (name in RAW ? raw : transactional).pdEndpoints);
     // Seconds may pass on a slow machine.
     assert.equal(printed.replace(/(seconds left:) 2\d/, '$1 30'), expected);
   });
 }
 
-test('examples: export.ts saves every pair of a moment and loads it again', async (t) => {
+test('examples: export.ts saves a snapshot of all keys and loads it again', async (t) => {
   const { pdEndpoints } = transactional;
   const [pd = ''] = pdEndpoints;
   const file = join(DIRECTORY, 'pairs.txt');
@@ -153,9 +146,9 @@ test('examples: export.ts saves every pair of a moment and loads it again', asyn
     txn.batchPut(Array.from({ length: 2500 }, (_, i) => [`export/${i}`, `value ${i}`] as const)),
   );
   const before = await pairs();
-  assert.equal(await output(t, EXPORT, ['save', pd, file]), `${before.length} pairs`);
+  assert.equal(await output(t, EXPORT, ['save', pd, file]), `${before.length} keys`);
   await client.deleteRange(new Uint8Array([0]), new Uint8Array([255]));
   assert.deepEqual(await pairs(), []);
-  assert.equal(await output(t, EXPORT, ['load', pd, file]), `${before.length} pairs`);
+  assert.equal(await output(t, EXPORT, ['load', pd, file]), `${before.length} keys`);
   assert.deepEqual(await pairs(), before);
 });

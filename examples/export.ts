@@ -1,5 +1,5 @@
 /**
- * All transactional pairs of one moment in a file, and back into a cluster: a backup while the cluster runs.
+ * Exports a snapshot of all transactional keys to a file while the cluster is online, and imports it again.
  *
  *   npx node examples/export.ts save 127.0.0.1:2379 pairs.txt
  *   npx node examples/export.ts load 127.0.0.1:2379 pairs.txt
@@ -13,7 +13,7 @@ import { type Client, connect } from '@tessera/client';
 const PAIRS_AT_A_TIME = 1000;
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-/** One pair a line, key and value in hex. The last line says that the file is whole. */
+/** Writes one key and value per line, in hexadecimal. The last line marks the file as complete. */
 async function save(client: Client, file: string): Promise<number> {
   let count = 0;
   const snapshot = await client.snapshot(undefined, { notFillCache: true, priority: 'low' });
@@ -28,7 +28,7 @@ async function save(client: Client, file: string): Promise<number> {
   return count;
 }
 
-/** Pairs that are there already are overwritten, others stay. */
+/** Overwrites the keys that are in the file, and leaves all other keys unchanged. */
 async function load(client: Client, file: string): Promise<number> {
   let count = 0;
   let pairs: (readonly [Buffer, Buffer])[] = [];
@@ -41,19 +41,21 @@ async function load(client: Client, file: string): Promise<number> {
     const [key = '', value = ''] = line.split(' ');
     if (key === 'end') {
       await write();
-      if (count !== Number(value)) throw new Error(`${file} has ${count} pairs of ${value}`);
+      if (count !== Number(value)) throw new Error(`${file} has ${count} keys, but its last line specifies ${value}`);
       return count;
     }
     pairs.push([Buffer.from(key, 'hex'), Buffer.from(value, 'hex')]);
     if (pairs.length === PAIRS_AT_A_TIME) await write();
   }
-  throw new Error(`${file} has no end: it is not whole`);
+  throw new Error(`${file} is truncated: its last line is missing`);
 }
 
-export async function main([what = '', pd = '127.0.0.1:2379', file = 'pairs.txt']: readonly string[]): Promise<void> {
-  if (what !== 'save' && what !== 'load') throw new Error('say save or load');
-  await using client = await connect({ pdEndpoints: [pd] });
-  console.log(await (what === 'save' ? save : load)(client, file), 'pairs');
+const [command, pd = '127.0.0.1:2379', file = 'pairs.txt'] = process.argv.slice(2);
+if (command !== 'save' && command !== 'load') throw new Error('usage: export.ts save|load [PD_ADDRESS] [FILE]');
+const client = await connect({ pdEndpoints: [pd] });
+try {
+  console.log(await (command === 'save' ? save : load)(client, file), 'keys');
+} finally {
+  await client.drain();
+  await client.close();
 }
-
-if (import.meta.main) await main(process.argv.slice(2));

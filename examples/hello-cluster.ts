@@ -1,9 +1,4 @@
-/**
- * The same with a cluster.
- *
- *   npm start                        # in another terminal: a cluster on this machine
- *   npx node examples/hello-cluster.ts 127.0.0.1:2379
- */
+/** Writes and reads a key in a cluster. */
 import { connect } from '@tessera/client';
 
 const db = await connect({ pdEndpoints: [process.argv[2] ?? '127.0.0.1:2379'] });

@@ -1,4 +1,4 @@
-/** The README's first program: the database inside this process, in the directory `data`. */
+/** Writes and reads a key in an embedded database, in the directory `data`. */
 import { openEmbedded } from '@tessera/embedded';
 
 const db = await openEmbedded('./data');
