@@ -7,7 +7,14 @@ import { emptyPanels } from './boards.ts';
 import { linkProblems } from './links.ts';
 import { REASONS } from './metrics-ledger.ts';
 import { baseName, ledgerProblems, monitoringProblems, servedMetrics } from './monitoring.ts';
-import { errorCodeProblems, foreignCode, manualProblems, missingScripts, refusedCommands } from './problems.ts';
+import {
+  errorCodeProblems,
+  foreignCode,
+  isPlainJavaScript,
+  manualProblems,
+  missingScripts,
+  refusedCommands,
+} from './problems.ts';
 
 test('manual: all links, commands, snippets and generated pages are valid', async () => {
   assert.deepEqual(await manualProblems(), []);
@@ -94,7 +101,7 @@ test('manual: an unknown npm script is reported', () => {
   ]);
 });
 
-test('manual: a TypeScript snippet that is not in an example is reported', () => {
+test('manual: a TypeScript snippet that is not a complete example is reported', () => {
   const block = (source: string, code: string): string => `<!-- ${source} -->\n\`\`\`ts\n${code}\n\`\`\`\n`;
   const page = [
     block('examples/hello-cluster.ts', "import { connect } from 'tessera-kv';"),
@@ -102,9 +109,13 @@ test('manual: a TypeScript snippet that is not in an example is reported', () =>
     '```ts\nalone();\n```\n',
   ].join('');
   assert.deepEqual(foreignCode('a', page), [
-    'a:7: is not in examples/hello-cluster.ts',
+    'a:3: is not the complete program examples/hello-cluster.ts',
+    'a:7: is not the complete program examples/hello-cluster.ts',
     'a:10: code without its example above it',
   ]);
+  assert.equal(isPlainJavaScript("import { a } from 'a';\nawait a();\n"), true);
+  assert.equal(isPlainJavaScript('const a: number = 1;\n'), false);
+  assert.equal(isPlainJavaScript('await using a = open();\n'), false);
 });
 
 test('manual: undocumented and obsolete error codes are reported', () => {

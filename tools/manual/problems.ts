@@ -1,8 +1,9 @@
 /**
  * Checks the manual against the code. Links must resolve, commands and npm scripts must exist, and TypeScript snippets
- * must come from the examples, which run as tests. The manual must mention every command and error code, and
+ * must be complete examples, which run as tests. The manual must mention every command and error code, and
  * docs/reference must match the output of `npm run docs`.
  */
+import { Script } from 'node:vm';
 import { exists, filesMatching, isTest, readText } from '../house.ts';
 import { commandChecker, commandLines, unnamedCommands } from './commands.ts';
 import { brokenLinks } from './links.ts';
@@ -15,6 +16,7 @@ const ERRORS = 'docs/reference/errors.md';
 const PUBLISHED = [
   ["'tessera-kv/backup'", "'@tessera/backup/program'"],
   ["'tessera-kv/embedded'", "'@tessera/embedded'"],
+  ["'tessera-kv/server'", "'../tools/package/server.ts'"],
   ["'tessera-kv'", "'@tessera/client'"],
 ] as const;
 
@@ -62,7 +64,7 @@ export async function refusedCommands(pages: readonly Page[]): Promise<string[]>
   return refused;
 }
 
-/** Reports TypeScript snippets that are not part of the example named above them. */
+/** Reports TypeScript snippets that are not the complete example named above them, or would not run as shown. */
 export function foreignCode(path: string, text: string): string[] {
   const lines = (code: string): string => code.replace(/^ +/gm, '');
   return codeBlocks(text).flatMap(({ language, source = '', text: code, line }) => {
@@ -70,8 +72,21 @@ export function foreignCode(path: string, text: string): string[] {
     if (!source.startsWith('examples/') || !exists(source))
       return [`${path}:${line}: code without its example above it`];
     const shown = PUBLISHED.reduce((all, [name, ours]) => all.replaceAll(name, ours), code);
-    return lines(readText(source)).includes(lines(shown)) ? [] : [`${path}:${line}: is not in ${source}`];
+    const program = readText(source).replace(/^\/\*\*.*?\*\/\n/s, '');
+    if (lines(program) !== lines(shown)) return [`${path}:${line}: is not the complete program ${source}`];
+    return isPlainJavaScript(code) ? [] : [`${path}:${line}: has types or \`using\`, which Node 22.15 cannot run`];
   });
+}
+
+/** Compiles the code without running it. */
+export function isPlainJavaScript(code: string): boolean {
+  if (/^ *(await )?using /m.test(code)) return false;
+  try {
+    new Script(`async () => {${code.replace(/^import \{[\w, \n]+\} from .*$/gm, '')}}`);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Reports error codes that appear only in the source or only on the page. */
