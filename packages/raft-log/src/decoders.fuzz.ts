@@ -1,7 +1,9 @@
 /**
- * Hostile bytes for the recovery of the raft log: segments of ours with bytes changed, behind checksums that are made right again, so that
- * what is behind them meets the change. A start ends in a RaftLogError or in a log that can be read and written; it does not crash,
- * hang or take memory that its input does not have. `node packages/raft-log/src/decoders.fuzz.ts SEED ROUNDS` runs more.
+ * Fuzzes Raft log recovery with mutated segments. Checksums are recomputed after a mutation, so that it reaches the
+ * decoders. Opening the log must either throw a RaftLogError or return a readable and writable log. It must not crash,
+ * hang or allocate memory out of proportion to its input.
+ *
+ * For a longer run, use `node packages/raft-log/src/decoders.fuzz.ts SEED ROUNDS`.
  */
 import assert from 'node:assert/strict';
 import { Prng } from '@tessera/base';
@@ -49,7 +51,7 @@ function spoil(bytes: Uint8Array, start: number, end: number, random: Prng): voi
   }
 }
 
-/** Changes the payload or the header of one batch of the segment and seals it again. */
+/** Mutates the payload or the header of one batch in the segment and recomputes its checksum. */
 function spoilBatch(name: string, segment: Uint8Array, random: Prng): void {
   const header = decodeSegmentHeader(name, segment);
   const batches: number[] = [];

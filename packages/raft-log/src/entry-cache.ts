@@ -1,17 +1,23 @@
-/** Recent entries in memory, oldest out first, or sooner when their owner has no more use for them; an entry leaves only when it is on disk. */
+/**
+ * A FIFO cache of recent log entries. The owner can release entries earlier. An entry is never evicted before it is on
+ * disk.
+ */
 import type { RegionIndex, Slot } from './region-index.ts';
 
-/** Below this many evicted slots the list is not worth cutting. */
+/** The slot list is compacted only when it holds more than this many evicted slots. */
 const CUT_MIN = 1024;
-/** Shorter entries share their memory with others, and are cheaper to keep than to read again. */
+/**
+ * Smaller entries are not released early: they share a buffer with other entries and are cheaper to keep than to
+ * reread.
+ */
 const RELEASED_BYTES_MIN = 4096;
 
 export class EntryCache {
   readonly #bytesMax: number;
-  /** Oldest first; those before `head` have left, and some behind it. */
+  /** Oldest first. All slots before `head` are evicted, and some later ones may be. */
   #slots: Slot[] = [];
   #head = 0;
-  /** Slots of the list whose entries have left. */
+  /** The number of evicted slots that are still in the list. */
   #left = 0;
   bytes = 0;
 
@@ -24,7 +30,7 @@ export class EntryCache {
     this.bytes += slot.length;
   }
 
-  /** Makes room as far as batches up to `syncedSequence` allow: what is kept takes `bytesMax` at most. Gives what left. */
+  /** Evicts entries of batches up to `syncedSequence` until the cache fits in `bytesMax`. Returns the evicted bytes. */
   evict(syncedSequence: number, bytesMax = this.#bytesMax): number {
     const before = this.bytes;
     while (this.bytes > bytesMax && this.#head < this.#slots.length) {
@@ -40,8 +46,9 @@ export class EntryCache {
   }
 
   /**
-   * The large entries of a region up to `index` leave. Memory outside of V8's heap that is let go at once is freed by the next look through
-   * young objects. If it is kept for seconds, V8 must mark the whole heap for it, twice a second under load.
+   * Evicts the large entries of a region up to `index`. Off-heap memory that is released promptly is freed by the next
+   * young-generation collection. If it is kept for seconds, freeing it takes a full mark of the V8 heap, which happens
+   * twice a second under load.
    */
   release(region: RegionIndex, index: number, syncedSequence: number): void {
     const last = Math.min(index, region.lastIndex ?? 0);
@@ -52,7 +59,7 @@ export class EntryCache {
     }
   }
 
-  /** False: the entry is not on disk yet, and stays. */
+  /** Returns false, and keeps the entry, if it is not on disk yet. */
   #remove(slot: Slot, syncedSequence: number): boolean {
     if (slot.data === undefined) return true;
     if (slot.place.sequence === 0 || slot.place.sequence > syncedSequence) return false;

@@ -1,7 +1,7 @@
 /**
- * The bytes of a segment file (drawn in docs/internals/formats/raft-log.md as well). Little endian.
+ * The format of a segment file (also described in docs/internals/formats/raft-log.md). Integers are little-endian.
  *
- * A segment is a header block and then batches, each starting at a multiple of 512 bytes:
+ * A segment is a header block followed by batches, each starting at a multiple of 512 bytes:
  *
  *   header   0  8  magic "TSRAFTLG"
  *            8  4  format version, 1
@@ -12,17 +12,17 @@
  *
  *   batch    0  4  magic "TRLB"
  *            4  4  crc32 of bytes 8..32+length
- *            8  8  nonce of the segment: what a recycled file held before, or a value that imitates a batch, is never
- *                  taken for one of ours
- *           16  8  batch sequence, one more than the batch before
+ *            8  8  nonce of the segment
+ *           16  8  batch sequence, one more than that of the previous batch
  *           24  4  payload length
  *           28  4  item count
  *           32     payload, then zeros to the next multiple of 512
  *
- * The checksum is CRC-32 as in zlib, whose native code checks a MiB in a tenth of the time that ours in TypeScript takes.
+ * The nonce ensures that neither the old contents of a recycled file nor a user value that imitates a batch is mistaken
+ * for a valid batch. The checksum is zlib's CRC-32, whose native code is ten times faster than our TypeScript checksum.
  *
- * One batch is one write and one sync, and the next is written only after that sync: so a power cut can tear the
- * last batch only, and an unreadable batch with a readable one behind it is corruption.
+ * Each batch is one write and one sync, and the next batch is written only after that sync. A power loss can therefore
+ * tear only the last batch, and an unreadable batch that is followed by a readable one indicates corruption.
  */
 import { crc32, TesseraError } from '@tessera/base';
 
@@ -34,7 +34,7 @@ const VERSION = 1;
 const SEGMENT_MAGIC = [0x54, 0x53, 0x52, 0x41, 0x46, 0x54, 0x4c, 0x47] as const;
 const BATCH_MAGIC = 0x424c5254;
 
-/** `KV:RaftLog:<Name>`: Corruption (details name file and offset), Failed, Closed, Invalid. */
+/** Has a code `KV:RaftLog:<Name>`: Corruption (the details contain the file and offset), Failed, Closed or Invalid. */
 export class RaftLogError extends TesseraError {
   override name = 'RaftLogError';
 }
@@ -55,7 +55,7 @@ export function segmentFileName(id: number): string {
   return `${String(id).padStart(16, '0')}.raftlog`;
 }
 
-/** The id, or undefined when the name is not that of a segment. */
+/** Returns the segment id, or undefined if `name` is not a segment file name. */
 export function parseSegmentFileName(name: string): number | undefined {
   const match = FILE_NAME.exec(name);
   return match === null ? undefined : Number(match[1]);
@@ -81,19 +81,19 @@ export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   return block;
 }
 
-/** Undefined when the block is no header of ours: torn, zero or foreign. Throws for a version we do not know. */
+/** Returns undefined if the block is not a valid header (torn, zeroed or foreign). Throws on an unknown version. */
 export function decodeSegmentHeader(file: string, block: Uint8Array): SegmentHeader | undefined {
   if (block.length < HEADER_BYTES || SEGMENT_MAGIC.some((byte, i) => block[i] !== byte)) return undefined;
   const data = view(block);
   if (data.getUint32(12, true) !== crc32(block.subarray(16, 32))) return undefined;
   const version = data.getUint32(8, true);
   if (version !== VERSION) {
-    throw new RaftLogError('KV:RaftLog:Invalid', `${file}: format version ${version}, this program reads ${VERSION}`);
+    throw new RaftLogError('KV:RaftLog:Invalid', `${file}: unsupported format version ${version} (this release reads version ${VERSION})`);
   }
   return { id: Number(data.getBigUint64(16, true)), nonce: data.getBigUint64(24, true) };
 }
 
-/** Fills in the header of a batch whose payload stands in `block` from byte 32 on. */
+/** Fills in the header of a batch whose payload starts at byte 32 of `block`. */
 export function sealBatch(
   block: Uint8Array,
   batch: { readonly nonce: bigint; readonly sequence: number; readonly payloadBytes: number; readonly items: number },
@@ -113,7 +113,10 @@ export interface BatchHeader {
   readonly items: number;
 }
 
-/** The whole batch at `offset` of the segment `bytes` with this nonce (any nonce when undefined), or undefined. */
+/**
+ * Decodes the header of the batch at `offset` in the segment `bytes`. Returns undefined unless the batch is complete,
+ * has a valid checksum and carries `nonce`. An undefined `nonce` matches any.
+ */
 export function decodeBatchHeader(
   bytes: Uint8Array,
   offset: number,

@@ -1,4 +1,4 @@
-/** The face of the package. */
+/** The public API of the package. */
 export { RaftLogError } from './format.ts';
 export { type InspectedRaftLog, inspectRaftLog } from './inspect.ts';
 export type { LogEntry } from './items.ts';

@@ -1,4 +1,4 @@
-/** Reading a raft log from outside, for `tessera ctl raft-log`. Nothing is changed. */
+/** Read-only inspection of a Raft log, for `tessera ctl raft-log`. */
 import { silentLogger } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 import { parseSegmentFileName, RaftLogError } from './format.ts';
@@ -17,13 +17,13 @@ export interface InspectedRaftLog {
   readonly segments: readonly { readonly id: number; readonly sizeBytes: number; readonly usedBytes: number }[];
   readonly regions: readonly InspectedRegion[];
   readonly nextSequence: number;
-  /** Dropped by the next start: a batch that a power cut tore, or that is being written. */
+  /** A batch that the next start will drop: it was torn by a power loss or is still being written. */
   readonly torn: Place | undefined;
-  /** Why a log of these files would not open; each names file and offset. */
+  /** The corruption that would prevent the log from opening. Each message names the file and offset. */
   readonly damages: readonly string[];
 }
 
-/** Reads every segment as an opening log does, and reads on behind what would stop that. Rejects where there is no log. */
+/** Reads every segment as recovery does, but continues after corruption. Rejects if the directory contains no log. */
 export async function inspectRaftLog(disk: Disk, directory: string): Promise<InspectedRaftLog> {
   const ids = (await disk.list(directory)).map(parseSegmentFileName).filter((id) => id !== undefined);
   if (ids.length === 0) throw new RaftLogError('KV:RaftLog:Invalid', `${directory} holds no raft log`);
@@ -42,6 +42,6 @@ export async function inspectRaftLog(disk: Disk, directory: string): Promise<Ins
   return {
     segments: segments.map(({ id, sizeBytes, writeOffset }) => ({ id, sizeBytes, usedBytes: writeOffset })),
     regions: inspected.sort((a, b) => a.region - b.region),
-    ...{ nextSequence, torn, damages },
+    nextSequence, torn, damages,
   };
 }

@@ -1,13 +1,13 @@
 /**
- * The payload of a batch: what happened to regions, in order. Numbers are LEB128 varints.
+ * The payload of a batch: an ordered list of changes to regions. Numbers are LEB128 varints.
  *
  *   entries  1, region, first index, count, then per entry: term, length, bytes
  *   state    2, region, length, bytes                 replaces the region's state
- *   compact  3, region, index                         entries below index are gone
- *   remove   4, region                                everything of the region is gone
+ *   compact  3, region, index                         deletes the entries below index
+ *   remove   4, region                                deletes the region's entries and state
  *   rewrite  5, as entries                            live entries moved here from an old segment; replaces nothing
  *
- * An entry's bytes are the caller's: the log knows its index and term only.
+ * An entry's bytes are opaque to the log, which knows only its index and term.
  */
 import { must } from '@tessera/base';
 import type { Disk } from '@tessera/env';
@@ -18,18 +18,20 @@ export const ITEM = { entries: 1, state: 2, compact: 3, remove: 4, rewrite: 5 } 
 export interface LogEntry {
   readonly index: number;
   readonly term: number;
-  /** Owned by the log once written; read only. */
+  /** Owned by the log once appended. Must not be modified. */
   readonly data: Uint8Array;
-  /** What comes before `data` of the entry's bytes, so that its owner need not join them. Not after the entry was read from disk. */
+  /**
+   * An optional prefix of `data`, which saves the caller a concatenation. Absent in entries that were read from disk.
+   */
   readonly head?: Uint8Array | undefined;
 }
 
-/** A turn's worth of a store with some load. */
+/** Enough for one event-loop iteration of a moderately loaded store. */
 const FIRST_BYTES = 64 << 10;
-/** A buffer that one huge batch made larger than this is given back. */
+/** If a huge batch grows the buffer beyond this size, the buffer is released afterwards. */
 const KEPT_BYTES = 8 << 20;
 
-/** A growing payload. Reused from batch to batch: `clear` keeps the memory. */
+/** A growable payload buffer that is reused across batches: `clear` keeps the memory. */
 export class PayloadWriter {
   #buffer: Uint8Array;
   /** Bytes used, headroom included. */
@@ -38,7 +40,7 @@ export class PayloadWriter {
   readonly #headroom: number;
   readonly #disk: Pick<Disk, 'memory'>;
 
-  /** The first `headroom` bytes are left for a header. Its memory is the disk's. */
+  /** Reserves the first `headroom` bytes for a header. The buffer is allocated by `disk`. */
   constructor(headroom: number, disk: Pick<Disk, 'memory'>) {
     this.#headroom = headroom;
     this.#disk = disk;
@@ -60,7 +62,7 @@ export class PayloadWriter {
     this.items = 0;
   }
 
-  /** The first `length` bytes, zero behind what was written. Borrowed until the next write or `clear`. */
+  /** Returns the first `length` bytes, padded with zeros. The view is valid until the next write or `clear`. */
   block(length: number): Uint8Array {
     this.#ensure(length - this.position);
     this.#buffer.fill(0, this.position, length);
@@ -95,7 +97,7 @@ export class PayloadWriter {
     this.position += bytes.length;
   }
 
-  /** Calls `placed(i, position, length)` with where each entry's bytes start, counted from the start of the block, and how many they are. */
+  /** Calls `placed(i, position, length)` for each entry with the offset of its bytes in the block and their length. */
   entries(
     kind: typeof ITEM.entries | typeof ITEM.rewrite,
     region: number,
@@ -139,7 +141,7 @@ export class PayloadWriter {
   }
 }
 
-/** What a payload says, item by item. Positions are offsets in the bytes that were given. */
+/** Receives the items of a payload in order. Positions are offsets in the input bytes. */
 export interface PayloadVisitor {
   entry(kind: number, region: number, index: number, term: number, position: number, length: number): void;
   state(region: number, position: number, length: number): void;
@@ -147,7 +149,10 @@ export interface PayloadVisitor {
   remove(region: number): void;
 }
 
-/** Reads `count` items of `bytes[start, end)`; false when they are malformed (the checksum held: a writer's bug or worse). */
+/**
+ * Reads `count` items from `bytes[start, end)`. Returns false if they are malformed. The checksum was valid, so that
+ * indicates a bug in the writer or worse.
+ */
 export function readPayload(
   bytes: Uint8Array,
   start: number,
@@ -185,7 +190,7 @@ class Cursor {
   readonly #bytes: Uint8Array;
   readonly #end: number;
   position: number;
-  /** Something ran past the end; all that was read since is worthless. */
+  /** A read ran past the end. All values read since then are invalid. */
   broken = false;
 
   constructor(bytes: Uint8Array, start: number, end: number) {

@@ -1,17 +1,20 @@
-/** Where a raft log is, and how much disk and memory it takes. */
+/** The location of a Raft log and its disk and memory limits. */
 export interface RaftLogOptions {
   readonly directory: string;
-  /** Size of a segment file. Larger ones rotate less often and hold garbage longer. Default 64 MiB. */
+  /** Size of a segment file. Larger segments rotate less often but retain garbage longer. Default 64 MiB. */
   readonly segmentBytes?: number;
-  /** Memory for entries that need not be read from disk. Default 64 MiB. */
+  /** Capacity of the entry cache. Default 64 MiB. */
   readonly cacheBytes?: number;
-  /** `purge` keeps the files below this. Default 1 GiB. */
+  /** `purge` keeps the total size of the segments below this limit. Default 1 GiB. */
   readonly purgeBytes?: number;
-  /** A region with more live bytes in the oldest segment is reported by `purge` instead of rewritten. Default 1 MiB. */
+  /**
+   * If a region has more than this many live bytes in the oldest segment, `purge` reports the region instead of
+   * rewriting its entries. Default 1 MiB.
+   */
   readonly rewriteBytes?: number;
   /**
-   * Never write to a segment of an earlier run, where a torn batch may stand: on an encrypted disk, two contents at one place
-   * share a key stream. Costs a new segment at each start. Default false.
+   * Never append to a segment from an earlier run, which may end in a torn batch. On an encrypted disk, two writes to
+   * the same offset would share a key stream. Costs one new segment per start. Default false.
    */
   readonly freshSegment?: boolean;
 }

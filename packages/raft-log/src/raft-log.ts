@@ -1,11 +1,11 @@
 /**
- * The log of all regions of a store. Changes take effect in memory at once and are gathered; `flush` makes all that
- * was gathered durable with one write and one sync, off the loop, while the next batch fills.
+ * The Raft log shared by all regions of a store. Changes take effect in memory immediately and are collected in a
+ * batch. `flush` makes the batch durable with one write and one sync, off the event loop, while the next batch fills.
  *
  * Invariants:
- * - one write is under way at a time, and the next one starts after its sync (recovery depends on it);
- * - a failed write or sync stops the log for good: what is on disk is then unknown, and a retry could lie;
- * - the order of changes in memory is the order in the file.
+ * - Only one write is in flight at a time, and the next starts after its sync. Recovery depends on this.
+ * - A failed write or sync stops the log permanently: the state on disk is unknown, and a retry could falsely succeed.
+ * - Changes appear in the file in the order in which they were made in memory.
  */
 import { assert, copyBytes, type Logger, must } from '@tessera/base';
 import { type Env, makeDurableDirectory } from '@tessera/env';
@@ -25,10 +25,12 @@ import { type BatchPlace, liveIn, RegionIndex, runsOf, type Slot } from './regio
 import { RECYCLED_SUFFIX, SegmentFiles, writeDurably } from './segments.ts';
 
 const SEGMENT_BYTES = 64 << 20;
-/** Of a segment, what is written again so that it can go: on a full disk there is hardly room for more. */
+/**
+ * The maximum fraction of a segment that `shrink` rewrites in order to free it. A full disk has little space for more.
+ */
 const SHRINK_LIVE_SHARE = 1 / 16;
 
-/** `error` is absent when everything written before the `flush` is durable. Must not throw. */
+/** `error` is undefined if everything written before the `flush` is durable. The callback must not throw. */
 export type FlushDone = (error: RaftLogError | undefined) => void;
 
 export class RaftLog {
@@ -72,7 +74,10 @@ export class RaftLog {
     this.#syncedSequence = nextSequence - 1;
   }
 
-  /** Opens or creates the log in `directory`. Rejects with {@link RaftLogError} naming file and offset when it is corrupt. */
+  /**
+   * Opens or creates the log in `directory`. If the log is corrupt, rejects with a {@link RaftLogError} that names the
+   * file and offset.
+   */
   static async open(env: Env, options: RaftLogOptions): Promise<RaftLog> {
     const { directory } = options;
     await makeDurableDirectory(env.disk, directory);
@@ -82,7 +87,7 @@ export class RaftLog {
       const id = parseSegmentFileName(name);
       if (id !== undefined) ids.push(id);
       else if (name.endsWith(RECYCLED_SUFFIX)) recycled.push(name);
-      else env.log.warn?.('raft log: a file that is not ours is left alone', { file: `${directory}/${name}` });
+      else env.log.warn?.('raft log: ignoring an unknown file', { file: `${directory}/${name}` });
     }
     ids.sort((a, b) => a - b);
     const { regions, segments, unused, nextSequence } = await recover(env.disk, directory, ids, env.log);
@@ -100,7 +105,7 @@ export class RaftLog {
       random: env.random,
       directory,
       segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
-      // One pass of `purge` frees a few at once; a file that is given back must be filled with zeros again.
+      // One `purge` pass frees a few segments at once, and a deleted file would have to be zero-filled again.
       recycledMax: 4,
     };
     const nextId = (segments.at(-1)?.id ?? 0) + 1;
@@ -108,7 +113,7 @@ export class RaftLog {
     return new RaftLog(env, options, files, regions, nextSequence);
   }
 
-  /** Regions with entries or state. */
+  /** Returns the regions that have entries or state. */
   regions(): Iterable<number> {
     return this.#regions.keys();
   }
@@ -121,17 +126,17 @@ export class RaftLog {
     return this.#regions.get(region)?.lastIndex;
   }
 
-  /** Undefined when the entry is compacted or not there yet. */
+  /** Returns undefined if the entry is compacted or does not exist yet. */
   term(region: number, index: number): number | undefined {
     return this.#regions.get(region)?.at(index)?.term;
   }
 
-  /** The region's state as last put; read only. */
+  /** Returns the region's latest state. The caller must not modify it. */
   state(region: number): Uint8Array | undefined {
     return this.#regions.get(region)?.state;
   }
 
-  /** Bytes gathered and not yet handed to the disk: for flow control by the owner. */
+  /** Bytes that have not been submitted to the disk yet. The owner uses this for flow control. */
   get pendingBytes(): number {
     return this.#pending.payloadBytes;
   }
@@ -141,17 +146,17 @@ export class RaftLog {
     return this.#files.totalBytes;
   }
 
-  /** The disk is full: what is written from now on is not durable before there is room. */
+  /** True if the disk is full. Further writes do not become durable until space is freed. */
   get waitsForRoom(): boolean {
     return this.#files.waitsForRoom;
   }
 
-  /** Memory is short: entries that are on disk leave the cache. Gives their bytes. */
+  /** Evicts all entries that are on disk, to relieve memory pressure. Returns the evicted bytes. */
   evictCache(): number {
     return this.cache.evict(this.#syncedSequence, 0);
   }
 
-  /** The owner will hardly read the region's entries up to `index` again: large ones leave the cache. */
+  /** Hints that the region's entries up to `index` are unlikely to be read again. Evicts the large ones. */
   release(region: number, index: number): void {
     const entries = this.#regions.get(region);
     if (entries !== undefined) this.cache.release(entries, index, this.#syncedSequence);
@@ -168,8 +173,8 @@ export class RaftLog {
   }
 
   /**
-   * Appends entries with consecutive indexes, dropping everything from the first one's index on. Their data is owned
-   * by the log from here on. Readable at once, durable after a `flush`. Throws when the log has failed.
+   * Appends entries with consecutive indexes, replacing all entries at or after the first one's index. The log takes
+   * ownership of their data. They are readable immediately and durable after a `flush`. Throws if the log has failed.
    */
   append(region: number, entries: readonly LogEntry[]): void {
     this.#checkOpen();
@@ -185,7 +190,9 @@ export class RaftLog {
     this.cache.evict(this.#syncedSequence);
   }
 
-  /** Replaces the region's state (its hard state and whatever else the owner keeps with the log). Owned from here on. */
+  /**
+   * Replaces the region's state: its hard state and whatever else the owner stores with it. Takes ownership of `state`.
+   */
   putState(region: number, state: Uint8Array): void {
     this.#checkOpen();
     const index = this.#region(region);
@@ -194,20 +201,20 @@ export class RaftLog {
     index.statePlace = this.#pendingPlace;
   }
 
-  /** Forgets the entries below `index`: the owner has applied and flushed them elsewhere. */
+  /** Discards the entries below `index`. The owner must have applied them and flushed the result. */
   compact(region: number, index: number): void {
     this.#checkOpen();
     this.#region(region).compact(index);
     this.#pending.compact(region, index);
   }
 
-  /** Forgets the region. */
+  /** Discards the region's entries and state. */
   remove(region: number): void {
     this.#checkOpen();
     if (this.#regions.delete(region)) this.#pending.remove(region);
   }
 
-  /** Calls `done` when everything changed before this call is durable. Several calls of a turn share one sync. */
+  /** Calls `done` when all earlier changes are durable. Calls that wait for the same batch share one sync. */
   flush(done: FlushDone): void {
     if (this.#failure !== undefined) {
       done(this.#failure);
@@ -217,7 +224,7 @@ export class RaftLog {
     if (!this.#flushing) void this.#run();
   }
 
-  /** Writes batch after batch until nothing waits. */
+  /** Writes batches until no flush is pending. */
   async #run(): Promise<void> {
     this.#flushing = true;
     while (this.#pendingDone.length > 0 && this.#failure === undefined) {
@@ -262,23 +269,23 @@ export class RaftLog {
   #fail(cause: unknown): void {
     this.#failure = new RaftLogError(
       'KV:RaftLog:Failed',
-      `${this.#directory}: writing the raft log failed; it stays stopped`,
+      `${this.#directory}: failed to write the raft log, so it accepts no more writes; check the disk and restart the process`,
       { cause },
     );
-    this.#log.error?.('raft log: stopped', { directory: this.#directory, cause: String(cause) });
+    this.#log.error?.('raft log: stopped after a failed write', { directory: this.#directory, cause: String(cause) });
   }
 
   /**
-   * Entries `[low, high)`, the first always and then while their bytes stay within `maxBytes`. Undefined when one of them
-   * is not in memory: use `load`. Both ends must be within the region's entries.
+   * Returns the entries `[low, high)` up to a total of `maxBytes`, but at least one. Returns undefined if one of them
+   * is not cached, in which case the caller must use `load`. The range must be within the region's log.
    */
   entries(region: number, low: number, high: number, maxBytes = Number.POSITIVE_INFINITY): LogEntry[] | undefined {
     return must(this.#regions.get(region), 'raft log: unknown region').cached(low, high, maxBytes);
   }
 
   /**
-   * As `entries`, from disk where needed. Rejects with Corruption when a batch cannot be read back, and with Invalid when
-   * the range was compacted or overwritten meanwhile.
+   * Like `entries`, but reads from disk where needed. Rejects with Corruption if a batch cannot be read back, and with
+   * Invalid if the range was compacted or overwritten in the meantime.
    */
   async load(region: number, low: number, high: number, maxBytes = Number.POSITIVE_INFINITY): Promise<LogEntry[]> {
     const entries: LogEntry[] = [];
@@ -287,12 +294,12 @@ export class RaftLog {
     for (let index = low; index < high; index++) {
       const slot = this.#regions.get(region)?.at(index);
       if (slot === undefined)
-        throw new RaftLogError('KV:RaftLog:Invalid', `region ${region} has no entry ${index} any more`);
+        throw new RaftLogError('KV:RaftLog:Invalid', `entry ${index} of region ${region} is no longer in the log`);
       bytes += slot.length;
       if (bytes > maxBytes && entries.length > 0) break;
       let data = slot.data;
       if (data === undefined) {
-        // Rewriting may move the slot while we read; the batch we took still holds its bytes.
+        // A rewrite may move the slot during the read, but the original batch still contains its bytes.
         const { place, position } = slot;
         if (batch?.place !== place) batch = { place, bytes: await this.#files.readBatch(place) };
         data = copyBytes(batch.bytes.subarray(position, position + slot.length));
@@ -303,13 +310,17 @@ export class RaftLog {
   }
 
   /**
-   * Frees old segments until the files are within `purgeBytes`: moves the few live entries of quiet regions forward.
-   * Returns the regions that stand in the way, with more than `rewriteBytes` of live entries in the oldest segment, or
-   * with any when one pass was not enough: their owner should compact them (with a snapshot if need be) and call again.
-   * With limits of its own it is a trim: down to `keepBytes`, as long as a segment holds no more than `liveBytesMax`, so that a start reads little.
+   * Frees old segments until the total size is at most `keepBytes`, rewriting the few live entries of idle regions.
+   *
+   * Returns the regions that block the purge: those with more than `rewriteBytes` of live entries in the oldest segment
+   * or, if one pass was not enough, those with any. The owner should compact their logs (even if that forces a
+   * snapshot) and call again.
+   *
+   * The purge stops at the first segment with more than `liveBytesMax` of live entries. With explicit limits it
+   * therefore trims only mostly dead segments, so that recovery has less to read.
    */
   async purge(keepBytes = this.#purgeBytes, liveBytesMax = Number.POSITIVE_INFINITY): Promise<number[]> {
-    // Each segment at most once: what is live altogether may be more than `purgeBytes`.
+    // Visit each segment at most once, because the live entries alone may exceed `purgeBytes`.
     const end = this.#files.active.id;
     while (this.#files.totalBytes > keepBytes) {
       const oldest = must(this.#files.segments[0], 'raft log: a segment').id;
@@ -327,13 +338,13 @@ export class RaftLog {
     return [];
   }
 
-  /** For a full disk: the oldest segments go, as long as little in them is needed, and every file that waits for its next use. */
+  /** Frees space on a full disk: deletes the oldest segments while they are mostly dead, and all recycled files. */
   async shrink(): Promise<void> {
     await this.purge(0, this.#segmentBytes * SHRINK_LIVE_SHARE);
     await this.#files.dropRecycled();
   }
 
-  /** Writes what is still live of `slots` again, behind everything else. */
+  /** Rewrites the entries of `slots` that are still live to the end of the log. */
   async #rewrite(segment: number, index: RegionIndex, slots: readonly Slot[]): Promise<void> {
     const data = new Map<Slot, Uint8Array>();
     let batch: { readonly place: BatchPlace; readonly bytes: Uint8Array } | undefined;
@@ -341,7 +352,7 @@ export class RaftLog {
       if (batch?.place !== slot.place) batch = { place: slot.place, bytes: await this.#files.readBatch(slot.place) };
       data.set(slot, copyBytes(batch.bytes.subarray(slot.position, slot.position + slot.length)));
     }
-    // From here to the end in one run: what was compacted or overwritten while we read is left out.
+    // The rest is synchronous. It skips entries that were compacted or overwritten during the reads.
     this.#checkOpen();
     if (this.#regions.get(index.region) !== index) return;
     const place = this.#pendingPlace;
@@ -357,21 +368,21 @@ export class RaftLog {
         slot.place = place;
         slot.position = position;
         if (slot.data !== undefined) return;
-        // Until its new batch is written the entry can be read from memory only.
+        // Until its new batch is written, the entry can only be read from memory.
         slot.data = (entries[i] as LogEntry).data;
         this.cache.add(slot);
       });
     }
   }
 
-  /** `flush` as a promise; rejects when the log has failed. */
+  /** The promise form of `flush`. Rejects if the log has failed. */
   flushed(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.flush((error) => (error === undefined ? resolve() : reject(error)));
     });
   }
 
-  /** Waits for writes under way and closes the files. What was not flushed is lost. */
+  /** Waits for writes in flight and closes the files. Changes that were not flushed are lost. */
   async close(): Promise<void> {
     this.#files.giveUp();
     if (this.#flushing) await new Promise<void>((resolve) => this.#idle.push(resolve));

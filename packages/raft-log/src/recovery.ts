@@ -1,11 +1,11 @@
 /**
- * Opening a raft log: reads every segment in order and rebuilds the index of each region.
+ * Raft log recovery: reads every segment in order and rebuilds the index of each region.
  *
- * What may be wrong, and what is done:
- * - the last batch is torn (a power cut during its write; it was never acknowledged): dropped, with a warning;
- * - a trailing segment is still empty or has no header yet (prepared ahead of use): used again;
- * - anything else (an unreadable batch with a readable one behind it, a missing segment, a gap in a region's
- *   entries): the log does not open; the error names file and offset. A tool that only looks (`inspect.ts`) is told of all damage and reads on behind it.
+ * - A torn last batch (a power loss during its write, so it was never acknowledged) is dropped with a warning.
+ * - A trailing segment that is empty or has no header yet (it was preallocated) is reused.
+ * - Anything else is corruption: an unreadable batch followed by a readable one, a missing segment, or a gap in a
+ *   region's entries. The log then fails to open, and the error names the file and offset. `inspect.ts` instead
+ *   collects every error and continues.
  */
 import { copyBytes, type Logger } from '@tessera/base';
 import type { Disk } from '@tessera/env';
@@ -25,7 +25,7 @@ import { ITEM, readPayload } from './items.ts';
 import { type BatchPlace, RegionIndex, type Slot } from './region-index.ts';
 
 export interface RecoveredSegment extends SegmentHeader {
-  /** Where the next batch goes. */
+  /** The offset of the next batch. */
   writeOffset: number;
   readonly sizeBytes: number;
 }
@@ -34,10 +34,10 @@ export interface Recovered {
   readonly regions: Map<number, RegionIndex>;
   /** Oldest first. */
   readonly segments: RecoveredSegment[];
-  /** Trailing files without a header of their own: to be prepared again. */
+  /** Trailing files without a valid header, which must be prepared again. */
   readonly unused: number[];
   readonly nextSequence: number;
-  /** What is dropped at the end. */
+  /** The location of the torn batch that was dropped at the end of the log, if any. */
   readonly torn: Place | undefined;
 }
 
@@ -46,14 +46,14 @@ export interface Place {
   readonly offset: number;
 }
 
-/** Told of damage; to return is to read on behind it. */
+/** Called for each corruption. If the callback returns instead of throwing, recovery continues. */
 export type OnDamage = (damage: RaftLogError) => void;
 
 function refuse(damage: RaftLogError): never {
   throw damage;
 }
 
-/** A region under reconstruction; gaps may exist for a while, see `rewrite` in items.ts. */
+/** A region that is being rebuilt. It may have temporary gaps; see `rewrite` in items.ts. */
 interface Draft {
   readonly slots: Map<number, Slot>;
   first: number;
@@ -62,9 +62,9 @@ interface Draft {
   statePlace: BatchPlace | undefined;
 }
 
-/** Where reading one segment stopped. */
+/** The position at which reading a segment stopped. */
 interface SegmentEnd extends Place {
-  /** What stands there is neither zero nor left from an earlier use. */
+  /** The bytes at this position are neither zeros nor left over from an earlier use of the file. */
   readonly torn: boolean;
 }
 
@@ -86,7 +86,7 @@ export async function recover(
     }
     const bytes = await disk.readFile(file);
     const header = decodeSegmentHeader(file, bytes);
-    // A recycled file whose new header was not written yet still has the old one.
+    // A recycled file keeps its old header until the new one is written.
     if (header === undefined || header.id !== id) {
       replay.checkUnused(file, bytes);
       unused.push(id);
@@ -106,10 +106,10 @@ export async function recover(
 class Replay {
   readonly #drafts = new Map<number, Draft>();
   readonly #onDamage: OnDamage;
-  /** Undefined: whatever comes. */
+  /** The expected sequence number of the next batch. Undefined accepts any. */
   #expected: number | undefined;
   nextSequence = 1;
-  /** Of the last segment with a batch. */
+  /** The end of the last segment that contains a batch. */
   end: SegmentEnd | undefined;
 
   constructor(onDamage: OnDamage) {
@@ -121,7 +121,7 @@ class Replay {
     this.#expected = undefined;
   }
 
-  /** Replays the batches of one segment; returns the offset behind the last. */
+  /** Replays the batches of one segment and returns the offset after the last one. */
   segment(file: string, header: SegmentHeader, bytes: Uint8Array): number {
     let offset = HEADER_BYTES;
     for (;;) {
@@ -148,8 +148,9 @@ class Replay {
   }
 
   /**
-   * A segment gets batches only after its header is synced, so without one it holds at most batches of an earlier
-   * use, with lower sequences. A higher one shows that the header was lost, and acknowledged entries with it.
+   * A segment receives batches only after its header is synced. A file without a valid header can therefore contain
+   * only batches from an earlier use, with lower sequence numbers. A higher one shows that the header was lost, and
+   * acknowledged entries with it.
    */
   checkUnused(file: string, bytes: Uint8Array): void {
     for (let at = HEADER_BYTES; at + BATCH_HEADER_BYTES <= bytes.length; at += ALIGNMENT) {
@@ -160,7 +161,7 @@ class Replay {
     }
   }
 
-  /** A batch that does not continue the one before shows that something between them cannot be read. */
+  /** A gap in the sequence numbers means that a batch in between is unreadable. */
   #checkSequence(file: string, offset: number, sequence: number): void {
     const expected = this.#expected;
     if (expected === undefined || expected === sequence) return;
@@ -168,7 +169,7 @@ class Replay {
     this.damaged(
       end !== undefined && end.file !== file
         ? corruption(end.file, end.offset, `unreadable batch ${expected}`)
-        : corruption(file, offset, `batch ${sequence} where ${expected} belongs`),
+        : corruption(file, offset, `expected batch ${expected} but found batch ${sequence}`),
     );
   }
 
@@ -188,7 +189,7 @@ class Replay {
         const present = draft.slots.get(index);
         if (kind === ITEM.rewrite && present !== undefined && present.term !== term) return;
         if (kind === ITEM.entries) for (let i = index; i <= draft.last; i++) draft.slots.delete(i);
-        // The cache starts cold: a log may be much larger than the memory it may use.
+        // The cache starts cold, because the log may be much larger than the cache.
         const slot = {
           region,
           index,
@@ -226,7 +227,7 @@ class Replay {
       for (const slot of [...draft.slots.values()].sort((a, b) => a.index - b.index)) {
         const last = region.lastIndex;
         if (last !== undefined && slot.index !== last + 1) {
-          this.damaged(new RaftLogError('KV:RaftLog:Corruption', `${directory}: region ${id} lacks entry ${last + 1}`));
+          this.damaged(new RaftLogError('KV:RaftLog:Corruption', `${directory}: region ${id} is missing entry ${last + 1}`));
           region = new RegionIndex(id);
         }
         region.append(slot);
@@ -239,7 +240,7 @@ class Replay {
   }
 }
 
-/** Where a readable batch stands behind one at `offset` that is not. */
+/** Returns the offset of the first readable batch after the unreadable one at `offset`. */
 function nextBatch(bytes: Uint8Array, offset: number, nonce: bigint): number | undefined {
   for (let at = offset + ALIGNMENT; at + BATCH_HEADER_BYTES <= bytes.length; at += ALIGNMENT) {
     if (decodeBatchHeader(bytes, at, nonce) !== undefined) return at;
@@ -247,7 +248,7 @@ function nextBatch(bytes: Uint8Array, offset: number, nonce: bigint): number | u
   return undefined;
 }
 
-/** The beginning of a batch of ours that is not whole. */
+/** Returns whether `offset` holds the start of a batch with this segment's nonce, even an incomplete one. */
 function looksLikeBatch(bytes: Uint8Array, offset: number, nonce: bigint): boolean {
   if (offset + 16 > bytes.length) return false;
   const data = new DataView(bytes.buffer, bytes.byteOffset + offset, 16);

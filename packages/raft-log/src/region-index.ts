@@ -1,17 +1,17 @@
 /**
- * Where the entries of one region are: in memory while they are recent, always in a batch of a segment.
+ * Locates the entries of one region. Every entry belongs to a batch in a segment, and recent entries are also cached.
  *
- * Invariant: slots are the live entries `firstIndex .. lastIndex`, without gaps.
+ * Invariant: the slots are the live entries `firstIndex .. lastIndex`, without gaps.
  */
 import { assert, must } from '@tessera/base';
 import type { LogEntry } from './items.ts';
 
-/** The place of a batch; filled in when the batch is written. */
+/** The location of a batch, filled in when the batch is written. */
 export interface BatchPlace {
   segment: number;
   /** Offset of the batch's header in the file. */
   offset: number;
-  /** Header and payload. */
+  /** Total size of the header and the payload. */
   bytes: number;
   sequence: number;
 }
@@ -21,7 +21,7 @@ export interface Slot {
   readonly index: number;
   readonly term: number;
   place: BatchPlace;
-  /** Of the entry's bytes, from the start of the batch. */
+  /** Offset of the entry's bytes from the start of the batch. */
   position: number;
   readonly length: number;
   /** Absent once evicted. */
@@ -33,9 +33,9 @@ export interface Slot {
 export class RegionIndex {
   readonly region: number;
   #slots: Slot[] = [];
-  /** Slots before it are compacted away; removed in bulk. */
+  /** Slots before this position are compacted. They are removed from the array in bulk. */
   #head = 0;
-  /** Up to here the owner has no more use for cached entries. */
+  /** The owner has released the cached entries up to this index. */
   released = 0;
   state: Uint8Array | undefined;
   /** Where `state` was last written. */
@@ -64,7 +64,7 @@ export class RegionIndex {
     return this.#slots[this.#head + index - first];
   }
 
-  /** Adds one slot at the end, dropping everything from its index on: what a new leader overwrites. */
+  /** Appends a slot, first dropping all slots at or after its index (entries that a new leader overwrites). */
   append(slot: Slot): void {
     const last = this.lastIndex;
     if (last !== undefined && slot.index <= last) {
@@ -75,7 +75,7 @@ export class RegionIndex {
     this.#slots.push(slot);
   }
 
-  /** Forgets the entries below `index`. */
+  /** Discards the entries below `index`. */
   compact(index: number): void {
     const first = this.firstIndex;
     if (first === undefined || index <= first) return;
@@ -91,8 +91,8 @@ export class RegionIndex {
   }
 
   /**
-   * The cached entries of `[low, high)`, the first always and then while their bytes stay within `maxBytes`; undefined
-   * when one of them is not in memory. Both ends must be within the region's entries.
+   * Returns the cached entries `[low, high)` up to a total of `maxBytes`, but at least one. Returns undefined if one of
+   * them is not cached. The range must be within the region's log.
    */
   cached(low: number, high: number, maxBytes: number): LogEntry[] | undefined {
     const entries: LogEntry[] = [];
@@ -108,7 +108,7 @@ export class RegionIndex {
   }
 }
 
-/** Slots in order, cut where an index is missing. */
+/** Splits ordered slots into runs of consecutive indexes. */
 export function runsOf(slots: readonly Slot[]): Slot[][] {
   const runs: Slot[][] = [];
   for (const slot of slots) {
@@ -119,13 +119,13 @@ export function runsOf(slots: readonly Slot[]): Slot[][] {
   return runs;
 }
 
-/** What a segment holds of a region, `slots` of entries and perhaps its state. */
+/** The live data of one region in a segment: the entries in `slots`, and possibly its state. */
 export interface Live {
   readonly index: RegionIndex;
   readonly slots: Slot[];
 }
 
-/** What is live in a segment; undefined when that is more than `bytesMax` of entries. */
+/** Returns the live data in a segment, or undefined if its live entries exceed `bytesMax`. */
 export function liveIn(
   regions: Iterable<RegionIndex>,
   segment: number,

@@ -1,8 +1,8 @@
 /**
- * The files of the log: which exist, which is written, and the next one, prepared ahead of use.
+ * Manages the segment files: the existing ones, the active one, and the next one, which is preallocated.
  *
- * A file is filled with zeros (or recycled) and synced before its first batch, so that appending never changes
- * metadata: a sync of a growing file costs 1.6 times as much, and one whose pages are new to the cache ten times.
+ * A file is zero-filled (or recycled) and synced before its first batch, so that appending never changes file metadata.
+ * Syncing a growing file costs 1.6 times as much, and ten times as much if its pages are new to the page cache.
  */
 import { assert, describeError, type Logger, must } from '@tessera/base';
 import { type Clock, type Disk, type DiskFile, isNoSpace, type Random, type Timer } from '@tessera/env';
@@ -18,16 +18,19 @@ import {
 import type { RecoveredSegment } from './recovery.ts';
 import type { BatchPlace } from './region-index.ts';
 
-/** Files that wait for their next use have this ending; what is left of them at a start is used too. */
+/** The suffix of files that are kept for reuse. Such files are also reused after a restart. */
 export const RECYCLED_SUFFIX = '.recycled';
 const ZERO_BYTES = 1 << 20;
-/** An embedded database of a few keys takes no more; a store under load has files of full size after seven. */
+/** Keeps a small embedded database small. A loaded store reaches the full segment size after seven doublings. */
 const FIRST_SEGMENT_BYTES = 512 << 10;
-/** Of the free space: on a nearly full disk, short files let the log go on and leave the rest to others. */
+/**
+ * The maximum fraction of the free space that a new segment takes. On a nearly full disk, small segments let the log
+ * continue and leave space for other files.
+ */
 const FREE_SPACE_SHARE = 1 / 8;
-/** Shorter files would be used up by a few batches. */
+/** A smaller segment would fill up after a few batches. */
 const SHORTEST_SEGMENT_BYTES = 64 << 10;
-/** Between two attempts to begin a file on a full disk. */
+/** The interval between attempts to create a segment on a full disk. */
 const ROOM_RETRY_MS = 100;
 
 export interface Segment {
@@ -36,7 +39,7 @@ export interface Segment {
   readonly file: DiskFile;
   readonly sizeBytes: number;
   writeOffset: number;
-  /** Reads under way: the file is closed, and its blocks are used again, only after them. */
+  /** Reads in flight. The file is closed and its blocks are reused only after they complete. */
   readonly reads: Set<Promise<unknown>>;
 }
 
@@ -46,22 +49,22 @@ export interface SegmentOptions {
   readonly disk: Disk;
   readonly random: Random;
   readonly directory: string;
-  /** The most that a file has; a new log begins with less, and each file has twice as much as the one before. */
+  /** The maximum segment size. A new log starts with a smaller segment and doubles the size with each rotation. */
   readonly segmentBytes: number;
-  /** Emptied files kept for their next use. */
+  /** The maximum number of purged files that are kept for reuse. */
   readonly recycledMax: number;
 }
 
 export class SegmentFiles {
   readonly #options: SegmentOptions;
-  /** What new files are filled with. */
+  /** The buffer used to zero-fill new files. */
   #zeros: Uint8Array | undefined;
-  /** Oldest first; the last one is written. */
+  /** Oldest first. The last segment is the active one. */
   readonly segments: Segment[] = [];
   #recycled: string[];
   #next: Promise<Segment> | undefined;
   #nextId: number;
-  /** A batch waits for room on the disk; the call ends the pause before the next attempt. */
+  /** Set while a batch waits for free disk space. Calling it triggers the next attempt immediately. */
   #waiting: (() => void) | undefined;
   #closing = false;
 
@@ -71,7 +74,7 @@ export class SegmentFiles {
     this.#nextId = nextId;
   }
 
-  /** Opens what recovery found; `recycled` are the names of files that may be used again. */
+  /** Opens the segments that recovery found. `recycled` lists the files that can be reused. */
   static async open(
     options: SegmentOptions,
     found: readonly RecoveredSegment[],
@@ -87,8 +90,8 @@ export class SegmentFiles {
       files.segments.push(await files.#prepare());
       return files;
     }
-    // What recovery accepted may still be in the page cache only, when the process before was killed: the last batch, a segment
-    // prepared behind it, and their names. From now on others are told that they have it.
+    // If the previous process was killed, the last batch, a preallocated segment after it and their directory entries
+    // may exist only in the page cache. Sync them, because the recovered entries are treated as durable from now on.
     const last = files.segments.findLastIndex(({ writeOffset }) => writeOffset > HEADER_BYTES);
     for (const { file } of files.segments.slice(Math.max(0, last))) await file.sync();
     await options.disk.syncDirectory(options.directory);
@@ -107,10 +110,12 @@ export class SegmentFiles {
     return this.segments.reduce((sum, segment) => sum + segment.sizeBytes, 0);
   }
 
-  /** A whole batch, checked. Rejects with Corruption when it cannot be read back, with Invalid when its segment is gone. */
+  /**
+   * Reads and verifies a batch. Rejects with Corruption if it is unreadable, or with Invalid if its segment was purged.
+   */
   async readBatch(place: BatchPlace): Promise<Uint8Array> {
     const segment = this.segments[place.segment - (this.segments[0]?.id ?? 0)];
-    if (segment === undefined) throw new RaftLogError('KV:RaftLog:Invalid', `segment ${place.segment} is gone`);
+    if (segment === undefined) throw new RaftLogError('KV:RaftLog:Invalid', `segment ${place.segment} was purged`);
     const bytes = new Uint8Array(place.bytes);
     const read = segment.file.read(bytes, place.offset);
     segment.reads.add(read);
@@ -121,7 +126,7 @@ export class SegmentFiles {
     return bytes;
   }
 
-  /** Starts preparing the segment behind the active one, in the background. A failure is met by `rotate`. */
+  /** Starts preallocating the next segment in the background. `rotate` handles a failure. */
   prepareNext(): void {
     if (this.#next !== undefined) return;
     this.#next = this.#prepare();
@@ -129,14 +134,14 @@ export class SegmentFiles {
   }
 
   /**
-   * Makes a new segment active, with room for a batch of `batchBytes`. On a full disk it waits for room, until `giveUp`: nothing of the batch is
-   * written yet, so nothing is in doubt.
+   * Activates a new segment that can hold a batch of `batchBytes`. On a full disk it waits for free space until
+   * `giveUp` is called. Waiting is safe because no part of the batch has been written yet.
    */
   async rotate(batchBytes: number): Promise<void> {
     const needed = HEADER_BYTES + batchBytes;
     let next = await this.#prepared();
     if (next !== undefined && next.sizeBytes < needed) {
-      // The beginning of a longer one.
+      // The prepared file is too small. Recycle it, so that it is extended to the required size.
       await next.file.close();
       await this.#recycle(next);
       this.#nextId = next.id;
@@ -150,12 +155,12 @@ export class SegmentFiles {
         await this.#pause(error);
       }
     }
-    if (this.waitsForRoom) this.#options.log.info?.('raft log: there is room again', { file: next.file.path });
+    if (this.waitsForRoom) this.#options.log.info?.('raft log: disk space is available again, resuming writes', { file: next.file.path });
     this.#waiting = undefined;
     this.segments.push(next);
   }
 
-  /** What was prepared ahead; undefined when nothing was, or when there was no room for it. */
+  /** Returns the preallocated segment, or undefined if there is none or the disk was too full to create it. */
   async #prepared(): Promise<Segment | undefined> {
     const next = this.#next;
     this.#next = undefined;
@@ -167,12 +172,12 @@ export class SegmentFiles {
     }
   }
 
-  /** A batch waits for room on the disk. */
+  /** True while a batch waits for free disk space. */
   get waitsForRoom(): boolean {
     return this.#waiting !== undefined;
   }
 
-  /** Whoever waits for room on the disk fails now. */
+  /** Fails a rotation that is waiting for free disk space. */
   giveUp(): void {
     this.#closing = true;
     this.#waiting?.();
@@ -205,7 +210,7 @@ export class SegmentFiles {
     try {
       return await this.#create(id, neededBytes);
     } catch (error) {
-      // Ids of segments are consecutive. What there is of the file takes no room meanwhile.
+      // Segment ids must be consecutive, so reuse the id. Delete the partial file to free its space.
       this.#nextId = id;
       await this.#options.disk.remove(this.#path(id)).catch(() => {});
       throw error;
@@ -219,7 +224,8 @@ export class SegmentFiles {
     if (used !== undefined) await disk.rename(`${directory}/${used}`, path);
     this.#zeros ??= disk.memory?.(ZERO_BYTES) ?? new Uint8Array(ZERO_BYTES);
     const sizeBytes = await fill(disk, path, await this.#nextSize(neededBytes), this.#zeros);
-    // Reuse of the zeros too: an encrypting disk must not take one key stream for them and for the batches over them.
+    // Open with `reuse` even after zero-filling: an encrypting disk must not use the same key stream for the zeros and
+    // for the batches that overwrite them.
     const file = await disk.open(path, 'reuse');
     try {
       const nonce = new DataView(random.fill(new Uint8Array(8)).buffer).getBigUint64(0);
@@ -233,7 +239,7 @@ export class SegmentFiles {
     }
   }
 
-  /** Lets go of the oldest segment: nothing in it is live. */
+  /** Deletes or recycles the oldest segment, which must contain no live data. */
   async dropOldest(): Promise<void> {
     assert(this.segments.length > 1, 'raft log: the active segment cannot be dropped');
     const { disk, directory, recycledMax, segmentBytes } = this.#options;
@@ -252,7 +258,7 @@ export class SegmentFiles {
     this.#recycled.push(name);
   }
 
-  /** Removes the files that wait for their next use. */
+  /** Deletes the files that were kept for reuse. */
   async dropRecycled(): Promise<void> {
     const { disk, directory } = this.#options;
     for (const name of this.#recycled.splice(0)) await disk.remove(`${directory}/${name}`);
@@ -266,8 +272,8 @@ export class SegmentFiles {
 }
 
 /**
- * Makes the file at least `sizeBytes` long, with blocks of its own behind every byte; gives its size. Past the page cache where the
- * disk can: 64 MiB through it cost 0.2 s of CPU, and commits wait behind them when they are written back all at once.
+ * Extends the file to at least `sizeBytes` with allocated blocks and returns its size. Bypasses the page cache if the
+ * disk supports it: writing 64 MiB through the cache costs 0.2 s of CPU time, and the writeback delays commits.
  */
 async function fill(disk: Disk, path: string, sizeBytes: number, zeros: Uint8Array): Promise<number> {
   const file = await disk.open(path, 'open-or-create');

@@ -1,4 +1,4 @@
-/** Configuration changes as entries of the log: ConfChange (one change, no joint step) or ConfChangeV2. */
+/** Encodes configuration changes as log entries: ConfChange (a single change, no joint consensus) or ConfChangeV2. */
 import { EMPTY_BYTES } from '@tessera/base';
 import { DecodeError } from '@tessera/proto';
 import { ConfChange, ConfChangeSingle, ConfChangeV2, type Entry, EntryType, newEntry } from './types.ts';
@@ -11,7 +11,7 @@ export function encodeConfChange(change: AnyConfChange): Entry {
     : newEntry(EntryType.EntryConfChangeV2, ConfChangeV2.encode(change), EMPTY_BYTES);
 }
 
-/** The change in an entry; undefined for an ordinary entry. */
+/** Decodes the change in an entry. Returns undefined for a normal entry. */
 export function decodeConfChange(entry: Entry): ConfChangeV2 | 'malformed' | undefined {
   if (entry.entryType === EntryType.EntryNormal) return undefined;
   try {

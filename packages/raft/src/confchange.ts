@@ -1,12 +1,14 @@
 /**
- * Configurations and the legal steps between them (Raft thesis 4.3): pure functions from one configuration to the next.
+ * Configurations and the legal transitions between them (Raft thesis 4.3), as pure functions.
  *
- * A configuration is joint when it has outgoing voters; decisions then need a majority of the incoming (`voters`)
- * and of the outgoing set. Invariants (`checkConfiguration`):
- *   learners x (voters + outgoing) = {}
- *   learnersNext <= outgoing, learnersNext x voters = {}: voters of the old set that become learners on leaving
- *   not joint => learnersNext = {} and not autoLeave
- * Lists are sorted and without duplicates. A step changes at most one voter, or goes through a joint configuration.
+ * A configuration is joint if it has outgoing voters. Decisions then need a majority of both the incoming set
+ * (`voters`) and the outgoing set. `checkConfiguration` verifies these invariants:
+ * - No learner is in `voters` or `outgoing`.
+ * - `learnersNext` is a subset of `outgoing` and disjoint from `voters`. Its members become learners when the joint
+ *   configuration is left.
+ * - If the configuration is not joint, `learnersNext` is empty and `autoLeave` is false.
+ *
+ * Lists are sorted and have no duplicates. A transition either changes at most one voter or uses joint consensus.
  */
 import { type ConfChangeSingle, ConfChangeTransition, ConfChangeType, type ConfChangeV2, ConfState } from './types.ts';
 
@@ -15,7 +17,7 @@ export interface Configuration {
   readonly outgoing: readonly number[];
   readonly learners: readonly number[];
   readonly learnersNext: readonly number[];
-  /** A leader leaves the joint configuration by itself once it is applied. */
+  /** The leader leaves the joint configuration automatically once it is applied. */
   readonly autoLeave: boolean;
 }
 
@@ -48,17 +50,17 @@ export function isMember(configuration: Configuration, id: number): boolean {
   return isVoter(configuration, id) || configuration.learners.includes(id);
 }
 
-/** In either set of voters. */
+/** Returns whether `id` is an incoming or outgoing voter. */
 export function isVoter(configuration: Configuration, id: number): boolean {
   return configuration.voters.includes(id) || configuration.outgoing.includes(id);
 }
 
-/** The change that leaves a joint configuration is the empty one. */
+/** An empty change means "leave the joint configuration". */
 export function isLeaveJoint(change: ConfChangeV2): boolean {
   return change.transition === ConfChangeTransition.Auto && change.changes.length === 0;
 }
 
-/** Applies a committed change. A change that is refused here should never have been proposed. */
+/** Applies a committed change. A change that is rejected here should never have been proposed. */
 export function applyChange(configuration: Configuration, change: ConfChangeV2): ChangeResult {
   if (isLeaveJoint(change)) return leaveJoint(configuration);
   if (change.transition === ConfChangeTransition.Auto && change.changes.length === 1) {
@@ -68,7 +70,7 @@ export function applyChange(configuration: Configuration, change: ConfChangeV2):
   return enterJoint(configuration, change.transition !== ConfChangeTransition.Explicit, change.changes);
 }
 
-/** Changes that together add or remove at most one voter; learners at will. */
+/** Applies changes that together add or remove at most one voter, and any number of learners. */
 export function simpleChange(configuration: Configuration, changes: readonly ConfChangeSingle[]): ChangeResult {
   if (isJoint(configuration)) return refused('joint');
   const draft = new Draft(configuration);
@@ -78,7 +80,7 @@ export function simpleChange(configuration: Configuration, changes: readonly Con
   return changed(draft.finish(false));
 }
 
-/** Any set of changes: the current voters become the outgoing set. */
+/** Applies any set of changes by entering a joint configuration. The current voters become the outgoing set. */
 export function enterJoint(
   configuration: Configuration,
   autoLeave: boolean,
@@ -100,7 +102,7 @@ export function leaveJoint(configuration: Configuration): ChangeResult {
   });
 }
 
-/** A mutable copy that single changes are made to, in order. */
+/** A mutable copy of a configuration, to which single changes are applied in order. */
 class Draft {
   readonly voters: Set<number>;
   readonly #outgoing: readonly number[];
@@ -116,7 +118,7 @@ class Draft {
 
   apply(changes: readonly ConfChangeSingle[]): ChangeRefusal | undefined {
     for (const { changeType, nodeId } of changes) {
-      // Node 0 is how an application crosses out a change it decided against.
+      // An application cancels a change by setting its node id to 0.
       if (nodeId === 0) continue;
       switch (changeType) {
         case ConfChangeType.AddNode:
@@ -125,7 +127,7 @@ class Draft {
           break;
         case ConfChangeType.AddLearnerNode:
           this.#remove(nodeId);
-          // A voter of the outgoing set stays a pure voter until the joint configuration is left.
+          // An outgoing voter does not become a learner until the joint configuration is left.
           (this.#outgoing.includes(nodeId) ? this.#learnersNext : this.#learners).add(nodeId);
           break;
         case ConfChangeType.RemoveNode:
@@ -155,18 +157,18 @@ class Draft {
   }
 }
 
-/** The first violated invariant, in words; undefined when the configuration is sound. */
+/** Describes the first violated invariant. Returns undefined if the configuration is valid. */
 export function checkConfiguration(configuration: Configuration): string | undefined {
   const { voters, outgoing, learners, learnersNext, autoLeave } = configuration;
   for (const id of learners) {
-    if (voters.includes(id) || outgoing.includes(id)) return `${id} is learner and voter`;
+    if (voters.includes(id) || outgoing.includes(id)) return `node ${id} is both a learner and a voter`;
   }
   for (const id of learnersNext) {
-    if (!outgoing.includes(id)) return `${id} waits to be a learner but is no outgoing voter`;
-    if (voters.includes(id)) return `${id} waits to be a learner but is an incoming voter`;
+    if (!outgoing.includes(id)) return `node ${id} is in learnersNext but is not an outgoing voter`;
+    if (voters.includes(id)) return `node ${id} is in learnersNext but is an incoming voter`;
   }
-  if (voters.length === 0 && outgoing.length + learners.length > 0) return 'members but no voters';
-  if (outgoing.length === 0 && (learnersNext.length > 0 || autoLeave)) return 'joint leftovers without outgoing voters';
+  if (voters.length === 0 && outgoing.length + learners.length > 0) return 'it has members but no voters';
+  if (outgoing.length === 0 && (learnersNext.length > 0 || autoLeave)) return 'it has learnersNext or autoLeave but is not joint';
   return undefined;
 }
 
@@ -180,7 +182,7 @@ export function toConfState(configuration: Configuration): ConfState {
   return state;
 }
 
-/** Does not check: see {@link checkConfiguration}. */
+/** Does not validate the result: see {@link checkConfiguration}. */
 export function fromConfState(state: ConfState): Configuration {
   return {
     voters: sorted(new Set(state.voters)),

@@ -1,4 +1,4 @@
-/** Checks a RaftConfig and fills in what was left out. */
+/** Validates a RaftConfig and fills in the defaults. */
 import { silentLogger, TesseraError } from '@tessera/base';
 import type { RaftConfig } from './types.ts';
 
@@ -40,10 +40,10 @@ export function resolveConfig(config: RaftConfig): ResolvedConfig {
     maxPendingReads: config.maxPendingReads ?? 4096,
     logger: config.logger ?? silentLogger,
   };
-  check(Number.isSafeInteger(resolved.id) && resolved.id > 0, 'id', 'a positive whole number');
+  check(Number.isSafeInteger(resolved.id) && resolved.id > 0, 'id', 'a positive integer');
   check(resolved.heartbeatTicks > 0, 'heartbeatTicks', 'positive');
   check(resolved.electionTicks > resolved.heartbeatTicks, 'electionTicks', 'more than heartbeatTicks');
-  // Shorter, and a follower would break the promise that a lease rests on.
+  // With a shorter timeout, a follower could campaign while the leader's lease is still valid.
   check(minElectionTicks >= resolved.electionTicks, 'minElectionTicks', 'at least electionTicks');
   check(resolved.maxElectionTicks > minElectionTicks, 'maxElectionTicks', 'more than minElectionTicks');
   check(resolved.maxInflightMsgs > 0, 'maxInflightMsgs', 'positive');

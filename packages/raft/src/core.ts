@@ -1,10 +1,10 @@
 /**
- * The state of one node and what all roles do with it: outgoing messages, changes of role and term, the commit index,
- * switching configurations. What a role does with a message is in election.ts, leader.ts and follower.ts.
+ * The state of one node and the operations common to all roles: outgoing messages, role and term changes, the commit
+ * index and configuration switches. Role-specific message handling is in election.ts, leader.ts and follower.ts.
  *
- * Messages that promise something about stable state (votes, acknowledged appends) go to `afterAppend`: they leave
- * only when everything accepted before them is durable. All others may leave at once, because the leader's own log
- * needs no sync before its entries travel.
+ * Messages that depend on durable state (votes and append acknowledgements) are queued in `afterAppend` and sent only
+ * once everything accepted before them is durable. All other messages can be sent immediately, because a leader may
+ * replicate entries before it has synced its own log.
  */
 import { assert, EMPTY_BYTES, must } from '@tessera/base';
 import { type Configuration, isMember, isVoter, toConfState } from './confchange.ts';
@@ -26,7 +26,7 @@ import {
   type Role,
 } from './types.ts';
 
-/** After so many fruitless candidacies the wait for the next does not grow any more: eight times the usual range. */
+/** Caps the exponential backoff after failed elections at eight times the usual range of the random timeout. */
 const DOUBLINGS_MAX = 3;
 
 export class RaftCore {
@@ -38,46 +38,48 @@ export class RaftCore {
   role: Role = 'follower';
   readonly log: RaftLog;
   readonly tracker: Tracker;
-  /** To other nodes, may leave at once. */
+  /** Messages to other nodes that can be sent immediately. */
   messages: Message[] = [];
-  /** To any node, this one included; leave when what came before is durable. */
+  /** Messages to any node, including this one, that are sent once all earlier writes are durable. */
   afterAppend: Message[] = [];
   readStates: ReadState[] = [];
   reads = new ReadRounds();
-  /** Reads that came before this leader committed an entry of its term. */
+  /** Reads that arrived before this leader committed an entry of its term. */
   earlyReads: { readonly from: number; readonly context: Uint8Array }[] = [];
   /** The peer that leadership is being transferred to. */
   transferee = NONE;
-  /** Its state machine can not go on: it votes and keeps the log, but never leads. */
+  /** The state machine cannot continue. The node still votes and keeps its log, but never becomes leader. */
   retired = false;
-  /** It takes no more entries, but asks the leader for its state (`follower.ts`). */
+  /** The node accepts no more entries and requests a snapshot from the leader instead (`follower.ts`). */
   wantsSnapshot = false;
   /**
    * A leader has claimed that this node acknowledged entries up to this index. While the log is shorter, the node may
    * have lost entries that count towards a quorum, so it neither votes nor campaigns.
    */
   claimedIndex = 0;
-  /** A transfer was ordered in this term: the order may arrive at any time, so the lease is worth nothing. */
+  /** MsgTimeoutNow was sent in this term. It may arrive at any time, so the lease is no longer valid. */
   leaseBroken = false;
-  /** At or behind the last configuration change in the log; the next one waits until it is applied. */
+  /** An index at or after the last configuration change in the log. No new change is accepted until it is applied. */
   pendingConfIndex = 0;
-  /** Payload of entries taken by this leader and not applied yet. */
+  /** Payload size of the entries that this leader has accepted but not applied yet. */
   uncommittedBytes = 0;
-  /** Appends are due to all peers when `ready` is called (`batchAppend`). */
+  /** The next `ready` call must send appends to all peers (`batchAppend`). */
   broadcastDue = false;
-  /** Since this node was started. */
+  /** Ticks since this node was started. */
   ticks = 0;
-  /** Ticks since the leader was heard, or since the leader last checked its quorum. */
+  /** Ticks since the last message from the leader or, on a leader, since the last quorum check. */
   electionElapsed = 0;
   heartbeatElapsed = 0;
   randomizedElectionTicks = 0;
-  /** As configured, until the owner learns that others of the group need more (`Raft.setElectionTicks`). */
+  /** The configured value, until the owner learns that other members need a larger one (`Raft.setElectionTicks`). */
   electionTicks: number;
   minElectionTicks: number;
   maxElectionTicks: number;
-  /** For so much longer than usual the silence of a known leader, or of a quorum, is borne (`Raft.setPatience`). */
+  /** Extra ticks for which an unresponsive leader or quorum is tolerated (`Raft.setPatience`). */
   patienceTicks = 0;
-  /** Candidacies since a leader was known: where votes take longer than candidates wait, they must wait longer. */
+  /**
+   * Elections started since a leader was last known. Candidates back off in case votes take longer than the timeout.
+   */
   #candidacies = 0;
 
   constructor(config: ResolvedConfig, configuration: Configuration, hardState: HardState | undefined) {
@@ -95,7 +97,7 @@ export class RaftCore {
       assert(hardState.commit <= this.log.lastIndex, 'the hard state commits entries that the log lacks');
       this.log.commitTo(hardState.commit);
     }
-    // What was applied was committed, even if the commit index was not synced in time.
+    // Applied entries are committed, even if the commit index was not synced before the restart.
     this.log.commitTo(config.applied);
     if (config.applied > this.log.applied) this.log.appliedTo(config.applied, 0);
     this.becomeFollower(this.term, NONE);
@@ -108,16 +110,16 @@ export class RaftCore {
   }
 
   send(message: Message): void {
-    assert(message.to !== this.id, 'a message to this node itself would leave');
+    assert(message.to !== this.id, 'a node cannot send a message to itself');
     this.messages.push(message);
   }
 
-  /** For messages that promise something which must be durable first. */
+  /** Queues a message that must not be sent before the preceding writes are durable. */
   sendAfterAppend(message: Message): void {
     this.afterAppend.push(message);
   }
 
-  /** Tells `to` (a leader, or ourselves when we lead) that our log equals its log up to `index`. */
+  /** Acknowledges to `to` (the leader, which may be this node) that our log matches its log up to `index`. */
   acknowledge(to: number, index: number): void {
     const last = this.afterAppend.at(-1);
     if (
@@ -129,7 +131,7 @@ export class RaftCore {
       !last.reject &&
       last.index <= index
     ) {
-      // The later acknowledgement says all that the earlier one did. Not handed out yet, so it is still ours.
+      // The new acknowledgement subsumes the previous one, which is still queued and can be updated in place.
       last.index = index;
       return;
     }
@@ -140,7 +142,7 @@ export class RaftCore {
 
   // ---- role and term
 
-  /** `leader` was heard in `term`, or NONE. */
+  /** `leader` is the known leader of `term`, or NONE. */
   becomeFollower(term: number, leader: number): void {
     if (leader !== NONE) this.#candidacies = 0;
     this.#reset(term);
@@ -151,7 +153,7 @@ export class RaftCore {
 
   becomePreCandidate(): void {
     assert(this.role !== 'leader', 'a leader cannot become a candidate');
-    // A pre-vote changes neither term nor vote: it only asks whether the others would vote for us.
+    // A pre-vote changes neither the term nor the vote. It only checks whether the other voters would elect this node.
     this.tracker.votes.clear();
     this.leader = NONE;
     this.role = 'pre-candidate';
@@ -165,7 +167,7 @@ export class RaftCore {
     this.role = 'candidate';
   }
 
-  /** A leader is known: the next election is a new matter. */
+  /** Resets the election backoff once a leader is known. */
   endCandidacies(): void {
     if (this.#candidacies === 0) return;
     this.#candidacies = 0;
@@ -181,10 +183,10 @@ export class RaftCore {
     const self = must(this.tracker.find(this.id), 'a leader is a member');
     self.becomeReplicate();
     self.recentActive = true;
-    // Any of our entries may be a change that is not applied: let nobody propose another until all of them are.
+    // Any entry in the log may be an unapplied configuration change, so block new changes until all are applied.
     this.pendingConfIndex = this.log.lastIndex;
     const accepted = this.appendEntries([newEntry(EntryType.EntryNormal, EMPTY_BYTES, EMPTY_BYTES)]);
-    assert(accepted, 'an empty entry is never refused');
+    assert(accepted, 'an empty entry is never rejected');
     this.config.logger.info?.('raft: became leader', { id: this.id, term: this.term, index: this.log.lastIndex });
   }
 
@@ -203,8 +205,8 @@ export class RaftCore {
     const last = this.log.lastIndex;
     for (const progress of this.tracker.peers) {
       progress.reset(last + 1);
-      // The end of the log may not be durable yet. Counting it is harmless: these entries are of older terms, so they
-      // commit only through a later one of our own term, which we acknowledge after everything before it.
+      // The end of the log may not be durable yet. Counting it is harmless: these entries are from older terms, so they
+      // commit only through a later entry of this term, which we acknowledge after everything before it.
       if (progress.id === this.id) progress.match = last;
     }
     this.pendingConfIndex = 0;
@@ -221,14 +223,14 @@ export class RaftCore {
     this.randomizedElectionTicks = minElectionTicks + config.random(spread);
   }
 
-  /** May be elected: a voter whose state machine is not waiting for a snapshot. */
+  /** Whether this node can be elected: it is a voter, is not retired and has no pending snapshot. */
   get promotable(): boolean {
-    // When voters are lost, a learner may be all that is left of the group.
+    // After the voters are lost, a learner may be the only remaining member.
     const mayLead = isVoter(this.tracker.configuration, this.id) || this.tracker.lost.length > 0;
     return !this.retired && mayLead && this.log.unstable.snapshot === undefined;
   }
 
-  /** While true, this node has promised the leader not to vote for anybody else. */
+  /** While true, this node has promised the leader not to vote for another candidate. */
   get promisedLeader(): boolean {
     if (!this.config.checkQuorum) return false;
     if (this.config.restarted && this.ticks < this.electionTicks) return true;
@@ -238,8 +240,9 @@ export class RaftCore {
   // ---- log
 
   /**
-   * Appends entries to a leader's log under its term; they become ours. False when the uncommitted tail is at its
-   * limit. An empty payload always fits: a new leader's first entry and leaving a joint configuration must not fail.
+   * Appends entries to a leader's log with the current term and takes ownership of them. Returns false if that would
+   * exceed `maxUncommittedBytes`. An empty payload always fits, because a new leader's first entry and the entry that
+   * leaves a joint configuration must not be rejected.
    */
   appendEntries(entries: readonly Entry[]): boolean {
     let payload = 0;
@@ -257,7 +260,7 @@ export class RaftCore {
     return true;
   }
 
-  /** Moves the commit index of a leader to what a quorum has; only entries of its own term count (Raft 5.4.2). */
+  /** Advances a leader's commit index to the quorum's match index. Only entries of its own term count (Raft 5.4.2). */
   maybeCommit(): boolean {
     return this.log.tryCommit(Math.min(this.tracker.committedIndex(), this.log.lastIndex), this.term);
   }
@@ -266,14 +269,14 @@ export class RaftCore {
     return this.log.matches(this.log.committed, this.term);
   }
 
-  /** A configuration change of this leader may still have to be applied. */
+  /** Whether the leader's log may contain an unapplied configuration change. */
   get confChangePending(): boolean {
     return this.pendingConfIndex > this.log.applied;
   }
 
   // ---- configuration
 
-  /** Puts a configuration in force; what a leader sends because of it is up to the caller. */
+  /** Activates a configuration. The caller sends any messages that the change requires. */
   switchTo(configuration: Configuration): ConfState {
     this.tracker.switchTo(configuration, this.log.lastIndex);
     this.config.logger.info?.('raft: configuration changed', { id: this.id, ...configuration });

@@ -1,9 +1,10 @@
 /**
  * Elections: which peer may campaign, and which candidate gets a vote.
  *
- * With pre-vote a node asks first whether it would win, at the next term but without taking it, so that a node that was
- * cut off does not depose a working leader when it returns. With check-quorum a node that hears its leader ignores
- * everybody who asks, and a leader that hears no quorum steps down: together that makes the lease.
+ * With pre-vote, a node first checks whether it would win the next term, without incrementing its own. A partitioned
+ * node therefore does not depose a healthy leader when it rejoins. With check-quorum, a node that is in contact with
+ * its leader ignores vote requests, and a leader that loses contact with a quorum steps down. These two rules make the
+ * leader lease safe.
  */
 
 import { equalBytes, utf8 } from '@tessera/base';
@@ -11,27 +12,27 @@ import type { RaftCore } from './core.ts';
 import { broadcastAppend } from './replication.ts';
 import { type Message, MessageType, NONE } from './types.ts';
 
-/** Context of a vote request that the leader itself ordered: it overrides the promise to that leader. */
+/** Marks a vote request that results from a leader transfer. It overrides the voter's promise to the current leader. */
 const TRANSFER_CONTEXT = utf8('CampaignTransfer');
 
 export type Campaign = 'pre-vote' | 'vote' | 'transfer';
 
-/** Starts an election, unless this node must not. */
+/** Starts an election if this node is eligible. */
 export function campaign(core: RaftCore, kind: Campaign): void {
   if (core.role === 'leader') return;
   if (!core.promotable || core.log.lastIndex < core.claimedIndex) {
-    core.config.logger.debug?.('raft: not promotable, no campaign', { id: core.id, term: core.term });
+    core.config.logger.debug?.('raft: cannot campaign because this node is not promotable', { id: core.id, term: core.term });
     return;
   }
-  // The change may remove us, or turn the voters we would ask into others.
+  // An unapplied configuration change may remove this node or change the set of voters.
   if (core.log.mayHoldConfChange(core.config.maxApplyingBytes)) {
-    core.config.logger.info?.('raft: a configuration change is to be applied first, no campaign', { id: core.id });
+    core.config.logger.info?.('raft: cannot campaign until a pending configuration change is applied', { id: core.id });
     return;
   }
   askForVotes(core, kind);
 }
 
-/** A leader stands for the next term, with its own consent to be replaced. */
+/** Makes a leader campaign for the next term, as if leadership were being transferred to it. */
 export function leadAnew(core: RaftCore): void {
   if (core.role !== 'leader') return;
   core.becomeFollower(core.term, NONE);
@@ -50,7 +51,7 @@ function askForVotes(core: RaftCore, kind: Campaign): void {
     const survives = to === core.id && tracker.lost.length > 0;
     if (!isVoterOf(core, to) && !survives) continue;
     if (to === core.id) {
-      // Our own vote counts like any other: when it is durable.
+      // Like any other vote, our own counts only once it is durable.
       const response = core.message(responseType(preVote), to);
       response.term = term;
       core.sendAfterAppend(response);
@@ -83,7 +84,10 @@ export function breaksPromise(core: RaftCore, request: Message): boolean {
   return core.promisedLeader && !equalBytes(request.context, TRANSFER_CONTEXT);
 }
 
-/** Answers a request of our term, or a pre-vote of a later one. Learners vote too: they may be voters by now. */
+/**
+ * Handles a vote request for our term, or a pre-vote for a later one. Learners vote too, because they may have been
+ * promoted without knowing it yet.
+ */
 export function handleVoteRequest(core: RaftCore, request: Message): void {
   const preVote = request.msgType === MessageType.MsgRequestPreVote;
   const free = core.vote === NONE && core.leader === NONE;
@@ -92,7 +96,7 @@ export function handleVoteRequest(core: RaftCore, request: Message): void {
     mayVote && core.log.lastIndex >= core.claimedIndex && core.log.isUpToDate(request.index, request.logTerm);
   const response = core.message(responseType(preVote), request.from);
   if (granted) {
-    // A granted pre-vote is for the term that was asked about, which need not be ours.
+    // A granted pre-vote carries the requested term, which may differ from ours.
     response.term = request.term;
     if (!preVote) {
       core.electionElapsed = 0;
@@ -106,27 +110,27 @@ export function handleVoteRequest(core: RaftCore, request: Message): void {
 }
 
 /**
- * A refusal says what is committed here. Without that a group can be stuck for good: a leader that demoted itself stops
- * leading when it applies the change, its log is longer than others', and they, who do not know yet that the change is
- * committed, need its vote by the old configuration.
+ * Adds this node's commit index to a vote rejection. Without it, a group can be stuck permanently: a leader that
+ * demoted itself steps down when it applies the change. Its log is longer than those of the other members, which do not
+ * know yet that the change is committed and still need its vote under the old configuration.
  */
 export function tellCommit(core: RaftCore, refusal: Message): void {
   refusal.commit = core.log.committed;
   refusal.commitTerm = core.log.term(core.log.committed) ?? 0;
-  // Where our first release looks for it.
+  // Release 0.1.0 reads the commit term from this field.
   refusal.logTerm = refusal.commitTerm;
 }
 
-/** False when the campaign ended because of what was learned. */
+/** Adopts the commit index in a vote rejection. Returns false if that aborted the campaign. */
 function learnCommit(core: RaftCore, refusal: Message): boolean {
   if (!core.log.tryCommit(refusal.commit, refusal.commitTerm || refusal.logTerm)) return true;
-  // The vote may be one of another configuration by now.
+  // A newly committed configuration change may have changed the set of voters.
   if (!core.log.mayHoldConfChange(core.config.maxApplyingBytes)) return true;
   core.becomeFollower(core.term, NONE);
   return false;
 }
 
-/** Counts a vote of the running election. */
+/** Counts a vote in the current election. */
 export function handleVoteResponse(core: RaftCore, response: Message): void {
   const preVote = core.role === 'pre-candidate';
   if (response.msgType !== responseType(preVote)) return;
@@ -142,7 +146,7 @@ export function handleVoteResponse(core: RaftCore, response: Message): void {
       }
       break;
     case 'lost':
-      // The term of a refused pre-vote, when later than ours, was already taken over.
+      // If a pre-vote rejection carried a later term, `step` has already adopted it.
       core.becomeFollower(core.term, NONE);
       break;
     case 'pending':

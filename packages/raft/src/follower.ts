@@ -1,5 +1,5 @@
 /**
- * What a node does on word of the leader of its term: take entries, a commit index, a snapshot; hand over leadership.
+ * Handles messages from the leader of the current term: entries, the commit index, snapshots and read index responses.
  */
 
 import { assert, must } from '@tessera/base';
@@ -16,7 +16,7 @@ import {
   snapshotTerm,
 } from './types.ts';
 
-/** The leader of this term was heard. */
+/** Records a message from the leader of this term. */
 export function heardLeader(core: RaftCore, from: number): void {
   if (core.role !== 'follower') core.becomeFollower(core.term, from);
   else if (core.leader === NONE) core.endCandidacies();
@@ -24,7 +24,7 @@ export function heardLeader(core: RaftCore, from: number): void {
   core.leader = from;
 }
 
-/** Whether the entries of an append follow one another and belong where the message says. */
+/** Returns whether the entries of an append are consecutive and consistent with the message's index and terms. */
 export function isWellFormed(append: Message): boolean {
   let index = append.index;
   let term = append.logTerm;
@@ -36,12 +36,12 @@ export function isWellFormed(append: Message): boolean {
 }
 
 /**
- * In the place of an answer to the leader: a refusal that asks for a snapshot at or behind the end of this log, as raft-rs does. Entries up to there may
- * have been acknowledged, so an earlier state would lose them. False when none is wanted.
+ * Sends a rejection that requests a snapshot at or after the last index of this log, as raft-rs does. Entries up to
+ * that index may have been acknowledged, so an older snapshot would lose them. Returns false if no request is sent.
  */
 function askForSnapshot(core: RaftCore, leader: number): boolean {
   const { lastIndex, lastTerm } = core.log;
-  // The end of the log may not be the leader's before it has an entry of its term.
+  // Until the log has an entry of the leader's term, its tail may differ from the leader's log.
   if (!core.wantsSnapshot || lastTerm !== core.term) return false;
   const response = core.message(MessageType.MsgAppendResponse, leader);
   response.reject = true;
@@ -57,7 +57,7 @@ export function handleAppend(core: RaftCore, append: Message): void {
   const { log } = core;
   if (askForSnapshot(core, append.from)) return;
   if (append.index < log.committed) {
-    // All of that is settled here: let the leader go on from the commit index.
+    // This position is already committed here, so let the leader continue from the commit index.
     core.acknowledge(append.from, log.committed);
     return;
   }
@@ -89,7 +89,7 @@ export function handleSnapshot(core: RaftCore, message: Message): void {
   core.acknowledge(message.from, restored ? core.log.lastIndex : core.log.committed);
 }
 
-/** Replaces the log by the snapshot. False when it brings nothing new or is not for us. */
+/** Replaces the log with the snapshot. Returns false if the snapshot is not needed or does not include this node. */
 function restore(core: RaftCore, snapshot: Snapshot): boolean {
   const { log } = core;
   const index = snapshotIndex(snapshot);
@@ -98,51 +98,55 @@ function restore(core: RaftCore, snapshot: Snapshot): boolean {
   if (confState === undefined || !isInConfState(core.id, confState)) return false;
   if (checkConfiguration(fromConfState(confState)) !== undefined) return false;
   if (!core.wantsSnapshot && log.matches(index, snapshotTerm(snapshot))) {
-    // We have the entries: no need for the state.
+    // The log already has these entries, so the snapshot is not needed.
     log.commitTo(index);
     return false;
   }
-  // Its configuration comes into force when it is handed out: changes before it may still be being applied.
+  // The snapshot's configuration takes effect only when `ready` returns the snapshot, because earlier changes may still
+  // be being applied.
   log.restore(snapshot);
   core.config.logger.info?.('raft: restoring a snapshot', { id: core.id, index });
   return true;
 }
 
 /**
- * Takes entries that the owner knows to be committed, though no leader sent them: nobody may be left to do so. They continue what is
- * committed here, or overlap it. False: a snapshot is on its way in, try again later.
+ * Accepts entries that the owner knows to be committed although no leader sent them (the group may have no leader
+ * left). They must continue or overlap the committed log. Returns false if a snapshot is pending; retry later.
  */
 export function takeCommitted(core: RaftCore, entries: readonly Entry[]): boolean {
   const { log } = core;
   if (log.unstable.snapshot !== undefined) return false;
-  const last = must(entries.at(-1), 'committed entries are some');
+  const last = must(entries.at(-1), 'the list of committed entries is empty');
   if (last.index <= log.committed) return true;
   if (core.role === 'leader' && core.term >= last.term) {
-    // Every leader that was elected since has them (Raft 5.4).
+    // Every leader elected since then has these entries (Raft 5.4).
     assert(log.matches(last.index, last.term), 'a leader lacks a committed entry');
     log.commitTo(last.index);
     return true;
   }
-  // A leader of an older term, or a candidate whose log is about to change, starts anew.
+  // A leader of an older term steps down, and so does a candidate, because its log is about to change.
   if (core.role !== 'follower' || core.term < last.term) core.becomeFollower(Math.max(core.term, last.term), NONE);
   const fresh = entries.filter(({ index }) => index > log.committed);
   const previous = (fresh[0] as Entry).index - 1;
-  const previousTerm = must(log.term(previous), 'committed entries leave a gap behind the log');
+  const previousTerm = must(log.term(previous), 'committed entries leave a gap after the log');
   const end = log.tryAppend(previous, previousTerm, fresh, last.index);
-  assert(end === last.index, 'committed entries were not taken');
+  assert(end === last.index, 'committed entries were not appended');
   return true;
 }
 
-/** The leader's answer to a read of ours. */
+/** Handles the leader's response to a ReadIndex request from this node. */
 export function handleReadIndexResponse(core: RaftCore, response: Message): void {
   const request = response.entries[0];
   if (request === undefined || response.entries.length !== 1) return;
   core.readStates.push({ index: response.index, context: request.data });
-  // The leader had committed that index in its term: no need to wait for the heartbeat that would say so.
+  // The leader committed that index in its term, so there is no need to wait for the next heartbeat.
   core.log.tryCommit(response.index, response.term);
 }
 
-/** Stops following without an election; the next message of a leader ends it. Not with lease reads: it breaks them. */
+/**
+ * Forgets the current leader, until its next message, without starting an election. Ignored with lease-based reads,
+ * which it would make unsafe.
+ */
 export function forgetLeader(core: RaftCore): void {
   if (core.role === 'follower' && core.config.readOnly === 'safe') core.leader = NONE;
 }

@@ -1,4 +1,4 @@
-/** The face of the package. */
+/** The public API of the package. */
 export { type AnyConfChange, asConfChangeV2, decodeConfChange } from './conf-change-codec.ts';
 export {
   applyChange,

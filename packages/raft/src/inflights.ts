@@ -1,12 +1,12 @@
 /**
- * The window of append messages under way to one peer, limited by count and bytes.
+ * The window of append messages in flight to one peer, limited by count and bytes.
  *
- * A queue of (last index, bytes) pairs, oldest first, indexes strictly rising. It grows on demand: a store holds
- * thousands of these and most are empty. HOT.
+ * It is a queue of (last index, bytes) pairs, oldest first, with strictly increasing indexes. It grows on demand,
+ * because a store has thousands of windows and most are empty. HOT.
  */
 import { assert } from '@tessera/base';
 
-/** Freed pairs are kept in front until they are this many and half of the queue. */
+/** Freed elements stay at the front of the queue until there are this many and they make up half of it. */
 const COMPACT_AT = 64;
 
 export class Inflights {
@@ -14,7 +14,7 @@ export class Inflights {
   readonly #maxBytes: number;
   /** Pairs flattened: index, bytes, index, bytes ... */
   #queue: number[] = [];
-  /** Position of the oldest pair still under way. */
+  /** Position of the oldest pair that is still in flight. */
   #head = 0;
   #bytes = 0;
 
@@ -31,14 +31,14 @@ export class Inflights {
     return this.count >= this.#maxMessages || this.#bytes >= this.#maxBytes;
   }
 
-  /** A message with entries up to `lastIndex` leaves. Not when full. */
+  /** Records a sent message with entries up to `lastIndex`. The window must not be full. */
   add(lastIndex: number, bytes: number): void {
     assert(!this.full, 'an append was sent over a full window');
     this.#queue.push(lastIndex, bytes);
     this.#bytes += bytes;
   }
 
-  /** All messages up to `index` have arrived. */
+  /** Frees the messages that were acknowledged up to `index`. */
   freeTo(index: number): void {
     const queue = this.#queue;
     let head = this.#head;

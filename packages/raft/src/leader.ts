@@ -1,6 +1,4 @@
-/**
- * What a leader does: takes proposals, follows the others' progress, confirms reads, hands leadership over.
- */
+/** The leader role: accepts proposals, tracks follower progress, confirms reads and transfers leadership. */
 
 import { EMPTY_BYTES } from '@tessera/base';
 import { decodeConfChange } from './conf-change-codec.ts';
@@ -28,7 +26,7 @@ import {
 
 // ---- proposals
 
-/** Takes entries, which become ours, into the log. Undefined when taken. */
+/** Appends entries to the log and takes ownership of them. Returns undefined on success. */
 export function propose(core: RaftCore, entries: readonly Entry[]): Refusal | undefined {
   const refusal = refusesProposals(core);
   if (refusal !== undefined) return refusal;
@@ -45,7 +43,7 @@ function refusesProposals(core: RaftCore): Refusal | undefined {
   return core.transferee === NONE ? undefined : 'transferring';
 }
 
-/** Takes one configuration change into the log, if the current configuration allows it. */
+/** Appends a configuration change to the log if the current configuration allows it. */
 export function proposeConfChange(core: RaftCore, entry: Entry, change: ConfChangeV2): Refusal | undefined {
   const index = core.log.lastIndex + 1;
   const refusal = refusesProposals(core) ?? refusesConfChange(core, change) ?? propose(core, [entry]);
@@ -56,14 +54,14 @@ export function proposeConfChange(core: RaftCore, entry: Entry, change: ConfChan
 function refusesConfChange(core: RaftCore, change: ConfChangeV2): Refusal | undefined {
   if (core.config.disableConfChangeValidation) return undefined;
   if (core.confChangePending) return 'conf-change-pending';
-  // No other change comes before it, so this is the configuration that it will be applied to.
+  // No other change is pending, so the change will be applied to the current configuration.
   const result = applyChange(core.tracker.configuration, change);
   return result.kind === 'changed' ? undefined : 'conf-change-invalid';
 }
 
 /**
- * Proposals that a follower sent on. It cannot be told why one is refused, so a change that does not fit becomes an
- * empty entry: that keeps the place of those around it.
+ * Handles proposals forwarded by a follower. A rejection cannot be reported back, so an invalid configuration change is
+ * replaced with an empty entry, which preserves the positions of the other entries.
  */
 export function handlePropose(core: RaftCore, message: Message): Refusal | 'malformed' | undefined {
   if (message.entries.length === 0) return 'malformed';
@@ -87,17 +85,19 @@ export function handlePropose(core: RaftCore, message: Message): Refusal | 'malf
   return refusal;
 }
 
-/** Entries up to `index` are applied here. Leaves an automatic joint configuration that is in force by now. */
+/** Records that entries up to `index` are applied. Proposes to leave an active joint configuration with `autoLeave`. */
 export function appliedTo(core: RaftCore, index: number, sizeBytes: number): void {
   core.log.appliedTo(Math.max(index, core.log.applied), sizeBytes);
   const { configuration } = core.tracker;
   if (core.role !== 'leader' || !configuration.autoLeave || core.confChangePending) return;
-  // Without data it is the empty change, and never too large. When a transfer is under way it is refused, and tried
-  // again on the next applied entry or by the next leader.
+  // An entry without data decodes as the empty change and is never too large. During a leader transfer the proposal is
+  // rejected, and is retried after the next applied entry or by the next leader.
   proposeConfChange(core, newEntry(EntryType.EntryConfChangeV2, EMPTY_BYTES, EMPTY_BYTES), new ConfChangeV2());
 }
 
-/** A new configuration is in force, and this node leads: it may commit more, and has members to catch up. */
+/**
+ * Called when a new configuration takes effect. A leader may now be able to commit more, or have members to catch up.
+ */
 export function onConfigurationChanged(core: RaftCore, configuration: Configuration): void {
   if (core.role !== 'leader' || !isMember(configuration, core.id) || configuration.learners.includes(core.id)) return;
   if (core.maybeCommit()) {
@@ -118,7 +118,7 @@ export function handleAppendResponse(core: RaftCore, progress: Progress, respons
     handleRejection(core, progress, response);
     return;
   }
-  // A peer that is probed and has all we know it to have is back, even if that is nothing new.
+  // A probed peer that acknowledges exactly `match` can resume replication, even though `match` does not advance.
   const backFromProbe = progress.state === 'probe' && progress.match === response.index;
   if (response.index > core.log.lastIndex) return;
   if (!progress.maybeUpdate(response.index) && !backFromProbe) return;
@@ -127,7 +127,8 @@ export function handleAppendResponse(core: RaftCore, progress: Progress, respons
       progress.becomeReplicate();
       break;
     case 'snapshot':
-      // Whatever snapshot it took, and from whom: when the log reaches on from there, it is no longer needed.
+      // If the log continues from the peer's position, the pending snapshot is not needed, no matter which snapshot the
+      // peer applied or which node sent it.
       if (progress.match + 1 >= core.log.firstIndex) progress.becomeReplicate();
       break;
     case 'replicate':
@@ -145,19 +146,19 @@ export function handleAppendResponse(core: RaftCore, progress: Progress, respons
     sendAppend(core, progress, true);
   }
   if (progress.id === core.id) return;
-  // The window has room again.
+  // The in-flight window has free slots again.
   if (!core.broadcastDue) sendAppends(core, progress);
   if (progress.id === core.transferee && progress.match === core.log.lastIndex) orderElection(core, progress.id);
 }
 
 function handleRejection(core: RaftCore, progress: Progress, response: Message): void {
   if (response.requestSnapshot > 0) {
-    // It repeats that until one comes.
+    // The peer repeats the request until a snapshot arrives.
     const isUnderWay = progress.state === 'snapshot';
     if (!isUnderWay && core.log.applied >= response.requestSnapshot) sendSnapshot(core, progress);
     return;
   }
-  // Our entries behind the hint that are of a later term than the peer's cannot match: skip them.
+  // Skip our entries at or before the hint whose term is later than the peer's, because they cannot match.
   const hint =
     response.logTerm > 0 ? core.log.lastPossibleMatch(response.rejectHint, response.logTerm) : response.rejectHint;
   if (!progress.maybeDecreaseTo(response.index, hint)) return;
@@ -165,7 +166,7 @@ function handleRejection(core: RaftCore, progress: Progress, response: Message):
   sendAppend(core, progress, true);
 }
 
-/** The commit index moved. */
+/** Called when the commit index advances. */
 function onCommit(core: RaftCore): void {
   if (core.earlyReads.length === 0 || !core.committedInTerm) return;
   const early = core.earlyReads;
@@ -176,8 +177,8 @@ function onCommit(core: RaftCore): void {
 export function handleHeartbeatResponse(core: RaftCore, progress: Progress, response: Message): void {
   progress.recentActive = true;
   progress.paused = false;
-  // Behind, or in doubt: an append, an empty one if its window is full, finds out and gets it going again. While
-  // acknowledgements come in there is nothing to find out, and rounds for reads would send many for nothing.
+  // If the peer lags or is being probed, send an append (an empty one if the window is full) to restart replication.
+  // Skip this while acknowledgements are arriving, or the heartbeat rounds for reads would cause many useless appends.
   const moves = core.config.batchAppend && progress.state === 'replicate' && progress.match > progress.matchAtHeartbeat;
   const behind = progress.match < core.log.lastIndex || progress.state === 'probe';
   if (behind && !moves) sendAppend(core, progress, true);
@@ -191,10 +192,10 @@ export function handleHeartbeatResponse(core: RaftCore, progress: Progress, resp
 
 // ---- reads
 
-/** A read of node `from` asks for the commit index that it must wait for. */
+/** Handles a ReadIndex request from node `from`, which needs the commit index that its read must wait for. */
 export function handleReadIndex(core: RaftCore, from: number, context: Uint8Array): Refusal | undefined {
   if (core.reads.pendingCount + core.earlyReads.length >= core.config.maxPendingReads) return 'too-many-reads';
-  // Until an entry of this term is committed, the commit index may be behind what older leaders have acknowledged.
+  // Until an entry of this term is committed, the commit index may lag behind writes that earlier leaders acknowledged.
   if (core.committedInTerm) confirmRead(core, from, context);
   else core.earlyReads.push({ from, context });
   return undefined;
@@ -210,8 +211,8 @@ function confirmRead(core: RaftCore, from: number, context: Uint8Array): void {
 }
 
 /**
- * Whether no other leader can have been elected: a quorum answered a heartbeat sent less than an election timeout ago.
- * One tick less, as neither side knows where within a tick it is.
+ * Returns whether the lease is valid: a quorum acknowledged a heartbeat sent less than an election timeout ago, so no
+ * other leader can have been elected. One tick is subtracted because the nodes' ticks are not aligned.
  */
 export function leaseValid(core: RaftCore): boolean {
   if (core.role !== 'leader' || !core.config.checkQuorum || core.leaseBroken) return false;
@@ -228,14 +229,17 @@ function answerRead(core: RaftCore, from: number, context: Uint8Array, index: nu
   response.index = index;
   response.entries = [newEntry(EntryType.EntryNormal, context, EMPTY_BYTES)];
   core.send(response);
-  // It waits until it has applied that far.
+  // The follower's read waits until it has applied that index, so it needs the commit index now.
   const progress = core.tracker.find(from);
   if (progress !== undefined && core.config.skipBroadcastCommit) announceCommitTo(core, progress);
 }
 
 // ---- transfer
 
-/** Hands leadership to `to`, once its log equals ours. Given up after an election timeout, or by naming this node. */
+/**
+ * Transfers leadership to `to` once its log has caught up. The transfer is aborted after an election timeout, or by a
+ * transfer to this node.
+ */
 export function transferTo(core: RaftCore, to: number): void {
   const progress = core.tracker.find(to);
   if (progress === undefined || progress.isLearner || to === core.transferee) return;
@@ -257,10 +261,10 @@ function orderElection(core: RaftCore, to: number): void {
 
 // ---- time
 
-/** Steps down when no quorum was heard of since the last call. */
+/** Steps down if no quorum has been active since the last call. */
 export function checkQuorum(core: RaftCore): void {
   if (!core.tracker.quorumActive()) {
-    core.config.logger.warn?.('raft: no quorum was heard, stepping down', { id: core.id, term: core.term });
+    core.config.logger.warn?.('raft: stepping down because the quorum is not active', { id: core.id, term: core.term });
     core.becomeFollower(core.term, NONE);
   }
   core.tracker.startActivityCheck(core.id);

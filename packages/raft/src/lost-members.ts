@@ -1,7 +1,10 @@
-/** Can the members of a region decide without some that are lost? The one place where unsafe recovery counts: stores and the placement driver must agree. */
+/**
+ * Determines whether a region still has a quorum without its lost members. Stores and PD both use this function for
+ * unsafe recovery, because they must agree on the result.
+ */
 import { type Peer, PeerRole } from '@tessera/proto/metapb';
 
-/** In a joint state both sets of voters need a majority; `afterwards`: only those that stay when it ends. */
+/** In a joint state, both voter sets need a majority. With `afterwards`, only the incoming set is checked. */
 export function hasQuorumWithout(
   members: readonly Peer[],
   isLost: (member: Peer) => boolean,

@@ -1,5 +1,5 @@
 /**
- * A RaftStorage in memory: for tests, for embedded use without a disk, and as the model that others are compared with.
+ * An in-memory RaftStorage for tests, for embedded use without a disk, and as the reference for other implementations.
  */
 import { assert } from '@tessera/base';
 import type { RaftStorage, Unavailable } from './storage.ts';
@@ -10,7 +10,7 @@ export class MemoryStorage implements RaftStorage {
   #hardState: HardState | undefined = undefined;
   #confState: ConfState;
   #snapshot: Snapshot | undefined = undefined;
-  /** Index and term of what was compacted last. */
+  /** Index and term of the last compacted entry. */
   #baseIndex = 0;
   #baseTerm = 0;
   /** Entry i has index baseIndex + 1 + i. */
@@ -42,7 +42,7 @@ export class MemoryStorage implements RaftStorage {
     return this.#entries.slice(from, limit(this.#entries, from, high - this.#baseIndex - 1, maxBytes));
   }
 
-  /** The one given to `applySnapshot` or `setSnapshot` last, unless the log was compacted past it. */
+  /** Returns the last snapshot passed to `applySnapshot` or `setSnapshot`, unless the log was compacted past it. */
   snapshot(_to: number): Snapshot | undefined {
     const snapshot = this.#snapshot;
     return snapshot !== undefined && snapshotIndex(snapshot) >= this.#baseIndex ? snapshot : undefined;
@@ -61,7 +61,7 @@ export class MemoryStorage implements RaftStorage {
     this.#snapshot = snapshot;
   }
 
-  /** Replaces the log by a snapshot. */
+  /** Replaces the log with a snapshot. */
   applySnapshot(snapshot: Snapshot): void {
     this.#snapshot = snapshot;
     this.#confState = snapshot.metadata?.confState ?? new ConfState();
@@ -70,7 +70,7 @@ export class MemoryStorage implements RaftStorage {
     this.#entries = [];
   }
 
-  /** Replaces everything at and behind the first of `entries`; what was compacted stays compacted. */
+  /** Replaces all entries at or after the first of `entries`. Entries that are already compacted are skipped. */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
@@ -80,10 +80,10 @@ export class MemoryStorage implements RaftStorage {
     this.#entries = kept.concat(entries.slice(skip));
   }
 
-  /** Forgets entries up to and including `index`. */
+  /** Discards entries up to and including `index`. */
   compact(index: number): void {
     if (index <= this.#baseIndex) return;
-    assert(index <= this.lastIndex(), 'compaction behind the end of the log');
+    assert(index <= this.lastIndex(), 'compaction beyond the end of the log');
     const term = this.term(index) as number;
     this.#entries = this.#entries.slice(index - this.#baseIndex);
     this.#baseIndex = index;

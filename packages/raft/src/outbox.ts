@@ -1,7 +1,7 @@
 /**
- * What one node has to get done: collects a `Ready` from the core, and takes back word of what was done.
+ * Collects a node's pending work into a `Ready` and processes the notifications that the work is complete.
  *
- * Invariant: everything is handed out once; acknowledgements come in the order of the hand-outs.
+ * Invariant: each piece of work is returned exactly once, and completions arrive in the same order.
  */
 import { must } from '@tessera/base';
 import { fromConfState } from './confchange.ts';
@@ -22,7 +22,7 @@ const NONE_DUE: readonly never[] = Object.freeze([]);
 
 export class Outbox {
   readonly #core: RaftCore;
-  /** What was reported last. */
+  /** The last reported states. */
   #softState: SoftState;
   #hardState: HardState;
 
@@ -49,7 +49,7 @@ export class Outbox {
     );
   }
 
-  /** Everything that became due; it is never handed out again. */
+  /** Returns all pending work. The same work is never returned twice. */
   ready(): Ready {
     const core = this.#core;
     const { log } = core;
@@ -88,7 +88,7 @@ export class Outbox {
       return undefined;
     }
     core.afterAppend = [];
-    // Also when nothing new is written: an earlier acknowledgement may have been void because the term changed.
+    // Set even if nothing new is written, because a term change may have invalidated an earlier acknowledgement.
     const acknowledges = log.unstable.hasEntries;
     const append: StorageAppend = {
       entries,
@@ -108,12 +108,12 @@ export class Outbox {
     return append;
   }
 
-  /** All of `append` is stable, and all appends before it. */
+  /** Call when `append` and all earlier appends are stable. */
   onAppended(append: StorageAppend): void {
     const core = this.#core;
     for (const response of append.responses) if (response.to === core.id) step(core, response);
-    // Of an older term: entries that were handed out since may be about to overwrite these, so the storage cannot be
-    // trusted to hold them until an append of the current term is acknowledged.
+    // Ignore an append from an older term. A later append may be about to overwrite its entries, so the storage cannot
+    // be trusted to hold them until an append of the current term is acknowledged.
     if (append.lastIndex > 0 && append.term === core.term) {
       core.log.unstable.stableTo(append.lastIndex, append.lastTerm);
     }
@@ -125,7 +125,7 @@ export class Outbox {
     }
   }
 
-  /** The state machine has the entries of `apply`. */
+  /** Call when the state machine has applied the entries of `apply`. */
   onApplied(apply: StorageApply): void {
     const core = this.#core;
     appliedTo(core, apply.lastIndex, apply.sizeBytes);

@@ -1,12 +1,12 @@
 /**
- * What a leader knows of one peer's log, and how fast it may send to it.
+ * The leader's view of one peer's log, and the flow control state for that peer.
  *
- *   probe      one append at a time: where the peer's log ends is not known
- *   replicate  a window of appends under way, `next` runs ahead of the acknowledgements
- *   snapshot   nothing is sent until the snapshot arrived, failed, or turned out not to be needed
+ *   probe      the end of the peer's log is unknown, so one append is sent at a time
+ *   replicate  a window of appends is in flight, and `next` runs ahead of the acknowledgements
+ *   snapshot   no appends are sent until the snapshot arrives, fails or turns out to be unnecessary
  *
- * Invariants: match < next. In `replicate`, entries in (match, next) are under way. In `snapshot`,
- * next = pendingSnapshot + 1. `match` never falls within a term: it is what quorums are counted on. HOT.
+ * Invariants: match < next. In `replicate`, the entries in (match, next) are in flight. In `snapshot`, next =
+ * pendingSnapshot + 1. `match` never decreases within a term, because the commit index is computed from it. HOT.
  */
 import { assert } from '@tessera/base';
 import { Inflights } from './inflights.ts';
@@ -16,22 +16,25 @@ export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 export class Progress {
   readonly id: number;
   isLearner: boolean;
-  /** The peer's log is known to equal ours, and to be stable, up to here. */
+  /** The peer's log is known to match ours, and to be stable, up to this index. */
   match = 0;
   /** The next entry to send. */
   next: number;
   state: ProgressState = 'probe';
-  /** Index of the snapshot under way; 0 when none. */
+  /** Index of the snapshot in flight, or 0. */
   pendingSnapshot = 0;
-  /** Heard of since the last quorum check. */
+  /** The peer has responded since the last quorum check. */
   recentActive = false;
-  /** Appends wait for the next answer: a probe is under way, or the window is full. */
+  /** Appends wait for the next response, because a probe is in flight or the window is full. */
   paused = false;
-  /** The owner wants no appends and no snapshots to go there (`Raft.hold`); heartbeats do. Until the term or the role changes. */
+  /**
+   * The owner has suspended appends and snapshots to this peer (`Raft.hold`). Heartbeats are still sent. Cleared when
+   * the term or role changes.
+   */
   held = false;
-  /** `match` when the last heartbeat was answered. */
+  /** The value of `match` at the last heartbeat response. */
   matchAtHeartbeat = 0;
-  /** Highest commit index sent; may fall when what carried it was probably lost. */
+  /** The highest commit index sent. It may decrease when the message that carried it was probably lost. */
   sentCommit = 0;
   readonly inflights: Inflights;
 
@@ -42,7 +45,7 @@ export class Progress {
     this.inflights = new Inflights(maxInflightMsgs, maxInflightBytes);
   }
 
-  /** Forgets everything: a new term begins. */
+  /** Resets the progress for a new term. */
   reset(next: number): void {
     this.match = 0;
     this.next = next;
@@ -61,7 +64,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // A snapshot that was delivered is where the peer's log now ends.
+    // After a delivered snapshot, the peer's log ends at the snapshot's index.
     this.next = Math.max(this.match, this.pendingSnapshot) + 1;
     this.#enter('probe');
     this.#forgetCommit();
@@ -79,17 +82,17 @@ export class Progress {
     this.sentCommit = index;
   }
 
-  /** What is under way to the peer is probably lost. */
+  /** Called when the messages in flight to the peer were probably lost. */
   unreachable(): void {
     if (this.state === 'replicate') this.becomeProbe();
   }
 
-  /** The snapshot under way arrived or failed. Failed: what is known for certain is `match` again. */
+  /** Called when the pending snapshot was delivered or failed. After a failure, probing restarts from `match`. */
   snapshotDone(delivered: boolean): void {
     if (this.state !== 'snapshot') return;
     if (!delivered) this.pendingSnapshot = 0;
     this.becomeProbe();
-    // Delivered: its acknowledgement comes. Failed: no other one before the next heartbeat was answered.
+    // After a delivery, wait for the acknowledgement. After a failure, wait for a heartbeat response before retrying.
     this.paused = true;
   }
 
@@ -101,7 +104,7 @@ export class Progress {
     return this.paused || this.held || this.state === 'snapshot';
   }
 
-  /** An append with `count` entries from `next` on was sent. */
+  /** Records that an append with `count` entries starting at `next` was sent. */
   sentEntries(count: number, bytes: number): void {
     if (this.state === 'replicate') {
       if (count > 0) {
@@ -110,7 +113,7 @@ export class Progress {
       }
       this.paused = this.inflights.full;
     } else {
-      assert(this.state === 'probe', 'an append was sent while a snapshot is under way');
+      assert(this.state === 'probe', 'an append was sent while a snapshot is in flight');
       if (count > 0) this.paused = true;
     }
   }
@@ -120,7 +123,7 @@ export class Progress {
     return commit > this.sentCommit && this.sentCommit < this.next - 1;
   }
 
-  /** The peer holds our log up to `index`. False when that was known. */
+  /** Records that the peer has our log up to `index`. Returns false if that was already known. */
   maybeUpdate(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -130,8 +133,8 @@ export class Progress {
   }
 
   /**
-   * The peer refused an append behind `rejected`; its log may match at `hint`. False when that is old news, which
-   * reordered and repeated messages make.
+   * Handles the rejection of an append that followed index `rejected`. The peer's log may match at `hint`. Returns
+   * false if the rejection is stale, which happens with reordered or duplicated messages.
    */
   maybeDecreaseTo(rejected: number, hint: number): boolean {
     if (this.state === 'replicate') {
@@ -140,7 +143,7 @@ export class Progress {
       this.#forgetCommit();
       return true;
     }
-    // Probes go out one at a time, so only the last one can have been refused.
+    // Probes are sent one at a time, so a rejection of any but the last one is stale.
     if (this.next - 1 !== rejected) return false;
     this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);
     this.#forgetCommit();

@@ -1,11 +1,11 @@
 /**
- * Quorum arithmetic over sets of voters, one set or two (joint consensus needs a majority of each).
+ * Quorum arithmetic over one set of voters or two (joint consensus needs a majority of each).
  *
- * An empty set agrees to everything, so that "no outgoing voters" needs no case of its own.
- * HOT: `committedIndex` runs for every acknowledgement; it allocates nothing.
+ * An empty set agrees to everything, so a configuration without outgoing voters needs no special case.
+ * HOT: `committedIndex` runs for every acknowledgement and does not allocate.
  */
 
-/** Highest index a voter acknowledged; undefined when nothing was heard of it. */
+/** Looks up the highest index that a voter has acknowledged. Undefined means that the voter has not responded. */
 export interface AckedIndex {
   ackedIndex(id: number): number | undefined;
 }
@@ -22,7 +22,7 @@ export function committedIndex(voters: readonly number[], acked: AckedIndex): nu
   if (scratch.length < count) scratch = new Float64Array(count * 2);
   for (let i = 0; i < count; i++) {
     const index = acked.ackedIndex(voters[i] as number) ?? 0;
-    // Insertion sort, descending: few and nearly sorted.
+    // Insertion sort, descending: the values are few and nearly sorted.
     let at = i;
     while (at > 0 && (scratch[at - 1] as number) < index) {
       scratch[at] = scratch[at - 1] as number;
@@ -44,8 +44,9 @@ export function jointCommittedIndex(
 }
 
 /**
- * The largest index that voters of two groups have acknowledged; Infinity when all are of one group. While the group of some voter is not known
- * (0) and the others are of one, nobody can say so, and it is what all have.
+ * Returns the largest index that voters of two different commit groups have acknowledged, or Infinity if all voters are
+ * in one group. If some voter's group is unknown (0) and the rest are in one group, returns the index that all voters
+ * have acknowledged.
  */
 export function spannedIndex(
   voters: readonly number[],
@@ -73,7 +74,7 @@ export function spannedIndex(
   return areKnown ? Number.POSITIVE_INFINITY : all;
 }
 
-/** `won` when a majority said yes, `lost` when a majority can no longer be had. */
+/** Returns `won` if a majority granted the vote, and `lost` if a majority is no longer possible. */
 export function voteResult(voters: readonly number[], votes: ReadonlyMap<number, boolean>): VoteResult {
   const needed = (voters.length >> 1) + 1;
   if (voters.length === 0) return 'won';

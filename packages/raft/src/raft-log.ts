@@ -1,9 +1,10 @@
 /**
- * The log as the core sees it: what the storage holds, with the unstable tail laid over it.
+ * The core's view of the log: the entries in the storage, overlaid with the unstable tail.
  *
  *   firstIndex - 1 <= applied <= applying <= committed <= lastIndex
  *
- * `committed` is known to be on a quorum, `applying` was handed out to be applied, `applied` came back. HOT.
+ * Entries up to `committed` are known to be on a quorum, those up to `applying` were passed to the state machine, and
+ * those up to `applied` were reported as applied. HOT.
  */
 import { assert, must } from '@tessera/base';
 import type { RaftStorage, Unavailable } from './storage.ts';
@@ -21,9 +22,9 @@ export class RaftLog {
   applied: number;
   readonly #maxApplyingBytes: number;
   #applyingBytes = 0;
-  /** The limit is reached: hand out no more until something was applied. */
+  /** `maxApplyingBytes` is reached. No more entries are returned until some have been applied. */
   #applyingPaused = false;
-  /** Committed entries are being read from disk; `onFetched` ends it. */
+  /** Committed entries are being read from disk. Cleared by `onFetched`. */
   #fetching = false;
 
   constructor(storage: RaftStorage, self: number, maxApplyingBytes: number) {
@@ -49,12 +50,12 @@ export class RaftLog {
     return must(this.term(this.lastIndex), 'the term of the last entry is unknown');
   }
 
-  /** Entries that the storage is known to hold. */
+  /** The last index that the storage is known to hold. */
   get stableIndex(): number {
     return this.unstable.offset - 1;
   }
 
-  /** Known for firstIndex - 1 up to lastIndex. */
+  /** Returns the term for indexes from firstIndex - 1 to lastIndex, and undefined otherwise. */
   term(index: number): number | undefined {
     const term = this.unstable.term(index);
     if (term !== undefined) return term;
@@ -66,20 +67,20 @@ export class RaftLog {
     return this.term(index) === term;
   }
 
-  /** Whether a log that ends with this entry may win an election against ours. */
+  /** Returns whether a log that ends with this entry is at least as up to date as ours. */
   isUpToDate(lastIndex: number, lastTerm: number): boolean {
     const ourTerm = this.lastTerm;
     return lastTerm > ourTerm || (lastTerm === ourTerm && lastIndex >= this.lastIndex);
   }
 
   /**
-   * Takes a leader's entries behind (prevIndex, prevTerm). Answers the last index that now equals the leader's log,
-   * or -1 when ours does not reach or not match there.
+   * Appends a leader's entries after (prevIndex, prevTerm). Returns the last index that now matches the leader's log,
+   * or -1 if our log has no matching entry at `prevIndex`.
    */
   tryAppend(prevIndex: number, prevTerm: number, entries: readonly Entry[], leaderCommit: number): number {
     if (!this.matches(prevIndex, prevTerm)) return -1;
     const last = prevIndex + entries.length;
-    // What we have already stays: an old message must not cut off newer entries.
+    // Keep the entries that already match, so that a stale message cannot truncate newer entries.
     let fresh = 0;
     while (fresh < entries.length && this.matches(prevIndex + 1 + fresh, (entries[fresh] as Entry).term)) fresh++;
     if (fresh < entries.length) {
@@ -111,7 +112,7 @@ export class RaftLog {
 
   commitTo(index: number): void {
     if (index <= this.committed) return;
-    assert(index <= this.lastIndex, 'commit index behind the end of the log: entries were lost');
+    assert(index <= this.lastIndex, 'commit index beyond the end of the log: entries were lost');
     this.committed = index;
   }
 
@@ -127,40 +128,43 @@ export class RaftLog {
     this.unstable.restore(snapshot);
   }
 
-  /** Entries [low, high) with low >= 1, cut to `maxBytes` but never empty. `reader`: see the storage. */
+  /**
+   * Returns the entries [low, high), with low >= 1, limited to `maxBytes` but at least one. For `reader`, see
+   * `RaftStorage.entries`.
+   */
   slice(low: number, high: number, maxBytes: number, reader: number): readonly Entry[] | Unavailable {
     if (low >= high) return NO_ENTRIES;
     if (low < this.firstIndex) return 'compacted';
-    assert(high <= this.lastIndex + 1, 'slice behind the end of the log');
+    assert(high <= this.lastIndex + 1, 'slice beyond the end of the log');
     const offset = this.unstable.offset;
     if (low >= offset) return this.unstable.slice(low, high, maxBytes);
     const cut = Math.min(high, offset);
     const stable = this.#storage.entries(low, cut, maxBytes, reader);
     if (typeof stable === 'string' || cut === high || stable.length < cut - low) return stable;
-    // Both parts: the second only as far as the limit allows.
+    // The range spans the storage and the unstable tail. Take only as much of the tail as the limit allows.
     const joined = stable.concat(this.unstable.slice(offset, high, Number.POSITIVE_INFINITY));
     const end = limit(joined, 0, joined.length, maxBytes);
     return end === joined.length ? joined : joined.slice(0, end);
   }
 
-  /** Up to where committed entries may be handed out now. */
+  /** The last committed index that can be passed to the state machine now. */
   #appliableIndex(allowUnstable: boolean): number {
     return allowUnstable ? this.committed : Math.min(this.committed, this.stableIndex);
   }
 
   hasCommitted(allowUnstable: boolean): boolean {
-    // A snapshot on its way into the state machine comes first.
+    // A pending snapshot must be applied first.
     if (this.#applyingPaused || this.#fetching || this.unstable.snapshot !== undefined) return false;
     return this.#applying < this.#appliableIndex(allowUnstable);
   }
 
-  /** Hands out committed entries that were not handed out before. */
+  /** Returns the next committed entries to apply. */
   takeCommitted(allowUnstable: boolean): StorageApply | undefined {
     if (!this.hasCommitted(allowUnstable)) return undefined;
     const end = this.#appliableIndex(allowUnstable);
     const maxBytes = this.#maxApplyingBytes - this.#applyingBytes;
     const entries = this.slice(this.#applying + 1, end + 1, maxBytes, this.#self);
-    assert(entries !== 'compacted', 'the log was compacted behind the applied index');
+    assert(entries !== 'compacted', 'the log was compacted beyond the applied index');
     if (entries === 'fetching') {
       this.#fetching = true;
       return undefined;
@@ -171,12 +175,12 @@ export class RaftLog {
     const lastIndex = this.#applying + entries.length;
     this.#applying = lastIndex;
     this.#applyingBytes += bytes;
-    // Fewer than there were: the next entry does not fit until something was applied.
+    // If the slice was cut short, the next entry does not fit until some entries have been applied.
     this.#applyingPaused = this.#applyingBytes >= this.#maxApplyingBytes || lastIndex < end;
     return { entries, lastIndex, sizeBytes: bytes, payloadBytes };
   }
 
-  /** What was handed out to be applied is superseded by a snapshot. */
+  /** Discards the pending apply work, which a snapshot has superseded. */
   dropApplying(): void {
     this.#applyingBytes = 0;
     this.#applyingPaused = false;
@@ -196,8 +200,8 @@ export class RaftLog {
   }
 
   /**
-   * Whether a committed configuration change waits to be applied, or may: entries that have to be fetched first
-   * count as one. Reads the unapplied part in pages of `pageBytes`.
+   * Returns whether a committed configuration change may be waiting to be applied. Entries that would have to be
+   * fetched from disk are assumed to contain one. Reads the unapplied entries in pages of `pageBytes`.
    */
   mayHoldConfChange(pageBytes: number): boolean {
     let low = Math.max(this.applied + 1, this.unstable.firstIndex ?? 0);

@@ -1,14 +1,14 @@
 /**
- * One node of one raft group, as its owner sees it: calls go in, `ready()` says what to do.
+ * The public interface of one node in a Raft group. The owner feeds it input, and `ready()` returns the work to do.
  *
  *   step / tick / propose / ...            any number of calls
- *   ready()                                everything that became due, once a turn
- *     -> send messages                     at once
- *     -> write append; then send its       in order; other appends may follow before it is done
+ *   ready()                                all pending work, once per event-loop iteration
+ *     -> send messages                     immediately
+ *     -> write append; then send its       in order; further appends may be issued before it completes
  *        responses and call onAppended
- *     -> apply entries; then onApplied     in order; applyConfChange for changes among them, before onApplied
+ *     -> apply entries; then onApplied     in order; call applyConfChange for configuration changes before onApplied
  *
- * The node keeps no time and does no I/O. It is not reentrant: call nothing of it from the storage it reads.
+ * The node has no clock and does no I/O. It is not reentrant, so its storage must not call back into it.
  */
 import { EMPTY_BYTES, must, TesseraError } from '@tessera/base';
 import { type AnyConfChange, asConfChangeV2, encodeConfChange } from './conf-change-codec.ts';
@@ -46,22 +46,22 @@ export class Raft {
   readonly #core: RaftCore;
   readonly #outbox: Outbox;
 
-  /** Continues from what the storage holds. Throws `KV:Raft:ConfigInvalid`. */
+  /** Resumes from the state in the storage. Throws `KV:Raft:ConfigInvalid`. */
   constructor(config: RaftConfig) {
     const resolved = resolveConfig(config);
     const { hardState, confState } = resolved.storage.initialState();
     const configuration = fromConfState(confState);
     const flaw = checkConfiguration(configuration);
     if (flaw !== undefined) {
-      throw new TesseraError('KV:Raft:ConfigInvalid', `raft: the stored configuration is unsound: ${flaw}`);
+      throw new TesseraError('KV:Raft:ConfigInvalid', `raft: the stored configuration is invalid: ${flaw}`);
     }
     this.#core = new RaftCore(resolved, configuration, hardState);
     this.#outbox = new Outbox(this.#core);
   }
 
-  // ---- what goes in
+  // ---- input
 
-  /** One tick of time passed. */
+  /** Advances the logical clock by one tick. */
   tick(): void {
     const core = this.#core;
     core.ticks++;
@@ -74,7 +74,7 @@ export class Raft {
     }
   }
 
-  /** A region without a leader waits for nobody. */
+  /** The extra timeout applies only while a leader is known. */
   get #patience(): number {
     return this.#core.leader === NONE ? 0 : this.#core.patienceTicks;
   }
@@ -90,7 +90,7 @@ export class Raft {
     if (core.role === 'leader' && core.heartbeatElapsed >= core.config.heartbeatTicks) this.ping();
   }
 
-  /** A message of another node. Its bytes belong to this node from now on and must not change. */
+  /** Processes a message from another node. The node takes ownership of its bytes, which must not be modified. */
   step(message: Message): StepResult {
     if (isLocalMessage(message.msgType)) return 'local-message';
     if (isResponse(message.msgType) && this.#core.tracker.find(message.from) === undefined) return 'peer-not-found';
@@ -103,16 +103,16 @@ export class Raft {
   }
 
   /**
-   * A leader begins a new term, in which orders of this one to take over count no more: nobody followed them, and they may still arrive. Others
-   * vote for it at once.
+   * Makes a leader campaign for a new term. This invalidates any MsgTimeoutNow of the current term that had no effect
+   * yet but may still arrive. The other voters grant their votes without waiting for the lease to expire.
    */
   leadAnew(): void {
     leadAnew(this.#core);
   }
 
   /**
-   * Proposes an entry. After `ok` it has index `lastIndex` and term `term`; it is committed when both come back in
-   * `Ready.apply`, lost when another term does at that index. `data` and `context` belong to the node from now on.
+   * Proposes an entry and takes ownership of `data` and `context`. After `ok`, the entry has index `lastIndex` and term
+   * `term`. It is committed if `Ready.apply` returns that index with the same term, and lost if the term differs.
    */
   propose(data: Uint8Array, context: Uint8Array = EMPTY_BYTES): ProposeResult {
     const core = this.#core;
@@ -121,7 +121,7 @@ export class Raft {
     return this.#forward(entry);
   }
 
-  /** Proposes a change of configuration; as `propose`. */
+  /** Proposes a configuration change. See `propose`. */
   proposeConfChange(change: AnyConfChange): ProposeResult {
     const core = this.#core;
     const entry = encodeConfChange(change);
@@ -137,8 +137,8 @@ export class Raft {
   }
 
   /**
-   * Puts a committed change in force; call it while applying its entry, before `onApplied`. A change that the
-   * application decided against is not to be passed. What the log holds is legal, so anything else is an assertion.
+   * Activates a committed configuration change. Call it while applying the entry, before `onApplied`. Do not pass a
+   * change that the application has rejected. Changes in the log are valid, so an invalid one fails an assertion.
    */
   applyConfChange(change: AnyConfChange): ConfState {
     const core = this.#core;
@@ -153,8 +153,8 @@ export class Raft {
   }
 
   /**
-   * Asks from which index on a linearizable read may run; the answer comes in `Ready.readStates` with `context`. May
-   * be lost when the leader changes or, from a follower, on the way: ask again after a while.
+   * Requests the index that a linearizable read must wait for. The result appears in `Ready.readStates` with `context`.
+   * The request can be lost in a leader change or, on a follower, in the network, so retry after a timeout.
    */
   readIndex(context: Uint8Array): ProposeResult {
     const message = newMessage(MessageType.MsgReadIndex, this.#core.id, NONE, 0);
@@ -162,14 +162,14 @@ export class Raft {
     return step(this.#core, message) as ProposeResult;
   }
 
-  /** Hands leadership to `to`. On a follower, asks the leader to. */
+  /** Transfers leadership to `to`. A follower forwards the request to the leader. */
   transferLeader(to: number): void {
     const core = this.#core;
     if (core.role === 'leader') transferTo(core, to);
     else step(core, newMessage(MessageType.MsgTransferLeader, to, NONE, core.term));
   }
 
-  /** Heartbeats now; ignored by followers. */
+  /** Sends heartbeats immediately. Does nothing on a follower. */
   ping(): void {
     const core = this.#core;
     if (core.role !== 'leader') return;
@@ -177,14 +177,17 @@ export class Raft {
     broadcastHeartbeat(core);
   }
 
-  /** Tells the others the commit index now, also with `skipBroadcastCommit`. */
+  /** Sends the commit index to the followers immediately, even with `skipBroadcastCommit`. */
   announceCommit(): void {
     const core = this.#core;
     if (core.role !== 'leader') return;
     for (const progress of core.tracker.peers) if (progress.id !== core.id) announceCommitTo(core, progress);
   }
 
-  /** For owners whose state machine can not go on: this node gives leadership up and never leads again. It still votes and keeps the log. */
+  /**
+   * Call when the state machine cannot continue. The node steps down and does not become leader again until `resume`.
+   * It still votes and keeps its log.
+   */
   retire(): void {
     const core = this.#core;
     core.retired = true;
@@ -192,23 +195,25 @@ export class Raft {
   }
 
   /**
-   * After `retire`: asks the leader for a snapshot from now on, or does not any more. Meanwhile this node acknowledges no entries. Leaders understand
-   * it that run this version, or raft-rs since 0.6 (TiKV).
+   * After `retire`, starts or stops requesting a snapshot from the leader. The node acknowledges no entries in the
+   * meantime. The leader must run this version or raft-rs 0.6 or later (TiKV).
    */
   requestSnapshot(wanted: boolean): void {
     this.#core.wantsSnapshot = this.#core.retired && wanted;
   }
 
-  /** After `retire`: the state machine goes on, from a snapshot. */
+  /** Reverts `retire` once the state machine has been restored from a snapshot. */
   resume(): void {
     this.#core.retired = false;
     this.#core.wantsSnapshot = false;
   }
 
   /**
-   * Members `lost` will never come back, and with them the quorum: from now on this node campaigns, and commits as leader, with a majority of
-   * the others. What only the lost ones had is gone. An empty list ends that: unless a quorum of all members follows it, the node does
-   * not lead any more. The owner makes sure that no other node is told so, and changes the members meanwhile.
+   * Recovers from quorum loss. The members in `lost` will never return, so this node campaigns, and commits as leader,
+   * with a majority of the remaining members. Entries that only the lost members had are lost.
+   *
+   * An empty list restores the normal rules, and the node remains leader only if a quorum of all members elects it. The
+   * owner must call this on one node only, and must change the membership in the meantime.
    */
   surviveWithout(lost: readonly number[]): void {
     const core = this.#core;
@@ -220,8 +225,9 @@ export class Raft {
   }
 
   /**
-   * Members lie in groups, such as data centres: `of` has the group of each, from 1 on. `enforced`: as leader this node commits only what members
-   * of two groups have, besides a majority. All members of a raft group are to be told alike. As group commit of raft-rs.
+   * Assigns members to commit groups, such as data centers, like group commit in raft-rs. `of` maps each member to its
+   * group, numbered from 1. With `enforced`, a leader commits an entry only when it is on a majority and on members of
+   * two groups. All members of a Raft group must get the same settings.
    */
   setCommitGroups(of: ReadonlyMap<number, number>, enforced: boolean): void {
     const core = this.#core;
@@ -230,34 +236,38 @@ export class Raft {
     if (wasEnforced) onConfigurationChanged(core, core.tracker.configuration);
   }
 
-  /** How many committed entries members of one group alone have; undefined where there is no second group, or this node does not lead. */
+  /**
+   * The number of committed entries that only one commit group has. Undefined if there is no second group or this node
+   * is not the leader.
+   */
   get groupLag(): number | undefined {
     const { role, tracker, log } = this.#core;
     const index = role === 'leader' ? tracker.spannedIndex() : Number.POSITIVE_INFINITY;
     return index === Number.POSITIVE_INFINITY ? undefined : Math.max(0, log.committed - index);
   }
 
-  /** A follower stops believing in its leader without an election. Not with lease reads. */
+  /** Makes a follower forget its leader without starting an election. Ignored with lease-based reads. */
   forgetLeader(): void {
     forgetLeader(this.#core);
   }
 
   /**
-   * Entries that are committed, whoever says so, continuing what is committed here. False: a snapshot is on its way in, try again.
-   * Their bytes belong to the node from now on.
+   * Accepts entries that the caller knows to be committed and that continue the committed log, and takes ownership of
+   * their bytes. Returns false if a snapshot is pending; retry later.
    */
   takeCommitted(entries: readonly Entry[]): boolean {
     return takeCommitted(this.#core, entries);
   }
 
-  /** The last messages to `id` probably did not arrive. */
+  /** Reports that the last messages to `id` were probably not delivered. */
   reportUnreachable(id: number): void {
     this.#followed(id)?.unreachable();
   }
 
   /**
-   * Whether `id` gets no entries for now, as one whose disk is full. It keeps hearing heartbeats, so it neither campaigns nor counts as
-   * gone; what it lacks is sent once this is taken back. Whoever leads next knows nothing of it.
+   * Suspends or resumes replication to `id`, for example while its disk is full. The peer still receives heartbeats, so
+   * it neither campaigns nor counts as down. It catches up when replication resumes. The next leader does not inherit
+   * this state.
    */
   hold(id: number, held: boolean): void {
     const progress = this.#followed(id);
@@ -266,12 +276,18 @@ export class Raft {
     if (!held) sendAppends(this.#core, progress);
   }
 
-  /** The snapshot to `id` was delivered or not. Until this or its acknowledgement comes, nothing else is sent there. */
+  /**
+   * Reports whether the snapshot for `id` was delivered. Replication to the peer is paused until this call or the
+   * peer's acknowledgement.
+   */
   reportSnapshot(id: number, delivered: boolean): void {
     this.#followed(id)?.snapshotDone(delivered);
   }
 
-  /** Entries that the storage answered `fetching` for can be read now. `reader`: what it was given. */
+  /**
+   * Reports that entries for which the storage returned `fetching` are now available. `reader` is the value that was
+   * passed to the storage.
+   */
   onEntriesFetched(reader: number): void {
     if (reader === this.#core.id) {
       this.#core.log.onFetched();
@@ -285,28 +301,28 @@ export class Raft {
     return this.#core.role === 'leader' && id !== this.#core.id ? this.#core.tracker.find(id) : undefined;
   }
 
-  // ---- what comes out
+  // ---- output
 
   hasReady(): boolean {
     return this.#outbox.hasReady();
   }
 
-  /** Everything that became due; it is never handed out again. */
+  /** Returns all pending work. The same work is never returned twice. */
   ready(): Ready {
     return this.#outbox.ready();
   }
 
-  /** All of `append` is stable, and all appends before it. */
+  /** Call when `append` and all earlier appends are stable. */
   onAppended(append: StorageAppend): void {
     this.#outbox.onAppended(append);
   }
 
-  /** The state machine has the entries of `apply`. */
+  /** Call when the state machine has applied the entries of `apply`. */
   onApplied(apply: StorageApply): void {
     this.#outbox.onApplied(apply);
   }
 
-  /** For owners that did all of `ready` before they go on (`asyncStorageWrites: false`). */
+  /** Acknowledges a whole `ready`, for owners that process it synchronously (`asyncStorageWrites: false`). */
   advance(ready: Ready): void {
     if (ready.append !== undefined) this.onAppended(ready.append);
     if (ready.apply !== undefined) this.onApplied(ready.apply);
@@ -339,14 +355,17 @@ export class Raft {
     return this.#core.log.committed;
   }
 
-  /** All entries of [low, high), also unstable ones; `fetching` asks the storage for them as reader 0: ask again later. */
+  /**
+   * Returns all entries of [low, high), including unstable ones. `fetching` means that the storage is loading them for
+   * reader 0; retry later.
+   */
   entries(low: number, high: number): readonly Entry[] | Unavailable {
     const found = this.#core.log.slice(low, high, Number.POSITIVE_INFINITY, 0);
-    // The storage may have read them for an earlier question, which wanted fewer.
+    // The storage may return the result of an earlier fetch for a shorter range.
     return typeof found === 'string' || found.length === high - low || low >= high ? found : 'fetching';
   }
 
-  /** Term of the entry at `index`, also while it is unstable; undefined when compacted or not there yet. */
+  /** Returns the term of the entry at `index`, even if unstable. Undefined if it is compacted or does not exist yet. */
   termAt(index: number): number | undefined {
     return this.#core.log.term(index);
   }
@@ -355,22 +374,22 @@ export class Raft {
     return this.#core.log.applied;
   }
 
-  /** An entry of this leader's term is committed: its commit index is what a read needs. */
+  /** Whether an entry of this leader's term is committed, which makes its commit index safe for reads. */
   get committedInTerm(): boolean {
     return this.#core.committedInTerm;
   }
 
-  /** No other node can have been elected, as far as ticks tell. Maintained with `readOnly: 'lease'`. */
+  /** Whether, measured in ticks, no other leader can have been elected. Maintained only with `readOnly: 'lease'`. */
   get leaseValid(): boolean {
     return leaseValid(this.#core);
   }
 
-  /** A transfer was ordered in this term: any lease its owner keeps by its own clock must not be used any more. */
+  /** Whether MsgTimeoutNow was sent in this term. If so, the owner must stop using any clock-based lease. */
   get leaseBroken(): boolean {
     return this.#core.leaseBroken;
   }
 
-  /** The target of the transfer under way, or 0. */
+  /** The target of the leader transfer in progress, or 0. */
   get transferee(): number {
     return this.#core.transferee;
   }
@@ -392,7 +411,7 @@ export class Raft {
     return raftStatus(this.#core);
   }
 
-  /** Nothing is under way in this node: all of its log is stable, committed and applied, and no read or transfer waits. */
+  /** Whether the node is idle: its whole log is stable, committed and applied, and no read or transfer is pending. */
   get settled(): boolean {
     const { log, reads, earlyReads, transferee, leader, broadcastDue } = this.#core;
     const { lastIndex } = log;
@@ -407,35 +426,36 @@ export class Raft {
     );
   }
 
-  /** A leader knows that the log of member `id` equals its own. */
+  /** Whether this node is the leader and knows that the log of member `id` matches its own. */
   caughtUp(id: number): boolean {
     const progress = this.#followed(id);
     return progress?.state === 'replicate' && progress.match === this.#core.log.lastIndex;
   }
 
   /**
-   * For owners that stop ticking a node for a while: its time begins anew. `overdue`: it is certain that the leader was silent for
-   * an election timeout, so this node's promise to it is over.
+   * Restarts the election timer after the owner has not ticked the node for a while. Pass `overdue` if the leader has
+   * certainly sent nothing for an election timeout, so that this node's promise to it has expired.
    */
   rouse(overdue: boolean): void {
     const core = this.#core;
     core.electionElapsed = overdue && core.role !== 'leader' ? core.electionTicks + this.#patience : 0;
   }
 
-  /** Up to where a member's log equals this leader's; 0 when that is not known. */
+  /** Returns the index up to which a member's log matches this leader's, or 0 if that is unknown. */
   matchOf(id: number): number {
     return this.#core.role === 'leader' ? (this.#core.tracker.find(id)?.match ?? 0) : 0;
   }
 
-  /** What a leader knows of a member; undefined for others and on followers. */
+  /** Returns the progress of a member. Undefined for non-members and on followers. */
   peer(id: number): PeerStatus | undefined {
     const progress = this.#core.role === 'leader' ? this.#core.tracker.find(id) : undefined;
     return progress === undefined ? undefined : peerStatus(progress);
   }
 
   /**
-   * Other members tick at another pace, or rest a longer lease on this node's promise. `ticks`, `min` and `max` are as in
-   * {@link RaftConfig}; a promise that was given is kept for at least the shorter of both times.
+   * Changes the election timeout, for when other members tick at a different rate or base a longer lease on this node's
+   * promise. `ticks`, `min` and `max` are as in {@link RaftConfig}. An existing promise is kept for at least the
+   * shorter of the old and new timeouts.
    */
   setElectionTicks(ticks: number, min: number, max: number): void {
     const core = this.#core;
@@ -447,8 +467,8 @@ export class Raft {
   }
 
   /**
-   * Members run late, for want of processors: nobody gives a leader up, and no leader its office, before it was silent for so many ticks
-   * more than an election timeout. Promises only last longer by it, so no lease may rest on it.
+   * Extends the election timeout by `ticks` while members are starved of CPU time. Followers wait that much longer for
+   * their leader, and a leader for its quorum. This only lengthens promises, and no lease may depend on the extension.
    */
   setPatience(ticks: number): void {
     this.#core.patienceTicks = ticks;
@@ -458,7 +478,9 @@ export class Raft {
     return this.#core.electionTicks;
   }
 
-  /** For owners that decide who campaigns first. Holds until the role or term changes. */
+  /**
+   * Overrides the randomized election timeout until the role or term changes, to control which node campaigns first.
+   */
   setElectionTimeout(ticks: number): void {
     this.#core.randomizedElectionTicks = ticks;
   }

@@ -1,34 +1,35 @@
 /**
- * ReadIndex and the leader's lease: both are heartbeat rounds that a quorum answered.
+ * ReadIndex and the leader lease, both of which are based on heartbeat rounds that a quorum has acknowledged.
  *
- * A round is one broadcast of heartbeats that carries the round's number, which followers echo. When a quorum has
- * echoed round r, nobody else can have been leader when r was sent. So
- *   - a read that came before r was sent may use the commit index from when it came (Raft thesis 6.4): all reads that
- *     wait when a round starts share it;
- *   - until electionTicks after r was sent no other leader can be elected, as those followers refuse their votes
- *     (needs check-quorum, see DESIGN.md): the lease.
- * Rounds count from 1 in each term; answers from an older term never get here.
+ * A round is one broadcast of heartbeats with a round number, which followers echo. Once a quorum has echoed round r,
+ * no other node can have been leader when r was sent. Therefore:
+ * - A read that arrived before r was sent may use the commit index from the time of its arrival (Raft thesis 6.4). All
+ *   reads that are waiting when a round starts share that round.
+ * - No other leader can be elected until `electionTicks` after r was sent, because those followers withhold their
+ *   votes. This is the lease. It requires check-quorum; see DESIGN.md.
+ *
+ * Rounds are numbered from 1 in each term. Responses from older terms never reach this class.
  */
 import { type AckedIndex, jointCommittedIndex } from './quorum.ts';
 import type { Voters } from './tracker.ts';
 
 export interface PendingRead {
-  /** Commit index when the read came. */
+  /** The commit index when the read arrived. */
   readonly index: number;
   readonly context: Uint8Array;
-  /** The node that asked. */
+  /** The node that requested the read. */
   readonly from: number;
-  /** Answered when this round is. */
+  /** The round that confirms the read. */
   readonly round: number;
 }
 
-/** Sent rounds whose time is remembered for the lease; more than are ever under way while a quorum answers. */
+/** How many unconfirmed rounds keep their send time for the lease. Fewer are in flight while a quorum responds. */
 const REMEMBERED_ROUNDS = 64;
 
 export class ReadRounds implements AckedIndex {
   /** Last round sent. */
   #round = 0;
-  /** Last round that a quorum answered. */
+  /** Last round that a quorum acknowledged. */
   #confirmed = 0;
   readonly #acks = new Map<number, number>();
   #pending: PendingRead[] = [];
@@ -36,7 +37,7 @@ export class ReadRounds implements AckedIndex {
   readonly #sent: number[] = [];
   /** The tick at which the last confirmed round was sent; -1 for none. */
   confirmedTick = -1;
-  /** Reads wait for a round that was not sent yet. */
+  /** Whether reads are waiting for a round that has not been sent yet. */
   due = false;
 
   get pendingCount(): number {
@@ -52,7 +53,7 @@ export class ReadRounds implements AckedIndex {
     this.due = true;
   }
 
-  /** Starts a round at `tick`; the context its heartbeats carry. */
+  /** Starts a round at `tick` and returns the context for its heartbeats. */
   start(tick: number, self: number): Uint8Array {
     this.#round++;
     this.#acks.set(self, this.#round);
@@ -62,13 +63,13 @@ export class ReadRounds implements AckedIndex {
     return encodeRound(this.#round);
   }
 
-  /** `from` echoed `context`; what no round of ours has is ignored. */
+  /** Records that `from` echoed `context`. Unknown rounds are ignored. */
   ack(from: number, context: Uint8Array): void {
     const round = decodeRound(context);
     if (round <= this.#round && round > (this.#acks.get(from) ?? 0)) this.#acks.set(from, round);
   }
 
-  /** Reads that the answers so far have confirmed, oldest first. */
+  /** Removes and returns the reads that have been confirmed, oldest first. */
   takeConfirmed({ voters, outgoing }: Voters): readonly PendingRead[] {
     const confirmed = Math.min(this.#round, jointCommittedIndex(voters, outgoing, this));
     if (confirmed <= this.#confirmed) return [];
@@ -94,7 +95,7 @@ function encodeRound(round: number): Uint8Array {
   return bytes;
 }
 
-/** 0, which no round has, when `context` is not a round. */
+/** Returns 0, which is not a valid round, if `context` does not encode a round. */
 function decodeRound(context: Uint8Array): number {
   if (context.length !== 8) return 0;
   const view = new DataView(context.buffer, context.byteOffset, 8);

@@ -1,6 +1,4 @@
-/**
- * What a leader sends to keep the others' logs up: appends, snapshots, heartbeats. HOT.
- */
+/** Log replication: the appends, snapshots and heartbeats that a leader sends. HOT. */
 import { assert } from '@tessera/base';
 import type { RaftCore } from './core.ts';
 import type { Progress } from './progress.ts';
@@ -8,7 +6,7 @@ import { type Entry, MessageType, snapshotIndex } from './types.ts';
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
-/** Sends one append to every peer; with `batchAppend`, when `ready` is called. */
+/** Sends one append to every peer. With `batchAppend`, this is deferred until `ready` is called. */
 export function broadcastAppend(core: RaftCore): void {
   if (core.config.batchAppend) {
     core.broadcastDue = true;
@@ -19,19 +17,19 @@ export function broadcastAppend(core: RaftCore): void {
   }
 }
 
-/** The commit index moved: tell the others, unless they shall learn it on the way. */
+/** Broadcasts a new commit index, unless `skipBroadcastCommit` leaves that to later messages. */
 export function broadcastCommit(core: RaftCore): void {
-  // A configuration change takes effect when it is applied: the sooner everywhere, the better.
+  // A configuration change takes effect when it is applied, so all members should learn of its commit promptly.
   if (core.config.skipBroadcastCommit && !core.confChangePending) return;
   broadcastAppend(core);
 }
 
-/** Tells a peer the commit index at once, if it does not know it. */
+/** Sends the commit index to a peer immediately, unless it was already sent. */
 export function announceCommitTo(core: RaftCore, progress: Progress): void {
   if (progress.canBumpCommit(core.log.committed)) sendAppend(core, progress, true);
 }
 
-/** Sends what is due to peers since the last `ready`. */
+/** Sends the appends that were deferred since the last `ready`. */
 export function flushBroadcast(core: RaftCore): void {
   core.broadcastDue = false;
   const tellCommit = !core.config.skipBroadcastCommit || core.confChangePending;
@@ -42,7 +40,7 @@ export function flushBroadcast(core: RaftCore): void {
   }
 }
 
-/** Sends as many appends with entries as the peer's window takes. */
+/** Sends as many non-empty appends as the peer's window allows. */
 export function sendAppends(core: RaftCore, progress: Progress): boolean {
   let sent = false;
   while (sendAppend(core, progress, false)) sent = true;
@@ -50,8 +48,8 @@ export function sendAppends(core: RaftCore, progress: Progress): boolean {
 }
 
 /**
- * Sends one append, or a snapshot when the log does not reach back far enough. `ifEmpty`: also without entries, which
- * tells the commit index and probes. False when nothing was sent.
+ * Sends one append, or a snapshot if the required entries are compacted. With `ifEmpty`, sends the append even without
+ * entries, to convey the commit index or to probe. Returns false if nothing was sent.
  */
 export function sendAppend(core: RaftCore, progress: Progress, ifEmpty: boolean): boolean {
   if (progress.isPaused) return false;
@@ -59,11 +57,12 @@ export function sendAppend(core: RaftCore, progress: Progress, ifEmpty: boolean)
   const previousTerm = core.log.term(previous);
   if (previousTerm === undefined) return sendSnapshot(core, progress);
   let entries: readonly Entry[] = NO_ENTRIES;
-  // With a full window only an empty append goes: if all in the window was lost, its refusal gets things going again.
+  // If the window is full, send only an empty append. Should all messages in flight have been lost, its rejection
+  // restarts replication.
   if (progress.state !== 'replicate' || !progress.inflights.full) {
     const slice = core.log.slice(progress.next, core.log.lastIndex + 1, core.config.maxSizePerMsgBytes, progress.id);
     if (slice === 'compacted') return sendSnapshot(core, progress);
-    // The storage reads them from disk; `onEntriesFetched` comes back here.
+    // The storage is reading the entries from disk. `onEntriesFetched` retries.
     if (slice === 'fetching') return false;
     entries = slice;
   }
@@ -82,7 +81,7 @@ export function sendAppend(core: RaftCore, progress: Progress, ifEmpty: boolean)
 }
 
 export function sendSnapshot(core: RaftCore, progress: Progress): boolean {
-  // To a peer that does not answer it would be work for nothing.
+  // Do not generate a snapshot for a peer that is not responding.
   if (!progress.recentActive) return false;
   const snapshot = core.log.unstable.snapshot ?? core.config.storage.snapshot(progress.id);
   if (snapshot === undefined) return false;
@@ -96,14 +95,14 @@ export function sendSnapshot(core: RaftCore, progress: Progress): boolean {
   return true;
 }
 
-/** Heartbeats to all peers; they carry a round when reads wait or the lease has to be renewed. */
+/** Sends heartbeats to all peers. They carry a round number if reads are waiting or the lease must be renewed. */
 export function broadcastHeartbeat(core: RaftCore): void {
   const needsRound = core.reads.pendingCount > 0 || core.config.readOnly === 'lease';
   const context = needsRound ? core.reads.start(core.ticks, core.id) : undefined;
   for (const progress of core.tracker.peers) {
     if (progress.id === core.id) continue;
     const message = core.message(MessageType.MsgHeartbeat, progress.id);
-    // Not more than the peer is known to hold: the rest of its log may differ from ours.
+    // Cap the commit index at the peer's match index, because the rest of its log may differ from ours.
     message.commit = Math.min(progress.match, core.log.committed);
     progress.sentCommit = message.commit;
     if (context !== undefined) message.context = context;

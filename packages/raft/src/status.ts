@@ -1,4 +1,4 @@
-/** What a node shows of itself: for heartbeats to PD, dashboards and tests. */
+/** The status of a node, for heartbeats to PD, dashboards and tests. */
 import type { Configuration } from './confchange.ts';
 import type { RaftCore } from './core.ts';
 import type { Progress, ProgressState } from './progress.ts';
@@ -8,13 +8,13 @@ export interface PeerStatus {
   readonly id: number;
   readonly isLearner: boolean;
   readonly state: ProgressState;
-  /** Its log equals the leader's up to here. */
+  /** The peer's log matches the leader's up to this index. */
   readonly match: number;
   readonly next: number;
   readonly pendingSnapshot: number;
   readonly recentActive: boolean;
   readonly paused: boolean;
-  /** Append messages under way. */
+  /** The number of append messages in flight. */
   readonly inflight: number;
   readonly inflightFull: boolean;
 }
@@ -31,7 +31,7 @@ export interface RaftStatus {
   readonly applied: number;
   readonly transferee: number;
   readonly configuration: Configuration;
-  /** Sorted by id; empty unless this node leads. */
+  /** Sorted by id. Empty unless this node is the leader. */
   readonly peers: readonly PeerStatus[];
 }
 

@@ -1,6 +1,4 @@
-/**
- * The entrance for messages: the rules on terms, which are the same for all roles, then what the role makes of it.
- */
+/** The entry point for messages. Applies the term rules, which are common to all roles, and then dispatches by role. */
 import type { RaftCore } from './core.ts';
 import {
   breaksPromise,
@@ -23,7 +21,7 @@ import { type Message, MessageType, NONE, newMessage, type StepResult } from './
 
 export function step(core: RaftCore, message: Message): StepResult {
   const { msgType } = message;
-  // Requests of clients that a follower sent on: they belong to no term.
+  // Client requests forwarded by a follower have no term.
   if (msgType === MessageType.MsgPropose) return stepPropose(core, message);
   if (msgType === MessageType.MsgReadIndex) return stepReadIndex(core, message);
   if (message.term === 0 || (msgType === MessageType.MsgAppend && !isWellFormed(message))) return 'malformed';
@@ -81,15 +79,15 @@ function rejectHeartbeat(core: RaftCore, { from, commit }: Message): StepResult 
   return 'malformed';
 }
 
-/** A message of a later term: enter that term, unless the message gives no right to. False when it is to be ignored. */
+/** Adopts the later term of a message, unless its type does not justify that. Returns false to ignore the message. */
 function enterTerm(core: RaftCore, message: Message): boolean {
   if (isVoteRequest(message) && breaksPromise(core, message)) return false;
   switch (message.msgType) {
     case MessageType.MsgRequestPreVote:
-      // Asking changes nothing.
+      // A pre-vote request never changes the term.
       return true;
     case MessageType.MsgRequestPreVoteResponse:
-      // Granted, it carries the term that we asked about and have not taken yet.
+      // A granted pre-vote carries the term that we requested and have not entered yet.
       if (!message.reject) return true;
       break;
     case MessageType.MsgAppend:
@@ -103,8 +101,8 @@ function enterTerm(core: RaftCore, message: Message): boolean {
 }
 
 /**
- * Messages of older terms say nothing any more. Two senders must hear of our term or they would be stuck: a leader
- * whose messages we ignore and who ignores our vote requests, and a pre-candidate whose log is too short to win.
+ * Messages from older terms are ignored, but two kinds of sender would be stuck without learning our term: a leader
+ * whose messages we ignore and which ignores our vote requests, and a pre-candidate whose log is too short to win.
  */
 function answerOldTerm(core: RaftCore, message: Message): void {
   const { msgType } = message;

@@ -1,29 +1,32 @@
 /**
- * What the core reads back from the log that the caller keeps. All calls are synchronous: terms must be in memory,
- * entries may be elsewhere (answer `fetching` and call `onEntriesFetched` later). The caller writes to the log only what
- * `Ready` told it to.
+ * The interface through which the core reads the log that the caller stores. All calls are synchronous. Terms must be
+ * in memory, but entries need not be: return `fetching` and call `onEntriesFetched` later. The caller writes to the log
+ * only what `Ready` specifies.
  *
  * Invariant: firstIndex() <= lastIndex() + 1, and term(i) is known for firstIndex() - 1 <= i <= lastIndex().
  */
 import type { ConfState, Entry, HardState, Snapshot } from '@tessera/proto/eraftpb';
 
-/** Below the first index (a snapshot is needed), or being read from disk. */
+/** The entries are below the first index (a snapshot is needed), or are being read from disk. */
 export type Unavailable = 'compacted' | 'fetching';
 
 export interface RaftStorage {
-  /** What survived the last run; no hard state on the first. */
+  /** Returns the persisted state. There is no hard state on the first start. */
   initialState(): { readonly hardState: HardState | undefined; readonly confState: ConfState };
-  /** Index of the first entry that can be read: one behind the last compaction or snapshot. */
+  /** Returns the index of the first readable entry, which follows the last compaction or snapshot. */
   firstIndex(): number;
-  /** `firstIndex() - 1` when there is none. */
+  /** Returns `firstIndex() - 1` if the log is empty. */
   lastIndex(): number;
   term(index: number): number | undefined;
   /**
-   * Entries [low, high), cut before the one that would exceed `maxBytes` but never empty. `low` is at most
-   * `lastIndex()`, and so is `high - 1`. `reader` is the peer they will be sent to, or this node itself when it will
-   * apply them; it comes back in `onEntriesFetched`. The array must not change afterwards.
+   * Returns the entries [low, high), limited to `maxBytes` but at least one. `low` and `high - 1` are at most
+   * `lastIndex()`. `reader` is the peer that will receive the entries, or this node if it will apply them, and must be
+   * passed to `onEntriesFetched`. The returned array must not be modified afterwards.
    */
   entries(low: number, high: number, maxBytes: number, reader: number): readonly Entry[] | Unavailable;
-  /** A snapshot for peer `to`; undefined while it is being made. Its index is at least `firstIndex() - 1`. */
+  /**
+   * Returns a snapshot for peer `to`, or undefined while it is being generated. Its index is at least `firstIndex() -
+   * 1`.
+   */
   snapshot(to: number): Snapshot | undefined;
 }

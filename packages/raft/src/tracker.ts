@@ -1,14 +1,14 @@
 /**
- * The configuration in force, the progress of each of its members, and the votes of an election.
+ * Tracks the active configuration, the progress of each member and the votes of an election.
  *
- * Invariant: there is one Progress for each member of the configuration and none besides, sorted by id, so that
- * everything that visits peers does it in the same order on every run. Groups are small: lookups walk the list.
+ * Invariant: there is exactly one Progress for each member, sorted by id, so that iteration over peers is
+ * deterministic. Groups are small, so lookups are linear.
  */
 import { type Configuration, EMPTY_CONFIGURATION, isMember } from './confchange.ts';
 import { Progress } from './progress.ts';
 import { type AckedIndex, jointCommittedIndex, jointVoteResult, spannedIndex, type VoteResult } from './quorum.ts';
 
-/** Whose majority decides: of both sets, while members are being changed. */
+/** The voters that form a quorum. A joint configuration needs a majority of both sets. */
 export interface Voters {
   readonly voters: readonly number[];
   readonly outgoing: readonly number[];
@@ -21,10 +21,10 @@ export class Tracker implements AckedIndex {
   /** Sorted by id. */
   peers: readonly Progress[] = [];
   readonly votes = new Map<number, boolean>();
-  /** The configuration's voters less those that are {@link lost}. */
+  /** The configuration's voters, excluding those that are {@link lost}. */
   deciding: Voters = EMPTY_CONFIGURATION;
   #lost: readonly number[] = [];
-  /** Of members by id, 0 or missing where it is not known; `enforced`: see {@link committedIndex}. */
+  /** The commit group of each member by id, 0 or missing if unknown. For `enforced`, see {@link committedIndex}. */
   groups: { readonly of: ReadonlyMap<number, number>; readonly enforced: boolean } = NO_GROUPS;
   readonly #maxInflightMsgs: number;
   readonly #maxInflightBytes: number;
@@ -43,24 +43,26 @@ export class Tracker implements AckedIndex {
     return this.find(id)?.match;
   }
 
-  /** What the members have acknowledged, as far as it is a quorum, and of two groups where that is wanted. */
+  /**
+   * Returns the largest index acknowledged by a quorum and, if commit groups are enforced, by members of two groups.
+   */
   committedIndex(): number {
     const index = jointCommittedIndex(this.deciding.voters, this.deciding.outgoing, this);
     return this.groups.enforced && this.#lost.length === 0 ? Math.min(index, this.spannedIndex()) : index;
   }
 
-  /** What members of two groups have; Infinity where all are of one. */
+  /** Returns the largest index that members of two commit groups have, or Infinity if there is only one group. */
   spannedIndex(): number {
     const { voters, outgoing } = this.deciding;
     return Math.min(spannedIndex(voters, this, this.groups.of), spannedIndex(outgoing, this, this.groups.of));
   }
 
-  /** The only vote that counts is that of one node. */
+  /** Whether the group has a single voter. */
   get isSingleton(): boolean {
     return this.configuration.voters.length === 1 && this.configuration.outgoing.length === 0;
   }
 
-  /** Whether a quorum was heard of since {@link startActivityCheck}. */
+  /** Returns whether a quorum has been active since {@link startActivityCheck}. */
   quorumActive(): boolean {
     const heard = new Map<number, boolean>();
     for (const progress of this.peers) heard.set(progress.id, progress.recentActive);
@@ -71,7 +73,7 @@ export class Tracker implements AckedIndex {
     for (const progress of this.peers) if (progress.id !== self) progress.recentActive = false;
   }
 
-  /** A node votes once in an election; repeated answers change nothing. */
+  /** Records a node's vote. Duplicate responses are ignored. */
   recordVote(id: number, granted: boolean): void {
     if (!this.votes.has(id)) this.votes.set(id, granted);
   }
@@ -80,7 +82,7 @@ export class Tracker implements AckedIndex {
     return jointVoteResult(this.deciding.voters, this.deciding.outgoing, this.votes);
   }
 
-  /** Members that are gone for good with what they acknowledged: the others decide without them. */
+  /** Members that are permanently lost, along with what they acknowledged. Quorums are computed without them. */
   get lost(): readonly number[] {
     return this.#lost;
   }
@@ -99,7 +101,7 @@ export class Tracker implements AckedIndex {
         : { voters: voters.filter(remains), outgoing: outgoing.filter(remains) };
   }
 
-  /** Puts `configuration` in force. Members that stay keep their progress; new ones are probed at `lastIndex`. */
+  /** Activates `configuration`. Existing members keep their progress, and new ones are probed at `lastIndex`. */
   switchTo(configuration: Configuration, lastIndex: number): void {
     const peers = this.peers.filter((progress) => isMember(configuration, progress.id));
     for (const ids of [configuration.voters, configuration.outgoing, configuration.learners]) {
@@ -107,7 +109,7 @@ export class Tracker implements AckedIndex {
         if (peers.some((progress) => progress.id === id)) continue;
         const next = Math.max(lastIndex, 1);
         const added = new Progress(id, false, next, this.#maxInflightMsgs, this.#maxInflightBytes);
-        // Until it had time to answer, a new member must not make the leader believe that it lost its quorum.
+        // Otherwise the leader could fail its quorum check before the new member has had time to respond.
         added.recentActive = true;
         peers.push(added);
       }

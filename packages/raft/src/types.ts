@@ -1,9 +1,9 @@
 /**
- * The words of this package: roles, what the caller configures, what it gets to do (`Ready`) and what calls answer.
+ * The types of this package: roles, configuration, the work for the caller (`Ready`) and call results.
  *
- * Messages, entries and snapshots are the generated eraftpb classes themselves, so nothing is converted between the
- * wire and the core. The core never changes a message or an entry it was given and keeps their bytes: code that steps a
- * message hands its bytes over for good. Terms and indexes are safe integers; node id 0 means nobody.
+ * Messages, entries and snapshots are the generated eraftpb classes, so nothing is converted between the wire and the
+ * core. The core never modifies a message or entry that it receives, but it retains their bytes: stepping a message
+ * transfers ownership permanently. Terms and indexes are safe integers. Node id 0 means "none".
  */
 import type { Logger } from '@tessera/base';
 import { type ConfState, Entry, type HardState, Message, MessageType, type Snapshot } from '@tessera/proto/eraftpb';
@@ -25,85 +25,94 @@ export {
   SnapshotMetadata,
 } from '@tessera/proto/eraftpb';
 
-/** Nobody: no leader, no vote, no transfer target. */
+/** The node id that means no leader, no vote or no transfer target. */
 export const NONE = 0;
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 /**
- * How reads are confirmed. `safe`: a round of heartbeats answered by a quorum. `lease`: without a round while a
- * quorum answered a heartbeat sent less than an election timeout ago, counted in ticks; needs `checkQuorum` and ticks
- * that pass at about the same rate on all nodes.
+ * How reads are confirmed. `safe` waits for a quorum to acknowledge a round of heartbeats. `lease` skips the round if a
+ * quorum acknowledged a heartbeat sent less than an election timeout ago, counted in ticks. It requires `checkQuorum`
+ * and about the same tick rate on all nodes.
  */
 export type ReadOnlyOption = 'safe' | 'lease';
 
 export interface RaftConfig {
-  /** This node; positive. */
+  /** The id of this node. Must be positive. */
   readonly id: number;
   readonly storage: RaftStorage;
-  /** A whole number in [0, bound). The only source of chance: it spreads election timeouts. */
+  /** Returns an integer in [0, bound). It is the only source of randomness, and randomizes election timeouts. */
   readonly random: (bound: number) => number;
-  /** Ticks a follower waits for its leader, at least; also the length of the leader's lease and of a transfer. */
+  /** The minimum number of ticks that a follower waits for its leader. Also bounds the lease and a leader transfer. */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** The randomised election timeout lies in [min, max); [electionTicks, 2 x electionTicks) when left out. */
+  /** The randomized election timeout is in [min, max). Default [electionTicks, 2 x electionTicks). */
   readonly minElectionTicks?: number;
   readonly maxElectionTicks?: number;
-  /** Index up to which the state machine has applied; entries up to it are not handed out again. */
+  /** The applied index of the state machine. Entries up to it are not returned for applying again. */
   readonly applied?: number;
   /**
-   * This node may have answered a leader before it was started: with `checkQuorum` it then grants no vote for
-   * `electionTicks`, as it may have promised that (see "lease" in DESIGN.md). Leave it off for a peer made by a split.
+   * Set if this node may have responded to a leader before it was started. With `checkQuorum` it then grants no vote
+   * for `electionTicks`, because it may have promised not to (see "Leader lease" in DESIGN.md). Leave it unset for a
+   * peer created by a split.
    */
   readonly restarted?: boolean;
-  /** Hand out committed entries only once they are stable here, as appends run in the background. Default true. */
+  /**
+   * Appends run in the background, and committed entries are applied only once they are locally stable. Default true.
+   */
   readonly asyncStorageWrites?: boolean;
   readonly preVote?: boolean;
   readonly checkQuorum?: boolean;
   readonly readOnly?: ReadOnlyOption;
-  /** Followers drop proposals instead of sending them on. Default true. */
+  /** Followers drop proposals instead of forwarding them to the leader. Default true. */
   readonly disableProposalForwarding?: boolean;
   /** Only for callers that check configuration changes themselves. */
   readonly disableConfChangeValidation?: boolean;
   /** A leader that is removed or demoted steps down. Default true. */
   readonly stepDownOnRemoval?: boolean;
-  /** One append message a peer and `ready()`, instead of one a proposal; also one acknowledgement. Default true. */
+  /**
+   * Sends one append message per peer and `ready()` instead of one per proposal, and coalesces acknowledgements.
+   * Default true.
+   */
   readonly batchAppend?: boolean;
-  /** Followers learn the commit index from the next append or heartbeat, not from a message of its own. */
+  /** Followers learn the commit index from the next append or heartbeat instead of a separate message. */
   readonly skipBroadcastCommit?: boolean;
-  /** Of one append message; a message always takes one entry. Default 1 MiB. */
+  /** Maximum size of an append message. A message can always hold one entry. Default 1 MiB. */
   readonly maxSizePerMsgBytes?: number;
-  /** Of one proposed entry's data and context; default 8 MiB. */
+  /** Maximum size of a proposed entry's data and context. Default 8 MiB. */
   readonly maxEntrySizeBytes?: number;
-  /** Of committed entries handed out and not yet applied; default `maxSizePerMsgBytes`. */
+  /** Maximum total size of the committed entries that are being applied. Default `maxSizePerMsgBytes`. */
   readonly maxApplyingBytes?: number;
-  /** Of entries a leader has taken and not yet applied; default no limit. One proposal always fits an empty tail. */
+  /**
+   * Maximum total size of the entries that a leader has accepted but not applied. Unlimited by default. A proposal is
+   * always accepted if there are no such entries.
+   */
   readonly maxUncommittedBytes?: number;
-  /** Append messages under way to one peer; default 256. */
+  /** Maximum number of append messages in flight to one peer. Default 256. */
   readonly maxInflightMsgs?: number;
-  /** Bytes under way to one peer; default no limit. Soft: the message that crosses it still goes. */
+  /** Maximum bytes in flight to one peer. Unlimited by default. The message that crosses the limit is still sent. */
   readonly maxInflightBytes?: number;
-  /** Reads waiting for a round; more are refused. Default 4096. */
+  /** Maximum number of reads that wait for a heartbeat round. Further reads are rejected. Default 4096. */
   readonly maxPendingReads?: number;
   readonly logger?: Logger;
 }
 
-/** Why a call did nothing. */
+/** The reason why a call was rejected. */
 export type Refusal =
   /** No leader is known in this term. */
   | 'no-leader'
-  /** This node does not lead and forwarding is off. */
+  /** This node is not the leader, and forwarding is disabled. */
   | 'not-leader'
-  /** This node leads but was removed from the configuration. */
+  /** This node is the leader but was removed from the configuration. */
   | 'not-member'
-  /** A leader transfer is under way. */
+  /** A leader transfer is in progress. */
   | 'transferring'
   | 'entry-too-large'
   /** The uncommitted tail is at its limit. */
   | 'uncommitted-limit'
   /** An earlier configuration change may not be applied yet. */
   | 'conf-change-pending'
-  /** The change does not fit the current configuration (joint when it must not be, or the other way round). */
+  /** The change is invalid for the current configuration, for example because that is already joint, or not joint. */
   | 'conf-change-invalid'
   | 'too-many-reads';
 
@@ -113,11 +122,11 @@ export type StepResult =
   | 'ok'
   | 'forwarded'
   | Refusal
-  /** A type that never travels between nodes. */
+  /** The message type is never sent between nodes. */
   | 'local-message'
   /** A response from a node that is not in the configuration. */
   | 'peer-not-found'
-  /** Fields contradict each other; the sender is broken. */
+  /** The message's fields are inconsistent, which indicates a faulty sender. */
   | 'malformed';
 
 export interface SoftState {
@@ -132,30 +141,30 @@ export interface ReadState {
 }
 
 /**
- * Work for the append thread. Appends of one node are done in the order they were handed out. When all of it is
- * stable (durably, if `mustSync`; without a sync it must still not overtake an earlier one), send `responses` that go
- * to other nodes and call `onAppended`. `onAppended` takes care of those that go to this node itself.
+ * Work for the append thread. A node's appends must be written in the order in which they were returned, even those
+ * without `mustSync`. When an append is stable (synced, if `mustSync`), send the `responses` that are addressed to
+ * other nodes and call `onAppended`, which handles those addressed to this node.
  */
 export interface StorageAppend {
   /** A suffix of the log: entries at and after `entries[0].index` that the storage holds are replaced. */
   readonly entries: readonly Entry[];
-  /** Only when it changed. */
+  /** Set only if it changed. */
   readonly hardState: HardState | undefined;
   /**
-   * Replaces state machine and log; `entries` is then empty or starts right behind it. Work handed out to be applied
-   * before and not done yet is void: do not apply it any more, and above all none of its configuration changes.
+   * Replaces the state machine and the log. `entries` is then empty or starts directly after the snapshot. Any earlier
+   * apply work that is still pending must be discarded, especially its configuration changes.
    */
   readonly snapshot: Snapshot | undefined;
   readonly mustSync: boolean;
   readonly responses: readonly Message[];
-  /** The term when it was handed out; an acknowledgement from an older term proves nothing about the log. */
+  /** The term when the append was issued. An acknowledgement from an older term proves nothing about the log. */
   readonly term: number;
-  /** Last entry of the log when it was handed out; 0 when no entry was unstable. */
+  /** The last index of the log when the append was issued, or 0 if no entry was unstable. */
   readonly lastIndex: number;
   readonly lastTerm: number;
 }
 
-/** Work for the apply thread: committed entries, in order. Call `onApplied` when the state machine has them. */
+/** Work for the apply thread: committed entries, in order. Call `onApplied` after applying them. */
 export interface StorageApply {
   readonly entries: readonly Entry[];
   readonly lastIndex: number;
@@ -163,18 +172,18 @@ export interface StorageApply {
   readonly payloadBytes: number;
 }
 
-/** Everything that became due since the last call. */
+/** The work that has accumulated since the last `ready` call. */
 export interface Ready {
-  /** Only when it changed. */
+  /** Set only if it changed. */
   readonly softState: SoftState | undefined;
-  /** May leave at once, before anything is stable. */
+  /** Messages that can be sent immediately, before anything is stable. */
   readonly messages: readonly Message[];
   readonly append: StorageAppend | undefined;
   readonly apply: StorageApply | undefined;
   readonly readStates: readonly ReadState[];
 }
 
-/** Field overhead of an entry on the wire and in the log, near enough for limits. */
+/** The approximate overhead of an entry on the wire and in the log, for size limits. */
 const ENTRY_OVERHEAD_BYTES = 24;
 
 export function entrySizeBytes(entry: Entry): number {
@@ -198,7 +207,7 @@ export function newMessage(msgType: number, from: number, to: number, term: numb
   return message;
 }
 
-/** Types that only ever pass between a node and itself. */
+/** Returns whether a message type is local to a node and never sent over the network. */
 export function isLocalMessage(msgType: number): boolean {
   return (
     msgType === MessageType.MsgHup ||

@@ -1,12 +1,11 @@
 /**
- * The tail of the log that the storage may not have yet: a snapshot, and entries from `offset` on.
+ * The tail of the log that the storage may not have yet: a snapshot, and the entries from `offset` on.
  *
- *              offset      offsetInProgress
- *   storage ... |  handed out, being  |  not handed out  |
- *               |  written            |  yet             |
+ *              offset                offsetInProgress
+ *   storage ... |  being written      |  not yet returned by `ready`  |
  *
- * Entries stay here after they were handed out, until an acknowledgement says that the storage holds exactly them.
- * `offset` may be at or below the last index of the storage: the next write then replaces its end.
+ * Entries stay here until an acknowledgement confirms that the storage holds exactly these entries. `offset` may be at
+ * or below the last index of the storage, in which case the next write replaces the storage's tail.
  * Invariant: offset <= offsetInProgress <= offset + entries.length. HOT.
  */
 import { assert } from '@tessera/base';
@@ -20,7 +19,7 @@ export class Unstable {
   #entries: Entry[] = [];
   offset: number;
   #offsetInProgress: number;
-  /** The last slice that was cut: followers in step, and the append thread, ask for the same one. */
+  /** Caches the last slice, because up-to-date followers and the append thread all request the same one. */
   #slice: readonly Entry[] = NO_ENTRIES;
   #sliceLow = 0;
   #sliceHigh = 0;
@@ -36,7 +35,7 @@ export class Unstable {
     return this.#entries.length > 0;
   }
 
-  /** Index of the first entry behind the snapshot, when there is a snapshot. */
+  /** The index of the first entry after the snapshot, if there is a snapshot. */
   get firstIndex(): number | undefined {
     return this.snapshot === undefined ? undefined : snapshotIndex(this.snapshot) + 1;
   }
@@ -56,7 +55,7 @@ export class Unstable {
     return this.offset + this.#entries.length > this.#offsetInProgress;
   }
 
-  /** Entries not handed out yet. */
+  /** Returns the entries that have not been submitted for writing yet. */
   newEntries(): readonly Entry[] {
     const high = this.offset + this.#entries.length;
     return high === this.#offsetInProgress
@@ -68,18 +67,18 @@ export class Unstable {
     return this.#snapshotInProgress ? undefined : this.snapshot;
   }
 
-  /** Everything was handed out to be written. */
+  /** Marks all entries and the snapshot as being written. */
   acceptInProgress(): void {
     this.#offsetInProgress = this.offset + this.#entries.length;
     if (this.snapshot !== undefined) this.#snapshotInProgress = true;
   }
 
-  /** The storage holds our log up to `index`, if the entry there is still of that term. */
+  /** Marks the log as stable up to `index`, provided that the entry there still has this term. */
   stableTo(index: number, term: number): void {
     // Truncated or already stable: nothing to release.
     if (index < this.offset || this.#entries[index - this.offset]?.term !== term) return;
     const count = index + 1 - this.offset;
-    // A new array when all go: handed-out slices are copies, so nothing else points here.
+    // Slices are copies, so nothing else references this array and it can be replaced.
     if (count === this.#entries.length) this.#entries = [];
     else this.#entries.splice(0, count);
     this.offset = index + 1;
@@ -102,7 +101,7 @@ export class Unstable {
     this.#dropSlice();
   }
 
-  /** Takes `entries[from..]`, which replace everything at and behind their first index. */
+  /** Appends `entries[from..]`, replacing all entries at or after their first index. */
   truncateAndAppend(entries: readonly Entry[], from: number): void {
     const first = (entries[from] as Entry).index;
     if (first <= this.offset) {
@@ -119,7 +118,9 @@ export class Unstable {
     for (let i = from; i < entries.length; i++) this.#entries.push(entries[i] as Entry);
   }
 
-  /** Entries [low, high) cut to `maxBytes` but never empty; owned by nobody, never changed. */
+  /**
+   * Returns the entries [low, high), limited to `maxBytes` but at least one. The array is shared and never modified.
+   */
   slice(low: number, high: number, maxBytes: number): readonly Entry[] {
     if (low === this.#sliceLow && high === this.#sliceHigh) {
       const whole = this.#slice.length === high - low;
@@ -149,7 +150,9 @@ export function sizeBytes(entries: readonly Entry[]): number {
   return bytes;
 }
 
-/** End of the longest run from `from` that fits into `maxBytes`; at least one entry when there is any. */
+/**
+ * Returns the end of the longest run from `from` that fits in `maxBytes`. A non-empty range yields at least one entry.
+ */
 export function limit(entries: readonly Entry[], from: number, to: number, maxBytes: number): number {
   if (maxBytes === Number.POSITIVE_INFINITY) return to;
   let bytes = 0;
