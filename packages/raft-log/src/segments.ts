@@ -186,7 +186,7 @@ export class SegmentFiles {
   async #pause(error: unknown): Promise<void> {
     const { clock, directory, log } = this.#options;
     if (this.#waiting === undefined) {
-      log.error?.('raft log: writes wait for room on the disk', { directory, error: describeError(error) });
+      log.error?.('raft log: writes are waiting for free disk space', { directory, error: describeError(error) });
     }
     let timer: Timer | undefined;
     await new Promise<void>((resolve) => {

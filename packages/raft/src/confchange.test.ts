@@ -124,8 +124,8 @@ test('confchange: a configuration survives its ConfState, an unsound one is told
     }),
   );
   const unsound = (fields: Partial<Configuration>) => checkConfiguration({ ...start, ...fields });
-  assert.match(unsound({ learners: [1] }) ?? '', /learner and voter/);
-  assert.match(unsound({ learnersNext: [4], outgoing: [1] }) ?? '', /no outgoing voter/);
-  assert.match(unsound({ autoLeave: true }) ?? '', /leftovers/);
+  assert.match(unsound({ learners: [1] }) ?? '', /both a learner and a voter/);
+  assert.match(unsound({ learnersNext: [4], outgoing: [1] }) ?? '', /not an outgoing voter/);
+  assert.match(unsound({ autoLeave: true }) ?? '', /autoLeave but is not joint/);
   assert.match(unsound({ voters: [], learners: [4] }) ?? '', /no voters/);
 });

@@ -306,7 +306,7 @@ test('raft: a bad configuration names its field', () => {
 test('raft: a stored configuration that is unsound stops the start', () => {
   const state = voters(1, 2);
   state.learners = [2];
-  assert.throws(() => new Raft(config(new MemoryStorage(state))), /learner and voter/);
+  assert.throws(() => new Raft(config(new MemoryStorage(state))), /both a learner and a voter/);
 });
 
 test('raft: entries known to be committed replace what contradicts them, whoever this node believes in', () => {

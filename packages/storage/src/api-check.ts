@@ -1,20 +1,20 @@
 /**
- * Whether a request speaks the API version of the store, and its keys are of the mode that goes with it:
+ * Checks that a request uses the store's API version and that its keys have the matching key mode:
  *
  *   store   request   raw commands   transactional commands
  *   V1      V1        any key        any key
- *   V1ttl   V1        any key        refused
- *   V2      V1        refused        TiDB's keys ('m', 't')
+ *   V1ttl   V1        any key        rejected
+ *   V2      V1        rejected       TiDB's keys ('m', 't')
  *   V2      V2        keys in 'r'    keys in 'x'
  *
- * A refusal is TiKV's text; where it goes is up to the command's response. In `KeyError.abort` TiKV prints the debug form of its error;
- * there we give that, and the sentence after it for those who read or look for it.
+ * A failed check returns TiKV's error message, and the command decides which response field carries it. In
+ * `KeyError.abort`, TiKV prints the debug form of its error. We return the debug form followed by the readable message.
  */
 import { toHex } from '@tessera/base';
 import { type KeyMode, keyModeOf, type RawApi, rangeModeOf } from '@tessera/codec';
 import type { kvrpcpb } from './messages.ts';
 
-/** As `storage.api-version` and `storage.enable-ttl` set it. */
+/** Determined by `storage.api-version` and `storage.enable-ttl`. */
 export type StorageApi = RawApi;
 
 const V1 = 0;
@@ -23,30 +23,32 @@ const REQUEST_NAMES: readonly string[] = ['V1', 'V1ttl', 'V2', 'V3'];
 const WRONG_VERSION = 'Api version in request does not match with TiKV storage';
 const WRONG_MODE = 'Key mode mismatched with the request mode';
 
-/** The mode of keys that the request may name; 'any' for all, undefined when the versions do not go together. */
+/**
+ * Returns the key mode that the request may use: 'any' for all modes, or undefined if the versions are incompatible.
+ */
 function allowedMode(api: StorageApi, requested: number, isRaw: boolean): KeyMode | 'any' | undefined {
   if (api !== 'V2') return requested === V1 && (isRaw || api === 'V1') ? 'any' : undefined;
   if (requested === V2) return isRaw ? 'raw' : 'txn';
   return requested === V1 && !isRaw ? 'tidb' : undefined;
 }
 
-/** Where a refusal goes: into a text, or into `KeyError.abort`. */
+/** Whether an error is formatted for a plain string field or for `KeyError.abort`. */
 export type RefusalForm = 'text' | 'abort';
 
 function formed(form: RefusalForm, variant: string, fields: string, sentence: string): string {
   return form === 'text' ? sentence : `Error(${variant} { ${fields} }): ${sentence}`;
 }
 
-/** A key over the limit, in TiKV's words. */
+/** Returns TiKV's message for a key that exceeds the size limit. */
 export function keyTooLarge(form: RefusalForm, size: number, limit: number): string {
   const fields = `size: ${size}, limit: ${limit}`;
   return formed(form, 'KeyTooLarge', fields, `max key size exceeded, ${fields}`);
 }
 
-/** The checks of one family of commands. */
+/** The API checks for either raw or transactional commands. */
 export class ApiCheck {
   readonly #isRaw: boolean;
-  /** A key as TiKV shows it. */
+  /** Converts a key to the form that TiKV prints in errors. */
   readonly #shown: (key: Uint8Array) => Uint8Array;
   readonly #form: RefusalForm;
 
@@ -56,7 +58,7 @@ export class ApiCheck {
     this.#form = form;
   }
 
-  /** The version alone: for commands whose keys TiKV does not look at. */
+  /** Checks only the version, for commands whose keys TiKV does not check. */
   version(command: string, context: kvrpcpb.Context | undefined, api: StorageApi): string | undefined {
     const requested = context?.apiVersion ?? V1;
     return allowedMode(api, requested, this.#isRaw) === undefined ? this.#mismatch(command, api, requested) : undefined;
@@ -71,7 +73,7 @@ export class ApiCheck {
     return keyModeOf(key) === mode ? undefined : this.#wrongKey(command, api, toHex(this.#shown(key)));
   }
 
-  /** Answers for the first wrong key; without keys only the version is looked at. */
+  /** Returns the error for the first invalid key. If there are no keys, only the version is checked. */
   keys(
     command: string,
     context: kvrpcpb.Context | undefined,
@@ -87,7 +89,7 @@ export class ApiCheck {
     return undefined;
   }
 
-  /** `end` undefined: open, which no mode allows. */
+  /** An undefined `end` means an unbounded range, which no key mode allows. */
   range(
     command: string,
     context: kvrpcpb.Context | undefined,

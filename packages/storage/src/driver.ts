@@ -1,4 +1,4 @@
-/** What the drivers of raw and of transactional commands share: their ports, deadlines, and the ways out before a command runs. */
+/** Code shared by the raw and transactional command drivers: their ports, deadline checks and early rejections. */
 import type { Logger } from '@tessera/base';
 import type { Clock, Tasks } from '@tessera/env';
 import type { kvrpcpb } from './messages.ts';
@@ -11,7 +11,7 @@ export interface DriverOptions {
   readonly clock: Clock;
   readonly tasks: Tasks;
   readonly log: Logger;
-  /** For long reads; absent: one of its own. */
+  /** The pool for long reads. If absent, the driver creates its own. */
   readonly readPool?: ReadPool | undefined;
 }
 
@@ -19,13 +19,13 @@ export interface RegionErrorResponse {
   readonly regionError?: RegionError | undefined;
 }
 
-/** The request has waited as long as its sender allows (`max_execution_duration_ms`; 0: for ever). */
+/** Returns whether the request has exceeded its `max_execution_duration_ms`. 0 means no deadline. */
 export function isLate(context: kvrpcpb.Context | undefined, receivedMs: number, clock: Clock): boolean {
   const limitMs = context?.maxExecutionDurationMs ?? 0;
   return limitMs > 0 && clock.monotonicMs() - receivedMs >= limitMs;
 }
 
-/** Answers with the refusal, or runs when leadership has been confirmed. */
+/** Responds with the region error, or calls `run` once leadership has been confirmed. */
 export function refuseOrWait(
   grant: Exclude<ReadGrant, RegionSnapshot>,
   reply: Reply<RegionErrorResponse>,

@@ -1,4 +1,4 @@
-/** Commands over regions: raw key-value, and transactions as actions. */
+/** The storage layer: raw and transactional commands on regions. */
 export type { StorageApi } from './api-check.ts';
 export { CausalTs, type CausalTsConfig, type CausalTsRenewal, defaultCausalTsConfig } from './causal-ts/causal-ts.ts';
 export { EMPTY_CONTEXT } from './empty-context.ts';

@@ -1,39 +1,43 @@
 /**
- * Latches: commands that read and then write a key run one after another. A command queues at all its keys at once and runs
- * when it is first everywhere; since arrival order is the same in every queue, there is no deadlock.
+ * Latches serialize commands that read and then write a key. A command is queued on all its keys at once and runs when
+ * it is at the head of every queue. All queues have the same arrival order, so there is no deadlock.
  *
- * As in TiKV a latch stands for a hash of its key, which costs less than a string. Commands on two keys with the same hash take turns needlessly.
+ * As in TiKV, a latch is identified by the hash of its key, which is cheaper than a string. Commands on different keys
+ * with the same hash are serialized unnecessarily.
  *
- * HOT: a job that meets nobody costs an entry of the map a key.
+ * HOT: an uncontended job costs one map entry per key.
  */
 import { assert, TransientMap } from '@tessera/base';
 
 export interface LatchJob {
-  /** Holds all latches now; must call `release` when its write has ended, maybe before this returns. */
+  /**
+   * Called once the job holds all its latches. The job must call `release` when its write completes, possibly before
+   * `run` returns.
+   */
   run(): void;
   /** Called with what `run` threw. A job may run inside the completion of another one, which must not be affected. */
   fault?(thrown: unknown): void;
-  /** The latches' own: what it has or waits for. */
+  /** The latches that the job holds or waits for. Managed by `Latches`. */
   latched: Latched | undefined;
 }
 
 export interface Latched {
   readonly job: LatchJob;
-  /** Of its keys, each once. */
+  /** The distinct hashes of the job's keys. */
   readonly hashes: number[];
-  /** Queues in which it is not first yet. */
+  /** The number of queues in which the job is not yet at the head. */
   blockedBy: number;
 }
 
 export class Latches {
-  /** The only one at a key, or the queue, the holder first. */
+  /** Maps a hash to its only holder, or to a queue with the holder first. */
   readonly #queues = new TransientMap<number, Latched | Latched[]>();
   readonly #limit: number;
   #size = 0;
   readonly #ready: Latched[] = [];
   #draining = false;
 
-  /** `limit`: jobs that may hold or wait; one more is refused. */
+  /** `limit` is the maximum number of jobs that hold or wait for latches. */
   constructor(limit: number) {
     this.#limit = limit;
   }
@@ -42,7 +46,7 @@ export class Latches {
     return this.#size;
   }
 
-  /** Queues `job` at `keys`; it may run before this returns. False when the limit is reached. */
+  /** Queues `job` on `keys`. It may run before this returns. Returns false if the limit is reached. */
   acquire(keys: readonly Uint8Array[], job: LatchJob): boolean {
     if (this.#size >= this.#limit) return false;
     const hashes = new Array<number>(keys.length);
@@ -61,7 +65,7 @@ export class Latches {
     return true;
   }
 
-  /** False: it is there already. */
+  /** Returns false if the holder is already in this queue. */
   #queue(hash: number, holder: Latched): boolean {
     const queue = this.#queues.get(hash);
     if (queue === undefined) {
@@ -88,7 +92,7 @@ export class Latches {
   #leave(hash: number, holder: Latched): void {
     const queue = this.#queues.get(hash);
     if (!Array.isArray(queue)) {
-      assert(queue === holder, 'the holder of a latch is alone at it');
+      assert(queue === holder, 'a latch without a queue belongs to its holder');
       this.#queues.delete(hash);
       return;
     }
@@ -99,7 +103,7 @@ export class Latches {
     else if (--next.blockedBy === 0) this.#ready.push(next);
   }
 
-  /** A loop, not recursion: a hot key may have thousands of jobs that end at once. */
+  /** Uses a loop instead of recursion, because a hot key may have thousands of jobs that complete synchronously. */
   #drain(first: Latched | undefined): void {
     this.#draining = true;
     try {
@@ -119,7 +123,7 @@ function runJob(job: LatchJob): void {
   }
 }
 
-/** FNV-1a, of 32 bits: V8 keeps such a number without an object. */
+/** 32-bit FNV-1a. V8 stores such a number without allocating. */
 function hashOf(key: Uint8Array): number {
   let hash = 0x811c_9dc5 | 0;
   for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ (key[i] as number), 0x0100_0193);

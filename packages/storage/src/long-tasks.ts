@@ -1,6 +1,6 @@
 /**
- * Reads of many keys run in steps of bounded work, with other work of the loop in between, on one retained snapshot: one long
- * scan must not hold up everyone else. Which of them goes on next: `read-pool.ts`.
+ * Runs reads of many keys in bounded steps on one retained snapshot, yielding to the event loop between steps, so that
+ * a long scan does not block other requests. `read-pool.ts` decides which task runs next.
  */
 import { addLoads, BlockMiss } from '@tessera/engine';
 import { type DriverOptions, isLate, type RegionErrorResponse } from './driver.ts';
@@ -12,42 +12,45 @@ import { deadlineExceeded } from './region-errors.ts';
 import { continueRequest, type Reply, type RequestWork, WorkTimes } from './reply.ts';
 
 export interface LongTask<Response> {
-  /** Absent: none but those of every read. */
+  /** If absent, only the limits common to all reads apply. */
   readonly limits?: TaskLimits | undefined;
-  /** True when there is nothing more to do. May throw BlockMiss and is then called again: it must not repeat what it has done. */
+  /**
+   * Returns true when the task is complete. If it throws BlockMiss it is called again, and must not repeat finished
+   * work.
+   */
   step(): boolean;
-  /** What must come before the next step: a client that takes what it was sent. Never rejects. */
+  /** A promise to await before the next step, for backpressure from a streaming client. Never rejects. */
   readonly waitsFor?: Promise<void> | undefined;
-  /** Answers; only after `step` returned true. */
+  /** Sends the response. Called only after `step` has returned true. */
   answer(reply: Reply<Response>): void;
-  /** Called once, however it ends. */
+  /** Called once when the task ends, whatever the outcome. */
   end?(): void;
 }
 
-/** Of plans of the coprocessor. */
+/** The limits of a coprocessor task. */
 export interface TaskLimits {
-  /** How long it may take when its request does not say. */
+  /** The timeout for a request that does not specify one. */
   readonly durationMs: number;
-  /** The message of the region error of one that took longer. */
+  /** The message of the region error for a task that times out. */
   readonly lateText: string;
 }
 
 export interface TaskStart<Response> {
   readonly region: RegionSnapshot;
   readonly context: kvrpcpb.Context | undefined;
-  /** Of its transaction, 0 without one. */
+  /** The start timestamp of the task's transaction, or 0 if it has none. */
   readonly startTs: bigint;
   readonly reply: Reply<Response | RegionErrorResponse>;
-  /** Makes the answer of a fault. */
+  /** Builds the response for an exception. */
   readonly fail: (thrown: unknown) => Response;
-  /** Runs after the answer. */
+  /** Called after the response is sent. */
   readonly ended?: () => void;
 }
 
 export class LongTasks {
   readonly pool: ReadPool;
   readonly #options: DriverOptions;
-  /** Tasks that wait for the disk, or have not looked at what it brought yet. */
+  /** Tasks that are waiting for a disk read or have not used its result yet. */
   readonly #loading = new Set<PooledRead>();
 
   constructor(options: DriverOptions) {
@@ -55,7 +58,7 @@ export class LongTasks {
     this.pool = options.readPool ?? new ReadPool(options);
   }
 
-  /** The first step runs at once when the pool has nothing against it. */
+  /** Starts a task. Its first step runs immediately if the pool allows it. */
   start<Response>(task: LongTask<Response>, start: TaskStart<Response>): void {
     const { region, context, startTs, ended } = start;
     region.retain();
@@ -70,7 +73,10 @@ export class LongTasks {
     this.pool.start(read);
   }
 
-  /** True when the request is answered; else `read` goes on: in its turn, or as soon as the disk has brought what it missed. */
+  /**
+   * Returns true if the response was sent. Otherwise `read` is queued again, or resumed when its missing blocks are
+   * loaded.
+   */
   #step<Response>(task: LongTask<Response>, start: TaskStart<Response>, read: PooledRead): boolean {
     const { region, reply, fail } = start;
     this.#loading.delete(read);
@@ -81,7 +87,8 @@ export class LongTasks {
     markReads();
     try {
       const isDone = task.step();
-      // What it has missed is of no use any more. Others that share the snapshot may wait for theirs.
+      // The blocks loaded for this step are no longer needed, but other tasks on the same snapshot may still need
+      // theirs.
       if (this.#loading.size === 0) region.data.unpin();
       if (isDone) {
         noteSteps(reply, read);
@@ -96,7 +103,7 @@ export class LongTasks {
         reply.done(fail(thrown));
         return true;
       }
-      // A load that fails fails the step that follows it.
+      // If the load fails, make the next step throw its error.
       const failed = (error: unknown): void => {
         task.step = () => {
           throw error;
@@ -131,7 +138,9 @@ function noteLoad(work: RequestWork | undefined, { loaded }: BlockMiss, tookMs: 
   addLoads(work, loaded);
 }
 
-/** The last step is over but for its answer. What is left of the time since the request's arrival it has waited for its turns. */
+/**
+ * Records the timings after the last step. Any time since arrival that is not otherwise accounted for was spent queued.
+ */
 function noteSteps({ work, receivedMs }: Reply<never>, { steps }: PooledRead): void {
   if (work === undefined) return;
   const times = Object.assign((work.times ??= new WorkTimes()), steps.times);

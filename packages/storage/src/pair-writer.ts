@@ -1,7 +1,7 @@
 /**
- * The repeated KvPair field of a response, encoded row by row: field 2 in the answers of RawBatchGet, RawScan, RawBatchScan, KvBatchGet and KvScan.
- * An object a pair would live until the answer, which is what makes a collection of garbage long, and encoding them all at the end
- * would be one long step.
+ * Encodes the repeated KvPair field of a response row by row. It is field 2 in the responses of RawBatchGet, RawScan,
+ * RawBatchScan, KvBatchGet and KvScan. One object per pair would stay alive until the response is sent, which lengthens
+ * V8's garbage collections, and encoding them all at the end would be one long step.
  */
 
 import { copyPart } from '@tessera/base';
@@ -15,11 +15,14 @@ const PAIR_TAG = (2 << 3) | 2;
 const KEY_TAG = (2 << 3) | 2;
 const VALUE_TAG = (3 << 3) | 2;
 const COMMIT_TS_TAG = 4 << 3;
-/** Tags and lengths of a pair, and a timestamp. */
+/** The space for the tags, lengths and timestamp of a pair. */
 const OVERHEAD_BYTES = 32;
 /** Below this a loop is cheaper than the call into native code. */
 const SHORT_BYTES = 64;
-/** A large answer is a list of pieces of this size: a buffer for all of it would be copied each time that it grows, and again to be sent. */
+/**
+ * A large response is a list of chunks of this size. A single buffer would be copied whenever it grows, and again when
+ * sent.
+ */
 const PIECE_BYTES = 256 * 1024;
 
 // HOT: every scanned row passes here.
@@ -32,7 +35,7 @@ export class PairWriter {
   #piecesBytes = 0;
   count = 0;
 
-  /** `reads`: where the pairs are counted, when nobody else does. */
+  /** If `reads` is given, the keys and bytes that are added are counted there. */
   constructor(writer: Writer, reads?: ReadFlow, bytesMax = RESPONSE_BYTES_MAX) {
     this.#writer = writer;
     this.#reads = reads;
@@ -43,7 +46,7 @@ export class PairWriter {
     return this.#piecesBytes + this.#writer.position;
   }
 
-  /** The next pair would not fit: the response must be an error. */
+  /** True if the size limit was exceeded, in which case the response must be an error. */
   get full(): boolean {
     return this.#full;
   }
@@ -52,12 +55,12 @@ export class PairWriter {
     return responseTooLarge(this.#bytesMax);
   }
 
-  /** The user's key; of `value` the first `valueLength` bytes are the user's. */
+  /** Adds a user key and the first `valueLength` bytes of `value`. */
   add(key: Uint8Array, value: Uint8Array | undefined, valueLength: number, commitTs = 0n): void {
     this.addPlaces(key, 0, key.length, value ?? key, 0, value === undefined ? 0 : valueLength, commitTs);
   }
 
-  /** The same of a key and a value that are parts of larger buffers. */
+  /** Like {@link add}, for a key and a value that are slices of larger buffers. */
   addPlaces(
     keys: Uint8Array,
     keyStart: number,
@@ -90,7 +93,7 @@ export class PairWriter {
     this.count++;
   }
 
-  /** A key that could not be read. */
+  /** Adds the error for a key that could not be read. */
   addError(error: kvrpcpb.KeyErrorInit): void {
     const writer = this.#writer;
     writer.tag(PAIR_TAG);
@@ -101,7 +104,7 @@ export class PairWriter {
     this.#full = this.sizeBytes > this.#bytesMax;
   }
 
-  /** The writer goes on in a new buffer. */
+  /** Finishes the current chunk and continues in a new buffer. */
   #cut(): void {
     const piece = this.#writer.view();
     this.#pieces ??= [];
@@ -111,7 +114,7 @@ export class PairWriter {
     this.#writer.position = 0;
   }
 
-  /** The pairs are the answer. */
+  /** Sends the pairs as the response. */
   answer(reply: Pick<Reply<never>, 'doneEncoded'>): void {
     reply.doneEncoded(this.#writer.view(), this.#pieces);
   }
@@ -123,7 +126,7 @@ function varintBytes(value: bigint): number {
   return bytes;
 }
 
-/** Room is made. */
+/** The caller must have reserved the space. */
 function addField(writer: Writer, tag: number, from: Uint8Array, start: number, length: number): void {
   writer.buffer[writer.position++] = tag;
   writer.unsigned(length);

@@ -1,8 +1,8 @@
 /**
- * The interface between commands and replication: what a command may ask of the region it was sent to. `raftstore` implements it:
- * a read is answered under the leader's lease or after a ReadIndex round, a write when it is committed and applied.
+ * The interface between commands and replication, implemented by `raftstore`. A read is granted under the leader lease
+ * or after a ReadIndex round. A write completes when it is committed and applied.
  *
- * Engine keys everywhere: data keys with their prefix 'z', so that nothing is copied twice on the way to the engine.
+ * All keys are data keys with the 'z' prefix, so that they are not copied again on their way to the engine.
  */
 import type { EngineSnapshot, KvEngine, WriteBatch } from '@tessera/engine';
 import type { ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
@@ -10,90 +10,109 @@ import type { errorpb, kvrpcpb, metapb } from './messages.ts';
 
 export type RegionError = errorpb.ErrorInit;
 
-/** What reads have found in one region, for PD's statistics. Only grows. */
+/** Cumulative read statistics of one region, for PD. */
 export interface ReadFlow {
   keysRead: number;
   bytesRead: number;
 }
 
-/** Data of one region at one moment. */
+/** A point-in-time view of one region. */
 export interface RegionSnapshot {
   readonly kind: 'snapshot';
-  /** For `load` of what is missing. */
+  /** Used to `load` missing blocks. */
   readonly engine: KvEngine;
-  /** Sees other regions too: keep reads within `region`. Borrowed until this turn ends or the next write, whichever is first. */
+  /**
+   * Also contains other regions, so reads must stay within `region`. Valid until the end of this event-loop iteration
+   * or the next write, whichever comes first.
+   */
   readonly data: EngineSnapshot;
   readonly region: metapb.Region;
-  /** Of the last entry that `data` has: nobody wrote to the region between two snapshots with the same. */
+  /** The index of the last entry applied to `data`. Two snapshots with the same index have the same region data. */
   readonly appliedIndex: number;
-  /** In which this was granted: a write that builds on it may not happen in another one. */
+  /** The term in which the snapshot was granted. A write that depends on it must be proposed in the same term. */
   readonly term: number;
-  /** Reads add to it what they find. */
+  /** Reads add their statistics here. */
   readonly flow: ReadFlow;
-  /** Keeps `data` alive beyond that; each `retain` needs one `release`. */
+  /** Keeps `data` valid for longer. Each `retain` needs one `release`. */
   retain(): void;
   release(): void;
 }
 
-/** The region does not serve this request (another leader, another epoch, a key outside of it): answer with the error. */
+/** The region cannot serve the request (wrong leader, stale epoch or a key out of range). Respond with the error. */
 export interface RegionRefusal {
   readonly kind: 'refused';
   readonly error: RegionError;
-  /** A replica's read met a lock that only the leader's memory knows: the answer is that lock, not the error. */
+  /** A replica read encountered a lock in the leader's memory. Respond with this lock instead of the error. */
   readonly locked?: kvrpcpb.LockInfo;
 }
 
 /** Leadership must be confirmed first. */
 export interface ReadWait {
   readonly kind: 'wait';
-  /** When the leader was asked whether it leads, on the monotonic clock; 0: it need not be, or was not yet. */
+  /** The monotonic time at which the ReadIndex request was sent, or 0 if none is needed or it has not been sent yet. */
   readonly askedMs?: number;
-  /** Calls back exactly once, in a later turn. */
+  /** Calls back exactly once, asynchronously. */
   onReady(callback: (grant: RegionSnapshot | RegionRefusal) => void): void;
 }
 
 export type ReadGrant = RegionSnapshot | RegionRefusal | ReadWait;
 
-/** Hears the end of a write. */
+/** Receives the outcome of a write. */
 export interface WriteListener {
-  /** Exactly once, maybe before `write` returns. Without an error the write is committed, applied and seen by later reads. */
+  /**
+   * Called exactly once, possibly before `write` returns. Without an error, the write is committed, applied and visible
+   * to later reads.
+   */
   written(error: RegionError | undefined, stages?: WriteStages): void;
-  /** Flow control holds the write back, before `write` returns: it is not proposed yet. */
+  /** Called before `write` returns if flow control delays the write, which is then not proposed yet. */
   held?(): void;
-  /** The end of that: it is proposed now. */
+  /** Called when the flow control delay ends and the write is proposed. */
   throttled?(waitedMs: number): void;
 }
 
-/** When a write was where, on the monotonic clock; 0: not that this store knows. Writes of one raft entry share it; only to be read. */
+/**
+ * The monotonic times at which a write reached each stage, or 0 if unknown. The writes of one Raft entry share this
+ * object, so it must not be modified.
+ */
 export interface WriteStages {
   readonly proposedMs: number;
-  /** On the disk of this store. */
+  /** When the write was on this store's disk. */
   readonly persistedMs: number;
   readonly committedMs: number;
   readonly appliedMs: number;
 }
 
 export interface RaftKv {
-  /** The error with which a write with this context would be refused now; undefined when it would be taken. */
+  /**
+   * Returns the error with which a write with this context would be rejected now, or undefined if it would be accepted.
+   */
   check(context: kvrpcpb.Context): RegionError | undefined;
   /**
-   * Checks the context; `writes` of the same turn that have been acknowledged are seen. With `lockCheck` a read at a replica
-   * (`replicaRead`) asks the leader about locks in its memory, and the leader learns the time of the read. `readTs`: nothing newer will be
-   * looked at.
+   * Checks the context and grants a snapshot that includes all acknowledged writes, even those of the current
+   * event-loop iteration. With `lockCheck`, a replica read (`replicaRead`) has the leader check its in-memory locks and
+   * record the read timestamp. `readTs` declares that nothing newer will be read.
    */
   read(context: kvrpcpb.Context, lockCheck?: ReadIndexRequestInit, readTs?: bigint): ReadGrant;
-  /** What this peer has, leader or not, however old: for reads below its safe timestamp. */
+  /**
+   * Returns this peer's local data, however stale and whether or not it is the leader, for reads below its safe
+   * timestamp.
+   */
   readLocal(context: kvrpcpb.Context, readTs?: bigint): RegionSnapshot | RegionRefusal;
   /**
-   * Checks the context, the keys and the size, then writes all of `batch` or nothing. The batch is borrowed for the call. With the
-   * `term` of the snapshot that it was made from it is refused (StaleCommand) when this peer leads in another one by now.
+   * Checks the context, the keys and the size, and then writes `batch` atomically. The batch is borrowed for the call.
+   * If `term` is given (that of the snapshot which the batch depends on), the write fails with StaleCommand if the term
+   * has changed.
    */
   write(context: kvrpcpb.Context, batch: WriteBatch, listener: WriteListener, term?: number): void;
-  /** A split of the region, or a merge into it, was proposed: a write that is proposed now comes behind it in the log and will be refused. */
+  /**
+   * Returns whether a split of the region, or a merge into it, is pending. A write proposed now would follow it in the
+   * log and be rejected.
+   */
   changesRange(regionId: number): boolean;
   /**
-   * From here on the region takes only commands with a `flashbackContext`, and reads of versions before `startTs`. With 0n it is as any other again.
-   * Both survive restarts, and may be repeated. Absent: not possible here.
+   * Puts the region into the flashback state, where it accepts only commands with a `flashbackContext` and reads before
+   * `startTs`. 0n returns it to normal. Both changes survive restarts and are idempotent. Absent if flashback is
+   * unsupported.
    */
   setFlashback?(context: kvrpcpb.Context, startTs: bigint, listener: WriteListener): void;
 }

@@ -1,10 +1,10 @@
-/** What the engine does for one request: all that it counts between two calls in the same synchronous step. */
+/** Attributes the engine's read counters to a request, by taking their difference within one synchronous step. */
 import { readCounts } from '@tessera/engine';
 import type { RequestWork } from './reply.ts';
 
 const mark = { ...readCounts };
 
-/** A request begins to read. */
+/** Call before a request starts reading. */
 export function markReads(): void {
   mark.blocksUsed = readCounts.blocksUsed;
   mark.blockReads = readCounts.blockReads;
@@ -13,7 +13,7 @@ export function markReads(): void {
   mark.deletesSkipped = readCounts.deletesSkipped;
 }
 
-/** It has read. */
+/** Adds the reads since the last mark to `work`. */
 export function countReads(work: RequestWork): void {
   work.blocksUsed += readCounts.blocksUsed - mark.blocksUsed;
   work.blockReads += readCounts.blockReads - mark.blockReads;

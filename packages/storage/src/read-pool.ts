@@ -1,8 +1,8 @@
 /**
- * What long reads of a store share, raw and transactional ones and plans of the coprocessor: one queue for their steps, and limits. It stands in
- * for TiKV's unified read pool; its threads are here the turns of one event loop.
+ * The step queue and limits shared by all long reads of a store: raw, transactional and coprocessor. It corresponds to
+ * TiKV's unified read pool, with time slices of one event loop instead of threads.
  *
- * A read that cannot come in is told how long those before it will take, so that a client may ask another replica.
+ * A rejected read receives the estimated wait time, so that the client can try another replica.
  */
 import type { Clock, Tasks } from '@tessera/env';
 import { kvrpcpb } from './messages.ts';
@@ -12,24 +12,26 @@ import type { ResourceControl } from './resource-control/resource-control.ts';
 import { StepQueue, Steps, type UsedTime } from './step-queue.ts';
 
 export interface ReadPoolConfig {
-  /** Reads under way at a time; each holds a snapshot and a response in the making. */
+  /** Maximum number of concurrent reads. Each holds a snapshot and a partial response. */
   tasksMax: number;
-  /** Plans of the coprocessor that go on at a time once they have used {@link LIGHT_MS}. */
+  /** Maximum number of concurrent coprocessor tasks that have used more than {@link LIGHT_MS}. */
   heavyMax: number;
 }
 
 export const defaultReadPoolConfig = (): ReadPoolConfig => ({ tasksMax: 2000, heavyMax: 4 });
 
-/** TiKV's: what uses less needs no permit. */
+/** As in TiKV, a task that uses less time than this needs no permit. */
 const LIGHT_MS = 5;
-/** A query that nobody has asked for so long begins anew. */
+/** The accumulated time of a query is forgotten once it has been idle for at least this long. */
 const FORGET_MS = 10_000;
-/** Transactions whose time is known at once; beyond that, the older half begins anew. */
+/** Maximum number of queries per generation. When it is reached, the older generation is forgotten. */
 const QUERIES_MAX = 50_000;
 
 const TS_MAX = 0xffff_ffff_ffff_ffffn;
 
-/** The mean time of a step, as TiKV keeps it: a new value counts three tenths, and is taken when there is enough to average. */
+/**
+ * The moving average of the step time, as in TiKV. A sample has a weight of 0.3 and is taken once there is enough data.
+ */
 class StepTime {
   #sumMs = 0;
   #count = 0;
@@ -47,10 +49,10 @@ class StepTime {
   }
 }
 
-/** A read that was let in. */
+/** An admitted read. */
 export interface PooledRead {
   readonly steps: Steps;
-  /** Waits for a permit when it turns out to be heavy. */
+  /** The read needs a permit if it turns out to be heavy. */
   readonly isLimited: boolean;
   hasPermit: boolean;
 }
@@ -65,7 +67,7 @@ export class ReadPool {
   #permits = 0;
   /** Heavy reads without a permit. */
   readonly #waiting: PooledRead[] = [];
-  /** By transaction; the older ones are dropped every {@link FORGET_MS}. */
+  /** The time used, by query. The older generation is dropped every {@link FORGET_MS}. */
   #queries = new Map<bigint, UsedTime>();
   #olderQueries = new Map<bigint, UsedTime>();
   #forgotMs: number;
@@ -85,17 +87,17 @@ export class ReadPool {
     });
   }
 
-  /** Reads under way. */
+  /** The number of reads in progress. */
   get running(): number {
     return this.#running;
   }
 
-  /** How long it takes until each read under way has had a step. */
+  /** The estimated time until every read in progress has run one step. */
   get estimatedWaitMs(): number {
     return Math.round(this.#stepTime.meanMs * this.#running);
   }
 
-  /** Why a read may not come in now. `full` is the reason when there are too many. */
+  /** Returns the error if a read cannot be admitted now. `full` is the reason to report when the pool is full. */
   refusal(context: kvrpcpb.Context | undefined, full?: string): RegionError | undefined {
     const waitMs = this.estimatedWaitMs;
     const thresholdMs = context?.busyThresholdMs ?? 0;
@@ -103,7 +105,10 @@ export class ReadPool {
     return this.#running >= this.config.tasksMax ? serverIsBusy(full, waitMs) : undefined;
   }
 
-  /** Begins a read that {@link refusal} had nothing against; {@link end} must follow. `run` is as for {@link Steps}, and goes on with {@link again}. */
+  /**
+   * Admits a read that {@link refusal} did not reject. {@link end} must follow. `run` is as for {@link Steps}, and
+   * calls {@link again} to continue.
+   */
   begin(run: () => void, context: kvrpcpb.Context | undefined, startTs: bigint, isLimited: boolean): PooledRead {
     this.#running++;
     const lane = this.#resources?.laneOf(context);
@@ -115,7 +120,7 @@ export class ReadPool {
     this.#queue.start(steps);
   }
 
-  /** The next step in its turn. */
+  /** Queues the read's next step. */
   again(read: PooledRead): void {
     if (read.isLimited && !read.hasPermit && this.#usedMs(read) >= LIGHT_MS) {
       if (this.#permits >= this.config.heavyMax) {
@@ -130,12 +135,12 @@ export class ReadPool {
     else this.#clock.setTimer(waitMs, () => this.#queue.push(read.steps));
   }
 
-  /** With the step that is just ending. */
+  /** Includes the step that is just ending. */
   #usedMs({ steps: { times } }: PooledRead): number {
     return times.processMs + this.#clock.monotonicMs() - times.startedMs;
   }
 
-  /** Before others: its data has come from the disk. */
+  /** Queues a read ahead of the others, because its blocks have been loaded from disk. */
   resume({ steps }: PooledRead): void {
     this.#queue.resume(steps);
   }
@@ -153,7 +158,10 @@ export class ReadPool {
     }
   }
 
-  /** Pieces of one query share their time, as in TiKV: by the timestamp of the transaction, and the number that a client gives to its tasks. */
+  /**
+   * As in TiKV, the sub-requests of a query share their accumulated time. A query is identified by its start timestamp
+   * and the client's task id.
+   */
   #queryOf(context: kvrpcpb.Context | undefined, startTs: bigint): UsedTime {
     if (startTs === 0n || startTs === TS_MAX) return { usedMs: 0 };
     const id = ((context?.taskId ?? 0n) << 64n) | startTs;

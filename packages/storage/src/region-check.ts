@@ -1,6 +1,6 @@
 /**
- * Decides whether a command may run at this peer. The checks are made in TiKV's order, and the first that fails is the answer.
- * Clients depend on the order: StoreNotMatch and MismatchPeerId before NotLeader, NotLeader before EpochNotMatch.
+ * Decides whether a command may run on this peer. The checks run in TiKV's order, and the first failure is returned.
+ * Clients depend on the order: StoreNotMatch and MismatchPeerId before NotLeader, and NotLeader before EpochNotMatch.
  */
 import { compareBytes } from '@tessera/base';
 import { DATA_END_KEY, DATA_PREFIX } from '@tessera/codec';
@@ -25,14 +25,14 @@ export interface PeerState {
   readonly peerId: number;
   readonly term: number;
   readonly isLeader: boolean;
-  /** The leader as far as it is known. */
+  /** The leader, if known. */
   readonly leader: metapb.Peer | undefined;
 }
 
 // HOT: every request passes here.
 /**
- * Undefined when the command may run. `peer` is what this store has under `context.regionId`. A read that asks for a
- * replica or for stale data passes at a follower, too.
+ * Returns undefined if the command may run. `peer` is this store's peer of `context.regionId`. Replica reads and stale
+ * reads are also allowed on a follower.
  */
 export function checkContext(
   context: kvrpcpb.Context,
@@ -41,7 +41,8 @@ export function checkContext(
   isRead: boolean,
 ): RegionError | undefined {
   const target = context.peer;
-  // Reads, with which transactional writes begin, look at the store first; what is proposed at once looks for its region.
+  // Reads, including those that start a transactional write, check the store first. Direct proposals check the region
+  // first.
   if (peer === undefined && !isRead) return regionNotFound(context.regionId);
   if (target?.storeId !== storeId) return storeNotMatch(target?.storeId ?? 0, storeId);
   if (peer === undefined) return regionNotFound(context.regionId);
@@ -57,7 +58,7 @@ export function checkContext(
   return undefined;
 }
 
-/** Of commands that take a region back to an older version: no others may run there meanwhile. */
+/** The context of flashback commands, which are the only ones that may modify a region during a flashback. */
 export interface FlashbackContext extends kvrpcpb.Context {
   readonly isFlashback: true;
 }
@@ -70,7 +71,7 @@ export function isFlashback(context: kvrpcpb.Context): boolean {
   return (context as Partial<FlashbackContext>).isFlashback === true;
 }
 
-/** Why a read or write may not run in the region as far as flashbacks go. `readTs` 0: it reads, or writes, what is newest. */
+/** Returns the error if the region's flashback state forbids the request. A `readTs` of 0 means the latest data. */
 export function flashbackRefusal(
   { id, isInFlashback, flashbackStartTs }: metapb.Region,
   context: kvrpcpb.Context,
@@ -84,7 +85,7 @@ export function flashbackRefusal(
   return !isRead && isFlashback(context) ? flashbackNotPrepared(id) : undefined;
 }
 
-/** `key` (without prefix) lies in [start, end) of the region. */
+/** Returns whether `key`, without the data prefix, is in the region's [start, end). */
 export function keyInRegion(key: Uint8Array, region: Pick<metapb.Region, 'startKey' | 'endKey'>): boolean {
   const { startKey, endKey } = region;
   return (
@@ -93,7 +94,7 @@ export function keyInRegion(key: Uint8Array, region: Pick<metapb.Region, 'startK
   );
 }
 
-/** As {@link keyInRegion} with the end allowed: where a scan may start. */
+/** Like {@link keyInRegion}, but a scan may also start at the end key. */
 export function scanStartInRegion(key: Uint8Array, region: metapb.Region): boolean {
   const { startKey, endKey } = region;
   return (
@@ -102,7 +103,7 @@ export function scanStartInRegion(key: Uint8Array, region: metapb.Region): boole
   );
 }
 
-/** The error of the first data key in `batch` that the region does not hold. For what applies writes. */
+/** Returns the error for the first data key in `batch` that is outside the region. Used when writes are applied. */
 export function checkBatchKeys(batch: WriteBatch, region: metapb.Region): RegionError | undefined {
   const { startKey: lower, endKey: upper } = region;
   if (lower.length === 0 && upper.length === 0) return undefined;

@@ -33,7 +33,7 @@ export function staleCommand(): RegionError {
   return { message: 'stale command', staleCommand: {} };
 }
 
-/** Fields at zero are left out, as TiKV prints messages. */
+/** Omits zero fields, as TiKV does when it prints a protobuf message. */
 function epochText(epoch: metapb.RegionEpoch | undefined): string {
   const parts: string[] = [];
   if (epoch !== undefined && epoch.confVer !== 0) parts.push(`conf_ver: ${epoch.confVer}`);
@@ -41,7 +41,7 @@ function epochText(epoch: metapb.RegionEpoch | undefined): string {
   return parts.join(' ');
 }
 
-/** `currentRegions` starts with the region as it is now; siblings of a split follow. */
+/** `currentRegions` lists the current region first, followed by its siblings from a split. */
 export function epochNotMatch(
   sent: metapb.RegionEpoch | undefined,
   region: metapb.Region,
@@ -69,7 +69,7 @@ export function raftEntryTooLarge(regionId: number, entrySize: number): RegionEr
   };
 }
 
-/** Of a leader that cannot write versions yet: its timestamps might lie below those of its forerunner. */
+/** The leader cannot write versions yet, because its timestamps might be below those of the previous leader. */
 export function rawMaxTsNotSynced(regionId: number): RegionError {
   return {
     message: `RawKV write fails due to potentially stale max timestamp, region_id: ${regionId}`,
@@ -85,7 +85,10 @@ export function schedulerIsBusy(): RegionError {
   return { message: 'scheduler is too busy', serverIsBusy: { reason: 'scheduler is busy' } };
 }
 
-/** `estimatedWaitMs`: until a read would have its first turn; clients compare it with what other replicas say. Without a reason, that of KV reads. */
+/**
+ * `estimatedWaitMs` is the time until a read would start, which clients compare across replicas. The default reason is
+ * that of KV reads.
+ */
 export function serverIsBusy(reason: string | undefined, estimatedWaitMs: number): RegionError {
   if (reason === undefined) {
     return { message: 'scheduler is too busy', serverIsBusy: { reason: 'scheduler is busy', estimatedWaitMs } };
@@ -93,12 +96,12 @@ export function serverIsBusy(reason: string | undefined, estimatedWaitMs: number
   return { message: reason, serverIsBusy: { reason, estimatedWaitMs } };
 }
 
-/** The region is about to become a part of another: clients try again until it is, or is not. */
+/** The region is being merged into another. Clients retry until the merge completes or is rolled back. */
 export function proposalInMergingMode(regionId: number): RegionError {
   return { message: `${regionId} peer in merging mode, can't do proposal`, proposalInMergingMode: { regionId } };
 }
 
-/** For the same reason: the other region may have taken newer writes already. */
+/** The region is being merged, and the target region may already have accepted newer writes. */
 export function readIndexNotReady(regionId: number): RegionError {
   const reason = 'can not read index due to merge';
   return {
@@ -107,7 +110,7 @@ export function readIndexNotReady(regionId: number): RegionError {
   };
 }
 
-/** A stale read of what this peer does not know to be settled: the client asks the leader. */
+/** A stale read is above this peer's safe timestamp. The client retries on the leader. */
 export function dataIsNotReady(regionId: number, peerId: number, safeTs: bigint): RegionError {
   return {
     message: `data is not ready for region ${regionId}, peer ${peerId}, safe_ts ${safeTs}`,
@@ -115,7 +118,7 @@ export function dataIsNotReady(regionId: number, peerId: number, safeTs: bigint)
   };
 }
 
-/** The region is being taken back to an older version: it serves nobody else meanwhile, but reads older than that. */
+/** The region is being flashed back. Until that is complete, it serves only reads before `flashbackStartTs`. */
 export function flashbackInProgress(regionId: number, flashbackStartTs: bigint): RegionError {
   return {
     message: `region ${regionId} is in the flashback progress with start_ts ${flashbackStartTs}`,
@@ -127,7 +130,7 @@ export function flashbackNotPrepared(regionId: number): RegionError {
   return { message: `region ${regionId} not prepared the flashback`, flashbackNotPrepared: { regionId } };
 }
 
-/** While the store shuts down: clients try another one. */
+/** The store is shutting down. Clients retry on another store. */
 export function storeIsClosing(): RegionError {
   return { message: 'TiKV is Closing' };
 }

@@ -1,21 +1,24 @@
-/** Where a command puts its answer, and notes what the request has cost. */
+/** The interface through which a command sends its response and records the cost of the request. */
 import type { BlockLoads } from '@tessera/engine';
 import type { ReadWait, WriteStages } from './raft-kv.ts';
 
 /**
- * Where a command puts its answer. One object per request, made by the service: it knows the connection, the message
- * type and the clock of the request, so that commands need no promise and no closure.
+ * Receives a command's response. The service creates one object per request, which knows the connection, the message
+ * type and the arrival time, so commands need no promise or closure.
  */
 export interface Reply<Response> {
-  /** Monotonic time of the request's arrival: where its deadline counts from. */
+  /** The monotonic arrival time of the request, from which its deadline is measured. */
   readonly receivedMs: number;
-  /** Where to note what the request costs, before the answer; absent where the answer does not tell. */
+  /** Records the cost of the request before the response is sent. Absent if the response does not report it. */
   readonly work?: RequestWork | undefined;
-  /** Answers, now or in a later turn; this or {@link doneEncoded}, exactly once. Bytes in it are borrowed for the call. */
+  /**
+   * Sends the response, synchronously or later. Call either this or {@link doneEncoded} exactly once. The response's
+   * bytes are borrowed for the call.
+   */
   done(response: Response): void;
   /**
-   * The same with the fields of the response message already encoded; borrowed for the call. Of a large answer it is the end: what comes `before`
-   * it is the reply's from now on.
+   * Like {@link done}, with the response's fields already encoded. `fields` is borrowed for the call. For a large
+   * response it is the last chunk, and the reply takes ownership of the earlier chunks in `before`.
    */
   doneEncoded(fields: Uint8Array, before?: readonly Uint8Array[]): void;
   /** Fails the request with an exception that its command threw. It may be called after the response was sent. */
@@ -35,54 +38,54 @@ export function continueRequest(reply: Reply<never>, work: () => void): void {
   }
 }
 
-/** What a request has cost so far. Clients charge their users for it (`exec_details_v2`). */
+/** The cost of a request so far. Clients use it for billing (`exec_details_v2`). */
 export interface RequestWork extends BlockLoads {
-  /** Versions looked at. */
+  /** Versions examined. */
   totalVersions: number;
-  /** Versions that were results, and the bytes of their keys and values. */
+  /** Versions returned as results, and the size of their keys and values. */
   processedVersions: number;
   processedBytes: number;
-  /** Of the engine: blocks looked into, wherever they were, and entries passed over. */
+  /** Engine counters: the blocks accessed, cached or not, and the entries skipped. */
   blocksUsed: number;
   keysSkipped: number;
   deletesSkipped: number;
-  /** Keys that a batch of reads asked for. */
+  /** The number of keys in a batch read. */
   keysAsked: number;
-  /** Keys and values that were written. */
+  /** The size of the keys and values written. */
   writtenBytes: number;
-  /** Of what was not answered at once, or had to wait on its way: unset for a read whose data is in memory. */
+  /** Timings of a request that had to wait. Unset for a read whose data is in memory. */
   times: WorkTimes | undefined;
 }
 
-/** Milliseconds. */
+/** The latency breakdown of a request, in milliseconds. */
 export class WorkTimes {
-  /** When the work on the request that still goes on began, on the monotonic clock; -1: nobody works on it. */
+  /** The monotonic time at which the current processing phase began, or -1 if the request is not being processed. */
   startedMs = -1;
-  /** Used before that. */
+  /** Processing time before the current phase. */
   processMs = 0;
-  /** From its arrival until it had the latches of its keys. */
+  /** Time from arrival until all latches were acquired. */
   latchWaitMs = 0;
-  /** For pessimistic locks of others. */
+  /** Time spent waiting for other transactions' pessimistic locks. */
   lockWaitMs = 0;
-  /** Of a read: until its region answered; of that until the leader was asked, when it had to be, and from then on. */
+  /** Time until the snapshot was granted, and the parts of it before and after a ReadIndex request was sent. */
   snapshotMs = 0;
   readIndexProposeMs = 0;
   readIndexConfirmMs = 0;
-  /** In turns of other long reads. */
+  /** Time spent queued behind other long reads. */
   scheduleWaitMs = 0;
-  /** For blocks from the disk that were not read on the spot. */
+  /** Time spent waiting for asynchronous block reads from disk. */
   blockReadMs = 0;
-  /** Of a write: held back by flow control, then until it was proposed. */
+  /** Time that a write was delayed by flow control, and the time from then until it was proposed. */
   throttleMs = 0;
   proposeMs = 0;
-  /** From the proposal until it was on this store's disk, and on a majority's. */
+  /** Time from the proposal until the write was on this store's disk, and on a majority's. */
   persistMs = 0;
   commitMs = 0;
-  /** From then until it was applied. */
+  /** Time from the commit until the write was applied. */
   applyMs = 0;
 }
 
-/** `handedMs`: when the write was handed to its region. */
+/** `handedMs` is the time at which the write was submitted to its region. */
 export function noteWrite(times: WorkTimes, handedMs: number, stages: WriteStages | undefined): void {
   if (stages === undefined) return;
   const { proposedMs, persistedMs, committedMs, appliedMs } = stages;
@@ -92,7 +95,7 @@ export function noteWrite(times: WorkTimes, handedMs: number, stages: WriteStage
   times.applyMs = Math.max(0, appliedMs - committedMs);
 }
 
-/** A read waited from `beganMs` to `nowMs` for its region, and is worked on again. */
+/** Records that a read waited for its snapshot from `beganMs` to `nowMs` and is being processed again. */
 export function noteSnapshot(work: RequestWork | undefined, wait: ReadWait, beganMs: number, nowMs: number): void {
   if (work === undefined) return;
   const times = (work.times ??= new WorkTimes());
@@ -104,7 +107,7 @@ export function noteSnapshot(work: RequestWork | undefined, wait: ReadWait, bega
   times.readIndexConfirmMs += nowMs - Math.max(askedMs, beganMs);
 }
 
-/** A raw write that took less is not worth an object: its answer tells no times, and nobody calls it slow. */
+/** Faster raw writes do not allocate a `WorkTimes`. Their responses have no timings, and they never count as slow. */
 const NOTED_MS = 5;
 
 export function noteBlindWrite({ work, receivedMs }: Reply<never>, stages: WriteStages | undefined): void {

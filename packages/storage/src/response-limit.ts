@@ -1,9 +1,10 @@
 /**
- * How large an answer may be: TiKV has no limit, but a store must keep its memory, whatever one request asks for by naming one key many times. A short
- * list would mean "no more keys" to clients, so what is larger is an error.
+ * The response size limit. TiKV has none, but a single request, for example one that repeats a key many times, must not
+ * exhaust the store's memory. An oversized response is an error, because clients would take a truncated list to mean
+ * that there are no more keys.
  */
 
-/** More than any client's message limit would let through. */
+/** Larger than the message size limit of any client. */
 export const RESPONSE_BYTES_MAX: number = 256 * 1024 * 1024;
 
 export function responseTooLarge(bytesMax: number = RESPONSE_BYTES_MAX): string {

@@ -1,15 +1,18 @@
-/** Writers that long reads put their answers into. A fresh one for each grows by copying, and its memory lies outside the heap, where garbage is dear. */
+/**
+ * A pool of buffers for the responses of long reads. A new buffer for each read would grow by copying, and its off-heap
+ * memory is expensive to collect.
+ */
 import { Writer } from '@tessera/proto';
 
 const FIRST_BYTES = 16 * 1024;
-/** One that grew beyond this for a large answer is not kept. */
+/** A buffer that grew beyond this size is not returned to the pool. */
 const KEPT_BYTES = 256 * 1024;
 const KEPT = 16;
 
-/** Of the thread: they carry no state from one use to the next. */
+/** Shared by the whole thread. The buffers carry no state between uses. */
 const spare: Writer[] = [];
 
-/** Empty; {@link giveArena} must follow when the answer has left. */
+/** Returns an empty buffer. Call {@link giveArena} after the response has been sent. */
 export function takeArena(): Writer {
   const arena = spare.pop() ?? new Writer(FIRST_BYTES);
   arena.position = 0;

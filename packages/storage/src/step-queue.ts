@@ -1,13 +1,13 @@
 /**
- * Whose step comes next among the long reads of a store, as TiKV's multi-level read pool decides: a read starts at
- * level 0 and sinks with the time that its transaction has used, so that short ones overtake long ones; `CommandPri` High never
- * sinks, Low starts at the bottom.
+ * Schedules the steps of a store's long reads, like TiKV's multi-level read pool. A read starts at level 0 and is
+ * demoted as its transaction accumulates time, so short reads overtake long ones. `CommandPri` High is never demoted,
+ * and Low starts at the lowest level.
  *
- * The loop has other work: between two looks at its sockets long reads get one slice, an eighth of a millisecond, and at most two steps more.
- * So that is what a point read or a message of raft waits, however many scans are under way:
+ * Between two socket polls of the event loop, long reads get one time slice of an eighth of a millisecond, plus at most
+ * two steps. That bounds the delay of a point read or Raft message, however many scans are running:
  *
- *   sockets: first steps of new reads  ->  turn: steps of those that wait  ->  sockets ...
- *            |<----------------- one slice ----------------->|
+ *   poll: first steps of new reads  ->  deferred task: steps of queued reads  ->  poll ...
+ *         |<------------------------- one slice ------------------------->|
  */
 import { assert } from '@tessera/base';
 import type { Clock, Tasks } from '@tessera/env';
@@ -15,19 +15,19 @@ import { kvrpcpb } from './messages.ts';
 import type { Lane } from './resource-control/lanes.ts';
 
 const LEVELS = 3;
-/** Used time at which a read sinks to level 1, and to level 2. */
+/** The accumulated time at which a read is demoted to level 1, and to level 2. */
 const SINKS_AT_MS = [5, 100] as const;
 /**
- * The slice: no step begins after so much time of steps, which take some fifty microseconds each. Twice as much saves nothing that can be
- * measured.
+ * The time slice. No step starts once it is used up, and each step takes about fifty microseconds. Doubling it gives no
+ * measurable gain.
  */
 const SLICE_MS = 0.125;
-/** Bounds a turn where time stands still while it runs, as in simulations. */
+/** Bounds an iteration when the clock does not advance during it, as in simulations. */
 const STEPS_OF_TURN = 8;
-/** One choice in so many goes past a level to the ones below: nothing starves. */
+/** Every Nth pick at a level goes to the lower levels instead, so that no read starves. */
 const PASSES_EVERY = 5;
 
-/** What the reads of one query have used together: a client may ask for a long one piece by piece. */
+/** The time used by all reads of one query, since a client may split a long query into many requests. */
 export interface UsedTime {
   usedMs: number;
 }
@@ -36,12 +36,12 @@ export class Steps {
   readonly #run: () => void;
   readonly #priority: number;
   readonly #query: UsedTime;
-  /** Of its resource group; undefined where those do not matter. */
+  /** The read's resource group lane, or undefined if resource control is inactive. */
   readonly lane: Lane | undefined;
   #usedMs = 0;
   #startedMs = 0;
 
-  /** `run`: one step; it goes back into the queue itself when there is more to do. `priority`: a `CommandPri`. */
+  /** `run` executes one step and requeues the read if there is more to do. `priority` is a `CommandPri`. */
   constructor(run: () => void, priority: number, query: UsedTime = { usedMs: 0 }, lane?: Lane) {
     this.#run = run;
     this.lane = lane;
@@ -56,12 +56,12 @@ export class Steps {
     return usedMs < SINKS_AT_MS[0] ? 0 : usedMs < SINKS_AT_MS[1] ? 1 : 2;
   }
 
-  /** When the present step began, and what those before it have used. */
+  /** The start time of the current step, and the time used by the earlier steps. */
   get times(): { readonly startedMs: number; readonly processMs: number } {
     return { startedMs: this.#startedMs, processMs: this.#usedMs };
   }
 
-  /** Returns what the step took. */
+  /** Returns the duration of the step. */
   run(clock: Clock): number {
     this.#startedMs = clock.monotonicMs();
     this.#run();
@@ -79,12 +79,15 @@ export class StepQueue {
   readonly #levels: readonly Steps[][] = Array.from({ length: LEVELS }, () => []);
   readonly #picks: number[] = new Array(LEVELS).fill(0);
   #deferred = false;
-  /** Of the slice that goes on: it begins when a turn ends. */
+  /** The time used in the current slice, which starts when the deferred task ends. */
   #spentMs = 0;
-  /** New reads have used up the last slice. */
+  /** New reads used up the previous slice, so the queued reads were skipped. */
   #passed = false;
 
-  /** `ran` hears of each step, and whose it was; not of a first one that ran at once, which is a part of its request's work. */
+  /**
+   * `ran` is called after each step with its lane. The lane is omitted for a first step that ran immediately, which is
+   * charged as part of its request.
+   */
   constructor(
     { clock, tasks }: { readonly clock: Clock; readonly tasks: Tasks },
     ran: (tookMs: number, lane: Lane | undefined) => void = () => undefined,
@@ -94,7 +97,7 @@ export class StepQueue {
     this.#ran = ran;
   }
 
-  /** A first step runs at once, unless it must wait for others or the slice is used up. */
+  /** Runs the first step immediately, unless the read is below level 0 or the slice is used up. */
   start(steps: Steps): void {
     if (steps.level > 0 || !this.#hasTime) this.push(steps);
     else {
@@ -107,7 +110,7 @@ export class StepQueue {
     return this.#spentMs < SLICE_MS;
   }
 
-  /** For one that waited for the disk: now, or first of all in the next slice. */
+  /** Resumes a read after a disk load: immediately, or first in the next slice. */
   resume(steps: Steps): void {
     if (this.#hasTime) this.#run(steps, steps.lane);
     else (this.#levels[0] as Steps[]).unshift(steps);
@@ -133,7 +136,7 @@ export class StepQueue {
 
   #turn(): void {
     this.#deferred = false;
-    // Reads that go on for long must not starve behind new ones: they wait for one slice of those at most.
+    // Queued reads are skipped for at most one slice, so that new reads cannot starve them.
     if (!this.#hasTime && !this.#passed) this.#passed = true;
     else {
       this.#passed = false;
@@ -165,7 +168,7 @@ export class StepQueue {
   }
 }
 
-/** The first of the group whose turn it is. */
+/** Removes and returns the first read of the resource group that is due next. */
 function takeFirst(queue: Steps[]): Steps {
   const first = queue[0] as Steps;
   if (first.lane === undefined) return queue.shift() as Steps;

@@ -1,13 +1,14 @@
 /**
- * Timestamps for raw versions of API V2: taken from the oracle in batches ahead of need, handed out in order.
+ * Causal timestamps for API V2 raw writes. They are prefetched from the TSO in batches and handed out in order.
  *
- * Versions of one key must never step back, also when another store writes them. So a store that begins to lead a region
- * calls {@link CausalTs.flush} before it writes there: what was in stock goes, and what is handed out from then on comes from after the
- * change of leader, above everything the former leader can have used.
+ * The versions of a key must never go backward, even when another store writes them. A store that becomes the leader of
+ * a region therefore calls {@link CausalTs.flush} before it writes there. That discards the cached timestamps, so all
+ * later ones were allocated after the leader change and exceed any that the previous leader can have used.
  *
- *   take -> in stock: at once
- *        -> nothing, or too old: wait -> renewal -> again
- *   renewal: one at a time; on demand, and each `renewIntervalMs` while timestamps are being used
+ *   take -> a timestamp is cached: return it
+ *        -> the cache is empty or stale: wait -> renew -> retry
+ *
+ * Only one renewal runs at a time: on demand, and every `renewIntervalMs` while timestamps are being used.
  */
 import { describeError, type Logger } from '@tessera/base';
 import { TIMESTAMP_BYTES, writeU64DescHalves } from '@tessera/codec';
@@ -17,7 +18,10 @@ export interface CausalTsConfig {
   renewIntervalMs: number;
   batchMin: number;
   batchMax: number;
-  /** The stock is to last that long at the rate of the last interval; older stock is not used while the oracle answers. */
+  /**
+   * The cache is sized to last this long at the recent rate. Older timestamps are used only while the TSO is
+   * unreachable.
+   */
   aheadMs: number;
 }
 
@@ -28,11 +32,14 @@ export function defaultCausalTsConfig(): CausalTsConfig {
 export interface CausalTsOptions {
   readonly clock: Clock;
   readonly log: Logger;
-  /** The first of `count` timestamps in a row with the same physical part; rejects when the oracle cannot be reached. */
+  /**
+   * Allocates `count` consecutive timestamps with the same physical part and returns the first. Rejects if the TSO is
+   * unreachable.
+   */
   allocate(count: number): Promise<bigint>;
-  /** Changes take effect while running. */
+  /** Changes take effect at runtime. */
   readonly config: CausalTsConfig;
-  /** Hears of each renewal: how many timestamps were asked for, and how many were left before it. */
+  /** Called after each renewal with the number of timestamps requested and the number that were left before it. */
   readonly renewed?: (renewal: CausalTsRenewal) => void;
 }
 
@@ -43,7 +50,7 @@ export interface CausalTsRenewal {
   readonly isOk: boolean;
 }
 
-/** Commands that wait for a renewal: 256 MiB of requests at 64 KiB each. */
+/** Maximum number of commands waiting for a renewal: 256 MiB of requests at 64 KiB each. */
 const WAITING_MAX = 4096;
 const BATCHES_MAX = 1024;
 const LOG_INTERVAL_MS = 5000;
@@ -52,11 +59,11 @@ interface Batch {
   readonly high: number;
   low: number;
   left: number;
-  /** Monotonic. */
+  /** The allocation time on the monotonic clock. */
   readonly atMs: number;
 }
 
-/** Runs when timestamps are in stock again; with a text when there are none. */
+/** Called when timestamps are available again, or with an error message if none could be obtained. */
 export type CausalTsWaiter = (failure: string | undefined) => void;
 
 interface Flush {
@@ -68,13 +75,13 @@ export class CausalTs {
   readonly #options: CausalTsOptions;
   readonly #stamp = new Uint8Array(TIMESTAMP_BYTES);
   #batches: Batch[] = [];
-  /** Handed out since the last renewal. */
+  /** Timestamps handed out since the last renewal. */
   #used = 0;
   #waiters: CausalTsWaiter[] = [];
-  /** Those whose renewal has not begun. */
+  /** Flushes whose renewal has not started yet. */
   #flushes: Flush[] = [];
   #renewing = false;
-  /** The last renewal failed: what is old is better than nothing. */
+  /** The last renewal failed, so stale timestamps are used rather than none. */
   #failed = false;
   #timer: Timer | undefined;
   #loggedMs = Number.NEGATIVE_INFINITY;
@@ -84,13 +91,16 @@ export class CausalTs {
     this.#options = options;
   }
 
-  /** Timestamps in stock. */
+  /** The number of cached timestamps. */
   get remain(): number {
     return this.#batches.reduce((sum, { left }) => sum + left, 0);
   }
 
   // HOT: every raw write of API V2 takes one.
-  /** A timestamp above all before it, as eight bytes in descending form, borrowed until the next call; undefined: {@link wait}. */
+  /**
+   * Returns the next timestamp as eight bytes in descending encoding, valid until the next call. If it returns
+   * undefined, call {@link wait}.
+   */
   take(): Uint8Array | undefined {
     const batch = this.#batches[0];
     if (batch === undefined || this.#isStale(batch)) return undefined;
@@ -106,7 +116,7 @@ export class CausalTs {
     return !this.#failed && this.#options.clock.monotonicMs() - atMs > this.#options.config.aheadMs;
   }
 
-  /** Calls back once, in a later turn. False: too many wait. */
+  /** Calls `waiter` once, asynchronously. Returns false if too many callers are waiting. */
   wait(waiter: CausalTsWaiter): boolean {
     if (this.#waiters.length >= WAITING_MAX) return false;
     this.#waiters.push(waiter);
@@ -114,7 +124,10 @@ export class CausalTs {
     return true;
   }
 
-  /** Resolves with a timestamp of the oracle that is above all that was given before this call; all that {@link take} gives from then on is above it. */
+  /**
+   * Resolves with a timestamp that is at least as high as every timestamp allocated before this call. From then on,
+   * {@link take} returns only higher ones.
+   */
   flush(): Promise<bigint> {
     return new Promise((resolve, reject) => {
       this.#flushes.push({ resolve, reject });
@@ -130,7 +143,7 @@ export class CausalTs {
     for (const waiter of waiters) waiter('Fail to get ts: the store is closing');
   }
 
-  /** Only while timestamps are used: an idle store leaves the oracle alone. */
+  /** Renews periodically only while timestamps are being used, so that an idle store sends no TSO requests. */
   #arm(): void {
     this.#timer = this.#options.clock.setTimer(this.#options.config.renewIntervalMs, () => {
       this.#timer = undefined;
@@ -146,12 +159,12 @@ export class CausalTs {
     void this.#renewAll();
   }
 
-  /** One after another, as long as somebody wants one. Never rejects. */
+  /** Renews repeatedly while flushes are pending. Never rejects. */
   async #renewAll(): Promise<void> {
     do await this.#renewOnce();
     while (!this.#closed && this.#flushes.length > 0);
     this.#renewing = false;
-    // They may have come with the last timestamps, or take more than there are.
+    // Waiters may have arrived during the last renewal, or may need more timestamps than it fetched.
     if (this.#waiters.length > 0) this.#renew();
   }
 
@@ -165,7 +178,7 @@ export class CausalTs {
     try {
       const first = await this.#options.allocate(count);
       this.#add(first, count, flushes.length > 0);
-      // `take` gives the first one next: whoever settles what lies up to the answer must not settle that.
+      // `take` returns `first` next, so a caller that treats the result as resolved must not cover `first`.
       for (const { resolve } of flushes) resolve(first - 1n);
     } catch (error) {
       this.#failed = true;
@@ -204,6 +217,6 @@ export class CausalTs {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#loggedMs < LOG_INTERVAL_MS) return;
     this.#loggedMs = nowMs;
-    this.#options.log.warn?.('no timestamps for raw writes', { error: text });
+    this.#options.log.warn?.('failed to get timestamps for raw writes from PD', { error: text });
   }
 }

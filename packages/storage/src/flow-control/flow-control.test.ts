@@ -9,8 +9,8 @@ import { type FlowControlConfig, FlowController, REFUSED } from './flow-controll
 
 const MIB = 1024 * 1024;
 const CONFIG: FlowControlConfig = {
-  ...{ enable: true, memtablesThreshold: 5, l0FilesThreshold: 20 },
-  ...{ softPendingCompactionBytesLimit: 1000 * MIB, hardPendingCompactionBytesLimit: 4000 * MIB },
+  enable: true, memtablesThreshold: 5, l0FilesThreshold: 20,
+  softPendingCompactionBytesLimit: 1000 * MIB, hardPendingCompactionBytesLimit: 4000 * MIB,
 };
 
 function signals(more: { memtables?: number; files?: number; pending?: number }): EngineSignals {
@@ -131,7 +131,7 @@ function world(): World {
   };
   const batch = new WriteBatch();
   const made: World = {
-    ...{ clock, written, answers: [], now: signals({}) },
+    clock, written, answers: [], now: signals({}),
     kv: new FlowControlledKv({ kv: inner, clock, signals: () => made.now, config: CONFIG }),
     write: (bytes, limitMs = 0) => {
       batch.clear();

@@ -1,6 +1,7 @@
 /**
- * The seam to the regions with flow control in front of writes: they pass at once, wait in a queue, or are refused with ServerIsBusy. Reads pass. Writes that
- * help others to an end (rollbacks, resolving locks) go to `direct`.
+ * A `RaftKv` that applies flow control to writes: they pass immediately, wait in a queue or are rejected with
+ * ServerIsBusy. Reads are not affected. Writes that unblock other transactions (rollbacks, lock resolution) use
+ * `direct`.
  */
 import { type EngineSignals, WriteBatch } from '@tessera/engine';
 import type { Clock, Timer } from '@tessera/env';
@@ -10,9 +11,9 @@ import type { RaftKv, ReadGrant, RegionError, RegionRefusal, RegionSnapshot, Wri
 import { deadlineExceeded, storeIsClosing } from '../region-errors.ts';
 import { type FlowControlConfig, FlowController, REFUSED, shortened } from './flow-controller.ts';
 
-/** The engine is looked at so often while writes come or wait. */
+/** The interval at which the engine's signals are sampled while writes arrive or wait. */
 const OBSERVE_MS = 50;
-/** Batches that wait are copies: TiKV's scheduler-pending-write-threshold. */
+/** Limits the memory of queued batches, which are copies. Corresponds to TiKV's scheduler-pending-write-threshold. */
 const WAITING_BYTES_MAX = 100 * 1024 * 1024;
 
 interface Waiting {
@@ -34,11 +35,11 @@ export interface FlowControlledKvOptions {
 
 // HOT: every write passes here.
 export class FlowControlledKv implements RaftKv {
-  /** The same regions without flow control. */
+  /** The underlying `RaftKv`, without flow control. */
   readonly direct: RaftKv;
   readonly controller: FlowController;
   readonly #options: FlowControlledKvOptions;
-  /** In the order of arrival, which is the order of their times. */
+  /** In arrival order, which is also the order of their due times. */
   readonly #waiting: Waiting[] = [];
   #waitingBytes = 0;
   #timer: Timer | undefined;
@@ -51,7 +52,7 @@ export class FlowControlledKv implements RaftKv {
     this.controller = new FlowController(options.config);
   }
 
-  /** Bytes of writes that wait. */
+  /** The total size of the queued writes. */
   get waitingBytes(): number {
     return this.#waitingBytes;
   }
@@ -73,7 +74,7 @@ export class FlowControlledKv implements RaftKv {
   }
 
   setFlashback(context: kvrpcpb.Context, startTs: bigint, listener: WriteListener): void {
-    if (this.direct.setFlashback === undefined) listener.written({ message: 'no flashback here' });
+    if (this.direct.setFlashback === undefined) listener.written({ message: 'flashback is not supported by this store' });
     else this.direct.setFlashback(context, startTs, listener);
   }
 
@@ -92,7 +93,7 @@ export class FlowControlledKv implements RaftKv {
     } else this.#wait(nowMs, waitMs, context, batch, listener, term);
   }
 
-  /** Answers those that wait; later writes are refused as far as they would have to wait. */
+  /** Fails the queued writes. Later writes are rejected if they would have to wait. */
   close(): void {
     this.#closed = true;
     this.#timer?.cancel();
@@ -116,7 +117,7 @@ export class FlowControlledKv implements RaftKv {
   ): void {
     const copy = new WriteBatch(batch.sizeBytes);
     copy.append(batch);
-    // One that need not wait itself does not pass those that do.
+    // A write that needs no delay of its own must not overtake queued writes.
     const dueMs = Math.max(nowMs + waitMs, this.#waiting.at(-1)?.dueMs ?? 0);
     const limitMs = context.maxExecutionDurationMs;
     const deadlineMs = limitMs > 0 ? nowMs + limitMs : Number.POSITIVE_INFINITY;
@@ -134,7 +135,7 @@ export class FlowControlledKv implements RaftKv {
     const nowMs = this.#options.clock.monotonicMs();
     this.#observe(nowMs);
     let done = 0;
-    // Listeners may write, which adds behind.
+    // Listeners may issue writes, which are appended to the queue during this loop.
     for (; done < this.#waiting.length; done++) {
       const next = this.#waiting[done] as Waiting;
       if (next.dueMs > nowMs) break;
@@ -151,7 +152,7 @@ export class FlowControlledKv implements RaftKv {
   }
 }
 
-/** TiKV's reason, which clients know; the message says what it is about. */
+/** `reason` in the result is TiKV's, which clients recognize. The message gives the actual cause. */
 function tooMuchToDo(reason: string): RegionError {
   const message = reason === '' ? 'scheduler is too busy' : `scheduler is too busy: ${reason}`;
   return { message, serverIsBusy: { reason: 'scheduler is busy' } };

@@ -1,65 +1,72 @@
 /**
- * Whether the engine keeps up with foreground writes, and what to do when it does not (TiKV's keys storage.flow-control.*). A pure
- * state machine: engine signals and write sizes in, waits and refusals out; time is an argument.
+ * Throttles foreground writes when the engine cannot keep up (TiKV's `storage.flow-control.*`). This is a pure state
+ * machine: it takes engine signals, write sizes and the time, and returns delays and rejections.
  *
- * Memtables or tables of level 0 above their threshold: writes pass at a limited rate. It falls smoothly from the recent flow, or from what flushes take
- * if that is less, to a tenth at twice the threshold. Only twice as many memtables refuse writes, because memory ends there. Pending compaction bytes between soft and hard limit: a growing share of writes is refused, at the hard one all.
- * So raft apply and reads, which come after this gate, never meet an engine that must stall.
+ * - If the number of memtables or L0 files exceeds its threshold, writes are rate-limited. The limit starts at the
+ *   recent write throughput, or at the flush throughput if that is lower, and falls smoothly to a tenth of it at twice
+ *   the threshold. At twice the memtable threshold, writes are rejected to bound memory use.
+ * - Between the soft and hard limits for pending compaction bytes, a growing fraction of writes is rejected. At the
+ *   hard limit, all are.
+ *
+ * Raft apply and reads, which come after this gate, therefore never encounter a write stall in the engine.
  */
 import type { EngineSignals } from '@tessera/engine';
 import { FlushSpeed } from './flush-speed.ts';
 
 export interface FlowControlConfig {
   readonly enable: boolean;
-  /** Full memtables that wait for their flush. */
+  /** The number of immutable memtables waiting to be flushed above which writes are throttled. */
   readonly memtablesThreshold: number;
   readonly l0FilesThreshold: number;
   readonly softPendingCompactionBytesLimit: number;
   readonly hardPendingCompactionBytesLimit: number;
 }
 
-/** What {@link FlowController.admit} says of a write that must not be made now. */
+/** The result of {@link FlowController.admit} for a rejected write. */
 export const REFUSED = -1;
 
-/** The limit never asks for less: a store that stands still cannot get out of its trouble by deleting. */
+/** The minimum rate limit. A store that accepts no writes at all could not recover by deleting data. */
 const RATE_MIN = 16 * 1024;
-/** Nor for less than this share of what flushes take, so that no second passes without a write. Compactions still gain on so little. */
+/**
+ * The minimum fraction of the base rate, so that writes progress every second. Compaction still catches up at this
+ * rate.
+ */
 const RATE_SHARE_MIN = 0.1;
-/** A limit starts from the recent flow, but not from nearly nothing. */
+/** A lower bound for the initial rate limit, which is otherwise the recent write throughput. */
 const BASE_RATE_MIN = 1024 * 1024;
-/** Flow is measured in pieces of this length; the 90th percentile of the last 5 s counts. */
+/** Throughput is sampled in intervals of this length. The estimate is the 90th percentile of the last 5 s. */
 const SAMPLE_MS = 100;
 const SAMPLES = 50;
-/** A write that would wait longer is refused: most clients have given up by then. */
+/** A write that would wait longer than this is rejected, because most clients time out by then. */
 const WAIT_MS_MAX = 10_000;
-/** Weight of a new observation of pending bytes (TiKV's). */
+/** The weight of a new sample of pending compaction bytes in the moving average, as in TiKV. */
 const PENDING_WEIGHT = 0.6;
 
 export class FlowController {
   #config: FlowControlConfig;
-  /** 0: no trouble; 1: twice what the threshold allows. Of memtables and level 0, the worse. */
+  /** 0 up to the threshold and 1 at twice the threshold, for memtables or L0 files, whichever is worse. */
   #severity = 0;
-  /** No memory for more memtables. */
+  /** There is no memory for more memtables. */
   #isFull = false;
   readonly #speed = new FlushSpeed();
-  /** Import mode: writes need not wait for compactions, only for memory. */
+  /** Set in import mode, where writes are throttled only by memtables and not by compaction. */
   ignoresCompactions = false;
   #reason = '';
-  /** Bytes a second while `#severity` is above 0. */
+  /** The rate limit in bytes per second while `#severity` is above 0. */
   #rate = Number.POSITIVE_INFINITY;
-  /** The flow when the trouble began. */
+  /** The write throughput when throttling began. */
   #baseRate = 0;
-  /** When the bytes let through so far are paid for. */
+  /** The time at which the bytes admitted so far will have been paid for at the rate limit. */
   #paidUntilMs = 0;
   #pendingBytes = 0;
   #discardRatio = 0;
-  /** Share of refused writes not yet refused. */
+  /** The accumulated fraction of a write that is still to be rejected. */
   #discardDebt = 0;
   readonly #samples = new Float64Array(SAMPLES);
   #sampleAt = 0;
   #sampleBytes = 0;
   #sampleStartMs = 0;
-  /** Counts since the start. */
+  /** Cumulative counters. */
   delayed = 0;
   refused = 0;
 
@@ -71,12 +78,12 @@ export class FlowController {
     this.#config = config;
   }
 
-  /** Nothing waits, nothing is refused. */
+  /** True if writes are neither delayed nor rejected. */
   get idle(): boolean {
     return this.#severity === 0 && this.#discardRatio === 0;
   }
 
-  /** Bytes a second, Infinity when not limited. */
+  /** The rate limit in bytes per second, or Infinity. */
   get rate(): number {
     return this.#rate;
   }
@@ -85,20 +92,21 @@ export class FlowController {
     return this.#discardRatio;
   }
 
-  /** Recent writes, bytes a second. */
+  /** The recent write throughput in bytes per second. */
   get flow(): number {
     const sorted = this.#samples.slice().sort();
     return ((sorted[Math.floor(SAMPLES * 0.9)] as number) * 1000) / SAMPLE_MS;
   }
 
-  /** What slows writes down, for people; empty when nothing does. */
+  /** A readable reason for the throttling, or an empty string. */
   get reason(): string {
     return this.#reason;
   }
 
   /**
-   * Takes in how the engine does; several times a second while there are writes. Gives the share of their wait that is left to writes which were
-   * admitted at a lower rate: 1 when the rate has not risen, 0 when the limit has ended.
+   * Updates the state from the engine's signals. Call it several times per second while there are writes. Returns the
+   * factor by which to scale the remaining delay of writes that were admitted at a lower rate: 1 if the rate has not
+   * risen, 0 if the limit was lifted.
    */
   observe(signals: EngineSignals, nowMs: number): number {
     const before = this.#rate;
@@ -129,8 +137,8 @@ export class FlowController {
     }
     this.#reason =
       byMemtables >= byFiles
-        ? `${signals.immutableMemtables} memtables wait for their flush`
-        : `${files} tables in level 0 wait for compaction`;
+        ? `${signals.immutableMemtables} memtables are waiting to be flushed`
+        : `${files} L0 files are waiting for compaction`;
     if (this.#severity === 0) {
       this.#baseRate = Math.max(this.flow, BASE_RATE_MIN);
       this.#paidUntilMs = nowMs;
@@ -141,9 +149,9 @@ export class FlowController {
     this.#rate = Math.max(RATE_MIN, share * Math.min(this.#baseRate, this.#speed.bytesPerSec));
   }
 
-  /** Milliseconds that a write of so many bytes has to wait before it is made, or {@link REFUSED}. */
+  /** Returns the delay in milliseconds for a write of `bytes`, or {@link REFUSED}. */
   admit(bytes: number, nowMs: number): number {
-    if (this.#discards()) return this.#refuse(`${this.#pendingBytes} bytes wait for compaction`);
+    if (this.#discards()) return this.#refuse(`${this.#pendingBytes} bytes are pending compaction`);
     if (this.#severity === 0) {
       this.#count(bytes, nowMs);
       return 0;
@@ -175,7 +183,7 @@ export class FlowController {
   }
 
   #closeSamples(nowMs: number): void {
-    // A long silence is many empty samples; more than all of them are all of them.
+    // An idle period yields empty samples, up to the size of the window.
     const over = Math.floor((nowMs - this.#sampleStartMs) / SAMPLE_MS);
     if (over <= 0) return;
     for (let i = 0; i < Math.min(over, SAMPLES); i++) {
@@ -194,15 +202,15 @@ export class FlowController {
       this.#discardRatio = 1;
       return;
     }
-    // Sizes matter by their order of magnitude.
+    // Interpolate on a logarithmic scale.
     const target = worst <= soft ? 0 : Math.log2(worst / soft) / Math.log2(hard / soft);
     const next = this.#discardRatio + (target - this.#discardRatio) * PENDING_WEIGHT;
-    // Ends, instead of halving for ever.
+    // Snap to zero, which the moving average would never reach.
     this.#discardRatio = target === 0 && next < 0.01 ? 0 : next;
     if (this.#discardRatio === 0) this.#discardDebt = 0;
   }
 
-  /** Refuses the given share evenly, without dice. */
+  /** Rejects the current fraction of writes evenly and deterministically. */
   #discards(): boolean {
     if (this.#discardRatio === 0) return false;
     this.#discardDebt += this.#discardRatio;
@@ -212,12 +220,12 @@ export class FlowController {
   }
 }
 
-/** The end of a wait of which only the share `left` remains from now on. */
+/** Returns the end of a wait whose remaining time is scaled by `left`. */
 export function shortened(untilMs: number, nowMs: number, left: number): number {
   return Math.min(untilMs, nowMs + (untilMs - nowMs) * left);
 }
 
-/** 0 up to the threshold, 1 from twice the threshold on. */
+/** Returns 0 up to the threshold, rising to 1 at twice the threshold. */
 function excess(value: number, threshold: number): number {
   return Math.min(1, Math.max(0, (value - threshold) / Math.max(1, threshold)));
 }

@@ -1,25 +1,26 @@
 /**
- * How fast memtables get to disk, as seen from outside: when they take less memory, a flush has ended, and what it took since the one before is its speed. Flushes of all
- * full memtables together count as one.
+ * Estimates the flush throughput from the engine's signals. A drop in memtable memory means that a flush has finished,
+ * and the freed bytes divided by the time since the previous flush give its speed. Memtables that are flushed together
+ * count as one flush.
  */
 import type { EngineSignals } from '@tessera/engine';
 
-/** Weight of the newest flush. */
+/** The weight of the latest flush in the moving average. */
 const NEWEST_WEIGHT = 0.5;
-/** The time of a smaller flush is that of its syncs, and of the wait until somebody looks. */
+/** Smaller flushes are ignored, because syncs and the sampling delay dominate their duration. */
 const TELLING_BYTES_MIN = 1024 * 1024;
-/** Nobody looks while nobody writes: after a longer silence it is not known when a flush ended. */
+/** Sampling stops while there are no writes. After a longer gap, the end time of a flush is unknown. */
 const SILENCE_MS_MAX = 1000;
 
 export class FlushSpeed {
   #bytesPerSec = Number.POSITIVE_INFINITY;
   #waiting = 0;
   #memtableBytes = 0;
-  /** When the flush under way began, as far as anybody saw. */
+  /** The observed start time of the flush in progress. */
   #startMs = 0;
   #observedMs = 0;
 
-  /** Bytes a second; Infinity as long as nobody knows. */
+  /** Bytes per second, or Infinity until there is a measurement. */
   get bytesPerSec(): number {
     return this.#bytesPerSec;
   }
@@ -33,7 +34,7 @@ export class FlushSpeed {
       if (isTelling) this.#learn(freedBytes / seconds);
       this.#startMs = nowMs;
     } else {
-      // One that takes longer than the last ones did: it is slower than they were, whenever it ends.
+      // A flush that is still running already gives an upper bound on the speed.
       const meanBytes = memtableBytes / (immutableMemtables + 1);
       if (meanBytes >= TELLING_BYTES_MIN) this.#bytesPerSec = Math.min(this.#bytesPerSec, meanBytes / seconds);
     }

@@ -1,9 +1,9 @@
 /**
- * Garbage collection of a store: follows the safe point of PD and removes, in the regions that this store leads, the
- * versions that no read at or after it can see. By proposals, so that replicas stay equal. Locks from before the safe point have
- * been resolved by the client that moved it.
+ * The store's MVCC garbage collector. It follows PD's GC safe point and, in the regions that this store leads, deletes
+ * the versions that no read at or after the safe point can see. Deletes go through Raft, so replicas stay identical.
+ * The client that advanced the safe point has already resolved all older locks.
  *
- * One region after another, one write after another: garbage is never urgent.
+ * GC is never urgent, so it processes one region and one write at a time.
  */
 import { describeError, type Logger } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
@@ -14,21 +14,22 @@ import { RegionWalk } from '../scheduler/region-walk.ts';
 import type { TxnScheduler } from '../scheduler/txn-scheduler.ts';
 import { gcCandidates, gcKey } from '../txn/gc.ts';
 
-/** TiKV's. */
+/** The same interval as in TiKV. */
 const POLL_MS = 10_000;
 /**
- * Clients that read the past ask PD for the safe point every 10 s. What is collected sooner they would miss without an error.
+ * The delay before a new safe point is used. Clients that read old snapshots poll PD for it every 10 s, and would
+ * silently miss any version that was collected sooner.
  */
 const READERS_MS = 15_000;
-/** Requests of UnsafeDestroyRange that wait for one another. */
+/** Maximum number of queued UnsafeDestroyRange requests. */
 const TASKS_MAX = 1024;
 
 export interface GcConfig {
-  /** `gc.batch-keys`: keys of one write. */
+  /** `gc.batch-keys`: the maximum number of keys per write. */
   batchKeys: number;
-  /** `gc.max-write-bytes-per-sec`; 0: no limit. */
+  /** `gc.max-write-bytes-per-sec`. 0 means no limit. */
   maxWriteBytesPerSec: number;
-  /** Compactions collect: regions are not walked. `gc.enable-compaction-filter`. */
+  /** `gc.enable-compaction-filter`: compactions collect garbage, and regions are not scanned. */
   compactionFilter: boolean;
   /** While set, no version is deleted. This is the effect of a negative `gc.ratio-threshold`. */
   isPaused?: boolean;
@@ -38,22 +39,22 @@ export interface GcWorkerOptions {
   readonly clock: Clock;
   readonly tasks: Tasks;
   readonly log: Logger;
-  /** PD's; rejects when PD does not answer. */
+  /** Fetches the GC safe point from PD. Rejects if PD is unreachable. */
   safePoint(): Promise<bigint>;
-  /** Hears of every new safe point. */
+  /** Called with each new safe point. */
   learned(safePoint: bigint): void;
-  /** Removes data keys from this store's engine, beside raft, and resolves when that is on disk. */
+  /** Deletes a range of data keys from this store's engine, bypassing Raft. Resolves when the deletion is durable. */
   destroyRange(lower: Uint8Array, upper: Uint8Array): Promise<void>;
   readonly config: GcConfig;
 }
 
-/** What PD said, and since when this store knows. */
+/** A safe point from PD, and the time at which this store first saw it. */
 interface Announced {
   readonly safePoint: bigint;
   readonly sinceMs: number;
 }
 
-/** Since the start, for metrics. */
+/** Cumulative counters for metrics. */
 export interface GcStats {
   safePoint: bigint;
   deletedVersions: number;
@@ -100,7 +101,7 @@ export class GcWorker {
         }
         if (known > this.stats.safePoint) this.#announced ??= { safePoint: known, sinceMs: nowMs };
       } catch (error) {
-        if (!this.#stop.signal.aborted) log.warn?.('no safe point for GC', { error: describeError(error) });
+        if (!this.#stop.signal.aborted) log.warn?.('failed to update the GC safe point', { error: describeError(error) });
       }
       await sleep(clock, POLL_MS, this.#stop.signal).catch(() => {});
     }
@@ -113,7 +114,7 @@ export class GcWorker {
     else await this.collect(safePoint);
   }
 
-  /** One round over the regions led now. */
+  /** Runs one GC round over the regions that this store currently leads. */
   async collect(safePoint: bigint): Promise<void> {
     const before = this.stats.deletedVersions;
     this.stats.safePoint = safePoint;
@@ -126,17 +127,17 @@ export class GcWorker {
       const deleted = this.stats.deletedVersions - known;
       this.#scheduler.stats.times?.gcTask('gc', (clock.monotonicMs() - beganMs) / 1000, deleted);
       this.stats.regions++;
-      // It has moved or changed: its new leader collects, or the next round does.
+      // The region has moved or changed. Its new leader or the next round will collect it.
       if (failure !== undefined) this.stats.failedRegions++;
     }
     const deleted = this.stats.deletedVersions - before;
-    if (deleted > 0) this.#options.log.info?.('GC is done', { safePoint: String(safePoint), deleted });
+    if (deleted > 0) this.#options.log.info?.('GC finished', { safePoint: String(safePoint), deleted });
   }
 
-  /** What stopped it, if something did. */
+  /** Returns the error that stopped the collection, if any. */
   async #collectRegion(led: RegionTxn, safePoint: bigint): Promise<unknown> {
     const context = contextOf(led);
-    if (context === undefined) return 'not led any more';
+    if (context === undefined) return 'this store is no longer the leader';
     const { clock, config } = this.#options;
     const walk = new RegionWalk(this.#scheduler, 'gc', context, clock.monotonicMs());
     for (let from: Uint8Array | undefined; !this.#stop.signal.aborted; ) {
@@ -158,7 +159,7 @@ export class GcWorker {
     return 'the store is closing';
   }
 
-  /** Collects keys until the write is full; `done`: those that are finished. */
+  /** Collects keys until the write batch is full. `done` is the number of keys that were fully collected. */
   async #collectKeys(
     walk: RegionWalk,
     keys: readonly Uint8Array[],
@@ -187,14 +188,14 @@ export class GcWorker {
     return { done, failure };
   }
 
-  /** Others come first. */
+  /** Yields to other work on the event loop. */
   #turn(): Promise<void> {
     return new Promise((resolve) => this.#options.tasks.defer(resolve));
   }
 
   /**
-   * UnsafeDestroyRange: everything in `[start, end)` of user keys is gone from this store, whatever its region thinks. For ranges
-   * that nobody will read again. Undefined: too many wait.
+   * UnsafeDestroyRange: deletes all user keys in `[start, end)` from this store, regardless of regions. Use it only for
+   * ranges that will never be read again. Returns undefined if the queue is full.
    */
   destroyRange(start: Uint8Array, end: Uint8Array): Promise<void> | undefined {
     if (this.#destroying >= TASKS_MAX) {
@@ -221,7 +222,7 @@ function contextOf({ region, peerId, term }: RegionTxn): kvrpcpb.Context | undef
   if (region === undefined || term === 0) return undefined;
   const peer: metapb.Peer | undefined = region.peers.find(({ id }) => id === peerId);
   return Object.assign(new kvrpcpb.Context(), {
-    ...{ regionId: region.id, regionEpoch: region.regionEpoch, peer, term },
+    regionId: region.id, regionEpoch: region.regionEpoch, peer, term,
     diskFullOpt: kvrpcpb.DiskFullOpt.AllowedOnAlreadyFull,
   });
 }

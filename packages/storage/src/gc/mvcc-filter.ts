@@ -1,9 +1,11 @@
 /**
- * The compaction filter of the write family. For a safe point sp it keeps every version above sp and the newest PUT at or below it; other versions at
- * or below sp go, with their values in the default family. A DELETE in the place of that PUT goes when it hides nothing any more.
+ * The compaction filter for the write CF. It keeps every version above the safe point and the newest PUT at or below
+ * it. All other versions at or below the safe point are dropped, along with their values in the default CF. If the
+ * newest such version is a DELETE, it is dropped once it no longer hides anything.
  *
- * Safe beside readers at or above sp (there are no others), and beside snapshots: what one sees stays. It relies on this: of one key, versions reach
- * the engine oldest first, or all in one batch (a raft snapshot). So where tables hold a DELETE, no memtable holds only older versions.
+ * This is safe for readers, which are all at or above the safe point, and for engine snapshots, whose visible entries
+ * are kept. It relies on the versions of a key reaching the engine oldest first, or all in one batch (a Raft snapshot).
+ * If an SST file holds a DELETE, no memtable can therefore hold only older versions of that key.
  */
 import { decodeWriteRecord, isTxnKey, isVisibleThroughFence, TIMESTAMP_BYTES, writeU64Desc } from '@tessera/codec';
 import { CF, type CompactionFilter, type FilterJob } from '@tessera/engine';
@@ -21,7 +23,9 @@ export class MvccFilter implements CompactionFilter {
   readonly #job: FilterJob;
   readonly #safePoint: bigint;
   readonly #keys: VersionKeys;
-  /** Of this key the newest PUT or DELETE at or below the safe point has passed: everything older is garbage. */
+  /**
+   * The current key's newest PUT or DELETE at or below the safe point has been seen, so all older versions are garbage.
+   */
   #settled = false;
   #versions = 0;
   #marks = 0;
@@ -79,13 +83,16 @@ export class MvccFilter implements CompactionFilter {
     };
   }
 
-  /** What we cannot read we leave alone. */
+  /** Counts and keeps a record that cannot be parsed. */
   #strange(): boolean {
     this.#errors++;
     return false;
   }
 
-  /** False for a PUT that lies behind its fence: it was written anew after the version above it had hidden it, and is a DELETE to readers. */
+  /**
+   * Returns false for a PUT that its GC fence invalidates. Such a record was rewritten after a newer version had hidden
+   * it, and readers treat it as a DELETE.
+   */
   #isReadable(bytes: Uint8Array, start: number, end: number): boolean {
     let at = endOfStartTs(bytes, start);
     if (at < end && bytes[at] === SHORT_VALUE) at += 2 + (bytes[at + 1] as number);
@@ -112,7 +119,7 @@ export class MvccFilter implements CompactionFilter {
   }
 }
 
-/** Where the varint of the start timestamp ends, which follows the kind. */
+/** Returns the offset after the start timestamp, which is a varint that follows the record's kind. */
 function endOfStartTs(bytes: Uint8Array, start: number): number {
   let at = start + 1;
   while ((bytes[at] as number) >= 0x80) at++;

@@ -1,6 +1,8 @@
 /**
- * What the store adds to its engine's compactions: garbage collection of MVCC versions in the write family, of raw versions and of expired
- * pairs in the default family (by API version), and statistics of each table. A policy module: helper threads import it; its settings are what holds at the moment.
+ * The store's compaction policy. It collects MVCC garbage in the write CF and, depending on the API version, old raw
+ * versions and expired keys in the default CF. It also records statistics for each SST file.
+ *
+ * Helper threads import this module and pass it the current settings.
  */
 import { isTxnKey, readU64, readU64Desc, V2_DELETED, writeU64 } from '@tessera/codec';
 import { CF, type ColumnFamily, type MergePolicy, type PolicyModule, type TableCollector } from '@tessera/engine';
@@ -10,14 +12,14 @@ import { isRawVersion, RawFilter, TtlFilter } from './raw-filter.ts';
 import { TtlCollector, ttlGarbageIn } from './ttl-collector.ts';
 
 export interface MvccPolicySettings {
-  /** 0: no versions are collected. */
+  /** 0 disables the collection of versions. */
   readonly safePoint: bigint;
   readonly api: StorageApi;
   /** Unix time. */
   readonly nowSeconds: number;
 }
 
-/** TiKV's names of table properties; values are u64, big endian. */
+/** TiKV's SST property names. The values are big-endian u64. */
 const MIN_TS = 'tikv.min_ts';
 const MAX_TS = 'tikv.max_ts';
 const NUM_ROWS = 'tikv.num_rows';
@@ -25,10 +27,10 @@ const NUM_PUTS = 'tikv.num_puts';
 const NUM_DELETES = 'tikv.num_deletes';
 const NUM_VERSIONS = 'tikv.num_versions';
 const MAX_ROW_VERSIONS = 'tikv.max_row_versions';
-/** Ours: the safe point that the table was written under. Garbage above it may be in there, garbage below it is not. */
+/** A Tessera property: the safe point when the SST file was written. The file can contain garbage only above it. */
 const SAFE_POINT = 'tessera.gc_safe_point';
 
-/** What a table of the write family says of itself, and in API V2 one of the default family of its raw versions. */
+/** The MVCC properties of an SST file in the write CF or, with API V2, of the raw versions in a default CF file. */
 export interface MvccProperties {
   readonly minTs: bigint;
   readonly maxTs: bigint;
@@ -61,11 +63,11 @@ export function readMvccProperties(properties: ReadonlyMap<string, Uint8Array>):
 const PUT = 0x50;
 const DELETE = 0x44;
 
-// HOT: every entry of the write family, and of the default family in API V2, that is flushed or compacted passes here.
+// HOT: called for every flushed or compacted entry of the write CF, and of the default CF with API V2.
 class MvccCollector implements TableCollector {
   readonly #safePoint: bigint;
   readonly #isRaw: boolean;
-  /** As eight bytes each, descending encoding: the largest is the oldest. */
+  /** Eight-byte timestamps in descending encoding, so the largest bytes are the oldest. */
   readonly #oldest = new Uint8Array(8);
   readonly #newest = new Uint8Array(8).fill(0xff);
   #last = new Uint8Array(64);
@@ -122,7 +124,7 @@ class MvccCollector implements TableCollector {
     ]);
   }
 
-  /** Also makes it the last. */
+  /** Returns whether the key equals the previous one, and remembers it for the next call. */
   #isLast(keyBytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
     let same = length === this.#lastLength;
@@ -158,29 +160,29 @@ function eight(value: bigint): Uint8Array {
   return bytes;
 }
 
-/** Versions in a table that a compaction now could remove: an estimate from its properties. */
+/** Estimates from its properties how many versions in an SST file a compaction could remove now. */
 function garbageIn(properties: ReadonlyMap<string, Uint8Array>, safePoint: bigint): number {
   const found = readMvccProperties(properties);
   if (found === undefined || safePoint <= found.safePoint) return 0;
-  // Old versions of rows, and rows that are gone.
+  // Superseded versions and deleted keys.
   return Math.floor((found.versions - found.rows + found.deletes) * shareAtOrBelow(found, safePoint));
 }
 
-/** Rows of a table that have a version at or below the safe point. */
+/** Estimates how many keys in an SST file have a version at or below the safe point. */
 function settledKeysIn(properties: ReadonlyMap<string, Uint8Array>, safePoint: bigint): number {
   const found = readMvccProperties(properties);
   if (found === undefined) return 0;
-  // Rollbacks and locks hide nothing.
+  // Rollback and lock records do not hide older versions.
   return Math.floor(Math.min(found.rows, found.puts + found.deletes) * shareAtOrBelow(found, safePoint));
 }
 
-/** As if versions were spread evenly over the time. */
+/** Assumes that the versions are evenly distributed over time. */
 function shareAtOrBelow({ minTs, maxTs }: MvccProperties, safePoint: bigint): number {
   if (safePoint < minTs) return 0;
   return safePoint >= maxTs ? 1 : Number(safePoint - minTs) / Number(maxTs - minTs);
 }
 
-/** Under this name helper threads look for it. */
+/** Helper threads look up this export by name. */
 export const policy: PolicyModule = {
   module: import.meta.url,
   create: (settings): MergePolicy => {

@@ -1,11 +1,11 @@
 /**
- * Compaction filters of the default family for raw pairs.
+ * Compaction filters for raw keys in the default CF.
  *
- * API V2: readers want the newest version of a key and no other, so below the safe point everything goes that has a newer
- * version above it in the compaction. A newest version that is deleted or expired goes when it hides nothing any more; as
- * with transactions (`mvcc-filter.ts`) that counts on versions of a key reaching the engine oldest first.
+ * API V2: readers need only the newest version of a key, so a version at or below the safe point is dropped if the
+ * compaction contains a newer one. A newest version that is deleted or expired is dropped once it no longer hides
+ * anything. As in `mvcc-filter.ts`, this relies on the versions of a key reaching the engine oldest first.
  *
- * API V1TTL: a pair goes when its time is over.
+ * API V1TTL: a key is dropped when it has expired.
  */
 import { DATA_PREFIX, liveValueLength, RAW_KEY_BYTE, readU64Approximate, TIMESTAMP_BYTES } from '@tessera/codec';
 import type { CompactionFilter, FilterJob } from '@tessera/engine';
@@ -13,7 +13,7 @@ import { VersionKeys } from './version-keys.ts';
 
 const EXPIRY_BYTES = 8;
 
-/** A version of a raw key, not a value of a transaction. */
+/** Returns whether the key is a version of a raw key rather than a transactional value. */
 export function isRawVersion(keyBytes: Uint8Array, keyStart: number, keyEnd: number): boolean {
   return (
     keyEnd - keyStart > 2 + TIMESTAMP_BYTES &&
@@ -22,7 +22,7 @@ export function isRawVersion(keyBytes: Uint8Array, keyStart: number, keyEnd: num
   );
 }
 
-// HOT: every row of the default family that is compacted passes here.
+// HOT: called for every compacted entry of the default CF.
 export class RawFilter implements CompactionFilter {
   readonly ignoreSnapshots = false;
   readonly #nowSeconds: number;
@@ -63,7 +63,7 @@ export class RawFilter implements CompactionFilter {
     return { rawRuns: 1, rawVersions: this.#versions, rawDeletes: this.#deletes, rawErrors: this.#errors };
   }
 
-  /** What we cannot read we leave alone. */
+  /** A value that cannot be parsed counts as live and is kept. */
   #isLive(bytes: Uint8Array, start: number, end: number): boolean {
     try {
       return liveValueLength('V2', bytes.subarray(start, end), this.#nowSeconds) >= 0;
@@ -74,7 +74,7 @@ export class RawFilter implements CompactionFilter {
   }
 }
 
-/** When the pair of V1TTL at `valueEnd` ends, in unix seconds; 0: never, or nobody knows. */
+/** Returns the expiry time of a V1TTL value in Unix seconds, or 0 if it never expires or is too short to have one. */
 export function ttlExpiryOf(valueBytes: Uint8Array, valueStart: number, valueEnd: number): number {
   return valueEnd - valueStart < EXPIRY_BYTES ? 0 : readU64Approximate(valueBytes, valueEnd - EXPIRY_BYTES);
 }

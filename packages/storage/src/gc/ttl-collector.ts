@@ -1,15 +1,15 @@
-/** When the pairs of a table in API V1TTL end: so that tables full of expired ones are rewritten. */
+/** Records the expiry times in each SST file under API V1TTL, so that files with many expired keys get compacted. */
 import { readU64Approximate, writeU64Number } from '@tessera/codec';
 import type { TableCollector } from '@tessera/engine';
 import { ttlExpiryOf } from './raw-filter.ts';
 
-/** TiKV's names of table properties; values are u64, big endian, unix seconds. */
+/** TiKV's SST property names. The values are Unix seconds as big-endian u64. */
 const MIN_EXPIRE_TS = 'tikv.min_expire_ts';
 const MAX_EXPIRE_TS = 'tikv.max_expire_ts';
-/** Ours: how many pairs end at all. */
+/** A Tessera property: the number of keys that have a TTL. */
 const EXPIRING = 'tessera.expiring_pairs';
 
-// HOT: every entry of the default family that is flushed or compacted passes here.
+// HOT: called for every flushed or compacted entry of the default CF.
 export class TtlCollector implements TableCollector {
   #min = Number.POSITIVE_INFINITY;
   #max = 0;
@@ -48,7 +48,7 @@ function eight(value: number): Uint8Array {
   return bytes;
 }
 
-/** Expired pairs of a table: an estimate, as if their ends were spread evenly over the time. */
+/** Estimates the number of expired keys in an SST file, assuming that expiry times are evenly distributed. */
 export function ttlGarbageIn(properties: ReadonlyMap<string, Uint8Array>, nowSeconds: number): number {
   const [min, max, expiring] = [MIN_EXPIRE_TS, MAX_EXPIRE_TS, EXPIRING].map((name) => {
     const bytes = properties.get(name);

@@ -1,10 +1,13 @@
-/** What compaction filters of versioned keys ask: is this another key, is this version above the safe point, does it hide anything. HOT. */
+/**
+ * Helpers for compaction filters of versioned keys: detects key boundaries, compares a version with the safe point and
+ * checks whether it hides older versions. HOT.
+ */
 import { TIMESTAMP_BYTES, writeU64Desc } from '@tessera/codec';
 import type { FilterJob } from '@tessera/engine';
 
 export class VersionKeys {
   readonly #job: FilterJob;
-  /** In the form it has in keys: a version at or below the safe point has one that is not smaller. */
+  /** The safe point encoded as a key suffix. A version at or below the safe point has an equal or larger suffix. */
   readonly #safeSuffix = new Uint8Array(TIMESTAMP_BYTES);
   /** The key of the last version, without its timestamp. */
   #key = new Uint8Array(64);
@@ -15,7 +18,7 @@ export class VersionKeys {
     writeU64Desc(this.#safeSuffix, 0, safePoint);
   }
 
-  /** Whether it is another key than before; it is the last one then. */
+  /** Returns whether the key differs from the previous one, and remembers it for the next call. */
   meets(bytes: Uint8Array, start: number, end: number): boolean {
     const length = end - start;
     const key = this.#key;
@@ -30,7 +33,7 @@ export class VersionKeys {
     return true;
   }
 
-  /** `suffix`: where the timestamp of the version begins. */
+  /** `suffix` is the offset of the version's timestamp. */
   isAboveSafePoint(bytes: Uint8Array, suffix: number): boolean {
     const safe = this.#safeSuffix;
     for (let i = 0; i < TIMESTAMP_BYTES; i++) {
@@ -40,7 +43,10 @@ export class VersionKeys {
     return false;
   }
 
-  /** No older version of the key is anywhere: in this compaction they follow and go, unless a snapshot sees one. */
+  /**
+   * Returns whether no older version of the key exists outside this compaction. Older versions within it follow and are
+   * dropped, unless a snapshot sees them.
+   */
   hidesNothing(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#job.hasSnapshots) return false;
     const after = new Uint8Array(end - start + 1);

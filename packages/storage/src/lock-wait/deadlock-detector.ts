@@ -1,12 +1,12 @@
 /**
- * A store's part in deadlock detection. One store of the cluster holds the graph: the one that leads the region of the
- * smallest key. The others tell it of their waits and hear from it when one closes a cycle.
+ * A store's part in deadlock detection. The store that leads the first region is the detector leader and holds the
+ * wait-for graph. Other stores report their lock waits to it and are notified when a wait closes a cycle.
  */
 import type { Clock } from '@tessera/env';
 import * as deadlock from '@tessera/proto/deadlock';
 import { WaitForGraph } from './wait-for-graph.ts';
 
-/** The way to the store that holds the graph. Messages may get lost: waits end by themselves. */
+/** The connection to the detector leader. Messages may be lost, because lock waits time out anyway. */
 export interface DetectorLink {
   send(request: deadlock.DeadlockRequestInit): void;
 }
@@ -14,11 +14,11 @@ export interface DetectorLink {
 const { Detect, CleanUpWaitFor, CleanUp } = deadlock.DeadlockRequestType;
 
 export class DeadlockDetector {
-  /** Set once when the store is put together; without it a store that does not lead detects nothing. */
+  /** Set once when the store is assembled. Without it, only the detector leader detects deadlocks. */
   link: DetectorLink | undefined;
-  /** Hears of cycles that waits of this store have closed. */
+  /** Called when a wait on this store has closed a cycle. */
   found: (response: deadlock.DeadlockResponseInit) => void = () => {};
-  /** Hears how long each search for a cycle took. */
+  /** Called with the duration of each cycle search. */
   searched: ((durationMs: number) => void) | undefined;
   readonly #clock: Clock;
   readonly #graph: WaitForGraph;
@@ -41,7 +41,7 @@ export class DeadlockDetector {
     return this.#graph.size;
   }
 
-  /** A new leader begins with an empty graph: the stores tell it again of requests that wait, or these time out. */
+  /** A new leader starts with an empty graph. Waiting requests are either reported again or time out. */
   set leads(leads: boolean) {
     if (leads !== this.#leads) this.#graph.clear();
     this.#leads = leads;
@@ -66,7 +66,7 @@ export class DeadlockDetector {
     else this.link?.send({ tp: CleanUp, entry: { txn } });
   }
 
-  /** A message of another store, or of this one. The answer, if there is one, goes back to it. */
+  /** Handles a request from any store, including this one. Returns the response for the sender, if there is one. */
   handle({ tp, entry }: deadlock.DeadlockRequest): deadlock.DeadlockResponseInit | undefined {
     if (!this.#leads || entry === undefined) return undefined;
     if (tp === CleanUpWaitFor) {
@@ -87,13 +87,13 @@ export class DeadlockDetector {
     return { entry, deadlockKeyHash: cycle.keyHash, deadlockKey: cycle.key, waitChain: cycle.chain };
   }
 
-  /** Of the whole cluster, where the graph is; empty elsewhere. */
+  /** Returns the waits of the whole cluster on the detector leader, and an empty list on other stores. */
   entries(): deadlock.WaitForEntryInit[] {
     return this.#leads ? this.#graph.entries() : [];
   }
 }
 
-/** The graph keeps the entry longer than the message it came in. */
+/** Copies the entry's bytes, because the graph outlives the message that carried them. */
 function ownedEntry(entry: deadlock.WaitForEntry): deadlock.WaitForEntry {
   return Object.assign(new deadlock.WaitForEntry(), entry, {
     key: entry.key.slice(),

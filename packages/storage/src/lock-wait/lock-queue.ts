@@ -1,18 +1,18 @@
-/** The waiters of one key, the oldest transaction first, and the lock that they wait for. */
+/** The waiters for one key, oldest transaction first, and the lock that they are waiting for. */
 import type { Timer, WheelEntry } from '@tessera/env';
 import type { kvrpcpb } from '../messages.ts';
 import type { RegionError } from '../raft-kv.ts';
 
-/** A request that will wait. */
+/** A request that is about to wait for a lock. */
 export interface WaitingRequest {
   readonly context: kvrpcpb.Context;
   readonly startTs: bigint;
   readonly forUpdateTs: bigint;
-  /** Raw. */
+  /** The primary key as a user key, not encoded. */
   readonly primary: Uint8Array;
-  /** Takes the lock when its turn comes; otherwise it is told to try again. */
+  /** When woken, the request acquires the lock directly. Otherwise the client is told to retry. */
   readonly resumable: boolean;
-  /** Wants to share the key. */
+  /** The request is for a shared lock. */
   readonly shared: boolean;
   /** The first lock of a transaction cannot close a cycle. */
   readonly isFirstLock: boolean;
@@ -33,15 +33,15 @@ export class Waiter implements WheelEntry {
   readonly userKey: Uint8Array;
   readonly keyHash: bigint;
   readonly sinceMs: number;
-  /** It has not met a lock: the key is free, and kept for somebody who waited longer. */
+  /** The waiter is not blocked by a lock: the key is free, but reserved for an earlier waiter. */
   isBehindTurn = false;
   /** Transactions that hold the lock. */
   waitFor: readonly bigint[] = [];
-  /** The detector has been told of this wait. */
+  /** This wait has been reported to the deadlock detector. */
   isDetected = false;
-  /** When it last saw somebody take the lock, on the monotonic clock; undefined: not while it has waited. */
+  /** The monotonic time at which the lock was last acquired during this wait, or undefined if it was not. */
   updatedMs: number | undefined;
-  /** Taken out: answered, or about to be. */
+  /** The waiter was removed from the queue and has been, or is about to be, completed. */
   left = false;
   wheelNext: WheelEntry | undefined;
   wheelPrevious: WheelEntry | undefined;
@@ -76,9 +76,9 @@ export class LockQueue {
   /** The key. */
   readonly id: string;
   lock: kvrpcpb.LockInfoInit = {};
-  /** The last release. */
+  /** The timestamps of the last lock release. */
   release = { startTs: 0n, commitTs: 0n };
-  /** The transactions that were woken last and have not locked the key yet: until then, or until the timer ends, it is kept for them. */
+  /** The transactions that were woken last. The key is reserved for them until they lock it or the timer fires. */
   turns: readonly bigint[] = [];
   timer: Timer | undefined;
   readonly #waiters: Waiter[] = [];
@@ -95,7 +95,7 @@ export class LockQueue {
     return this.#waiters[0];
   }
 
-  /** A copy: waiters leave while they are gone through. */
+  /** Returns a copy, because waiters may be removed during the iteration. */
   waiters(): Waiter[] {
     return [...this.#waiters];
   }
@@ -105,7 +105,7 @@ export class LockQueue {
     let [low, high] = [0, list.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      // Of one transaction the earlier request comes first.
+      // Requests of the same transaction stay in arrival order.
       if ((list[middle] as Waiter).request.startTs <= waiter.request.startTs) low = middle + 1;
       else high = middle;
     }

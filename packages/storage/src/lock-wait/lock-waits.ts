@@ -1,12 +1,12 @@
 /**
- * Requests that wait for pessimistic locks of others, in a queue for each key: the one with the oldest transaction, which has waited longest, is
- * woken first. It is told of a conflict and asks again, or, in fair locking, takes the lock where it stands.
+ * Per-key queues of requests that wait for other transactions' pessimistic locks. The oldest transaction is woken
+ * first. It receives a write conflict and retries or, with fair locking, acquires the lock directly.
  *
- * On its way to the client and back the key is free. Whoever happened to ask then would be served before those who wait, and a client that has just
- * released the key asks soonest: so the key is kept for the one that was woken, for `wakeUpDelayMs` at most, and the others stand behind it. If it
- * does not come the next one is woken.
+ * The key is free during the round trip to the client. A new request could take it ahead of the waiters, most likely
+ * one from the client that has just released it. The key is therefore reserved for the woken transaction for up to
+ * `wakeUpDelayMs`, and new requests queue behind it. If the retry does not arrive in time, the next waiter is woken.
  *
- * A waiter ends by a release, by its timeout, as the victim of a deadlock, or when its region goes away; each answers it once.
+ * A wait ends with a lock release, a timeout, a deadlock or a region change. Each waiter is completed exactly once.
  */
 import { copyBytes, latin1, TransientMap } from '@tessera/base';
 import { fingerprint64, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
@@ -27,14 +27,16 @@ export interface LockWaitOptions {
   readonly pessimistic: { readonly wakeUpDelayMs: number };
 }
 
-/** Each holds its request: 64 MiB of small ones. A request that comes then is told of the lock at once. */
+/**
+ * Each waiter retains its request, which adds up to 64 MiB for small ones. Further requests get KeyIsLocked
+ * immediately.
+ */
 const WAITERS_MAX = 65_536;
-/** Transactions of which the detector was told, and whose end it should hear. */
+/** Maximum number of transactions that are tracked in order to notify the deadlock detector when they finish. */
 const DETECTED_MAX = 65_536;
 
 export class LockWaits {
-  /** Since the start. */
-  /** Hears how long each wait lasted, however it ended. */
+  /** Called with the duration of each wait, whatever its outcome. */
   onEnd: ((waitedMs: number) => void) | undefined;
   readonly counts = { wait_for: 0, wake_up: 0, detect: 0, deadlock: 0, timeout: 0 };
   readonly #options: LockWaitOptions;
@@ -58,7 +60,10 @@ export class LockWaits {
     return this.#queues.size;
   }
 
-  /** `lock` is in the way at `dataKey`; its bytes are borrowed. The caller holds the key's latch. */
+  /**
+   * Queues a request that is blocked by `lock` on `dataKey`. The lock's bytes are borrowed. The caller must hold the
+   * key's latch.
+   */
   park(request: WaitingRequest, dataKey: Uint8Array, lock: kvrpcpb.LockInfoInit): void {
     if (!this.#mayWait(request)) {
       request.fail({ locked: lock });
@@ -69,7 +74,10 @@ export class LockWaits {
     this.#detect(this.#add(request, queue, dataKey));
   }
 
-  /** The first of `userKeys` that is free and kept for another transaction, behind which the request can wait. */
+  /**
+   * Returns the data key of the first of `userKeys` that is free but reserved for another transaction, if the request
+   * can wait.
+   */
   keptKey(request: WaitingRequest, userKeys: readonly Uint8Array[]): Uint8Array | undefined {
     if (this.#queues.size === 0 || !this.#mayWait(request)) return undefined;
     for (let i = 0; i < userKeys.length; i++) {
@@ -80,12 +88,15 @@ export class LockWaits {
     return undefined;
   }
 
-  /** Waits at what {@link keptKey} gave. Nobody is waited for yet in the sense of deadlocks: a turn ends by itself. */
+  /**
+   * Queues a request on the key that {@link keptKey} returned. This adds no wait-for edge, because a reservation
+   * expires.
+   */
   parkBehindTurn(request: WaitingRequest, dataKey: Uint8Array): void {
     this.#add(request, this.#queueOf(dataKey), dataKey).isBehindTurn = true;
   }
 
-  /** Hears how many wait for a key, with the one that has just come. */
+  /** Called with the length of a key's queue, including the waiter that was just added. */
   onQueued: ((length: number) => void) | undefined;
 
   #mayWait({ deadlineMs }: WaitingRequest): boolean {
@@ -122,14 +133,15 @@ export class LockWaits {
     waiter.isDetected = true;
     this.counts.detect++;
     for (const entry of entriesOf(waiter, 0)) {
-      // The one before has closed a cycle.
+      // The previous edge closed a cycle.
       if (waiter.left) return;
-      // A transaction that shares the key and wants it for itself would wait for itself too: no cycle, and no end but the timeout.
+      // A transaction that upgrades its shared lock also waits for itself. That is not reported as a cycle, so the wait
+      // can only time out.
       if (entry.waitForTxn !== request.startTs) this.#options.detector.detect(entry);
     }
   }
 
-  /** It waits for nobody, for now. */
+  /** Removes the waiter's wait-for edges. */
   #forget(waiter: Waiter): void {
     if (waiter.isDetected) {
       for (const entry of entriesOf(waiter, 0)) this.#options.detector.cleanUpWaitFor(entry);
@@ -138,7 +150,7 @@ export class LockWaits {
     waiter.waitFor = [];
   }
 
-  /** Takes it out of everything; the caller answers it. */
+  /** Removes the waiter from all data structures. The caller must complete its request. */
   #remove(waiter: Waiter): void {
     const { queue } = waiter;
     waiter.left = true;
@@ -156,20 +168,21 @@ export class LockWaits {
 
   #timedOut(waiter: Waiter): void {
     const { updatedMs, queue } = waiter;
-    // The key is free: there is no lock that the client could be told of.
+    // The key is free, so there is no lock to report to the client.
     if (queue.turns.length > 0 && !this.#closed) {
       this.#wake(waiter);
       return;
     }
     this.counts.timeout++;
     const nowMs = this.#options.clock.monotonicMs();
-    // A client takes a holder that was seen to lock a moment ago for alive, and anything but 0 for such a sight.
+    // Clients assume that a holder which locked recently is alive. 0 means that no update was seen, so report at least
+    // 1.
     const durationToLastUpdateMs = updatedMs === undefined ? 0 : Math.max(1, Math.floor(nowMs - updatedMs));
     this.#remove(waiter);
     waiter.request.fail({ locked: { ...queue.lock, durationToLastUpdateMs } });
   }
 
-  /** Locks are gone. */
+  /** Called when locks have been released. */
   released(locks: readonly ReleasedLock[]): void {
     for (const { key, startTs, commitTs, pessimistic, isShared } of locks) {
       if (pessimistic && this.#detected.size > 0 && this.#detected.delete(startTs)) {
@@ -180,8 +193,8 @@ export class LockWaits {
   }
 
   /**
-   * Transactions have given up their locks. Those of their requests that still wait for them end: a fair one would lock the key
-   * later on, when nobody is there any more to unlock it.
+   * Called when transactions have abandoned their locks. Fails their requests that are still waiting for those keys.
+   * Otherwise a fair-locking request would acquire the lock later, with no client left to release it.
    */
   givenUp(locks: readonly GivenUpLock[]): void {
     if (this.#waiting === 0) return;
@@ -196,13 +209,13 @@ export class LockWaits {
     }
   }
 
-  /** The waiter that was woken did not take the lock: the next one is. */
+  /** Wakes the next waiter, because the woken one did not acquire the lock. */
   releaseAgain(dataKey: Uint8Array): void {
     const queue = this.#queues.get(latin1(dataKey));
     if (queue !== undefined) this.#wakeNext(queue);
   }
 
-  /** `commitTs` 0: the lock was rolled back. */
+  /** A `commitTs` of 0 means that the lock was rolled back. */
   release(dataKey: Uint8Array, startTs: bigint, commitTs: bigint): void {
     const queue = this.#queues.get(latin1(dataKey));
     if (queue === undefined) return;
@@ -210,7 +223,9 @@ export class LockWaits {
     this.#wakeNext(queue);
   }
 
-  /** Wakes the oldest waiter of a free key; with one that wants to share it, those behind it that want the same. */
+  /**
+   * Wakes the oldest waiter for a free key. If it wants a shared lock, also wakes the shared waiters directly after it.
+   */
   #wakeNext(queue: LockQueue): void {
     const [oldest, ...others] = queue.waiters();
     this.#endTurns(queue);
@@ -247,7 +262,7 @@ export class LockWaits {
     request.fail(keyErrorOf(fail({ kind: 'WriteConflict', ...conflict })));
   }
 
-  /** Keys have new locks: requests that wait for these keys now wait for the new holders. */
+  /** Called when keys have been locked. Their waiters now wait for the new holders. */
   locked(locks: readonly LockedKey[]): void {
     if (this.#queues.size === 0) return;
     const nowMs = this.#options.clock.monotonicMs();
@@ -274,7 +289,7 @@ export class LockWaits {
         if (request.startTs !== entry?.txn || keyHash !== entry.keyHash) continue;
         const { waitForTxn = 0n } = entry;
         if (!waiter.waitFor.includes(waitForTxn)) continue;
-        // The detector does not keep the edge that closed the cycle; it may have others of this wait.
+        // The detector does not keep the edge that closed the cycle, but it may have other edges of this wait.
         waiter.waitFor = waiter.waitFor.filter((txn) => txn !== waitForTxn);
         this.counts.deadlock++;
         this.#remove(waiter);
@@ -285,7 +300,7 @@ export class LockWaits {
     }
   }
 
-  /** Answers those waiters of the region whose context does not fit any more. */
+  /** Fails the region's waiters whose context is no longer valid. */
   recheck(regionId: number, check: (context: kvrpcpb.Context) => RegionError | undefined): void {
     for (const [, queue] of [...this.#queues]) {
       for (const waiter of queue.waiters()) {
@@ -304,7 +319,7 @@ export class LockWaits {
     return [...this.#queues].flatMap(([, queue]) => queue.waiters().flatMap((waiter) => entriesOf(waiter, nowMs)));
   }
 
-  /** Everybody is told of the lock; nobody may wait any more. */
+  /** Fails all waiters with KeyIsLocked and rejects further waits. */
   close(): void {
     this.#closed = true;
     for (const [, queue] of [...this.#queues]) {
@@ -315,7 +330,7 @@ export class LockWaits {
   }
 }
 
-/** One for each transaction that holds the lock. */
+/** Returns one wait-for entry for each transaction that holds the lock. */
 function entriesOf(waiter: Waiter, nowMs: number): deadlock.WaitForEntry[] {
   return waiter.waitFor.map((waitForTxn) =>
     Object.assign(new deadlock.WaitForEntry(), {

@@ -1,30 +1,30 @@
 /**
- * Which transaction waits for which, in the whole cluster: the state of the deadlock detector. Pure: time comes in.
+ * The cluster-wide wait-for graph of the deadlock detector. It has no clock: the time is an argument.
  *
- * An edge is kept until its waiter says that it waits no more, its transaction ends, or it has not been heard of for as long as
- * anybody may wait: messages get lost, and stores die.
+ * An edge is removed when its wait ends, when its transaction finishes, or when it has not been refreshed for the
+ * maximum wait time. The expiry handles lost messages and failed stores.
  */
 import type * as deadlock from '@tessera/proto/deadlock';
 
 interface Edge {
-  /** Keys for which the one waits for the other, oldest first; never empty. */
+  /** The keys that the transaction is waiting for, oldest first. Never empty. */
   readonly keys: { readonly hash: bigint; readonly key: Uint8Array; readonly tag: Uint8Array }[];
   detectedMs: number;
 }
 
-/** An edge would close a cycle. */
+/** The cycle that a new edge would close. */
 export interface Cycle {
-  /** Of the key that the waiter holds and the last one in the chain waits for. */
+  /** The hash of the key that the waiter holds and that the chain leads back to. */
   readonly keyHash: bigint;
   readonly key: Uint8Array;
-  /** From the transaction waited for back to the waiter, whose own edge comes last. */
+  /** The edges from the transaction that is waited for back to the waiter, whose own edge comes last. */
   readonly chain: readonly deadlock.WaitForEntryInit[];
 }
 
-/** Beyond this the table is searched for dead edges, at most once an hour. */
+/** Above this size, expired edges are swept from the graph, at most once an hour. */
 const SWEEP_EDGES_MIN = 100_000;
 const SWEEP_INTERVAL_MS = 3_600_000;
-/** A table this large holds every waiter of a very large cluster; one more edge is not kept, and its waiter times out at worst. */
+/** Enough for every waiter of a very large cluster. Further edges are dropped, so at worst their waiters time out. */
 const EDGES_MAX = 1_000_000;
 
 export class WaitForGraph {
@@ -33,7 +33,7 @@ export class WaitForGraph {
   #edges = 0;
   #sweptMs = 0;
 
-  /** `ttlMs`: how long an edge lives that is not heard of again. */
+  /** `ttlMs` is the lifetime of an edge that is not refreshed. */
   constructor(ttlMs: number) {
     this.#ttlMs = ttlMs;
   }
@@ -51,7 +51,7 @@ export class WaitForGraph {
     this.#edges = 0;
   }
 
-  /** Adds the edge, unless it closes a cycle: then its waiter is the victim. */
+  /** Adds the edge unless it would close a cycle, in which case its waiter is the victim. */
   detect(entry: deadlock.WaitForEntry, nowMs: number): Cycle | undefined {
     this.#sweep(nowMs);
     const { txn, waitForTxn, keyHash: hash, key, resourceGroupTag: tag } = entry;
@@ -73,11 +73,11 @@ export class WaitForGraph {
     return undefined;
   }
 
-  /** Breadth first from the transaction waited for. */
+  /** Searches breadth-first from the transaction that is waited for. */
   #findCycle(entry: deadlock.WaitForEntry, nowMs: number): Cycle | undefined {
     const { txn, waitForTxn } = entry;
     if (txn === waitForTxn) return undefined;
-    /** By whom each transaction was reached. */
+    /** Maps each visited transaction to its predecessor. */
     const cameFrom = new Map<bigint, bigint>([[waitForTxn, waitForTxn]]);
     const queue = [waitForTxn];
     for (let at = queue.shift(); at !== undefined; at = queue.shift()) {
@@ -113,7 +113,7 @@ export class WaitForGraph {
     return this.#waits.get(txn)?.get(waitForTxn)?.keys.at(-1) as Edge['keys'][number];
   }
 
-  /** The waiter has been woken, or gave up. */
+  /** Called when the waiter has been woken or has stopped waiting. */
   cleanUpWaitFor(txn: bigint, waitForTxn: bigint, keyHash: bigint): void {
     const edge = this.#waits.get(txn)?.get(waitForTxn);
     if (edge === undefined) return;
@@ -122,7 +122,7 @@ export class WaitForGraph {
     if (edge.keys.length === 0) this.#remove(txn, waitForTxn);
   }
 
-  /** The transaction has ended. */
+  /** Called when the transaction has finished. */
   cleanUp(txn: bigint): void {
     const edges = this.#waits.get(txn);
     if (edges === undefined) return;

@@ -1,4 +1,4 @@
-/** Reading versions and locks; `txn` above it changes them. */
+/** Reads MVCC versions and locks. The `txn` layer above modifies them. */
 export * from './lock-info.ts';
 export * from './lock-scan.ts';
 export * from './mvcc-error.ts';

@@ -1,4 +1,4 @@
-/** Lock records as clients see them, and whether a lock stops a read. */
+/** Converts lock records to the form that clients see, and decides whether a lock blocks a read. */
 import { equalBytes } from '@tessera/base';
 import { type AnyLock, type LockKind, type LockRecord, TS_MAX, userKeyOfDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -11,14 +11,14 @@ const OPS: Readonly<Record<LockKind, kvrpcpb.Op>> = {
   pessimistic: kvrpcpb.Op.PessimisticLock,
 };
 
-/** The fields of fixed length, about. */
+/** The approximate size of the fixed-length fields. */
 const LOCK_INFO_BYTES = 64;
 
 export function opOfLock(kind: LockKind): kvrpcpb.Op {
   return OPS[kind];
 }
 
-/** Bytes of `lock` are borrowed by the result. A shared lock is shown by its holders: all else of it means nothing to a client. */
+/** The result borrows the bytes of `lock`. A shared lock is represented only by its holders. */
 export function lockInfo(lock: AnyLock, userKey: Uint8Array): kvrpcpb.LockInfoInit {
   if (lock.kind === 'shared') {
     const sharedLockInfos = lock.locks().map((one) => lockInfo(one, userKey));
@@ -38,7 +38,9 @@ export function lockInfo(lock: AnyLock, userKey: Uint8Array): kvrpcpb.LockInfoIn
   };
 }
 
-/** Of what {@link lockInfo} shows, the parts that a client has chosen freely: about what they take in an answer. */
+/**
+ * Estimates the size of a {@link lockInfo} result in a response, including the fields whose length the client chose.
+ */
 export function lockInfoBytes(info: kvrpcpb.LockInfoInit): number {
   const { primaryLock, secondaries = [], sharedLockInfos = [], key } = info;
   let bytes = LOCK_INFO_BYTES + (primaryLock?.length ?? 0) + (key?.length ?? 0);
@@ -58,14 +60,14 @@ export function keyIsLocked(lock: AnyLock, dataKey: Uint8Array): MvccFailure {
   return fail({ kind: 'KeyIsLocked', lock: lockInfo(lock, userKeyOfDataKey(dataKey)) });
 }
 
-/** How a read sees the data: from `kvrpcpb.Context` and the request's version. */
+/** The parameters of a read, from `kvrpcpb.Context` and the request's version. */
 export interface ReadView {
   readonly ts: bigint;
   /** `kvrpcpb.IsolationLevel`. */
   readonly isolation: kvrpcpb.IsolationLevel;
-  /** Transactions known to be rolled back or committed after `ts`: their locks are no obstacle. */
+  /** Transactions known to be rolled back, or committed after `ts`. Their locks are ignored. */
   readonly resolvedLocks: readonly bigint[];
-  /** Transactions known to be committed at or before `ts`: the value in their lock is the value. */
+  /** Transactions known to be committed at or before `ts`. The read returns the value in their lock. */
   readonly committedLocks: readonly bigint[];
   readonly replicaRead: boolean;
 }
@@ -81,8 +83,8 @@ export function readViewOf(context: kvrpcpb.Context | undefined, ts: bigint): Re
 }
 
 /**
- * The error that `lock` means for a read, or undefined. A shared lock never changes data, so it stops none. `useOnePc` is known of locks in memory only. Who has
- * {@link ReadView.committedLocks} looks there first.
+ * Returns the error that `lock` causes for a read, or undefined. Shared locks never change data, so they block no
+ * reads. `useOnePc` is known only for in-memory locks. The caller is responsible for {@link ReadView.committedLocks}.
  */
 export function readConflict(
   lock: LockRecord,
@@ -106,7 +108,8 @@ export function readConflict(
   }
   if (lock.startTs > view.ts || lock.minCommitTs > view.ts) return undefined;
   if (view.resolvedLocks.includes(lock.startTs)) return undefined;
-  // "The latest": what is not committed yet on the primary itself is not the latest. A replica cannot know that.
+  // A read of the latest version can ignore a lock on the primary key itself, which proves that the transaction has not
+  // committed. A replica read cannot rely on that.
   if (view.ts === TS_MAX && !view.replicaRead && !lock.useAsyncCommit && !useOnePc) {
     if (equalBytes(userKeyOfDataKey(dataKey), lock.primary)) return undefined;
   }

@@ -1,4 +1,6 @@
-/** Locks of a range in key order, those in the engine merged with pessimistic ones in the leader's memory. */
+/**
+ * Scans the locks of a range in key order, merging those in the engine with the leader's in-memory pessimistic locks.
+ */
 import { compareBytes, copyBytes } from '@tessera/base';
 import { type AnyLock, decodeLock, type LockRecord } from '@tessera/codec';
 import { CF, type EngineIterator } from '@tessera/engine';
@@ -6,26 +8,27 @@ import type { MvccReader } from './mvcc-reader.ts';
 import { txnIterator } from './txn-iterator.ts';
 
 export interface LockedKey<Lock extends AnyLock = AnyLock> {
-  /** Data key; owned. */
+  /** The data key, as an owned copy. */
   readonly key: Uint8Array;
   readonly lock: Lock;
 }
 
-/** Locks of others that a command passes in one turn on its way to its own: a millisecond or two. */
+/** The maximum number of locks that a command examines per event-loop iteration: a millisecond or two of work. */
 export const LOOKS_OF_TURN = 2048;
 
 export interface LockScan {
-  /** Of a shared lock, those holders that were asked for. */
+  /** A shared lock includes only the holders that match the filter. */
   readonly locks: readonly LockedKey[];
-  /** There may be more: a limit was reached. */
+  /** A limit was reached, so there may be more locks. */
   readonly hasMore: boolean;
-  /** The last key that was looked at, when that was a limit. */
+  /** The last key examined, if the scan stopped at `lookMost`. */
   readonly passed?: Uint8Array;
 }
 
 /**
- * `limit` 0 means all. Holders of a shared lock count as locks, and are not torn apart: the last key may go beyond the limit. A key in both
- * places counts once, as it is in the engine. No more than `lookMost` keys are looked at, whether the filter wants them or not.
+ * A `limit` of 0 means no limit. Each holder of a shared lock counts as a lock, but a key's holders are never split, so
+ * the last key may exceed the limit. If a key has both a stored and an in-memory lock, the stored one is used. At most
+ * `lookMost` keys are examined, whether or not they match the filter.
  */
 export function scanLocks(
   reader: MvccReader,
@@ -77,7 +80,7 @@ function storedLock(cursor: EngineIterator): LockedKey {
   return { key: copyBytes(cursor.key()), lock: decodeLock(copyBytes(cursor.value())) };
 }
 
-/** One entry a transaction: a shared key comes once for each of its holders. */
+/** Returns one entry per transaction and key, so a key with a shared lock appears once per holder. */
 export function locksOfTransactions(locks: readonly LockedKey[]): LockedKey<LockRecord>[] {
   return locks.flatMap(({ key, lock }) =>
     lock.kind === 'shared' ? lock.locks().map((one) => ({ key, lock: one })) : [{ key, lock }],

@@ -1,10 +1,10 @@
 /**
- * What a transactional command may answer instead of its result, under TiKV's names, and how the protocol shows it
- * (`kvrpcpb.KeyError`). These are outcomes, so they are values: a function that may fail returns `T | MvccFailure` and its caller tests
- * with `instanceof`.
+ * The errors of transactional commands, under TiKV's names, and their conversion to `kvrpcpb.KeyError`. They are
+ * expected outcomes, so they are values instead of exceptions: a function that may fail returns `T | MvccFailure`, and
+ * the caller checks with `instanceof`.
  *
- * Clients match substrings of the `abort` and `retryable` texts, which are the debug form of TiKV's own error
- * type; {@link debugText} writes that form.
+ * Clients match substrings of the `abort` and `retryable` messages, which are the debug form of TiKV's error type.
+ * {@link debugText} produces that form.
  */
 import { TesseraError } from '@tessera/base';
 import { CodecError } from '@tessera/codec';
@@ -16,7 +16,7 @@ export type PessimisticLockNotFoundReason =
   | 'LockForUpdateTsMismatch'
   | 'NonLockKeyConflict';
 
-/** Keys are raw user keys. The order of fields is the order in the texts. */
+/** Keys are unencoded user keys. Fields appear in messages in the order in which they are declared. */
 export type MvccError =
   | { readonly kind: 'KeyIsLocked'; readonly lock: kvrpcpb.LockInfoInit }
   | {
@@ -96,7 +96,7 @@ export function fail(error: MvccError): MvccFailure {
   return new MvccFailure(error);
 }
 
-/** A write record names a value that is not there: data was damaged below us. `key` is the raw user key. */
+/** A write record refers to a missing value, which indicates corruption in a lower layer. `key` is the user key. */
 export class DefaultNotFoundError extends TesseraError {
   override name = 'DefaultNotFoundError';
   readonly key: Uint8Array;
@@ -107,7 +107,7 @@ export class DefaultNotFoundError extends TesseraError {
   }
 }
 
-/** The answer to a request that met damaged data; undefined when `thrown` is something else. */
+/** Converts an exception caused by corrupt data to a failure. Returns undefined for any other exception. */
 export function failureOfFault(thrown: unknown): MvccFailure | undefined {
   if (thrown instanceof DefaultNotFoundError) return fail({ kind: 'DefaultNotFound', key: thrown.key });
   if (thrown instanceof CodecError) return fail({ kind: 'Other', text: thrown.message });
@@ -156,12 +156,12 @@ export function keyErrorOf({ error }: MvccFailure): kvrpcpb.KeyErrorInit {
   }
 }
 
-/** Values are left out, as TiKV does: they may be large. */
+/** Omits the values, as TiKV does, because they may be large. */
 function debugInfo(key: Uint8Array, mvcc: kvrpcpb.MvccInfoInit | undefined): kvrpcpb.DebugInfoInit | undefined {
   return mvcc === undefined ? undefined : { mvccInfo: [{ key, mvcc: { ...mvcc, values: [] } }] };
 }
 
-/** What TiKV prints with `{:?}`. */
+/** Formats an error as TiKV does with `{:?}`. */
 export function debugText(error: MvccError): string {
   if (error.kind === 'Other') return `Error(Txn(Error(Mvcc(Error(Other(${JSON.stringify(error.text)}))))))`;
   const fields: string[] = [];
@@ -175,7 +175,7 @@ export function debugText(error: MvccError): string {
 function debugValue(value: unknown): string {
   if (typeof value === 'bigint') return `TimeStamp(${value})`;
   if (value instanceof Uint8Array) return `[${value.join(', ')}]`;
-  // What would be `Some` is large and never part of a text.
+  // Optional fields are large, so they are always printed as `None`.
   if (typeof value === 'object' || value === undefined) return 'None';
   return String(value);
 }

@@ -1,4 +1,4 @@
-/** MvccGetByKey, MvccGetByStartTs: everything there is about one key, for people who debug. */
+/** MvccGetByKey and MvccGetByStartTs: the lock, versions and values of one key, for debugging. */
 import { copyBytes } from '@tessera/base';
 import {
   decodeWriteRecord,
@@ -24,10 +24,10 @@ const OPS: Readonly<Record<WriteKind, kvrpcpb.Op>> = {
   rollback: kvrpcpb.Op.Rollback,
 };
 
-/** Versions and values come newest first. */
+/** Versions and values are ordered newest first. */
 export function mvccInfo(reader: MvccReader, key: Uint8Array): kvrpcpb.MvccInfoInit {
   const found = reader.loadLock(key);
-  // The message has room for one lock: of those that share the key, the oldest is shown.
+  // The message has only one lock field, so a shared lock is represented by its oldest holder.
   const lock = found?.kind === 'shared' ? found.locks()[0] : found;
   const writes: kvrpcpb.MvccWriteInit[] = [];
   for (const [commitTs, bytes] of versions(reader, CF.write, key)) {
@@ -45,12 +45,14 @@ function* versions(reader: MvccReader, cf: ColumnFamily, key: Uint8Array): Gener
   }
 }
 
-/** Versions of one step: some fifty microseconds. */
+/** The number of versions per step: about fifty microseconds of work. */
 const STEP_VERSIONS = 256;
 
-/** Looks for the first key in `[lower, upper)` with a version written by the transaction. It may have to read every version of the range. */
+/**
+ * Finds the first key in `[lower, upper)` that the transaction wrote. It may have to read every version in the range.
+ */
 export class KeyByStartTs {
-  /** Set at the end, if there is one. */
+  /** The result, set when the search finds a key. */
   key: Uint8Array | undefined;
   readonly #startTs: bigint;
   readonly #upper: Uint8Array | undefined;
@@ -62,7 +64,7 @@ export class KeyByStartTs {
     this.#upper = upper;
   }
 
-  /** True when it has come to an end. */
+  /** Returns true when the search is complete. */
   step(reader: MvccReader, versions = STEP_VERSIONS): boolean {
     using cursor = txnIterator(reader.snapshot, CF.write, { lower: this.#lower, upper: this.#upper });
     cursor.seekToFirst();

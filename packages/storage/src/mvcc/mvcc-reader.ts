@@ -1,8 +1,9 @@
 /**
- * Reads locks and versions of single keys from a snapshot: what every transactional action stands on.
+ * Reads the locks and versions of single keys from a snapshot. All transactional actions are built on it.
  *
- * Keys are data keys ('z' + memcomparable user key). Records are decoded from bytes that live as long as the snapshot; so what a
- * reader returns may be kept until the snapshot ends. When a read throws a BlockMiss, the reader is of no more use: the driver makes a new one.
+ * Keys are data keys ('z' + memcomparable user key). Records are decoded from bytes that live as long as the snapshot,
+ * so results stay valid until it is released. After a BlockMiss the reader is unusable, and the driver creates a new
+ * one.
  */
 import { assert, compareBytes } from '@tessera/base';
 import {
@@ -30,13 +31,18 @@ export interface Version {
   readonly write: WriteRecord;
 }
 
-/** What became of a transaction on one key. */
+/** The outcome of a transaction on one key. */
 export type CommitRecord =
-  /** Its own record: committed, or rolled back (`write.kind`). */
+  /** The transaction has its own record: a commit or a rollback, depending on `write.kind`. */
   | { readonly kind: 'single'; readonly commitTs: bigint; readonly write: WriteRecord }
-  /** Rolled back, noted in the record of another transaction that committed at its start ts. */
+  /**
+   * The transaction was rolled back, as flagged in the record of another transaction that committed at its start ts.
+   */
   | { readonly kind: 'overlapped' }
-  /** Nothing. `overlapped` is such a record without the note: a rollback must be added to it, not lie beside it. */
+  /**
+   * There is no record. `overlapped` is another transaction's record at the start ts, without the flag. A rollback must
+   * be flagged in that record instead of overwriting it.
+   */
   | { readonly kind: 'none'; readonly overlapped: OverlappedWrite | undefined };
 
 export interface OverlappedWrite {
@@ -45,11 +51,11 @@ export interface OverlappedWrite {
   readonly gcFence: bigint;
 }
 
-/** Work done, for scan details and PD's statistics. */
+/** Read statistics, for scan details and for PD. */
 export interface MvccStats {
-  /** Versions looked at. */
+  /** Versions examined. */
   totalVersions: number;
-  /** Versions that were results. */
+  /** Versions returned as results. */
   processedVersions: number;
   processedBytes: number;
   locks: number;
@@ -60,10 +66,10 @@ export function newMvccStats(): MvccStats {
   return { totalVersions: 0, processedVersions: 0, processedBytes: 0, locks: 0, values: 0 };
 }
 
-/** Pessimistic locks that are in the leader's memory only. */
+/** Pessimistic locks that exist only in the leader's memory. */
 export interface MemoryPessimisticLocks {
   get(dataKey: Uint8Array): LockRecord | undefined;
-  /** In key order, `[start, end)`; an absent bound is open. */
+  /** Returns the locks in `[start, end)` in key order. An absent bound is unbounded. */
   range(start: Uint8Array | undefined, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, LockRecord]>;
 }
 
@@ -71,7 +77,9 @@ function versionIn(row: NearRow): Version {
   return { commitTs: timestampOfKey(row.key()), write: decodeWriteRecord(row.value()) };
 }
 
-/** A versioned key for a call that only borrows it. Keys are mostly of one length, so its memory is used again. */
+/**
+ * Builds a versioned key for a call that only borrows it. The buffer is reused, since most keys have the same length.
+ */
 class KeyAt {
   #bytes = new Uint8Array(0);
 
@@ -86,23 +94,26 @@ class KeyAt {
 const targets = new KeyAt();
 const ends = new KeyAt();
 
-/** TiKV's: a step costs an eighth of a seek. */
+/** The number of steps to try before a seek. As in TiKV, a step is assumed to cost an eighth of a seek. */
 const SEEK_BOUND = 8;
 
 export class MvccReader implements Disposable {
   readonly snapshot: EngineSnapshot;
   readonly stats: MvccStats;
-  /** Of the command that reads. */
+  /** The in-memory locks visible to the current command. */
   memoryLocks: MemoryPessimisticLocks | undefined;
-  /** Whether a read met a lock or a version after its timestamp: a later read may then see something else. Undefined: nobody asks. */
+  /**
+   * Whether a read encountered a lock or a version after its timestamp, in which case a later read may see different
+   * data. Undefined disables the tracking.
+   */
   metNewer: boolean | undefined;
   #writes: EngineIterator | undefined;
-  /** Where a look or `#writes` was last sent. */
+  /** The target of the last point lookup or move of `#writes`. */
   #targetKey: Uint8Array | undefined;
   #targetTs = 0n;
-  /** Whether `#writes` was sent there: a look comes first. */
+  /** Whether `#writes` was moved to the target. The first access to a key uses a point lookup instead. */
   #isSent = false;
-  /** The version at `#targetTs`, where {@link plainValue} found that it is not plain. */
+  /** The version at `#targetTs`, if {@link plainValue} found that it has no plain short value. */
   #notPlain: Version | undefined;
 
   constructor(
@@ -129,7 +140,7 @@ export class MvccReader implements Disposable {
     if (this.metNewer === false) this.metNewer = true;
   }
 
-  /** For reads that begin at their timestamp and do not pass newer versions. */
+  /** Updates `metNewer` for reads that seek directly to their timestamp and so never see newer versions. */
   lookForNewer(key: Uint8Array, ts: bigint): void {
     if (this.metNewer === false) this.metNewer = (this.seekWrite(key, TS_MAX)?.commitTs ?? 0n) > ts;
   }
@@ -143,7 +154,10 @@ export class MvccReader implements Disposable {
     return known ?? versionIn(found as NearRow);
   }
 
-  /** False: `key` has no version with commit ts >= `ts`. Costs less than {@link seekWrite}: tables that hold only older versions are not read. */
+  /**
+   * Returns false if `key` has no version with commit ts >= `ts`. This is cheaper than {@link seekWrite}, because it
+   * skips SST files that contain only older versions.
+   */
   mayHaveVersionSince(key: Uint8Array, ts: bigint): boolean {
     const { snapshot } = this;
     if (snapshot.nearest === undefined || ts === 0n) return true;
@@ -153,8 +167,8 @@ export class MvccReader implements Disposable {
 
   // HOT: most point reads end here, without an object or a copy.
   /**
-   * The value at `ts` when the newest version there is a PUT with a plain short value, borrowed until the reader is used
-   * again. Undefined says nothing: ask {@link getWrite}, which knows what was found.
+   * Returns the value at `ts` if the newest version there is a PUT with a plain short value. The result is valid until
+   * the next use of the reader. Undefined is inconclusive: call {@link getWrite}, which reuses this lookup.
    */
   plainValue(key: Uint8Array, ts: bigint): Uint8Array | undefined {
     const found = this.#find(key, ts);
@@ -165,7 +179,10 @@ export class MvccReader implements Disposable {
     return value;
   }
 
-  /** The version of `key` at `ts`: the first one of a key by a look, older ones by a cursor that steps on from there. */
+  /**
+   * Finds the version of `key` at `ts`. The first access to a key is a point lookup, and further accesses use an
+   * iterator.
+   */
   #find(key: Uint8Array, ts: bigint): NearRow | undefined {
     const { snapshot } = this;
     const isSameKey = this.#targetKey !== undefined && compareBytes(this.#targetKey, key) === 0;
@@ -179,7 +196,7 @@ export class MvccReader implements Disposable {
     return found !== undefined && isVersionOf(found.key(), key) ? found : undefined;
   }
 
-  /** Sends the cursor to the target: by steps where that is near, else by a seek. */
+  /** Moves the iterator to the target, by stepping if it is near and by seeking otherwise. */
   #move(target: Uint8Array, mayStep: boolean): EngineIterator | undefined {
     this.#writes ??= this.snapshot.iterator(CF.write);
     const iterator = this.#writes;
@@ -200,15 +217,16 @@ export class MvccReader implements Disposable {
   }
 
   /**
-   * The PUT that a read at `ts` sees, through LOCK and ROLLBACK records, which are jumped over where they say how. A record
-   * whose fence is at or below `fenceLimit` counts as collected; absent: fences are not looked at.
+   * Returns the PUT that a read at `ts` sees. LOCK and ROLLBACK records are skipped, using their last-change hint where
+   * present. A record whose GC fence is at or below `fenceLimit` counts as collected. If `fenceLimit` is undefined,
+   * fences are ignored.
    */
   getWrite(key: Uint8Array, ts: bigint, fenceLimit: bigint | undefined): Version | undefined {
     const found = this.seekWrite(key, ts);
     return found === undefined ? undefined : this.resolve(key, found, fenceLimit);
   }
 
-  /** As {@link getWrite}, from a version already found. */
+  /** Like {@link getWrite}, but starts from a version that was already found. */
   resolve(key: Uint8Array, from: Version, fenceLimit: bigint | undefined): Version | undefined {
     let version: Version | undefined = from;
     while (version !== undefined) {
@@ -236,7 +254,7 @@ export class MvccReader implements Disposable {
     return write.shortValue ?? this.loadLongValue(key, write.startTs);
   }
 
-  /** A value of the default family. Throws as {@link loadValue}. */
+  /** Loads a value from the default CF. Throws like {@link loadValue}. */
   loadLongValue(key: Uint8Array, startTs: bigint): Uint8Array {
     const value = this.snapshot.get(CF.default, versionedKey(key, startTs));
     if (value === undefined) throw new DefaultNotFoundError(userKeyOfDataKey(key));
@@ -250,8 +268,8 @@ export class MvccReader implements Disposable {
   }
 
   /**
-   * What became of the transaction that began at `startTs`. All versions from the newest down to its start are walked:
-   * a transaction may commit after one that began later.
+   * Returns the outcome of the transaction that started at `startTs`. It examines all versions from the newest down to
+   * `startTs`, because a transaction may commit after one that started later.
    */
   commitRecord(key: Uint8Array, startTs: bigint): CommitRecord {
     let gcFence = 0n;

@@ -1,13 +1,12 @@
 /**
- * Rows of a region as a read at one timestamp sees them, for somebody who asks for one after the other: the coprocessor. Keys are
- * those of users.
+ * A pull-based cursor over the rows of a region at one timestamp, for the coprocessor. Keys are user keys.
  *
- * A walk can stop anywhere and go on: after a miss, and after `pause`, it seeks behind the row it gave last.
+ * A scan can stop and resume at any point: after a block miss or `pause`, it seeks past the last row that it returned.
  */
 import { concatBytes, EMPTY_BYTES } from '@tessera/base';
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { BlockMiss, type EngineSnapshot } from '@tessera/engine';
-import { DeadStretch } from './dead-stretch.ts';
+import { DeletedKeyRun } from './deleted-key-run.ts';
 import type { ReadView } from './lock-info.ts';
 import { MvccFailure } from './mvcc-error.ts';
 import { MvccReader, type MvccStats, newMvccStats } from './mvcc-reader.ts';
@@ -15,10 +14,10 @@ import { MvccScan } from './mvcc-scan.ts';
 import { pointGet } from './point-get.ts';
 import { RowBlock } from './row-block.ts';
 
-/** Larger than any timestamp that may follow a key, smaller than what follows any other. */
+/** A suffix that sorts after every version of a key and before the next key. */
 const AFTER_VERSIONS = new Uint8Array(9).fill(0xff);
 
-/** A read that cannot go on: a lock in its way, most of all. */
+/** Thrown when a read cannot continue, usually because of a lock. */
 export class BlockedRead extends Error {
   readonly failure: MvccFailure;
 
@@ -29,9 +28,9 @@ export class BlockedRead extends Error {
 }
 
 export interface RowsOptions {
-  /** Values stay empty, and long ones unread. */
+  /** Returns empty values and does not load long ones. */
   readonly keyOnly?: boolean;
-  /** A blocked row is a row with its `failure`, and reads go on; otherwise it is thrown. */
+  /** Returns a blocked row with its `failure` and continues, instead of throwing. */
   readonly goesOn?: boolean;
 }
 
@@ -39,7 +38,7 @@ export class MvccRows {
   /** Borrowed until the next row. */
   value: Uint8Array = EMPTY_BYTES;
   commitTs = 0n;
-  /** Of the current row, when reads go on behind blocked ones. */
+  /** The failure of the current row, with the `goesOn` option. */
   failure: MvccFailure | undefined;
   readonly stats: MvccStats = newMvccStats();
   readonly #data: EngineSnapshot;
@@ -52,13 +51,13 @@ export class MvccRows {
   #lower: Uint8Array | undefined;
   #upper: Uint8Array | undefined;
   #reverse = false;
-  /** The data key up to which the walk is done. */
+  /** The data key up to which the scan is complete. */
   #passed: Uint8Array | undefined;
-  /** Of the current row; its key for users is made when somebody asks. */
+  /** The data key of the current row. The user key is decoded on demand. */
   #dataKey: Uint8Array | undefined;
   #key: Uint8Array | undefined = EMPTY_BYTES;
   readonly #block = new RowBlock();
-  readonly #dead = new DeadStretch();
+  readonly #dead = new DeletedKeyRun();
 
   constructor(data: EngineSnapshot, view: ReadView, options: RowsOptions = {}) {
     this.#data = data;
@@ -66,24 +65,27 @@ export class MvccRows {
     this.#options = options;
   }
 
-  /** Of the current row: the last one that a call gave. */
+  /** The user key of the last row returned. */
   get key(): Uint8Array {
     this.#key ??= userKeyOfDataKey(this.#dataKey as Uint8Array);
     return this.#key;
   }
 
-  /** From now on `commitTs` is that of each row. Locks of committed transactions do not say it, so that they stop the read as others do. */
+  /**
+   * Makes `commitTs` available for each row. Locks of committed transactions have no commit timestamp, so they then
+   * block the read like any other lock.
+   */
   needCommitTs(): void {
     this.#withCommitTs = true;
     this.#view = { ...this.#view, committedLocks: [] };
   }
 
-  /** From now on `holdsForLater` is known. */
+  /** Enables the tracking that `holdsForLater` needs. */
   needHoldsForLater(): void {
     this.#metNewer = false;
   }
 
-  /** Every later read sees the same rows, as long as nobody writes. */
+  /** Whether a read at any later timestamp would see the same rows, provided that the region is not written to. */
   get holdsForLater(): boolean {
     return (this.#reader === undefined ? this.#metNewer : this.#reader.metNewer) === false;
   }
@@ -106,12 +108,12 @@ export class MvccRows {
     return true;
   }
 
-  /** Begins a walk. The bounds are given, and within the region. */
+  /** Starts a scan. Both bounds are required and must be within the region. */
   seek({ start, end }: { readonly start: Uint8Array; readonly end: Uint8Array }, backward: boolean): void {
     this.seekData(txnDataKey(start), txnDataKey(end), backward);
   }
 
-  /** The same between data keys; an absent one is open. */
+  /** Like {@link seek}, but with data keys. An absent bound is unbounded. */
   seekData(lower: Uint8Array | undefined, upper: Uint8Array | undefined, backward: boolean): void {
     this.pause();
     this.#dead.end(undefined);
@@ -135,8 +137,8 @@ export class MvccRows {
   }
 
   /**
-   * Rows that come next, `most` at most; undefined at the end of the walk. Without `withKeys` places of keys mean nothing. Of the last of them
-   * only the key is the current one.
+   * Returns up to `most` further rows, or undefined at the end of the scan. The key offsets in the block are valid only
+   * with `withKeys`. Afterwards `key` is that of the last row, but `value` and `commitTs` may not be.
    */
   nextRows(most: number, withKeys: boolean): RowBlock | undefined {
     const block = this.#block;
@@ -157,7 +159,7 @@ export class MvccRows {
     return block;
   }
 
-  /** Lets go of the engine's iterators; a walk goes on behind what it gave last. */
+  /** Releases the engine iterators. The scan resumes after the last row that it returned. */
   pause(): void {
     if (this.#passed !== undefined) {
       if (this.#reverse) this.#upper = this.#passed;
@@ -198,7 +200,7 @@ export class MvccRows {
     try {
       return operation(this.#reader);
     } catch (thrown) {
-      // A miss has moved the cursors.
+      // After a block miss, the iterator positions are invalid.
       if (thrown instanceof BlockMiss) {
         this.#passed = this.#dead.passed ?? this.#passed;
         this.pause();

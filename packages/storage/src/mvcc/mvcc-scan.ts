@@ -1,11 +1,10 @@
 /**
- * Walks the keys of a range as a read at one timestamp sees them, forwards or backwards: KvScan and what coprocessor and
- * backup will read by.
+ * Scans a key range at one timestamp, forward or in reverse. KvScan, the coprocessor and backups are built on it.
  *
- * Two cursors, over locks and over versions, are merged by user key. A blocked key is a row with its failure, and the walk
- * goes on. Bounds are data keys without timestamps and must be within the region.
+ * It merges a lock iterator and a write iterator by user key. A blocked key yields a row with a failure, and the scan
+ * continues. Bounds are data keys without timestamps and must be within the region.
  *
- * A `next()` that throws BlockMiss has moved cursors: the driver runs the page again from its start.
+ * If `next()` throws BlockMiss, the iterator positions are invalid, and the driver must restart the page.
  */
 import { assert, compareBytes, copyBytes } from '@tessera/base';
 import {
@@ -22,7 +21,7 @@ import {
 } from '@tessera/codec';
 import { CF, type EngineIterator, type RowBatch } from '@tessera/engine';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { DeadStretch } from './dead-stretch.ts';
+import { DeletedKeyRun } from './deleted-key-run.ts';
 import { type ReadView, readConflict } from './lock-info.ts';
 import type { MvccFailure } from './mvcc-error.ts';
 import type { MvccReader, Version } from './mvcc-reader.ts';
@@ -32,15 +31,18 @@ import { RowWalk } from './row-walk.ts';
 import { txnIterator } from './txn-iterator.ts';
 
 export interface ScanOptions {
-  /** Absent: from the first key. */
+  /** Inclusive. If absent, the range has no lower bound. */
   readonly lower?: Uint8Array | undefined;
-  /** Exclusive; absent: to the last key. */
+  /** Exclusive. If absent, the range has no upper bound. */
   readonly upper?: Uint8Array | undefined;
   readonly keyOnly?: boolean | undefined;
   readonly reverse?: boolean | undefined;
 }
 
-/** Versions of a key that are passed before a seek: rows come many at a call, so that a seek costs as much as some thirty steps. */
+/**
+ * The number of versions of a key to step over before seeking. Rows are fetched in batches, so a seek costs about
+ * thirty steps.
+ */
 const STEPS_MAX = 16;
 const NO_VALUE = new Uint8Array(0);
 
@@ -48,29 +50,29 @@ const NO_VALUE = new Uint8Array(0);
 export class MvccScan implements Disposable {
   /** Data key of the row. */
   key: Uint8Array = NO_VALUE;
-  /** Borrowed until the next call of `next`; empty when only keys are asked for or the row failed. */
+  /** Valid until the next call of `next`. Empty in a key-only scan or if the row is blocked. */
   value: Uint8Array = NO_VALUE;
-  /** 0 as in `pointGet`. */
+  /** 0 if the value comes from the lock of a committed transaction, as in `pointGet`. */
   commitTs = 0n;
-  /** Set: the row is blocked. */
+  /** Set if the row is blocked. */
   failure: MvccFailure | undefined;
 
   readonly #reader: MvccReader;
   readonly #view: ReadView;
   readonly #keyOnly: boolean;
   readonly #reverse: boolean;
-  /** The read timestamp as keys end with it: versions compare as bytes, bigints cost ten times as much. */
+  /** The read timestamp as a key suffix. Comparing bytes is ten times cheaper than comparing bigints. */
   readonly #tsSuffix = new Uint8Array(TIMESTAMP_BYTES);
   readonly #writes: RowWalk;
-  /** Absent where locks do not matter. See {@link MvccScan.#lockAhead}. */
+  /** Absent if the isolation level ignores locks. See {@link MvccScan.#lockAhead}. */
   readonly #locks: EngineIterator | undefined;
-  /** Locks were looked for as far as the rows of this load. */
+  /** The batch of write rows up to which the lock iterator has searched. */
   #locksOfLoad = 0;
-  /** The write cursor may still stand in versions of `key`. */
+  /** The write iterator may still be positioned on a version of `key`. */
   #leaveKey = false;
-  readonly #dead: DeadStretch;
+  readonly #dead: DeletedKeyRun;
 
-  constructor(reader: MvccReader, view: ReadView, options: ScanOptions, dead = new DeadStretch()) {
+  constructor(reader: MvccReader, view: ReadView, options: ScanOptions, dead = new DeletedKeyRun()) {
     const { lower, upper, keyOnly = false, reverse = false } = options;
     this.#reader = reader;
     this.#view = view;
@@ -91,8 +93,9 @@ export class MvccScan implements Disposable {
   }
 
   /**
-   * The cursor over locks when it stands on one. They are looked for only as far as rows lie ready: behind them may be the deleted locks of all
-   * that was written since the last flush, which each page of a scan would pass.
+   * Returns the lock iterator if it is positioned on a lock. Locks are searched only as far as the current batch of
+   * write rows. Beyond it there may be lock tombstones for everything written since the last flush, and every page of a
+   * scan would have to skip them.
    */
   #lockAhead(): EngineIterator | undefined {
     const locks = this.#locks;
@@ -110,7 +113,7 @@ export class MvccScan implements Disposable {
     this.#locksOfLoad = writes.loads;
   }
 
-  /** False at the end of the range. */
+  /** Advances to the next row. Returns false at the end of the range. */
   next(): boolean {
     const found = this.#next();
     if (this.#dead.rows > 0) this.#dead.end(found ? this.key : this.#dead.passed);
@@ -134,8 +137,9 @@ export class MvccScan implements Disposable {
   }
 
   /**
-   * The rows that lie ready from here on and need no more than a look, `most` at most: newest versions with plain short values, before the
-   * next lock. 0: ask {@link next}, which knows the rest. Everything up to `key` is then done with.
+   * The fast path: fills `block` with up to `most` rows from the current batch whose visible version has a plain short
+   * value, stopping before the next lock. The scan is then complete up to `key`. If it returns 0, call {@link next},
+   * which handles all other cases.
    */
   plainRows(block: RowBlock, most: number): number {
     if (this.#reverse || this.#view.isolation === kvrpcpb.IsolationLevel.RCCheckTS) return 0;
@@ -148,7 +152,10 @@ export class MvccScan implements Disposable {
     return block.count;
   }
 
-  /** Fills the block from the rows of the walk, which then stands at the last key that is decided, or at one that needs more than this. */
+  /**
+   * Fills the block from the current batch. Leaves the iterator on the last key that was handled, or on one that needs
+   * the slow path.
+   */
   #look(block: RowBlock, rows: RowBatch, most: number): void {
     const { keyBytes, valueBytes, places } = rows;
     const { at: begin, end: ready } = this.#writes;
@@ -158,7 +165,7 @@ export class MvccScan implements Disposable {
     block.reset(rows, end - begin);
     let keyStart = 0;
     let keyEnd = -1;
-    /** Where the versions of the present key begin. */
+    /** The index of the current key's first version. */
     let first = begin;
     let decided = false;
     let bytes = 0;
@@ -204,17 +211,20 @@ export class MvccScan implements Disposable {
     }
   }
 
-  /** The write cursor stands at a version of `key`. */
+  /** Returns whether the write iterator is positioned on a version of `key`. */
   #inKey(): boolean {
     const { valid, keyBytes, keyStart, keyEnd } = this.#writes;
     const { key } = this;
     if (!valid || keyEnd - keyStart !== key.length + TIMESTAMP_BYTES) return false;
-    // Neighbours differ near the end: user keys share long prefixes.
+    // Compare from the end, because adjacent keys share long prefixes.
     for (let i = key.length - 1; i >= 0; i--) if (keyBytes[keyStart + i] !== key[i]) return false;
     return true;
   }
 
-  /** Chooses the next user key: fills `key` and `#leaveKey` (it has versions) and returns its lock, unless that is shared: no read cares. */
+  /**
+   * Moves to the next user key and sets `key`, and `#leaveKey` if the key has versions. Returns the key's lock, unless
+   * it is a shared lock, which never blocks a read.
+   */
   #nextKey(): LockRecord | undefined | typeof END {
     const locks = this.#lockAhead();
     const hasLock = locks !== undefined;
@@ -233,7 +243,7 @@ export class MvccScan implements Disposable {
     if (!hasLock || order < 0) return undefined;
     const cursor = locks as EngineIterator;
     if (order > 0) this.key = copyBytes(cursor.key());
-    // Copied: the cursor moves on, the record is answered or read.
+    // Copy the record, because it is used after the iterator has moved.
     const lock = decodeLock(copyBytes(cursor.value()));
     this.#reader.stats.locks++;
     this.#reader.noteNewer();
@@ -242,7 +252,7 @@ export class MvccScan implements Disposable {
     return lock.kind === 'shared' ? undefined : lock;
   }
 
-  /** True when there is a row: the failure, or the value in the lock of a transaction known to be committed. */
+  /** Returns true if the lock yields a row: a failure, or the value of a transaction that is known to be committed. */
   #blocked(lock: LockRecord, conflict: MvccFailure): boolean {
     this.commitTs = 0n;
     if (!this.#view.committedLocks.includes(lock.startTs)) {
@@ -265,7 +275,7 @@ export class MvccScan implements Disposable {
     return true;
   }
 
-  /** The cursor stands at the newest version of `key` and is left at the visible one, or in another key. */
+  /** The iterator starts on the newest version of `key` and ends on the visible version or on another key. */
   #readForwards(): boolean {
     for (let step = 0; this.#inKey(); step++) {
       this.#reader.stats.totalVersions++;
@@ -280,7 +290,7 @@ export class MvccScan implements Disposable {
     return false;
   }
 
-  /** The cursor stands at the oldest version of `key` and is left before the key, or somewhere in it. */
+  /** The iterator starts on the oldest version of `key` and ends before the key or on one of its versions. */
   #readBackwards(): boolean {
     this.#reader.stats.totalVersions++;
     if (!this.#isVisible(this.#writes.keyBytes, this.#writes.keyEnd - TIMESTAMP_BYTES)) {
@@ -298,7 +308,7 @@ export class MvccScan implements Disposable {
     return this.#take(oldest, commitTs);
   }
 
-  /** Of a version whose timestamp begins at `at`. */
+  /** Returns whether the version whose timestamp starts at offset `at` is at or before the read timestamp. */
   #isVisible(keyBytes: Uint8Array, at: number): boolean {
     const wanted = this.#tsSuffix;
     for (let i = 0; i < TIMESTAMP_BYTES; i++) {
@@ -308,12 +318,12 @@ export class MvccScan implements Disposable {
     return true;
   }
 
-  /** Of the version where the write cursor stands. */
+  /** Returns the commit timestamp of the version under the write iterator. */
   #commitTs(): bigint {
     return timestampOfKey(this.#writes.keyBytes, this.#writes.keyEnd);
   }
 
-  /** Makes the row of the record; only LOCK and ROLLBACK need the reader's own cursor. */
+  /** Builds the row from a write record. Only LOCK and ROLLBACK records need the reader's own iterator. */
   #take(record: Uint8Array, commitTs = this.#commitTs()): boolean {
     const plain = plainShortValue(record);
     if (plain !== undefined) {
@@ -332,7 +342,7 @@ export class MvccScan implements Disposable {
     return true;
   }
 
-  /** Moves the write cursor out of the versions of `key`. */
+  /** Moves the write iterator past the versions of `key`. */
   #passVersions(): void {
     this.#leaveKey = false;
     const cursor = this.#writes;

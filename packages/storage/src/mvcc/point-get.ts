@@ -8,13 +8,13 @@ import type { MvccReader } from './mvcc-reader.ts';
 export interface Found {
   /** Borrowed until the reader is used again. */
   readonly value: Uint8Array;
-  /** 0 unless it was asked for. */
+  /** 0 unless it was requested. */
   readonly commitTs: bigint;
 }
 
 /**
- * The value that `view` sees, undefined when there is none. Locks in memory are the caller's to check, before it takes the
- * snapshot. With `needCommitTs` the locks of committed transactions stop the read as others do.
+ * Returns the value that `view` sees, or undefined. The caller must check the in-memory locks before it takes the
+ * snapshot. With `needCommitTs`, the locks of committed transactions block the read like any other lock.
  */
 export function pointGet(
   reader: MvccReader,

@@ -1,4 +1,4 @@
-/** Rows of a walk that lie ready, as places in two buffers: no object and no view a row. */
+/** A batch of scan results, stored as offsets into two buffers, so that rows need no object or view of their own. */
 import { compareBytes } from '@tessera/base';
 import { decodedBytesLength } from '@tessera/codec';
 import type { RowBatch } from '@tessera/engine';
@@ -7,8 +7,8 @@ const GROUP = 8;
 const ROWS_AT_FIRST = 128;
 
 /**
- * The key of row `i` is `keyBytes[places[4 * i], places[4 * i + 1])`, its value `valueBytes[places[4 * i + 2], places[4 * i + 3])`. Borrowed
- * until the walk goes on.
+ * The key of row `i` is `keyBytes[places[4 * i], places[4 * i + 1])`, and its value is `valueBytes[places[4 * i + 2],
+ * places[4 * i + 3])`. The buffers are valid until the scan advances.
  */
 // HOT
 export class RowBlock {
@@ -18,7 +18,7 @@ export class RowBlock {
   count = 0;
   #userKeys = new DataView(new ArrayBuffer(0));
 
-  /** Empties it, and makes room for `rows`. */
+  /** Empties the block and reserves capacity for `rows`. */
   reset({ keyBytes, valueBytes }: Pick<RowBatch, 'keyBytes' | 'valueBytes'>, rows: number): void {
     this.keyBytes = keyBytes;
     this.valueBytes = valueBytes;
@@ -35,18 +35,18 @@ export class RowBlock {
     places[at + 3] = valueEnd;
   }
 
-  /** A copy. */
+  /** Returns a copy of the first key. */
   firstKey(): Uint8Array {
     return this.keyBytes.slice(this.places[0], this.places[1]);
   }
 
-  /** A copy. */
+  /** Returns a copy of the last key. */
   lastKey(): Uint8Array {
     const at = 4 * (this.count - 1);
     return this.keyBytes.slice(this.places[at], this.places[at + 1]);
   }
 
-  /** Makes keys of users out of data keys, in a buffer of its own. */
+  /** Decodes the data keys to user keys, in a separate buffer. */
   decodeKeys(): void {
     const { keyBytes, places, count } = this;
     let needed = 0;
@@ -60,7 +60,7 @@ export class RowBlock {
       const end = to + decodedBytesLength(keyBytes, from, places[4 * i + 1] as number);
       places[4 * i] = to;
       places[4 * i + 1] = end;
-      // Whole groups: the next key is written over the zeros at the end of the last one.
+      // Copy whole groups. The next key overwrites the zero padding of the last group.
       for (; to < end; to += GROUP, from += GROUP + 1) {
         keys.setInt32(to, encoded.getInt32(from));
         keys.setInt32(to + 4, encoded.getInt32(from + 4));
@@ -71,14 +71,17 @@ export class RowBlock {
   }
 }
 
-/** Whether two keys in one buffer are the same. They are compared from their ends: neighbours share long prefixes. */
+/** Compares two keys in one buffer for equality. It starts from the end, because adjacent keys share long prefixes. */
 export function sameKeys(bytes: Uint8Array, aStart: number, aEnd: number, bStart: number, bEnd: number): boolean {
   if (aEnd - aStart !== bEnd - bStart) return false;
   for (let a = aEnd - 1, b = bEnd - 1; a >= aStart; a--, b--) if (bytes[a] !== bytes[b]) return false;
   return true;
 }
 
-/** The first row from `begin` up to `end` whose key without its last `suffixBytes` is not before `key`; `end` when there is none. */
+/**
+ * Returns the first row in `[begin, end)` whose key, without its last `suffixBytes`, is at or after `key`, or else
+ * `end`.
+ */
 export function firstRowFrom(
   { keyBytes, places }: RowBatch,
   begin: number,

@@ -1,13 +1,13 @@
 /**
- * A walk over rows one at a time, whose row is plain fields, places in two buffers: no view a row. Rows come from the engine many at a call,
- * more the longer the walk goes on without a seek.
+ * A row-by-row cursor that exposes the current row as offsets into two buffers, so that rows need no view of their own.
+ * It fetches rows from the engine in batches, which grow while the cursor advances without seeking.
  *
- * A move that throws BlockMiss leaves it nowhere: the operation runs again from its start.
+ * If a move throws BlockMiss, the position is undefined and the operation must restart.
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import type { EngineIterator, RowBatch } from '@tessera/engine';
 
-/** Asked for after a seek: most seeks look at a row or two. */
+/** The size of the first batch after a seek. Most seeks need only a row or two. */
 const ROWS_AT_FIRST = 4;
 const ROWS_MAX = 256;
 
@@ -18,14 +18,14 @@ export class RowWalk implements Disposable {
   keyStart = 0;
   keyEnd = 0;
   readonly #iterator: EngineIterator;
-  /** What lies ready: from `at`, the current row, up to `end`. */
+  /** The current batch. `at` is the current row, and `end` is exclusive. */
   rows: RowBatch | undefined;
   at = 0;
   end = 0;
   #wanted = ROWS_AT_FIRST;
-  /** Set: rows that show nothing at this time are passed together, where somebody has met them before. */
+  /** If set, the cursor skips the gaps that earlier scans found to be empty at this timestamp. */
   gapsAt: bigint | undefined;
-  /** How often rows were fetched: those that lie ready are the same while this is. */
+  /** The number of batches fetched so far, which identifies the current batch. */
   loads = 0;
 
   constructor(iterator: EngineIterator) {
@@ -52,7 +52,7 @@ export class RowWalk implements Disposable {
     this.#sought();
   }
 
-  /** The next row of the walk: that before this one after `seekToLast` and `seekForPrev`. */
+  /** Moves to the next row, or to the previous one after `seekToLast` or `seekForPrev`. */
   step(): void {
     if (++this.at === this.end) {
       this.#iterator.nextRows();
@@ -62,18 +62,18 @@ export class RowWalk implements Disposable {
     this.#stand();
   }
 
-  /** Makes the row at `at` the current one, of those that lie ready. */
+  /** Moves to row `at` of the current batch. */
   passTo(at: number): void {
     this.at = at;
     this.#stand();
   }
 
-  /** Nothing in `[first, end)` shows at this time or later. */
+  /** Reports that `[first, end)` has no visible rows at timestamp `at` or later. */
   tellGap(first: Uint8Array, end: Uint8Array, at: bigint): void {
     this.#iterator.tellGap?.(first, end, at);
   }
 
-  /** Borrowed until the walk moves. */
+  /** Valid until the cursor moves. */
   value(): Uint8Array {
     const { valueBytes, places } = this.rows as RowBatch;
     return valueBytes.subarray(places[4 * this.at + 2], places[4 * this.at + 3]);
@@ -88,7 +88,7 @@ export class RowWalk implements Disposable {
     this.#load();
   }
 
-  /** Of the last row that lies ready; a copy. Needs `valid`. */
+  /** Returns a copy of the last key in the current batch. Requires `valid`. */
   lastKey(): Uint8Array {
     const { keyBytes, places, end } = this.rows as RowBatch;
     return keyBytes.slice(places[4 * end - 4], places[4 * end - 3]);

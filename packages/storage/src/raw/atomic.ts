@@ -1,4 +1,7 @@
-/** RawAtomic: reads what the request compares, and writes all that it wants, or nothing. Under the latches of all its keys. */
+/**
+ * RawAtomic: evaluates the request's comparisons and applies all of its writes or none, under the latches of all its
+ * keys.
+ */
 import { equalBytes } from '@tessera/base';
 import { liveValueLength } from '@tessera/codec';
 import type { ColumnFamily, WriteBatch } from '@tessera/engine';
@@ -37,7 +40,10 @@ export function checkAtomic(request: tesserapb.RawAtomicRequest, env: RawEnv): s
   );
 }
 
-/** Repeatable: may throw BlockMiss and be run again. `batch` is empty when a comparison does not hold; bytes of the response live as long as the snapshot. */
+/**
+ * May throw BlockMiss and be run again. `batch` stays empty if a comparison fails. The response borrows from the
+ * snapshot.
+ */
 export function runAtomic(
   request: tesserapb.RawAtomicRequest,
   region: RegionSnapshot,

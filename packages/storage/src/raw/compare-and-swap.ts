@@ -27,8 +27,9 @@ export function checkCompareAndSwap(request: kvrpcpb.RawCASRequest, env: RawEnv)
 }
 
 /**
- * Compares what the snapshot holds with what the request expects and puts what is to be written into `batch`, which stays
- * empty when nothing is. `stamp` is what a version needs (`layout.ts`). The response says what was seen, match or not; its bytes live as long as the snapshot.
+ * Compares the value in the snapshot with the expected one and adds the write, if any, to `batch`. `stamp` is the
+ * version timestamp (see `layout.ts`). The response contains the previous value whether or not it matched, and borrows
+ * from the snapshot.
  */
 export function compareAndSwap(
   request: kvrpcpb.RawCASRequest,

@@ -1,4 +1,7 @@
-/** Data keys for calls that only borrow them: one buffer for each short length, so that a lookup allocates nothing. */
+/**
+ * Builds data keys for calls that only borrow them. It keeps one buffer per short key length, so lookups do not
+ * allocate.
+ */
 import { DATA_PREFIX, dataKey } from '@tessera/codec';
 
 const SHORT_KEY_BYTES = 256;

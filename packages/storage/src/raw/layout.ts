@@ -1,45 +1,51 @@
 /**
- * How raw pairs lie in the engine. V1 and V1TTL have one row a pair, under the key as it is; V2 has a row for each version
- * (`versioned-layout.ts`). Commands above are the same for all.
+ * How raw key-value pairs are stored in the engine. V1 and V1TTL store one row per key, without encoding it. V2 stores
+ * one row per version (`versioned-layout.ts`). The commands are the same for all layouts.
  */
 import { dataKey, encodeRawValue } from '@tessera/codec';
 import type { ColumnFamily, EngineIterator, EngineSnapshot, RowBatch, WriteBatch } from '@tessera/engine';
 import { KeyScratch } from './key-scratch.ts';
 
-/** Data keys, half open. */
+/** A half-open range of data keys. */
 export interface Range {
   readonly lower: Uint8Array;
   readonly upper: Uint8Array;
 }
 
-/** Walks the pairs of a range; any call may throw BlockMiss and be repeated. */
+/** Iterates over the keys of a range. Any call may throw BlockMiss and can then be retried. */
 export interface RawRows extends Disposable {
-  /** Stands on the first row, or on the next one after `consume`. False at the end. */
+  /** Moves to the first row, or to the next one after `consume`. Returns false at the end. */
   advance(): boolean;
-  /** The row is dealt with; key and value stay readable until the next `advance`. */
+  /** Marks the row as processed. Its key and value stay readable until the next `advance`. */
   consume(): void;
-  /** The user's. Borrowed. */
+  /** Returns the user key, borrowed. */
   key(): Uint8Array;
-  /** As it is stored. Borrowed. */
+  /** Returns the value in its stored encoding, borrowed. */
   value(): Uint8Array;
 }
 
 export interface RawLayout {
-  /** The form in which regions know the user's key; may be the argument itself. */
+  /** Converts a user key to the encoding of region boundaries. May return the argument itself. */
   bound(key: Uint8Array): Uint8Array;
-  /** What is stored, expired or not: borrowed until the next `find` on the same snapshot, or {@link detach}. */
+  /**
+   * Returns the stored value, even if expired. It is valid until the next `find` on the same snapshot, unless {@link
+   * detach} is called.
+   */
   find(snapshot: EngineSnapshot, cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined;
-  /** What was found last stays readable as long as the snapshot. */
+  /** Keeps the last result of `find` valid for the lifetime of the snapshot. */
   detach(): void;
-  /** As `find` for each key, in their order. Borrowed from the snapshot. */
+  /** Like `find` for each key, in order. The values are borrowed from the snapshot. */
   findMany(
     snapshot: EngineSnapshot,
     cf: ColumnFamily,
     keys: readonly Uint8Array[],
   ): readonly (Uint8Array | undefined)[];
-  /** `keysOnly`: values are not asked for, and need not be read. */
+  /** With `keysOnly`, values need not be read. */
   rows(snapshot: EngineSnapshot, cf: ColumnFamily, range: Range, reverse: boolean, keysOnly: boolean): RawRows;
-  /** `stamp`: the timestamp of versions as eight bytes, descending; V1 has no use for it. `expirySeconds` 0 = never. */
+  /**
+   * `stamp` is the version timestamp as eight bytes in descending encoding, and is unused in V1. An `expirySeconds` of
+   * 0 means no expiry.
+   */
   put(
     batch: WriteBatch,
     cf: ColumnFamily,
@@ -94,7 +100,7 @@ export class PlainLayout implements RawLayout {
   }
 }
 
-/** Asked of the engine at first, then more: short scans decode no rows that nobody reads. */
+/** The size of the first batch. Later batches grow, so that short scans do not decode rows that they never read. */
 const ROWS_AT_FIRST = 8;
 const ROWS_MAX = 256;
 
@@ -107,7 +113,7 @@ class PlainRows implements RawRows {
   #end = 0;
   #wanted = ROWS_AT_FIRST;
   #consumed = true;
-  /** The iterator stands at rows that it has yet to be asked for. */
+  /** The iterator is positioned on rows that have not been fetched yet. */
   #placed = false;
 
   constructor(iterator: EngineIterator, reverse: boolean, keysOnly: boolean) {
@@ -133,7 +139,7 @@ class PlainRows implements RawRows {
     return true;
   }
 
-  /** A miss in asking for rows leaves the iterator where it is. */
+  /** Moves the iterator separately from fetching rows, because a block miss during the fetch leaves it in place. */
   #place(): void {
     if (this.#rows !== undefined) this.#iterator.nextRows();
     else if (this.#reverse) this.#iterator.seekToLast();
@@ -147,7 +153,7 @@ class PlainRows implements RawRows {
 
   key(): Uint8Array {
     const { keyBytes, places } = this.#rows as RowBatch;
-    // Without the prefix of data keys.
+    // Strip the data key prefix.
     return keyBytes.subarray((places[4 * this.#at] as number) + 1, places[4 * this.#at + 1]);
   }
 

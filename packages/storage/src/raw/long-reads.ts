@@ -1,6 +1,6 @@
 /**
- * Reads of many keys: RawBatchGet, RawScan, RawBatchScan, RawChecksum. Each is a task in steps (`long-tasks.ts`) and writes
- * found pairs straight into the encoded response: no object per row.
+ * Reads of many keys: RawBatchGet, RawScan, RawBatchScan and RawChecksum. Each runs in steps (`long-tasks.ts`) and
+ * writes its results directly into the encoded response, without an object per row.
  */
 import { Crc64Xor, liveValueLength } from '@tessera/codec';
 import { CF, type ColumnFamily } from '@tessera/engine';
@@ -23,16 +23,19 @@ import {
 } from './raw-command.ts';
 import { openRange, resolveRanges } from './raw-ranges.ts';
 
-/** A step's work: some fifty microseconds. */
+/** The limits of one step: about fifty microseconds of work. */
 const STEP_ROWS = 128;
 const STEP_BYTES = 64 * 1024;
-/** Lookups that may miss together, each with a key of its own. */
+/** The number of lookups per multi-get, whose block misses are loaded together. */
 const STEP_LOOKUPS = 64;
 
 export interface LongRead<Request extends RawRequest, Response> {
   readonly kind: RawCommandKind;
   check(request: Request, env: RawEnv): string | undefined;
-  /** A text or a region error when the request cannot run here. `arena` is empty and the task's until its answer. */
+  /**
+   * Returns an error message or a region error if the request cannot run. `arena` is empty, and the task owns it until
+   * it responds.
+   */
   open(
     request: Request,
     region: RegionSnapshot,
@@ -42,7 +45,7 @@ export interface LongRead<Request extends RawRequest, Response> {
   fail(text: string): Response;
 }
 
-/** In responses that are lists of pairs an error of the whole is one pair with nothing but the error. */
+/** A response that is a list of pairs reports a request-level error as one pair that has only the error. */
 function failedPair(text: string): kvrpcpb.KvPairInit {
   return { error: { abort: text } };
 }
@@ -53,7 +56,7 @@ class BatchGetTask implements LongTask<kvrpcpb.RawBatchGetResponseInit> {
   readonly #region: RegionSnapshot;
   readonly #env: RawEnv;
   readonly #out: PairWriter;
-  /** Of a lookup for several keys at a time: large values are copied over some steps. */
+  /** The results of the current multi-get. Large values take several steps to copy. */
   #found: readonly (Uint8Array | undefined)[] = [];
   #foundFrom = 0;
   #next = 0;
@@ -251,7 +254,7 @@ class ChecksumTask implements LongTask<kvrpcpb.RawChecksumResponseInit> {
   }
 }
 
-/** Checksums user keys and user values: what a client can see and compute itself. */
+/** Checksums user keys and user values, so that a client can compute the same result. */
 export const rawChecksum: LongRead<kvrpcpb.RawChecksumRequest, kvrpcpb.RawChecksumResponseInit> = {
   kind: 'raw_checksum',
   check(request, env) {

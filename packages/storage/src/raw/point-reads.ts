@@ -13,16 +13,16 @@ export interface RawRequest {
 
 export interface PointRead<Request extends RawRequest, Response> {
   readonly kind: RawCommandKind;
-  /** What can be told without a region; a text refuses the request. */
+  /** Runs the checks that need no region. Returns an error message to reject the request. */
   check(request: Request, env: RawEnv): string | undefined;
-  /** Repeatable: may throw BlockMiss and be run again. Bytes of the response live as long as the snapshot. */
+  /** May throw BlockMiss and be run again. The response borrows from the snapshot. */
   run(request: Request, region: RegionSnapshot, env: RawEnv): Response;
   fail(text: string): Response;
 }
 
 const NOT_FOUND = { notFound: true } as const;
 
-/** The refusal of a key that the region does not hold. */
+/** Returns a region error if the key is outside the region. */
 export function keyOutside(key: Uint8Array, { region }: RegionSnapshot, { layout }: RawEnv): RegionFailure | undefined {
   if (region.startKey.length === 0 && region.endKey.length === 0) return undefined;
   const regionKey = layout.bound(key);

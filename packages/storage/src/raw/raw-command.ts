@@ -1,6 +1,6 @@
 /**
- * What every raw command shares: its name, its environment and the checks made before a region is asked. A check that
- * fails gives TiKV's text; where the text goes is up to the command's response message.
+ * What all raw commands share: their names, their environment and the checks that run before the region is involved. A
+ * failed check returns TiKV's error message, and the command decides which response field carries it.
  */
 import { toHex } from '@tessera/base';
 import { dataKey, isTxnKey, TIMESTAMP_BYTES } from '@tessera/codec';
@@ -28,9 +28,9 @@ export type RawCommandKind =
 
 export interface RawEnv {
   readonly api: StorageApi;
-  /** How pairs lie in the engine. */
+  /** How keys and values are stored in the engine. */
   readonly layout: RawLayout;
-  /** `storage.max-key-size`; changeable while running. */
+  /** `storage.max-key-size`, which can change at runtime. */
   readonly maxKeySizeBytes: number;
   /** Unix time. */
   nowSeconds(): number;
@@ -85,7 +85,10 @@ export function checkRangesApi(
   return undefined;
 }
 
-/** The family a raw command may name; a text when it may not. CF raft is a store's own, and V2 knows no families. */
+/**
+ * Returns the column family that a raw command names, or an error message. The raft CF is internal, and API V2 does not
+ * allow naming a CF.
+ */
 export function rawColumnFamily(name: string, { api }: RawEnv): ColumnFamily | string {
   if (name === '') return CF.default;
   if (api === 'V2') return `cf is deprecated in API V2, cf name: ${name}`;
@@ -133,7 +136,7 @@ export function checkKeySize(key: Uint8Array, env: RawEnv): string | undefined {
 
 export const TTL_NOT_ENABLED = 'ttl is not enabled, but get put request with ttl';
 
-/** Stored expiry of a value that lives for `ttlSeconds`; 0 = for ever. */
+/** Returns the expiry time to store for a TTL of `ttlSeconds`. 0 means no expiry. */
 export function expiryOf(ttlSeconds: number, env: RawEnv): number {
   return ttlSeconds === 0 ? 0 : Math.min(env.nowSeconds() + ttlSeconds, Number.MAX_SAFE_INTEGER);
 }

@@ -1,6 +1,7 @@
 /**
- * Ranges of scans. Forward: [start, end). Reverse: bounds swapped, keys below `start` down to `end`. An empty end is open;
- * both are cut at the region, whose borders the client continues from.
+ * Scan ranges. A forward scan covers [start, end). A reverse scan has its bounds swapped and covers the keys below
+ * `start` down to `end`. An empty end is unbounded. Ranges are clipped to the region, and the client continues from its
+ * boundary.
  */
 import { compareBytes } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
@@ -18,7 +19,7 @@ function larger(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareBytes(a, b) > 0 ? a : b;
 }
 
-/** `startKey` is where the scan begins, whichever way it goes. */
+/** `start` is where the scan begins, in either direction. */
 export function openRange(
   layout: RawLayout,
   start: Uint8Array,
@@ -34,7 +35,10 @@ export function openRange(
   return { lower: larger(dataKey(startKey), first), upper: smaller(dataEndKey(endKey), last) };
 }
 
-/** Ranges of a batch scan: an empty end stands for the start of the next range, at the last one for the region's end. */
+/**
+ * Resolves the ranges of a batch scan. An empty end means the start of the next range, or the region's end for the
+ * last.
+ */
 export function resolveRanges(
   layout: RawLayout,
   ranges: readonly kvrpcpb.KeyRange[],

@@ -1,7 +1,7 @@
 /**
- * Raw key-value commands as services call them: each answers its reply exactly once, in this turn when data and leadership
- * allow it. What a command means is in `point-reads`, `long-reads`, `writes` and `compare-and-swap`; how it is driven, in the
- * two drivers.
+ * The entry point for raw key-value commands. Each responds exactly once, synchronously if the data is in memory and
+ * leadership is confirmed. The commands are defined in `point-reads`, `long-reads`, `writes` and `compare-and-swap`,
+ * and the two drivers execute them.
  */
 import { assert } from '@tessera/base';
 import type * as tesserapb from '@tessera/proto/tesserapb';
@@ -21,7 +21,7 @@ import { rawBatchDelete, rawBatchPut, rawDelete, rawDeleteRange, rawPut, type Wr
 export interface RawStorageOptions extends DriverOptions {
   readonly api: StorageApi;
   readonly maxKeySizeBytes: number;
-  /** Needed in V2, unused elsewhere. */
+  /** Required for API V2 and unused otherwise. */
   readonly versions?: RawVersions;
 }
 
@@ -38,7 +38,7 @@ export class RawStorage implements RawEnv {
     this.api = options.api;
     this.maxKeySizeBytes = options.maxKeySizeBytes;
     this.layout = options.api === 'V2' ? new VersionedLayout() : new PlainLayout(options.api);
-    assert(options.api !== 'V2' || options.versions !== undefined, 'versions need timestamps');
+    assert(options.api !== 'V2' || options.versions !== undefined, 'API V2 requires a source of causal timestamps');
     this.#reads = new ReadDriver(this, options);
     this.#writes = new WriteDriver(this, options, options.api === 'V2' ? options.versions : undefined);
   }

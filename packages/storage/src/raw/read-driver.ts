@@ -1,6 +1,7 @@
 /**
- * Runs read commands: the region's permission, the execution, the ways out. Data in memory and a sure leader make a
- * point read one synchronous run; a long read goes on in later turns after each step.
+ * Executes raw read commands: obtains a region snapshot, runs the command and handles errors. A point read is
+ * synchronous if its data is in memory and leadership is confirmed. A long read yields to the event loop after each
+ * step.
  */
 import { describeError, type Logger } from '@tessera/base';
 import { BlockMiss, runRead } from '@tessera/engine';
@@ -15,14 +16,14 @@ import type { LongRead } from './long-reads.ts';
 import type { PointRead, RawRequest } from './point-reads.ts';
 import type { RawEnv } from './raw-command.ts';
 
-/** The text of a fault for the client, and for the log. */
+/** Logs an exception and returns its message for the client. */
 export function faultText(log: Logger, thrown: unknown): string {
   const text = describeError(thrown);
   log.error?.('a raw command failed', { error: text });
   return text;
 }
 
-// HOT: no promise and no closure on the way of a point read whose data is in memory.
+// HOT: a point read whose data is in memory allocates no promise and no closure.
 export class ReadDriver {
   readonly #env: RawEnv;
   readonly #options: DriverOptions;
@@ -70,7 +71,7 @@ export class ReadDriver {
     reply.done(response);
   }
 
-  /** The cold way: with loads in between. */
+  /** The slow path, which loads missing blocks and retries. */
   async #runPointAgain<Q extends RawRequest, R extends object>(
     command: PointRead<Q, R>,
     request: Q,

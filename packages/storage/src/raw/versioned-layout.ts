@@ -1,9 +1,9 @@
 /**
- * Raw pairs of API V2: each write is a version of its own,
+ * The raw layout of API V2, in which each write is a separate version in the default CF:
  *
  *   'z' | memcomparable(user key) | timestamp, descending  ->  value [| expiry] | flags
  *
- * in the default family. The newest version is the pair; a delete is a version too. Older ones are garbage once the safe
+ * The newest version is the current value, and a delete is also a version. Older versions become garbage once the safe
  * point has passed them (`gc/raw-filter.ts`).
  */
 import {
@@ -30,11 +30,11 @@ import type { Range, RawLayout, RawRows } from './layout.ts';
 
 /** Longer keys get a buffer of their own. */
 const SHORT_KEY_BYTES = 256;
-/** TiKV's for transactions: a step costs an eighth of a seek. */
+/** The number of steps to try before a seek. As in TiKV's MVCC, a step is assumed to cost an eighth of a seek. */
 const STEPS_MAX = 8;
 
 // HOT
-/** Keys for calls that only borrow them: one buffer for each length. */
+/** Builds keys for calls that only borrow them, with one reused buffer per length. */
 class EncodedScratch {
   readonly #reserve: number;
   readonly #buffers: (Uint8Array | undefined)[] = [];
@@ -44,7 +44,7 @@ class EncodedScratch {
     this.#reserve = reserve;
   }
 
-  /** 'z' + the encoded key + room, valid until the next call. */
+  /** Returns 'z' + the encoded key + the reserved bytes, valid until the next call. */
   dataKey(key: Uint8Array): Uint8Array {
     const length = 1 + encodedBytesLength(key.length) + this.#reserve;
     let buffer = key.length > SHORT_KEY_BYTES ? undefined : this.#buffers[length];
@@ -62,7 +62,7 @@ class EncodedScratch {
 export class VersionedLayout implements RawLayout {
   readonly #prefixes = new EncodedScratch(0);
   readonly #versions = new EncodedScratch(TIMESTAMP_BYTES);
-  /** Point reads of one turn share a snapshot, so they share a cursor too. */
+  /** Point reads in one event-loop iteration share a snapshot, so they also share an iterator. */
   #snapshot: EngineSnapshot | undefined;
   #cf: ColumnFamily = 0;
   #cursor: EngineIterator | undefined;
@@ -96,7 +96,7 @@ export class VersionedLayout implements RawLayout {
     using cursor = snapshot.iterator(cf);
     const newest: Uint8Array[] = [];
     const places: number[] = [];
-    // All that is missing is loaded together.
+    // Collect all block misses, so that they are loaded together.
     let missing: BlockMiss | undefined;
     for (let i = 0; i < keys.length; i++) {
       const prefix = this.#prefixes.dataKey(keys[i] as Uint8Array);
@@ -146,12 +146,12 @@ export class VersionedLayout implements RawLayout {
   }
 }
 
-/** Bytes that are set again and again. */
+/** A reusable byte buffer. */
 class Bytes {
   #buffer = new Uint8Array(256);
   view: Uint8Array = this.#buffer.subarray(0, 0);
 
-  /** Room for `length` bytes, whose content is of no interest. */
+  /** Returns a view of `length` bytes with unspecified contents. */
   reserve(length: number): Uint8Array {
     if (length > this.#buffer.length) this.#buffer = new Uint8Array(length * 2);
     if (length !== this.view.length || this.view.buffer !== this.#buffer.buffer) {
@@ -165,7 +165,7 @@ class Bytes {
   }
 }
 
-/** The user key of a version in `out`. */
+/** Decodes the user key of a version into `out`. */
 function decodeUserKey(version: Uint8Array, out: Bytes): Uint8Array {
   const end = encodedBytesEnd(version, 1);
   const length = decodedBytesLength(version, 1, end);
@@ -173,11 +173,11 @@ function decodeUserKey(version: Uint8Array, out: Bytes): Uint8Array {
   return out.view;
 }
 
-/** The newest version comes first: it is the row, and what follows of its key is passed over. */
+/** A forward scan sees the newest version of a key first, returns it and skips the older ones. */
 class RowsForwards implements RawRows {
   readonly #iterator: EngineIterator;
   readonly #userKey = new Bytes();
-  /** Without timestamp, the key of the row that was consumed. */
+  /** The key of the consumed row, without its timestamp. */
   readonly #passed = new Bytes();
   #state: 'unplaced' | 'at-row' | 'consumed' | 'passing' = 'unplaced';
 
@@ -194,7 +194,9 @@ class RowsForwards implements RawRows {
     return iterator.valid;
   }
 
-  /** `interrupted`: the cursor's place is lost. */
+  /**
+   * Skips the remaining versions of the key. `interrupted` means that a block miss invalidated the iterator's position.
+   */
   #pass(interrupted: boolean): void {
     const iterator = this.#iterator;
     if (!interrupted) {
@@ -230,7 +232,10 @@ class RowsForwards implements RawRows {
   }
 }
 
-/** The oldest version comes first: each is kept until one of another key shows that it was the newest. */
+/**
+ * A reverse scan sees the oldest version first. It keeps each version until a different key shows that it was the
+ * newest.
+ */
 class RowsBackwards implements RawRows {
   readonly #iterator: EngineIterator;
   readonly #userKey = new Bytes();
@@ -249,7 +254,7 @@ class RowsBackwards implements RawRows {
       iterator.seekToLast();
       this.#state = 'searching';
     } else if (this.#state === 'stepping') {
-      // The cursor's place was lost on the way from the version that was kept last.
+      // A block miss invalidated the position while stepping back from the last kept version.
       iterator.seekForPrev(this.#newest.view);
       iterator.prev();
       this.#state = 'searching';
@@ -261,14 +266,14 @@ class RowsBackwards implements RawRows {
     return this.#prefix !== undefined;
   }
 
-  /** Of the row that is being put together; the first version of a row always does. */
+  /** Returns whether a version belongs to the current row. The first version of a row always does. */
   #belongs(version: Uint8Array): boolean {
     return this.#prefix === undefined || isVersionOf(version, this.#prefix);
   }
 
   #keepAndStep(): void {
     const iterator = this.#iterator;
-    // May miss, and leaves the cursor where it is.
+    // This may throw BlockMiss, which leaves the iterator in place.
     this.#value.set(iterator.value());
     const version = iterator.key();
     this.#newest.set(version);

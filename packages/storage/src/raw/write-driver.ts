@@ -1,6 +1,6 @@
 /**
- * Runs write commands: blind ones straight into the region, atomic ones under latches, so that a compare-and-swap sees
- * every write that came before it and none slips in between its read and its write.
+ * Executes raw write commands. Blind writes are proposed directly. Atomic writes run under latches, so that a
+ * compare-and-swap sees every earlier atomic write and none can come between its read and its write.
  */
 import { EMPTY_BYTES, must } from '@tessera/base';
 import { BlockMiss, runRead, WriteBatch } from '@tessera/engine';
@@ -20,19 +20,19 @@ import type { RawEnv } from './raw-command.ts';
 import { faultText } from './read-driver.ts';
 import type { RawWrite, WriteOutcome } from './writes.ts';
 
-/** A waiting command keeps up to 64 KiB of received bytes alive: 256 MiB at this many. */
+/** A waiting command retains up to 64 KiB of received bytes, so this limit corresponds to 256 MiB. */
 const LATCH_JOBS_MAX = 4096;
 
 const WRITTEN: WriteOutcome = {};
 
-/** What versions need (API V2). */
+/** The source of version timestamps for API V2. */
 export interface RawVersions {
   readonly causalTs: CausalTs;
-  /** The term in which this store leads the region and its timestamps are above those of former leaders; 0: not now. */
+  /** Returns the term in which this store leads the region and has timestamps above those of earlier leaders, or 0. */
   syncedTerm(regionId: number): number;
 }
 
-/** A timestamp and the term in which it may be used; or why there is none. */
+/** A timestamp and the term in which it is valid, or the reason why none is available. */
 type StampGrant =
   | { readonly kind: 'stamp'; readonly stamp: Uint8Array; readonly term: number }
   | { readonly kind: 'refused'; readonly error: RegionError }
@@ -41,9 +41,9 @@ type StampGrant =
 const NO_STAMP = { kind: 'stamp', stamp: EMPTY_BYTES, term: 0 } as const;
 const WAIT = { kind: 'wait' } as const;
 
-/** Where the outcome of a write goes. */
+/** Receives the outcome of a write. */
 interface WriteOwner extends WriteListener {
-  /** Not begun: an error text. */
+  /** Called with an error message if the write failed before it was proposed. */
   failed(text: string): void;
 }
 
@@ -108,12 +108,16 @@ export class WriteDriver {
       const batch = this.#batch;
       batch.clear();
       command.build(request, this.env, batch, grant.stamp);
-      // In the term of its timestamp: under another leader it could lie below what has been read.
+      // Propose in the timestamp's term. After a leader change, the timestamp could be below a version that was already
+      // read.
       this.options.kv.write(request.context ?? EMPTY_CONTEXT, batch, owner, grant.term);
     }
   }
 
-  /** Borrowed until the next call. Taken in the turn of its proposal, so that versions reach the log in order. */
+  /**
+   * The timestamp is valid until the next call. Propose in the same event-loop iteration, so that versions reach the
+   * log in order.
+   */
   stamp({ context }: RawRequest): StampGrant {
     const { versions } = this;
     if (versions === undefined) return NO_STAMP;
@@ -200,11 +204,11 @@ interface Outcome {
   readonly error?: string | undefined;
 }
 
-/** A command whose writes depend on what it reads: `batch` stays empty when nothing is to be written. */
+/** A command whose writes depend on what it reads. `batch` stays empty if there is nothing to write. */
 interface Decision<Q extends RawRequest, R extends Outcome> {
-  /** Repeatable. Bytes of the response live as long as the snapshot. */
+  /** May be run again. The response borrows from the snapshot. */
   decide(request: Q, region: RegionSnapshot, env: RawEnv, batch: WriteBatch, stamp: Uint8Array): R;
-  /** The response of a command that writes, which ends the snapshot. */
+  /** Returns a response that stays valid after the write invalidates the snapshot. */
   keep(response: R): R;
 }
 
@@ -230,7 +234,7 @@ class LatchedDecision<Q extends RawRequest, R extends Outcome> implements LatchJ
   readonly #reply: Reply<R>;
   readonly #batch = new WriteBatch(256);
   #stamp: Uint8Array = EMPTY_BYTES;
-  /** In which the stamp may be used; 0: any. */
+  /** The term in which the timestamp is valid, or 0 for any term. */
   #stampTerm = 0;
   #response: R | undefined;
 
@@ -301,20 +305,20 @@ class LatchedDecision<Q extends RawRequest, R extends Outcome> implements LatchJ
     return this.#decision.decide(this.#request, region, this.#driver.env, this.#batch, this.#stamp);
   }
 
-  /** `term`: of what was read. */
+  /** `term` is the term of the snapshot that was read. */
   #write(response: R, term: number): void {
     if (this.#batch.count === 0) {
       this.#end(response);
       return;
     }
     this.#response = this.#decision.keep(response);
-    // Another leader may have swapped in between; the latch is this store's only.
+    // Pass the term, because latches are local to this store and another leader may have written the key in between.
     this.#driver.options.kv.write(this.#request.context ?? EMPTY_CONTEXT, this.#batch, this, term);
   }
 
   written(error: RegionError | undefined, stages?: WriteStages): void {
     noteBlindWrite(this.#reply, stages);
-    this.#end(error === undefined ? must(this.#response, 'it was decided') : { regionError: error });
+    this.#end(error === undefined ? must(this.#response, 'a completed write has a response') : { regionError: error });
   }
 
   failed(error: string): void {

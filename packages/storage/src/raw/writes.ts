@@ -1,8 +1,8 @@
 /**
- * Blind writes: put, batch put, delete, batch delete, delete range, as functions from a request to a batch. All their
- * responses have the same two fields.
+ * Blind writes (put, batch put, delete, batch delete and delete range) as functions from a request to a write batch.
+ * All their responses have the same two fields.
  *
- * The order of checks is TiKV's; the atomic forms (`for_cas`) are checked alike.
+ * The checks run in TiKV's order, also for the atomic forms (`for_cas`).
  */
 import { compareBytes } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
@@ -31,13 +31,13 @@ export interface WriteOutcome {
 
 export interface RawWrite<Request extends RawRequest> {
   readonly kind: RawCommandKind;
-  /** A failure refuses the request; absent: `build` will succeed. */
+  /** Returns the failure that rejects the request. If there is none, `build` will succeed. */
   check(request: Request, env: RawEnv): WriteOutcome | undefined;
-  /** `stamp` is what the versions of one write need (`layout.ts`). */
+  /** `stamp` is the timestamp for all versions of this write (see `layout.ts`). */
   build(request: Request, env: RawEnv, batch: WriteBatch, stamp: Uint8Array): void;
-  /** Whether it writes versions: else it needs no stamp. */
+  /** Whether the command writes versions and therefore needs a timestamp. */
   readonly isStamped: boolean;
-  /** Keys to latch when the request asks to be atomic with compare-and-swap; absent: it does not. */
+  /** Returns the keys to latch if the request must be atomic with compare-and-swap, and undefined otherwise. */
   latchKeys(request: Request): readonly Uint8Array[] | undefined;
 }
 
@@ -50,7 +50,7 @@ function checkCf(name: string, env: RawEnv): string | undefined {
   return typeof cf === 'string' ? cf : undefined;
 }
 
-/** After `check` has accepted the name. */
+/** Call only after `check` has accepted the name. */
 function checkedCf(name: string, env: RawEnv): ColumnFamily {
   return rawColumnFamily(name, env) as ColumnFamily;
 }
@@ -84,7 +84,7 @@ export const rawPut: RawWrite<kvrpcpb.RawPutRequest> = {
   latchKeys: (request) => (request.forCas ? [request.key] : undefined),
 };
 
-/** None, one for all, or one for each pair; a text when the count is neither. */
+/** Checks that there is no TTL, one for all pairs or one per pair. Returns an error message otherwise. */
 function ttlsOf(request: kvrpcpb.RawBatchPutRequest, env: RawEnv): string | undefined {
   const { ttls, pairs } = request;
   if (env.api === 'V1') return ttls.some((ttl) => ttl !== 0) ? TTL_NOT_ENABLED : undefined;

@@ -1,8 +1,9 @@
 /**
- * Up to which timestamp everything in a region is settled: below every lock of a transaction that may still commit, and not above `ts`,
- * which the oracle gave before. Whoever calls it knows that this store led the region after that moment.
+ * Computes a region's resolved timestamp. It is below every lock of a transaction that may still commit, and not above
+ * a timestamp that was obtained from the TSO earlier. The caller must know that this store led the region after that
+ * timestamp was allocated.
  *
- * A commit that is not seen here gets a later timestamp: from the oracle, or from maxTs, which is raised first.
+ * Any commit that is not seen here gets a later timestamp, either from the TSO or from maxTs, which is raised first.
  */
 import { copyBytes } from '@tessera/base';
 import { type AnyLock, decodeLock, type LockRecord } from '@tessera/codec';
@@ -10,17 +11,17 @@ import { CF } from '@tessera/engine';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { txnIterator } from '../mvcc/txn-iterator.ts';
 
-/** Locks looked at in one go. */
+/** The number of locks examined per step. */
 const STEP_LOCKS = 4096;
 
 export interface LocksStep {
-  /** The oldest start among those that will write data; undefined: none. */
+  /** The oldest start timestamp among the locks that will write data, if any. */
   readonly oldest: bigint | undefined;
-  /** Data key to go on from; undefined at the end. */
+  /** The data key to continue from, or undefined at the end. */
   readonly next: Uint8Array | undefined;
 }
 
-/** Pessimistic and shared locks and those that only lock say nothing about data. */
+/** Pessimistic, shared and lock-only locks do not change data. */
 function changesData(lock: AnyLock): lock is LockRecord {
   return lock.kind === 'put' || lock.kind === 'delete';
 }

@@ -1,7 +1,9 @@
 /**
- * Up to which timestamp this store may read each region without asking anybody: leaders say so together with the index
- * up to which their word has to be applied here. Never goes back while the region keeps its range; after a merge it is the lesser one of the
- * two; after a start it is not known until a leader speaks again.
+ * The safe timestamp of each region, up to which this store can serve stale reads locally. The leader sends it together
+ * with the index that must be applied before it is valid.
+ *
+ * It never decreases while the region keeps its range. After a merge it is the minimum of the two regions. After a
+ * restart it is unknown until the leader sends the next one.
  */
 import type { metapb } from '../messages.ts';
 
@@ -13,17 +15,17 @@ interface Pending {
 interface Entry {
   version: number;
   safeTs: bigint;
-  /** By index; what has not been applied yet. */
+  /** Updates whose index has not been applied yet, ordered by index. */
   pending: Pending[];
 }
 
-/** Rounds of a leader that a slow replica may be behind; older ones are worth keeping more than newer ones. */
+/** Maximum number of pending updates for a lagging replica. When the list is full, newer updates are dropped. */
 const PENDING_MAX = 16;
 
 export class SafeTsTable {
   readonly #regions = new Map<number, Entry>();
 
-  /** Of the region in its range of `version`, from its leader. */
+  /** Records an update from the leader for the region at epoch `version`. */
   learn(regionId: number, version: number, safeTs: bigint, appliedIndex: number): void {
     let entry = this.#regions.get(regionId);
     if (entry === undefined || entry.version < version) {
@@ -39,7 +41,7 @@ export class SafeTsTable {
     }
   }
 
-  /** Of the region as it is here, applied up to `appliedIndex`. */
+  /** Returns the safe timestamp of the local replica, which has applied up to `appliedIndex`. */
   safeTs(regionId: number, version: number, appliedIndex: number): bigint {
     const entry = this.#regions.get(regionId);
     if (entry === undefined || entry.version !== version) return 0n;
@@ -54,7 +56,7 @@ export class SafeTsTable {
     return entry.safeTs;
   }
 
-  /** The parts of a region know what it knew. */
+  /** The regions that result from a split inherit the parent's safe timestamp. */
   split(derived: metapb.Region, created: readonly metapb.Region[]): void {
     const known = this.#regions.get(derived.id)?.safeTs ?? 0n;
     for (const { id, regionEpoch } of [derived, ...created]) {
@@ -62,7 +64,7 @@ export class SafeTsTable {
     }
   }
 
-  /** `merged` is what became of a region and of its neighbour, which knew this. */
+  /** Records a merge. `target` and `source` are the safe timestamps of the two regions before it. */
   merged(merged: metapb.Region, target: bigint, source: bigint): void {
     const safeTs = target < source ? target : source;
     this.#regions.set(merged.id, { version: merged.regionEpoch?.version ?? 0, safeTs, pending: [] });

@@ -1,20 +1,20 @@
 /**
- * How much of a store's time background work has: what requests leave of each second, a tenth at least, and no more than the resource groups
- * allow it (`utilization_limit`).
+ * Limits the share of a store's time that background work gets. It gets what foreground requests leave of each second,
+ * but at least a tenth, and never more than the resource groups' `utilization_limit`.
  */
 import type { Clock } from '@tessera/env';
 
 const WINDOW_MS = 1000;
 const SHARE_MIN = 0.1;
-/** What it may use at once. */
+/** The maximum burst of background work. */
 const BURST_MS = 20;
 
 export class BackgroundTime {
-  /** 0: no limit of its own. */
+  /** The configured limit in percent. 0 means no limit. */
   percentMax = 0;
-  /** Of the store's time, as it is now. */
+  /** The fraction of the store's time that background work currently gets. */
   share = 1;
-  /** Since the start. */
+  /** The cumulative time used by background work. */
   usedMs = 0;
   readonly #clock: Clock;
   #leftMs = BURST_MS;
@@ -36,7 +36,7 @@ export class BackgroundTime {
     }
   }
 
-  /** 0: it may go on. */
+  /** Returns how long background work must wait, or 0 if it may continue. */
   waitMs(): number {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#windowMs >= WINDOW_MS) {

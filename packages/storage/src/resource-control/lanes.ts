@@ -1,23 +1,23 @@
 /**
- * Resource groups as a store sees them: how much of their rate each has used, in request units, and who comes next when the store is busy.
+ * A store's view of resource groups: how many request units each has consumed, and which group runs next under load.
  *
- *   used   request units, divided by the group's rate: the seconds for which it has had its due. The least used comes first.
- *
- * A group that was idle does not come with the time that it has not used: it begins where the others are (start-time fair queueing).
+ * A group's `used` is its consumed request units divided by its rate, which is its virtual time in seconds. The group
+ * with the lowest value runs first. An idle group does not accumulate credit: it resumes at the virtual time of the
+ * other groups (start-time fair queueing).
  */
 
 export interface GroupSettings {
-  /** Of a group of a keyspace with its id: `7/report`. */
+  /** The name of a keyspace's group is prefixed with the keyspace id: `7/report`. */
   readonly name: string;
-  /** 1 to 16; the higher comes first. */
+  /** From 1 to 16. Higher priorities run first. */
   readonly priority: number;
-  /** Request units a second; from 2^31-1 on: as much as the largest group has. */
+  /** Request units per second. A value of 2^31-1 or more counts as the rate of the largest group. */
   readonly rate: number;
-  /** Request units that may be kept for bursts; -1: without limit. Their clients see to it. */
+  /** Request units that can be saved up for bursts, or -1 for no limit. Clients enforce this. */
   readonly burstLimit: number;
   /** Requests whose source ends with one of these are background work. */
   readonly backgroundJobs: readonly string[];
-  /** Per cent of the store's time that background work may have; 0: all that is left. */
+  /** The percentage of the store's time that background work may use. 0 allows all idle time. */
   readonly backgroundPercent: number;
 }
 
@@ -25,10 +25,10 @@ const DEFAULT_GROUP = 'default';
 const PRIORITY_MAX = 16;
 const PRIORITY_MIDDLE = 8;
 const UNLIMITED_RATE = 0x7fff_ffff;
-/** TiKV's: the least that the largest group counts for. */
+/** The lower bound for the rate of the largest group, as in TiKV. */
 const LARGEST_RATE_MIN = 10_000;
 
-/** A millisecond of processor time, in request units: the default of PD's clients. */
+/** Request units per millisecond of CPU time: the default of PD's clients. */
 export const UNITS_A_MS = 1 / 3;
 const UNITS_A_READ = 1 / 8;
 const UNITS_A_READ_BYTE = 1 / 65_536;
@@ -44,12 +44,12 @@ export function unitsOf(reads: boolean, readBytes: number, writtenBytes: number)
 export class Group {
   readonly name: string;
   settings: GroupSettings;
-  /** Request units since the start of the store. */
+  /** Request units consumed since the store started. */
   units = 0;
   /** Requests that had to wait. */
   waited = 0;
   used = 0;
-  /** What {@link used} grows by for a request unit. */
+  /** The increase of {@link used} per request unit. */
   weight = 1;
   readonly #lanes: Lane[] = [];
 
@@ -63,32 +63,32 @@ export class Group {
     this.used += units * this.weight;
   }
 
-  /** Without what each request costs. */
+  /** Charges for CPU time and written bytes, without the fixed cost per request. */
   chargeWork(cpuMs: number, writtenBytes: number): void {
     this.charge(cpuMs * UNITS_A_MS + writtenBytes * UNITS_A_WRITTEN_BYTE);
   }
 
-  /** 0: background work. */
+  /** Priority 0 is background work. */
   lane(priority: number): Lane {
     return (this.#lanes[priority] ??= new Lane(this, priority));
   }
 }
 
-/** Something that may have to wait for its turn. */
+/** A request that may have to queue. */
 export interface Admissible {
-  /** `waited`: it did not run in the turn in which it came. */
+  /** `waited` is true if the request was queued. */
   run(waited: boolean): void;
-  /** There are too many. */
+  /** Called if the queue is full. */
   refuse(): void;
 }
 
-/** Requests of one group and priority, in the order in which they came. */
+/** The FIFO queue for one group and priority. */
 export class Lane {
   readonly group: Group;
   readonly priority: number;
   readonly isBackground: boolean;
   #waiting: Admissible[] = [];
-  /** Those before it have left: an array that gives up its first element moves all others. */
+  /** The index of the first queued request. `Array.shift` is avoided because it moves all other elements. */
   #next = 0;
 
   constructor(group: Group, priority: number) {
@@ -105,7 +105,7 @@ export class Lane {
     this.#waiting.push(request);
   }
 
-  /** There must be one. */
+  /** The lane must not be empty. */
   shift(): Admissible {
     const next = this.#waiting[this.#next++] as Admissible;
     if (this.#next >= 1024 || this.isEmpty) {
@@ -115,14 +115,14 @@ export class Lane {
     return next;
   }
 
-  /** What waits here comes before what waits there. */
+  /** Returns whether this lane's requests run before those of `other`. */
   precedes(other: Lane): boolean {
     return this.priority === other.priority ? this.group.used < other.group.used : this.priority > other.priority;
   }
 }
 
 export interface ResourceContext {
-  /** As the protocol has it. */
+  /** The keyspace field of the request context. */
   readonly keyspace?: { readonly kind: string; readonly value: number | { readonly keyspaceId: number } } | undefined;
   readonly requestSource: string;
   readonly resourceControlContext:
@@ -132,10 +132,10 @@ export interface ResourceContext {
 
 export class Groups {
   #groups = new Map<string, Group>();
-  /** Those of keyspaces, by their own names. */
+  /** The groups of each keyspace, by their names without the prefix. */
   #byKeyspace = new Map<number, Map<string, Group>>();
   #default: Group;
-  /** The group that was served last had used so much. */
+  /** The virtual time of the group that was served last. */
   #floor = 0;
 
   constructor() {
@@ -143,7 +143,7 @@ export class Groups {
     this.#groups.set(DEFAULT_GROUP, this.#default);
   }
 
-  /** Somebody wants groups to be told apart. */
+  /** Whether anything beyond the default group is configured. */
   get matters(): boolean {
     return this.#groups.size > 1 || this.#default.settings.backgroundJobs.length > 0;
   }
@@ -152,7 +152,7 @@ export class Groups {
     return this.#groups.values();
   }
 
-  /** All that there are from now on. */
+  /** Replaces the set of groups. */
   configure(settings: readonly GroupSettings[]): void {
     const wanted = settings.some(({ name }) => name === DEFAULT_GROUP) ? settings : [defaultSettings(), ...settings];
     let largest = LARGEST_RATE_MIN;
@@ -184,25 +184,25 @@ export class Groups {
     return group.lane(Math.min(PRIORITY_MAX, priority));
   }
 
-  /** A keyspace has groups of its own, its default among them; others go by those of the cluster. */
+  /** A keyspace's own groups, including its default group, take precedence over the cluster's. */
   #groupOf(context: ResourceContext | undefined, name: string): Group {
     const own = this.#byKeyspace.size === 0 ? undefined : this.#byKeyspace.get(keyspaceOf(context));
     return own?.get(name) ?? this.#groups.get(name) ?? own?.get(DEFAULT_GROUP) ?? this.#default;
   }
 
-  /** Of the group's own kinds of background work, or those of the default group where it has none, as in TiKV. */
+  /** Uses the group's background job types or, as in TiKV, those of the default group if it has none. */
   #isBackground(group: Group, source: string): boolean {
     const own = group.settings.backgroundJobs;
     const jobs = own.length > 0 ? own : this.#default.settings.backgroundJobs;
     return jobs.length > 0 && jobs.includes(source.slice(source.lastIndexOf('_') + 1));
   }
 
-  /** A request of `group` came. */
+  /** Called when a request of `group` arrives. */
   joins(group: Group): void {
     if (group.used < this.#floor) group.used = this.#floor;
   }
 
-  /** A request of `group` is served. */
+  /** Called when a request of `group` is served. */
   serves(group: Group): void {
     this.#floor = group.used;
   }

@@ -1,34 +1,34 @@
 /**
- * Shares a busy store among resource groups. A request runs at once while the loop keeps up. When a turn has brought more than fits into it,
- * the rest waits, and the groups that have used least of their rate come first:
+ * Shares a busy store among resource groups. While the event loop keeps up, a request runs immediately. Requests that
+ * exceed the time budget of an iteration are queued, and the groups that have used the least of their rate run first:
  *
- *   request --> time left in this turn, nobody waits --> run
- *           \-> its lane --> next turn: the lane of the highest priority, of these the one whose group has used least --> run
+ *   request --> budget left and nothing queued --> run
+ *           \-> its lane --> next iteration: highest priority first, then the least used group --> run
  *
- * Stands in for the priority queues of TiKV's pools (`components/resource_control`). How much a group may use in all, its clients see to: they
- * fetch request units from PD.
+ * This corresponds to the priority queues of TiKV's thread pools (`components/resource_control`). Clients enforce a
+ * group's overall rate limit by fetching request units from PD.
  */
 import { type Clock, sleep, type Tasks, type Timer } from '@tessera/env';
 import { BackgroundTime } from './background-time.ts';
 import { type Admissible, type GroupSettings, Groups, type Lane, type ResourceContext, UNITS_A_MS } from './lanes.ts';
 
-/** Of requests in one turn. Others wait so long at the most before somebody looks whose turn it is. */
+/** The time budget for requests per event-loop iteration, which is also the interval between scheduling decisions. */
 const TURN_MS = 1;
-/** Bounds a turn where time stands still while it runs, as in simulations. */
+/** Bounds an iteration when the clock does not advance during it, as in simulations. */
 const REQUESTS_A_TURN = 256;
-/** One choice in so many goes by use alone: no priority starves another. */
+/** Every Nth pick ignores priorities, so that no priority starves. */
 const FAIR_EVERY = 16;
-/** Of all groups. What comes beyond is refused. */
+/** Maximum number of queued requests across all groups. Further requests are rejected. */
 const WAITING_MAX = 65_536;
 
 export class ResourceControl {
-  /** Requests may pass by while false: there are no groups, or `resource-control.enabled` says so. */
+  /** False if there are no groups or `resource-control.enabled` is off. Requests then bypass admission. */
   active = false;
   readonly groups = new Groups();
   readonly background: BackgroundTime;
   readonly #clock: Clock;
   readonly #tasks: Tasks;
-  /** Lanes in which somebody waits. */
+  /** The lanes that have queued requests. */
   readonly #waiting = new Set<Lane>();
   #waitingCount = 0;
   #picks = 0;
@@ -59,12 +59,12 @@ export class ResourceControl {
     this.active = this.#enabled && this.groups.matters;
   }
 
-  /** Undefined: groups do not matter. */
+  /** Returns undefined if resource control is inactive. */
   laneOf(context: ResourceContext | undefined): Lane | undefined {
     return this.active ? this.groups.laneOf(context) : undefined;
   }
 
-  /** Runs `request` now or in its turn. */
+  /** Runs `request` now or queues it. */
   admit(lane: Lane, request: Admissible): void {
     this.groups.joins(lane.group);
     const isFree = this.#waitingCount === 0 && this.#spentMs < TURN_MS && this.#ran < REQUESTS_A_TURN;
@@ -82,7 +82,7 @@ export class ResourceControl {
     this.#wake();
   }
 
-  /** What waits never runs. */
+  /** Drops all queued requests. */
   close(): void {
     this.#timer?.cancel();
     this.#waiting.clear();
@@ -99,13 +99,16 @@ export class ResourceControl {
     this.charge(lane, tookMs);
   }
 
-  /** Work for a request of `lane` took so long. */
+  /** Charges `lane` for `tookMs` of work. */
   charge(lane: Lane, tookMs: number): void {
     lane.group.charge(tookMs * UNITS_A_MS);
     this.background.took(tookMs, lane.isBackground);
   }
 
-  /** For work that is no request, between its steps: the last one took so long. Resolves when the next may begin. */
+  /**
+   * For work other than requests, to call between its steps. Charges the last step and resolves when the next may
+   * start.
+   */
   async rest(lane: Lane, tookMs: number): Promise<void> {
     this.charge(lane, tookMs);
     const waitMs = lane.isBackground ? this.background.waitMs() : 0;
@@ -139,7 +142,7 @@ export class ResourceControl {
     if (this.#waitingCount > 0) this.#wake();
   }
 
-  /** Undefined: only background work waits, and has had its time. */
+  /** Returns undefined if only background work is queued and it has used up its share. */
   #pick(): Lane | undefined {
     const byUse = ++this.#picks % FAIR_EVERY === 0;
     const mayBackground = this.background.waitMs() === 0;

@@ -1,4 +1,4 @@
-/** The jobs of commands: one that is done in one go, and one step of a long one. */
+/** The jobs for a whole command and for one step of a long command. */
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { RegionErrorResponse } from '../driver.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
@@ -67,7 +67,7 @@ export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
   }
 }
 
-/** A step of a command that goes through its keys piece by piece. */
+/** One step of a command that processes its keys in batches. */
 export class StepJob extends TxnJob {
   readonly #action: (reader: MvccReader, txn: MvccTxn) => void;
   readonly #ended: (outcome: StepOutcome) => void;

@@ -1,4 +1,4 @@
-/** KvDeleteRange: everything of `[start, end)`, whatever its version. Not transactional: nobody is asked. */
+/** KvDeleteRange: deletes all versions in `[start, end)`. It is not transactional and does not check for locks. */
 import { compareBytes } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';

@@ -1,10 +1,12 @@
-/** Requests whose timestamp the oracle may not have given: they wait until it has been asked (`txn/max-ts-limit.ts`). */
+/**
+ * Holds requests whose timestamp the TSO may not have issued until the TSO has been queried (`txn/max-ts-limit.ts`).
+ */
 import type { RegionErrorResponse } from '../driver.ts';
 import { schedulerIsBusy } from '../region-errors.ts';
 import { continueRequest, type Reply } from '../reply.ts';
 import type { ConcurrencyManager } from '../txn/concurrency-manager.ts';
 
-/** They share one question, which ends within seconds; each keeps its request's bytes alive. */
+/** Waiting requests share one TSO query, which completes within seconds. Each retains its request's bytes. */
 const WAITING_MAX = 4096;
 
 export class DoubtedRequests {
@@ -15,7 +17,9 @@ export class DoubtedRequests {
     this.#concurrency = concurrency;
   }
 
-  /** Runs the request, or answers it with the oracle's verdict on `ts`. Only after `concurrency.doubts(ts)`. */
+  /**
+   * Runs the request, or rejects it if the TSO shows that `ts` is invalid. Call only after `concurrency.doubts(ts)`.
+   */
   hold(ts: bigint, reply: Reply<RegionErrorResponse>, run: () => void): void {
     if (this.#waiting >= WAITING_MAX) {
       reply.done({ regionError: schedulerIsBusy() });

@@ -1,10 +1,11 @@
 /**
- * KvPrepareFlashbackToVersion and KvFlashbackToVersion on one region. In between it serves nobody else, except reads of older moments:
+ * KvPrepareFlashbackToVersion and KvFlashbackToVersion on one region. Between the two, the region serves only reads at
+ * earlier timestamps:
  *
- *   prepare    region refuses others | locks rolled back | first changed key locked
- *   flashback  old versions written again | first key committed | region serves everybody
+ *   prepare    block other requests | roll back locks | lock the first changed key
+ *   flashback  rewrite the old versions | commit the first key | unblock the region
  *
- * Each may be repeated, also by another leader or with newer timestamps, after whatever part of it was done.
+ * Either command can be retried after partial progress, even on another leader or with newer timestamps.
  */
 import { describeError } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
@@ -32,7 +33,7 @@ import { apiRefusal } from './txn-command.ts';
 import type { TxnRange } from './txn-range.ts';
 import type { StepOutcome, TxnScheduler } from './txn-scheduler.ts';
 
-/** Keys of one step. */
+/** The number of keys per step. */
 const STEP_KEYS = 256;
 
 interface Outcome {
@@ -40,12 +41,12 @@ interface Outcome {
   readonly error?: string | undefined;
 }
 
-/** Ends the command with this answer. */
+/** Thrown to end the command early with this outcome. */
 class Ended extends Error {
   readonly outcome: Outcome;
 
   constructor(outcome: Outcome) {
-    super('the command has its answer');
+    super('the flashback command ended early');
     this.outcome = outcome;
   }
 }
@@ -87,7 +88,7 @@ export function flashback(
   const { startTs, commitTs, version } = request;
   answer(reply, apiRefusal('flashback_to_version', request.context, api), async () => {
     if (commitTs <= startTs || startTs <= version) {
-      throw new Ended({ error: `commit_ts ${commitTs} must be above start_ts ${startTs}, and that above ${version}` });
+      throw new Ended({ error: `commit_ts ${commitTs} must be above start_ts ${startTs}, which must be above version ${version}` });
     }
     const context = request.context ?? EMPTY_CONTEXT;
     const walk = new RegionWalk(scheduler, 'flashback_to_version', flashbackContext(context), reply.receivedMs);
@@ -104,7 +105,7 @@ export function flashback(
   });
 }
 
-/** Everything but `first`. */
+/** Rewrites all changed keys except `first`. */
 async function writeAll(
   walk: RegionWalk,
   request: kvrpcpb.FlashbackToVersionRequest,
@@ -139,7 +140,7 @@ async function rollBack(walk: RegionWalk, locks: readonly LockedKey<LockOfOne>[]
       failure = result instanceof MvccFailure ? result : undefined;
     }),
   );
-  if (failure !== undefined) throw new Ended({ error: `a lock can not be rolled back: ${failure.error.kind}` });
+  if (failure !== undefined) throw new Ended({ error: `flashback failed to roll back a lock: ${failure.error.kind}` });
 }
 
 type LockOfOne = ReturnType<typeof locksOfTransactions>[number]['lock'];
@@ -164,7 +165,7 @@ async function firstChanged(
   }
 }
 
-/** Within the region and what the request names of it. */
+/** Reads the intersection of the region and the request's range. */
 async function read<T>(
   walk: RegionWalk,
   { startKey, endKey }: Range,
@@ -189,7 +190,7 @@ async function write(step: Promise<StepOutcome>): Promise<void> {
 function asOutcome({ regionError, error }: StepOutcome): Outcome {
   return error === undefined
     ? { regionError }
-    : { error: error.abort ?? error.retryable ?? 'the region can not be read' };
+    : { error: error.abort ?? error.retryable ?? 'flashback failed to read the region' };
 }
 
 function setFlashback(scheduler: TxnScheduler, context: kvrpcpb.Context, startTs: bigint): Promise<void> {
@@ -199,7 +200,7 @@ function setFlashback(scheduler: TxnScheduler, context: kvrpcpb.Context, startTs
       if (regionError === undefined) resolve();
       else reject(new Ended({ regionError }));
     };
-    if (kv.setFlashback === undefined) written({ message: 'no flashback here' });
+    if (kv.setFlashback === undefined) written({ message: 'flashback is not supported by this store' });
     else kv.setFlashback(context, startTs, { written });
   });
 }

@@ -1,26 +1,29 @@
 /**
- * Start timestamps of the transactions that were committed here last. The oldest goes when there are too many. All 64 bits count: a prewrite
- * that is taken for a late retry checks keys that it has not locked, and fails where another transaction has written one.
+ * A bounded FIFO set of the start timestamps of transactions that recently committed on this store. It stores all 64
+ * bits, because a false positive is harmful: a prewrite that is mistaken for a late retry checks keys that it has not
+ * locked, and fails if another transaction has written one.
  *
- * HOT: a commit adds one. Plain arrays of numbers: a `Set` would keep an object for each number, and finds its oldest member behind all
- * those that were deleted before.
+ * HOT: every commit adds an item. The set uses typed arrays, because a `Set` would allocate an object per timestamp and
+ * would have to skip all deleted entries to find its oldest member.
  */
 import { halvesOf } from '@tessera/codec';
 
 const FIRST_CAPACITY = 1024;
-/** Of the table: half full at most, so that a probe ends soon. */
+/** Keeps the hash table at most half full, so that probes are short. */
 const SLOTS_PER_ITEM = 2;
 
 export class KnownCommitted {
   readonly #max: number;
-  /** In the order of commit, from `#oldest` on, round the end. An item is two words, the low half first; places count words. */
+  /**
+   * A ring buffer in commit order, starting at `#oldest`. An item is two words, low half first. Offsets count words.
+   */
   #ring: Uint32Array = new Uint32Array(0);
   #oldest = 0;
   #size = 0;
-  /** Open addressing with steps of one item; 0: free. */
+  /** A hash table with linear probing. 0 marks a free slot. */
   #table: Uint32Array = new Uint32Array(0);
 
-  /** `max`: a power of two, at least 1024. */
+  /** `max` must be a power of two and at least 1024. */
   constructor(max: number) {
     this.#max = max;
   }
@@ -34,7 +37,7 @@ export class KnownCommitted {
     return isTaken(this.#table, this.#slotOf(halvesOf(startTs), 0));
   }
 
-  /** `startTs` above 0. */
+  /** `startTs` must be positive. */
   add(startTs: bigint): void {
     if (this.#size * 2 === this.#ring.length && this.#size < this.#max) this.#grow();
     const item = halvesOf(startTs);
@@ -46,7 +49,7 @@ export class KnownCommitted {
     copyItem(this.#table, this.#slotOf(item, 0), item, 0);
   }
 
-  /** Before any was forgotten, so the oldest is the first. */
+  /** The ring grows only before the first eviction, so the oldest item is at offset 0. */
   #grow(): void {
     const ring = new Uint32Array(Math.max(FIRST_CAPACITY * 2, this.#ring.length * 2));
     ring.set(this.#ring);
@@ -61,7 +64,7 @@ export class KnownCommitted {
     let free = this.#slotOf(this.#ring, this.#oldest);
     this.#oldest = (this.#oldest + 2) & (this.#ring.length - 1);
     this.#size--;
-    // Those behind it that were pushed past its slot move up, or a probe for them would end there.
+    // Backward-shift deletion: move displaced items up, or probes for them would stop at the freed slot.
     for (let at = (free + 2) & mask; isTaken(table, at); at = (at + 2) & mask) {
       const home = hashOf(table, at) & mask;
       if (((at - home) & mask) < ((at - free) & mask)) continue;
@@ -72,7 +75,7 @@ export class KnownCommitted {
     table[free + 1] = 0;
   }
 
-  /** Where the item at `from` of `words` is, or belongs. */
+  /** Returns the slot that holds, or would hold, the item at offset `from` of `words`. */
   #slotOf(words: Uint32Array, from: number): number {
     const table = this.#table;
     const mask = table.length - 1;
@@ -93,7 +96,7 @@ function copyItem(target: Uint32Array, to: number, source: Uint32Array, from: nu
   target[to + 1] = source[from + 1] as number;
 }
 
-/** Even, as places are. */
+/** The hash is even, like all item offsets. */
 function hashOf(words: Uint32Array, at: number): number {
   const mixed = Math.imul((words[at] as number) ^ Math.imul(words[at + 1] as number, 0x9e37_79b1), 0x85eb_ca6b);
   return (mixed ^ (mixed >>> 15)) << 1;

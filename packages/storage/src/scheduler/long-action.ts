@@ -1,8 +1,10 @@
 /**
- * The action of a command with thousands of keys, in steps between which the loop does other work. Its latches keep the keys as they are, and one
- * retained snapshot shows them. From the last key to the proposal nothing else runs, as with every command.
+ * Runs the action of a command with thousands of keys in steps, yielding to the event loop in between. The command's
+ * latches keep the keys unchanged, and all steps read one retained snapshot. As with every command, nothing else runs
+ * between the last key and the proposal.
  *
- * Not for one-phase and async commits: a read that comes between two of their keys would raise the timestamp above one that was given to the first.
+ * One-phase and async commits cannot use it: a read between two of their keys would raise maxTs above the commit
+ * timestamp that was computed for the first key.
  */
 import { BlockMiss } from '@tessera/engine';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
@@ -14,20 +16,23 @@ import type { KeySteps } from '../txn/key-steps.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import type { TxnScheduler } from './txn-scheduler.ts';
 
-/** With so many keys a command is long: two to four milliseconds in one go. The official clients put some hundreds into a request. */
+/**
+ * The number of keys from which a command runs in steps: two to four milliseconds of work. The official clients send a
+ * few hundred keys per request.
+ */
 export const LONG_KEYS = 512;
-/** A third of a millisecond, for prewrites. */
+/** Keys per step: a third of a millisecond for a prewrite. */
 const STEP_KEYS = 64;
 
 export interface LongJob {
   readonly txn: MvccTxn;
   readonly priority: number;
   readonly work: RequestWork | undefined;
-  /** False: the job has ended, because what it read counts no more. */
+  /** Returns false if the job has ended, for example because its reads are no longer valid. */
   goesOn(): boolean;
-  /** Begins anew, with nothing collected. Undefined: it needs none of its keys. */
+  /** Starts or restarts the action from scratch. Returns undefined if no key needs processing. */
   open(reader: MvccReader): KeySteps<object> | undefined;
-  /** `response`: of the steps. The reader has read for all of them. */
+  /** `response` is the result of the steps, and `reader` has the statistics for all of them. */
   finish(response: object | undefined, reader: MvccReader): void;
   fault(thrown: unknown): void;
 }
@@ -101,7 +106,7 @@ export class LongAction {
 
   async #load(miss: BlockMiss, changes: number): Promise<void> {
     this.#dropReader();
-    // A key of which a part was collected: all begins anew, and finds what was read until now in memory.
+    // If the current key was partly processed, restart the action. The blocks read so far are then in memory.
     if (this.#job.txn.changes !== changes) this.#keys = undefined;
     try {
       await this.#region.engine.load(miss);

@@ -1,4 +1,7 @@
-/** The transactional reads of many keys, as tasks in steps: KvBatchGet, KvScan, KvScanLock, KvBufferBatchGet, MvccGetBy*. */
+/**
+ * Transactional reads of many keys, which run in steps: KvBatchGet, KvScan, KvScanLock, KvBufferBatchGet and
+ * MvccGetBy*.
+ */
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import type { LongTask } from '../long-tasks.ts';
 import type { kvrpcpb } from '../messages.ts';
@@ -18,9 +21,11 @@ import { checkKeysInRegion, endBeyondRegion, rangeInRegion, rangeOfRegion } from
 import { type ReadWorld, rangeOfKey, type TxnLongRead } from './txn-reads.ts';
 
 /**
- * Runs `operation` with a reader of its own until it says that there is no more to do. With `memoryLocks` the reader sees the locks in the
- * leader's memory too: only who looks for locks may want that. They are those of now, which hide an older lock that the task's
- * snapshot still has; and they are pessimistic, so that no read of values minds them.
+ * Runs `operation`, with a new reader for each step, until it returns true.
+ *
+ * With `memoryLocks`, the reader also sees the leader's in-memory locks. Only commands that list locks may set it.
+ * Those locks are current, so they could hide an older lock in the task's snapshot, and they are pessimistic, so they
+ * never block a read of values.
  */
 class Steps<Response> implements LongTask<Response> {
   readonly #region: RegionSnapshot;
@@ -108,7 +113,7 @@ interface PairsResponse {
   readonly pairs?: readonly kvrpcpb.KvPairInit[] | undefined;
 }
 
-/** An error of the whole request is told twice, as TiKV does. */
+/** As in TiKV, a request-level error is reported both in `error` and as a pair. */
 const failedPairs = (error: kvrpcpb.KeyErrorInit): PairsResponse => ({ error, pairs: [{ error }] });
 
 export const kvBatchGet: TxnLongRead<kvrpcpb.BatchGetRequest, kvrpcpb.BatchGetResponseInit> = {
@@ -202,7 +207,7 @@ function asText(refusal: string | undefined): kvrpcpb.KeyErrorInit | undefined {
   return refusal === undefined ? undefined : abort(refusal);
 }
 
-/** These two answer with a text. */
+/** The two MvccGetBy* commands report errors as a string. */
 function failedText(error: kvrpcpb.KeyErrorInit): { readonly error: string } {
   return { error: error.abort ?? '' };
 }

@@ -1,9 +1,10 @@
 /**
- * Pessimistic locks that only the leader's memory knows: a lock that is lost with its leader is amended by the
- * prewrite or fails it, so it need not go through raft.
+ * In-memory pessimistic locks on the leader. They need not be replicated: if a lock is lost in a leader change, the
+ * prewrite either amends it or fails.
  *
- * A lock of the batch takes the place of the one in memory. From the proposal to its end the latter is *leaving*: still seen by
- * commands, but not written back any more, or it would come after what replaced it.
+ * A write to the lock CF replaces the in-memory lock on that key. From the proposal until its completion, the in-memory
+ * lock is *leaving*. Commands still see it, but it is no longer persisted before a leader transfer or merge, because it
+ * would then overwrite its replacement.
  */
 import { copyBytes, latin1, TransientMap } from '@tessera/base';
 import { encodeLockRecord, type LockRecord } from '@tessera/codec';
@@ -15,16 +16,16 @@ interface MemoryPessimisticLock {
   readonly key: Uint8Array;
   readonly lock: LockRecord;
   readonly sizeBytes: number;
-  /** Proposals under way that replace it. */
+  /** The number of proposals in flight that replace the lock. */
   leaving: number;
-  /** The region's version when the last of them was made. */
+  /** The region's epoch version at the last of these proposals. */
   leavingVersion: number;
 }
 
-/** Map entry, objects and strings of a lock, beside its bytes. */
+/** The memory used by a lock's map entry, objects and strings, in addition to its bytes. */
 const OVERHEAD_BYTES = 160;
 
-/** What the regions of a store have together. */
+/** The total for all regions of a store. */
 export interface MemoryLockUse {
   sizeBytes: number;
 }
@@ -61,7 +62,7 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
     }
   }
 
-  /** Adds or replaces; false, and nothing done, when they would not fit. Bytes of the locks are copied. */
+  /** Adds or replaces locks, copying their bytes. Returns false, and changes nothing, if they would exceed a limit. */
   put(locks: readonly LockedKey<LockRecord>[], limitBytes: number, allLimitBytes: number): boolean {
     let more = 0;
     for (const { key, lock } of locks) more += OVERHEAD_BYTES + 2 * key.length + lock.primary.length;
@@ -96,7 +97,7 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
     return true;
   }
 
-  /** Ids of those that `batch` replaces. */
+  /** Returns the ids of the locks that `batch` replaces. */
   replacedBy(batch: WriteBatch): readonly string[] {
     if (this.#locks.size === 0) return NONE;
     let ids: string[] | undefined;
@@ -111,7 +112,10 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
     return ids ?? NONE;
   }
 
-  /** What replaces them is proposed now, to the region in this version. Returns those that are still here. */
+  /**
+   * Marks locks as leaving, because their replacement is being proposed at this epoch version. Returns the ids that
+   * still exist.
+   */
   leave(ids: readonly string[], version: number): readonly string[] {
     if (ids.length === 0) return NONE;
     const here: string[] = [];
@@ -125,7 +129,10 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
     return here;
   }
 
-  /** The proposal was applied, or failed. Returns those it did not find: they have moved to another region. */
+  /**
+   * Called when the proposal was applied or failed. Returns the ids that were not found because they moved to another
+   * region.
+   */
   left(ids: readonly string[], applied: boolean): readonly string[] {
     let missing: string[] | undefined;
     for (const id of ids) {
@@ -142,14 +149,17 @@ export class MemoryLockTable implements MemoryPessimisticLocks {
     return missing ?? NONE;
   }
 
-  /** Adds all that stay to `batch`, as they are stored. What was proposed to an older version of the region replaces nothing: it is refused. */
+  /**
+   * Adds all locks that are not leaving to `batch`. A proposal for an older epoch version will be rejected, so it does
+   * not count as a replacement.
+   */
   writeTo(batch: WriteBatch, version: number): void {
     for (const [, { key, lock, leaving, leavingVersion }] of this.#locks) {
       if (leaving === 0 || leavingVersion < version) batch.put(CF.lock, key, encodeLockRecord(lock));
     }
   }
 
-  /** Moves those in `[start, end)` of data keys to `target`. */
+  /** Moves the locks in the data key range `[start, end)` to `target`. */
   moveRange(start: Uint8Array, end: Uint8Array, target: MemoryLockTable): void {
     const [from, to] = [latin1(start), latin1(end)];
     for (const [id, lock] of this.#locks) {

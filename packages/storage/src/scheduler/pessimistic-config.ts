@@ -1,11 +1,11 @@
-/** Settings of pessimistic transactions; all may change while running. Keys `pessimistic-txn.*`. */
+/** The `pessimistic-txn.*` settings. All of them can change at runtime. */
 export interface PessimisticTxnConfig {
-  /** How long a request waits for a lock that does not say how long. */
+  /** The lock wait timeout for a request that does not specify one. */
   waitForLockTimeoutMs: number;
   wakeUpDelayMs: number;
-  /** Locks are answered when they are on their way through raft. */
+  /** Responds to a lock request as soon as it is proposed, before it is applied. */
   pipelined: boolean;
-  /** Locks stay in the leader's memory; needs `pipelined`. */
+  /** Keeps locks in the leader's memory. Requires `pipelined`. */
   inMemory: boolean;
   peerSizeLimitBytes: number;
   instanceSizeLimitBytes: number;

@@ -1,4 +1,4 @@
-/** KvPessimisticLock: takes its locks, or waits for one that is in the way and is woken or resumed. */
+/** KvPessimisticLock: acquires its locks, or waits for a conflicting lock and is later woken or resumed. */
 import { txnDataKey } from '@tessera/codec';
 import { type KeyErrorInit, Op } from '@tessera/proto/kvrpcpb';
 import type { WaitingRequest } from '../lock-wait/lock-queue.ts';
@@ -23,12 +23,12 @@ export class PessimisticLockJob extends TxnJob implements WaitingRequest {
   readonly #request: kvrpcpb.PessimisticLockRequest;
   readonly #props: PessimisticLockProps;
   readonly #reply: Reply<kvrpcpb.PessimisticLockResponseInit>;
-  /** It has waited before: the key that it is after is free, and others wait for it. */
+  /** The request was resumed after a wait. Its key is free, and other requests may still be waiting for it. */
   readonly #resumed: boolean;
   #outcome: PessimisticLockOutcome | undefined;
-  /** Data key: free, and kept for somebody who waited longer. */
+  /** A data key that is free but reserved for an earlier waiter. */
   #keptKey: Uint8Array | undefined;
-  /** When it began to wait for a lock of another transaction, on the monotonic clock. */
+  /** The monotonic time at which the request started waiting for another transaction's lock. */
   #parkedMs = 0;
 
   constructor(
@@ -119,7 +119,7 @@ export class PessimisticLockJob extends TxnJob implements WaitingRequest {
     }
     this.#reply.done(outcome.response);
     const [error] = outcome.response.errors ?? [];
-    // Where somebody else holds the key, the others go on waiting.
+    // If another transaction holds the key, the remaining waiters keep waiting.
     if (error !== undefined && error.locked === undefined) this.#passOn();
   }
 
@@ -133,7 +133,7 @@ export class PessimisticLockJob extends TxnJob implements WaitingRequest {
     this.#passOn();
   }
 
-  /** A resumed request that takes no lock after all leaves the key to the next one. */
+  /** If a resumed request does not acquire the lock, wakes the next waiter. */
   #passOn(): void {
     if (this.#resumed) this.scheduler.waits.releaseAgain(txnDataKey(this.keys[0] as Uint8Array));
   }

@@ -1,6 +1,6 @@
 /**
- * Commands that work through all of a region, one latched write after another: KvResolveLock and KVPessimisticRollback without
- * keys. Each step finds keys without latches, then judges them again under latches, on a new snapshot.
+ * Commands that process a whole region in a series of latched writes: KvResolveLock and KVPessimisticRollback without
+ * keys. Each step finds keys without latches and then rechecks them under latches, on a new snapshot.
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import type { kvrpcpb } from '../messages.ts';
@@ -35,7 +35,7 @@ async function resolvePart(
   const walk = new RegionWalk(scheduler, 'resolve_lock', request.context, receivedMs, prefix);
   for (let from: Uint8Array | undefined; ; ) {
     const read = await walk.read((reader, { lower, upper }) => {
-      // A pessimistic lock that only memory knows belongs to a transaction that is alive, and goes with its leader.
+      // Ignore in-memory pessimistic locks. They belong to live transactions and disappear with the leader.
       reader.memoryLocks = undefined;
       return locksToResolve(reader, statuses, from ?? lower, upper);
     });

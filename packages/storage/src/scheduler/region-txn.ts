@@ -1,9 +1,9 @@
 /**
- * What a store knows in memory of the regions that it leads, for transactions: pessimistic locks that are nowhere else, and
- * whether maxTs covers all that former leaders have served.
+ * The in-memory transaction state of the regions that a store leads: in-memory pessimistic locks, and whether maxTs
+ * covers all reads that earlier leaders served.
  *
- * A new leader does not know at which timestamps its forerunner was read, so it asks the oracle for one that is above all of
- * them; until then async commit and 1PC are refused, which choose their commit timestamp from maxTs.
+ * A new leader does not know the timestamps of the reads that its predecessor served, so it fetches a newer one from
+ * the TSO. Until then it rejects async commit and 1PC, which derive their commit timestamp from maxTs.
  */
 import type { Logger } from '@tessera/base';
 import { dataEndKey, dataKey, type LockRecord } from '@tessera/codec';
@@ -18,39 +18,49 @@ import type { TxnEnv } from '../txn/mvcc-txn.ts';
 import { MemoryLockTable, type MemoryLockUse } from './memory-locks.ts';
 import type { PessimisticTxnConfig } from './pessimistic-config.ts';
 
-/** A region is no use for async commit meanwhile, and the oracle is away at most for a few seconds. */
+/**
+ * The retry interval is short, because async commit is unavailable meanwhile and TSO outages usually last only seconds.
+ */
 const SYNC_RETRY_MS = 100;
-/** A transfer of leadership that has not happened by then will not (TiKV: 5 ticks of 2 s). */
+/** A leader transfer that has not completed by this time has failed (TiKV: 5 ticks of 2 s). */
 const TRANSFER_MS = 10_000;
 
-/** Events of regions in their order. Called inside a turn of the regions: nothing here calls back into them at once. */
+/**
+ * Receives region events in order. They are delivered while the raftstore is processing, so implementations must not
+ * call back into it synchronously.
+ */
 export interface RegionObserver {
-  /** `leader` is a peer id, 0 when none is known; `peerId` is this store's peer. */
+  /** `leader` is a peer id, or 0 if unknown. `peerId` is this store's peer. */
   leaderChanged(region: metapb.Region, peerId: number, leader: number, term: number): void;
-  /** Members or range changed. */
+  /** The region's membership or range changed. */
   regionChanged(region: metapb.Region): void;
-  /** `derived` keeps the id; `created` have peers on this store. */
+  /** `derived` keeps the region id. The regions in `created` have peers on this store. */
   split(derived: metapb.Region, created: readonly metapb.Region[]): void;
-  /** `target` is what became of it and `source`, which ends next. */
+  /** `target` is the merged region. `source` is destroyed next. */
   merged(target: metapb.Region, source: metapb.Region): void;
   destroyed(regionId: number, peerId: number): void;
   /**
-   * Leadership is about to go elsewhere. What this returns must be proposed before that; from now on locks go through raft. Undefined:
-   * nothing to propose.
+   * Called before a leader transfer. The returned batch, if any, must be proposed before the transfer. From now on,
+   * pessimistic locks go through Raft.
    */
   beforeTransfer(regionId: number): WriteBatch | undefined;
-  /** The same, as the region is about to become a part of another: until `mergeOver`, or its end. */
+  /**
+   * Like `beforeTransfer`, before the region is merged into another. It lasts until `mergeOver` or the region's
+   * removal.
+   */
   beforeMerge(regionId: number): WriteBatch | undefined;
   mergeOver(regionId: number): void;
-  /** A replica is about to read: its leader makes the read known, and says which lock in its memory stops it. */
+  /**
+   * Called on the leader for a replica read. Raises maxTs and returns the in-memory lock that blocks the read, if any.
+   */
   readIndex(regionId: number, request: ReadIndexRequest): kvrpcpb.LockInfo | undefined;
 }
 
-/** Told of what happens to regions. */
+/** Is notified of region changes. */
 export interface RegionListener {
-  /** Contexts of this region's requests may not fit any more. Called outside of the regions' turn. */
+  /** The contexts of this region's requests may no longer be valid. Called asynchronously. */
   changed(regionId: number): void;
-  /** Whether this store leads the region of the smallest key. */
+  /** Reports whether this store leads the first region. */
   leadsFirst(leads: boolean): void;
 }
 
@@ -58,18 +68,18 @@ export class RegionTxn implements TxnEnv {
   readonly concurrency: ConcurrencyManager;
   readonly isKnownCommitted: (startTs: bigint) => boolean;
   readonly locks: MemoryLockTable;
-  /** 0: this store does not lead the region. */
+  /** 0 if this store does not lead the region. */
   term = 0;
   region: metapb.Region | undefined;
   peerId = 0;
   maxTsSynced = false;
-  /** How often maxTs had to be asked for anew. */
+  /** The number of times that maxTs had to be synced again. */
   syncs = 0;
-  /** Locks go through raft until then, on the monotonic clock. */
+  /** Pessimistic locks go through Raft until this monotonic time. */
   transferUntilMs = 0;
-  /** And while the region is about to become a part of another. */
+  /** Pessimistic locks also go through Raft while the region is being merged into another. */
   merging = false;
-  /** Regions that were split from this one, whose locks may have been here. */
+  /** The regions that were split off from this one and may have taken over its locks. */
   readonly offspring: number[] = [];
 
   constructor(concurrency: ConcurrencyManager, isKnownCommitted: (startTs: bigint) => boolean, locks: MemoryLockTable) {
@@ -78,7 +88,7 @@ export class RegionTxn implements TxnEnv {
     this.locks = locks;
   }
 
-  /** The term, once maxTs covers what former leaders have served; 0 before. */
+  /** The term once maxTs covers the reads of earlier leaders, and 0 before that. */
   get syncedTerm(): number {
     return this.maxTsSynced ? this.term : 0;
   }
@@ -90,7 +100,7 @@ export interface RegionTxnOptions {
   readonly concurrency: ConcurrencyManager;
   readonly pessimistic: PessimisticTxnConfig;
   readonly isKnownCommitted: (startTs: bigint) => boolean;
-  /** A timestamp from the oracle; rejects when it cannot be reached. */
+  /** Fetches a timestamp from the TSO. Rejects if it is unreachable. */
   readonly timestamp: () => Promise<bigint>;
   readonly defer: (task: () => void) => void;
   readonly listener: RegionListener;
@@ -100,11 +110,11 @@ export interface RegionTxnOptions {
 export class RegionTxns implements RegionObserver {
   readonly #options: RegionTxnOptions;
   readonly #regions = new Map<number, RegionTxn>();
-  /** Locks of regions that were split from ours and have no leader yet. */
+  /** The locks of newly split regions that have no leader yet. */
   readonly #orphans = new Map<number, MemoryLockTable>();
   readonly #unled: RegionTxn;
   readonly use: MemoryLockUse = { sizeBytes: 0 };
-  /** Pessimistic locks that were kept in memory, and those that did not fit. */
+  /** Counts the lock requests that were kept in memory and those that did not fit. */
   readonly kept = { success: 0, full: 0 };
   #closed = false;
 
@@ -117,7 +127,7 @@ export class RegionTxns implements RegionObserver {
     return new RegionTxn(this.#options.concurrency, this.#options.isKnownCommitted, locks);
   }
 
-  /** Of a region that this store does not lead, one that promises nothing. */
+  /** For a region that this store does not lead, returns a placeholder with term 0. */
   of(regionId: number): RegionTxn {
     return this.#regions.get(regionId) ?? this.#unled;
   }
@@ -126,7 +136,10 @@ export class RegionTxns implements RegionObserver {
     return this.#regions.values();
   }
 
-  /** Keeps pessimistic locks in memory; false: they must be written. Under their latches, on the snapshot that they came from. */
+  /**
+   * Keeps pessimistic locks in memory. Returns false if they must be persisted instead. The caller holds their latches
+   * and passes the snapshot on which they were acquired.
+   */
   keep(region: RegionTxn, locks: readonly LockedKey<LockRecord>[], snapshot: RegionSnapshot): boolean {
     const { pessimistic } = this.#options;
     if (!pessimistic.inMemory || !pessimistic.pipelined || region.term === 0 || region.term !== snapshot.term)
@@ -139,12 +152,15 @@ export class RegionTxns implements RegionObserver {
     return fit;
   }
 
-  /** Leadership is being handed over, or the region: a lock that is proposed now may well be dropped, so it counts when it has been applied. */
+  /**
+   * Returns whether a leader transfer or merge is in progress. A proposed lock is then likely to be dropped, so it is
+   * acknowledged only after it has been applied.
+   */
   isLeaving(region: RegionTxn): boolean {
     return region.merging || this.#options.clock.monotonicMs() < region.transferUntilMs;
   }
 
-  /** The proposal that made locks of `region` leave has been applied, or has failed. */
+  /** Called when the proposal that replaces these locks of `region` has been applied or has failed. */
   left(region: RegionTxn, ids: readonly string[], applied: boolean): void {
     if (ids.length === 0) return;
     let missing = region.locks.left(ids, applied);
@@ -165,13 +181,13 @@ export class RegionTxns implements RegionObserver {
   regionChanged(region: metapb.Region): void {
     const known = this.#regions.get(region.id);
     if (known !== undefined) known.region = region;
-    // Whoever holds them will not find them: nothing of theirs may be committed any more.
+    // A flashback aborts all transactions in progress, so their holders must not find these locks.
     if (region.isInFlashback) known?.locks.clear();
     this.#tell(region.id);
     this.#checkFirst();
   }
 
-  /** The regions that were made elect leaders of their own, and are heard of then. */
+  /** The new regions elect their own leaders, which is reported separately. */
   split(derived: metapb.Region, created: readonly metapb.Region[]): void {
     const parent = this.#regions.get(derived.id);
     if (parent !== undefined) {
@@ -187,7 +203,7 @@ export class RegionTxns implements RegionObserver {
     this.#checkFirst();
   }
 
-  /** What the leader of the source has served is not known here: as for a new leader. */
+  /** The reads that the source's leader served are unknown here, so maxTs is synced again, as for a new leader. */
   merged(target: metapb.Region): void {
     const region = this.#regions.get(target.id);
     if (region === undefined) return;
@@ -244,14 +260,14 @@ export class RegionTxns implements RegionObserver {
     void this.#syncMaxTs(region.id, led);
   }
 
-  /** Somebody else leads, or nobody will: what came here with a split is lost. */
+  /** Another peer leads, or the region is destroyed. Any locks inherited from a split are dropped. */
   #follow(regionId: number): void {
     this.#orphans.get(regionId)?.clear();
     this.#orphans.delete(regionId);
     this.#unlead(regionId);
   }
 
-  /** Nobody leads: a region made by a split campaigns so, and its locks wait for the outcome. */
+  /** There is no leader. A newly split region is in this state while it campaigns, so its inherited locks are kept. */
   #unlead(regionId: number): void {
     this.#drop(regionId);
     this.#tell(regionId);
@@ -284,11 +300,11 @@ export class RegionTxns implements RegionObserver {
       try {
         const ts = await timestamp();
         concurrency.updateMaxTs(ts);
-        // One that was asked for before the last merge does not cover it.
+        // A timestamp that was requested before the last merge does not cover that merge.
         if (region.term !== 0 && region.syncs === syncs) region.maxTsSynced = true;
         return;
       } catch (error) {
-        log.warn?.('no timestamp for a new leader: async commit and 1PC have to wait', { region: regionId, error });
+        log.warn?.('failed to sync max_ts with PD for a new leader; async commit and 1PC are unavailable until it succeeds', { region: regionId, error });
         await sleep(clock, SYNC_RETRY_MS);
       }
     }

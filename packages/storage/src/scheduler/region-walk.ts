@@ -1,4 +1,6 @@
-/** A command's way through all of a region: reads without latches, and writes under the latches of what they found. */
+/**
+ * Iterates a command over a whole region: it reads without latches, then writes under the latches of the keys it found.
+ */
 import { compareBytes, EMPTY_BYTES, prefixEnd } from '@tessera/base';
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import { runRead } from '@tessera/engine';
@@ -21,7 +23,7 @@ export class RegionWalk {
   readonly #kind: TxnCommandKind;
   readonly #prefix: Uint8Array;
 
-  /** `prefix`: of the user's keys that it goes through; empty: all. */
+  /** `prefix` restricts the command to user keys with that prefix. An empty prefix matches all keys. */
   constructor(
     scheduler: TxnScheduler,
     kind: TxnCommandKind,
@@ -36,12 +38,14 @@ export class RegionWalk {
     this.#receivedMs = receivedMs;
   }
 
-  /** Others run before a read that follows another one: in memory both would be done in the same turn. */
+  /**
+   * Yields to the event loop between two reads, which would otherwise run in one iteration if their data is in memory.
+   */
   pause(): Promise<void> {
     return new Promise((resolve) => this.#scheduler.options.tasks.defer(resolve));
   }
 
-  /** Reads without latches; undefined with the outcome in `failure` when the region refuses. */
+  /** Reads without latches. Returns `failure` if the region rejects the read or the read fails. */
   async read<T>(
     operation: (reader: MvccReader, range: TxnRange) => T,
   ): Promise<{ readonly found: T } | { readonly failure: StepOutcome }> {
@@ -52,7 +56,7 @@ export class RegionWalk {
       granted.kind === 'wait'
         ? await new Promise<RegionSnapshot | RegionRefusal>((resolve) => {
             granted.onReady((ready) => {
-              // Until the promise is heard the turn may be over.
+              // Retain the snapshot now, because it may expire before the promise's continuation runs.
               if (ready.kind === 'snapshot') ready.retain();
               resolve(ready);
             });
@@ -90,7 +94,7 @@ export class RegionWalk {
   }
 }
 
-/** What of the range begins with `prefix`. */
+/** Returns the part of the range whose keys start with `prefix`. */
 function within({ lower, upper }: TxnRange, prefix: Uint8Array): TxnRange {
   if (prefix.length === 0) return { lower, upper };
   const first = txnDataKey(prefix);

@@ -1,6 +1,7 @@
 /**
- * The reader that all of one turn share, as they share a snapshot: one cursor, which stands near the place where the next one looks. Dropped
- * when the turn ends: what it refers to must not outlive the snapshot for long.
+ * A reader shared by all requests of one event-loop iteration, which also share a snapshot. Its iterator is often
+ * already near the next key. It is dropped at the end of the iteration, so that it does not outlive the snapshot for
+ * long.
  */
 import type { EngineSnapshot } from '@tessera/engine';
 import type { Tasks } from '@tessera/env';
@@ -21,7 +22,7 @@ export class TurnReader {
     this.#tasks = tasks;
   }
 
-  /** For a request that begins to read. */
+  /** Returns the reader for a request that is about to read. */
   of(snapshot: EngineSnapshot): MvccReader {
     markReads();
     const shared = this.#reader;
@@ -35,7 +36,7 @@ export class TurnReader {
     return reader;
   }
 
-  /** A read of it has failed: where its cursor is nobody knows. */
+  /** Discards the reader. Call it after a failed read, which leaves the iterator's position undefined. */
   drop(): void {
     this.#reader = undefined;
   }

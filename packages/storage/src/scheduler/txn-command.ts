@@ -1,4 +1,4 @@
-/** What every transactional command shares: its name, and the checks made before a region is asked. */
+/** What all transactional commands share: their names and the checks that run before the region is involved. */
 import { encodeBytes, encodedBytesLength } from '@tessera/codec';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import { ApiCheck, keyTooLarge, type RefusalForm, type StorageApi } from '../api-check.ts';
@@ -46,14 +46,14 @@ const shown = (key: Uint8Array): Uint8Array => encodeBytes(key);
 const check = new ApiCheck(false, shown, 'abort');
 const textCheck = new ApiCheck(false, shown, 'text');
 
-/** Commands whose keys or ranges TiKV looks at; the others only need a version that the store serves. */
+/** The write commands whose keys TiKV checks. For the rest, only the API version is checked. */
 const CHECKS_KEYS: ReadonlySet<TxnCommandKind> = new Set(['prewrite', 'flush', 'acquire_pessimistic_lock']);
 
 function asAbort(text: string | undefined): KeyErrorInit | undefined {
   return text === undefined ? undefined : abort(text);
 }
 
-/** For commands whose keys nobody looks at. */
+/** For commands whose keys are not checked. */
 export function checkTxnApi(
   kind: TxnCommandKind,
   context: kvrpcpb.Context | undefined,
@@ -62,7 +62,7 @@ export function checkTxnApi(
   return asAbort(check.version(kind, context, api));
 }
 
-/** Of a command that writes `keys`. */
+/** For a command that writes `keys`. */
 export function checkWriteApi(
   kind: TxnCommandKind,
   context: kvrpcpb.Context | undefined,
@@ -90,7 +90,7 @@ export function checkGetApi(
   return asAbort(check.key('get', context, api, key));
 }
 
-/** As {@link checkTxnApi}, of a command that answers with a text. */
+/** Like {@link checkTxnApi}, for a command that reports errors as a string. */
 export function apiRefusal(
   kind: TxnCommandKind,
   context: kvrpcpb.Context | undefined,
@@ -99,7 +99,7 @@ export function apiRefusal(
   return textCheck.version(kind, context, api);
 }
 
-/** Why a range cannot be deleted, as a text. */
+/** Returns the error message if the range cannot be deleted. */
 export function deleteRangeRefusal(
   { context, startKey, endKey }: kvrpcpb.DeleteRangeRequest,
   api: StorageApi,
@@ -112,7 +112,7 @@ export function deleteRangeRefusal(
   );
 }
 
-/** `end` undefined: open. */
+/** An undefined `end` is unbounded. */
 export function checkRangeApi(
   kind: TxnCommandKind,
   context: kvrpcpb.Context | undefined,
@@ -123,7 +123,7 @@ export function checkRangeApi(
   return asAbort(check.range(kind, context, api, start, end));
 }
 
-/** The limit holds for the encoded key, as in TiKV: about 7,280 bytes of a user's key where the limit is 8,192. */
+/** As in TiKV, the limit applies to the encoded key. A limit of 8,192 allows user keys of about 7,280 bytes. */
 function tooLarge(form: RefusalForm, key: Uint8Array, limit: number): string | undefined {
   const size = encodedBytesLength(key.length);
   return size > limit ? keyTooLarge(form, size, limit) : undefined;

@@ -1,12 +1,13 @@
 /**
- * One command that changes data, from its latches to its answer:
+ * The life cycle of one transactional write command:
  *
- *   latches -> region's snapshot -> action, again after a miss -> locks published -> proposal -> applied -> answer, latches
+ *   latches -> snapshot -> action (retried after a block miss) -> publish locks -> propose -> applied -> respond,
+ *   unlatch
  *
- * From the action to the proposal nothing else runs: so no read can come between the commit timestamp that was chosen and the
- * lock that tells of it, and all jobs can share one batch.
+ * Nothing else runs between the action and the proposal. No read can therefore come between choosing a commit timestamp
+ * and publishing the lock, and all jobs can share one write batch.
  *
- * HOT: no promise and no closure while data is in memory and leadership is sure.
+ * HOT: allocates no promise and no closure while the data is in memory and leadership is confirmed.
  */
 import { assert } from '@tessera/base';
 import { BlockMiss, runRead, WriteBatch } from '@tessera/engine';
@@ -28,7 +29,7 @@ import { checkKeysInRegion } from './txn-range.ts';
 import type { TxnScheduler } from './txn-scheduler.ts';
 import { KIND_INDEX } from './txn-stats.ts';
 
-/** Where a job comes from. */
+/** The request that a job belongs to. */
 export interface JobOrigin {
   readonly kind: TxnCommandKind;
   readonly context: kvrpcpb.Context | undefined;
@@ -40,24 +41,24 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   readonly kind: TxnCommandKind;
   readonly context: kvrpcpb.Context;
   readonly receivedMs: number;
-  /** User keys that it latches. */
+  /** The user keys that the job latches. */
   readonly keys: readonly Uint8Array[];
   latched: Latched | undefined;
-  /** Flow control applies. */
+  /** Whether flow control applies. */
   mayBeRefused = true;
   readonly #startTs: bigint;
   readonly #borrows: boolean;
   #txn: MvccTxn | undefined;
-  /** Kept alive for the answer. */
+  /** The snapshot, retained because the response borrows from it. */
   #retained: RegionSnapshot | undefined;
   #writtenBytes = 0;
-  /** Ids of pessimistic locks in memory that the proposal replaces. */
+  /** The ids of the in-memory pessimistic locks that the proposal replaces. */
   #leaving: readonly string[] = [];
-  /** Those of a write that flow control holds back. */
+  /** The same ids while flow control delays the write. */
   #held: readonly string[] | undefined;
   #region: RegionTxn | undefined;
   #regionTerm = 0;
-  /** When the write was handed to its region, on the monotonic clock. */
+  /** The monotonic time at which the write was submitted to its region. */
   #handedMs = 0;
   #answered = false;
   #ended = false;
@@ -78,23 +79,25 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     this.#borrows = borrows;
   }
 
-  /** Repeatable: reads, and collects what is to be written. */
+  /** Reads and collects the changes to write. May be run more than once. */
   protected abstract act(reader: MvccReader, txn: MvccTxn): void;
-  /** As {@link act}, for an action that can go through its keys in steps; undefined: it needs none of them. */
+  /**
+   * Like {@link act}, for an action that can process its keys in steps. Returns undefined if no key needs processing.
+   */
   protected open?(reader: MvccReader, txn: MvccTxn): KeySteps<object> | undefined;
-  /** What the steps have answered. */
+  /** Receives the result of the steps. */
   protected opened?(response: object | undefined): void;
   protected get isStepwise(): boolean {
     return false;
   }
 
-  /** What the action collected has been written, or there was nothing. */
+  /** Called when the action's changes have been written, or if there were none. */
   protected abstract done(): void;
   protected abstract refused(error: RegionError): void;
-  /** A fault. */
+  /** Called with the error for an exception. */
   protected abstract failed(error: kvrpcpb.KeyErrorInit): void;
 
-  /** Of the request, where its answer tells what it cost. */
+  /** The request's cost, if its response reports one. */
   protected get work(): RequestWork | undefined {
     return undefined;
   }
@@ -124,7 +127,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     wait.onReady((ready) => {
       const { work } = this;
       noteSnapshot(work, wait, beganMs, clock.monotonicMs());
-      // What is spent on a write is added up where it happens.
+      // A write's processing time is accumulated separately, in `#propose`.
       if (work?.times !== undefined) work.times.startedMs = -1;
       try {
         this.#runOn(ready);
@@ -183,7 +186,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     }).start();
   }
 
-  /** The cold way: with loads in between. */
+  /** The slow path, which loads missing blocks and retries. */
   async #attemptAgain(region: RegionSnapshot): Promise<void> {
     region.retain();
     const { clock } = this.scheduler.options;
@@ -219,7 +222,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     this.#propose(region, reader, startedMs);
   }
 
-  /** In the very step in which the action ended. */
+  /** Must be called synchronously after the action. */
   #propose(region: RegionSnapshot, reader: MvccReader, startedMs: number): void {
     const { scheduler } = this;
     const { regions, options } = scheduler;
@@ -258,7 +261,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     scheduler.writingBytes += this.#writtenBytes;
     const kv = this.mayBeRefused ? options.kv : (options.direct ?? options.kv);
     kv.write(this.context, txn.batch, this, region.term);
-    // A lock that is lost on its way is amended by the prewrite, or fails it.
+    // Pipelined locking: if the lock is lost, the prewrite either amends it or fails.
     if (pipelined && !this.#ended && this.#held === undefined) {
       this.#answered = true;
       this.done();
@@ -266,19 +269,23 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   }
 
   /**
-   * Whether the locks in memory are still those that belong to the snapshot. While a load was under way they may have gone with the lead, into
-   * a proposal that the snapshot is too old for: what is not found is no answer then, not even without a write.
+   * Returns whether the in-memory locks still match the snapshot. During a block load, a leader change may have moved
+   * them into a proposal that the snapshot does not include. A missing lock then proves nothing, even if the command
+   * writes nothing.
    */
   #knowsLocks(): boolean {
     return (this.#region as RegionTxn).term === this.#regionTerm;
   }
 
   #leave(locks: readonly string[]): void {
-    // The region takes the write only in this very version.
+    // The region accepts the write only at this epoch version.
     this.#leaving = (this.#region as RegionTxn).locks.leave(locks, this.context.regionEpoch?.version ?? 0);
   }
 
-  /** Until the proposal the locks stay: a merge or a new leader has to learn of them, and the write may well be refused after that. */
+  /**
+   * The locks are not leaving until the write is proposed. A merge or a new leader must still get them, and the write
+   * is likely to be rejected after that.
+   */
   held(): void {
     this.#held = this.#leaving;
     this.#leaving = [];
@@ -341,7 +348,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   }
 }
 
-/** Writes are the leader's, whatever the context asks for. */
+/** Writes always go to the leader, so the replica read and stale read flags are cleared. */
 function contextOfWrite(context: kvrpcpb.Context | undefined): kvrpcpb.Context {
   if (context === undefined) return EMPTY_CONTEXT;
   return context.replicaRead || context.staleRead ? { ...context, replicaRead: false, staleRead: false } : context;

@@ -1,4 +1,6 @@
-/** User keys and ranges of transactional requests, checked against their region, whose borders are encoded keys. */
+/**
+ * Checks the user keys and ranges of transactional requests against their region, whose boundaries are encoded keys.
+ */
 import { compareBytes, toHex } from '@tessera/base';
 import { compareEncoded, dataEndKey, dataKey, encodeBytes, keyAtBorder } from '@tessera/codec';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
@@ -6,7 +8,7 @@ import type { kvrpcpb, metapb } from '../messages.ts';
 import type { RegionError } from '../raft-kv.ts';
 import { keyNotInRegion } from '../region-errors.ts';
 
-/** Data keys, half open. */
+/** A half-open range of data keys. */
 export interface TxnRange {
   readonly lower: Uint8Array;
   readonly upper: Uint8Array;
@@ -19,7 +21,7 @@ export function checkKeyInRegion(key: Uint8Array, region: metapb.Region): Region
   return isInside ? undefined : keyNotInRegion(encodeBytes(key), region);
 }
 
-/** The error of the first key that the region does not hold. */
+/** Returns the error for the first key that is outside the region. */
 export function checkKeysInRegion(keys: readonly Uint8Array[], region: metapb.Region): RegionError | undefined {
   for (let i = 0; i < keys.length; i++) {
     const error = checkKeyInRegion(keys[i] as Uint8Array, region);
@@ -28,14 +30,14 @@ export function checkKeysInRegion(keys: readonly Uint8Array[], region: metapb.Re
   return undefined;
 }
 
-/** All of a region. */
+/** Returns the whole range of a region. */
 export function rangeOfRegion(region: metapb.Region): TxnRange {
   return { lower: dataKey(region.startKey), upper: dataEndKey(region.endKey) };
 }
 
 /**
- * Why a scan to `end` cannot be answered: it would have to end at the region's border, and look as if nothing came behind it. Clients that know the
- * region ask for no more than it has.
+ * Returns an error if a scan's end key is beyond the region. The scan would stop at the boundary, and the result would
+ * look complete. Clients that know the region never request more than its range.
  */
 export function endBeyondRegion(
   { startKey, endKey, reverse }: kvrpcpb.ScanRequest,
@@ -43,7 +45,7 @@ export function endBeyondRegion(
 ): KeyErrorInit | undefined {
   if (endKey.length === 0) return undefined;
   const border = reverse ? region.startKey : region.endKey;
-  // By keys: a border may be that of raw pairs, at which no encoded key ends.
+  // Compare user keys, because a boundary created for raw keys need not be a valid encoded key.
   const order = border.length === 0 ? 0 : compareBytes(endKey, keyAtBorder(border));
   if (reverse ? order >= 0 : order <= 0) return undefined;
   const [start, end] = [encodeBytes(startKey), encodeBytes(endKey)];
@@ -56,8 +58,8 @@ export function endBeyondRegion(
 const shownKey = (key: Uint8Array): string => toHex(key).toUpperCase();
 
 /**
- * `[start, end)` of user keys, backwards `[end, start)`, cut at the region's borders. An absent bound is open. Where the walk
- * begins must be in the region.
+ * Returns the user key range `[start, end)`, or `[end, start)` in reverse, clipped to the region. An absent bound is
+ * unbounded. The scan must start within the region.
  */
 export function rangeInRegion(
   start: Uint8Array | undefined,
@@ -68,7 +70,7 @@ export function rangeInRegion(
   const all = rangeOfRegion(region);
   const from = start === undefined ? undefined : encodeBytes(start);
   if (start !== undefined && from !== undefined) {
-    // At the end, too, where a walk backwards starts.
+    // The region's end key is also allowed, because a reverse scan starts there.
     const isBeyond = region.endKey.length > 0 && compareBytes(start, keyAtBorder(region.endKey)) > 0;
     if (isBeyond || compareBytes(from, region.startKey) < 0) return { regionError: keyNotInRegion(from, region) };
   }

@@ -1,8 +1,8 @@
 /**
- * Runs transactional reads: makes the read known to the store, asks the region, reads. Data in memory and a sure leader make a
- * point read one synchronous run; scans and batches go on in steps.
+ * Executes transactional reads: raises maxTs, obtains a region snapshot and reads. A point read is synchronous if its
+ * data is in memory and leadership is confirmed. Scans and batch gets run in steps.
  *
- * HOT: no promise and no closure on the way of a KvGet whose data is in memory.
+ * HOT: a KvGet whose data is in memory allocates no promise and no closure.
  */
 import { assert, concatBytes, describeError, EMPTY_BYTES } from '@tessera/base';
 import { encodeBytes, txnDataKey } from '@tessera/codec';
@@ -32,15 +32,15 @@ const { RC } = kvrpcpb.IsolationLevel;
 export interface TxnLongRead<Request extends TxnRequest, Response extends object> {
   readonly kind: TxnCommandKind;
   checkApi(request: Request, api: StorageApi): kvrpcpb.KeyErrorInit | undefined;
-  /** What may come before the region's snapshot only. The failure answers the request. */
+  /** The work that must precede the snapshot. A returned error becomes the response. */
   prepare(request: Request, env: TxnEnv): kvrpcpb.KeyErrorInit | undefined;
-  /** At which it reads; undefined for what reads locks, which cannot be stale. */
+  /** Returns the read timestamp, or undefined for commands that read locks, which cannot be stale reads. */
   readTs(request: Request): bigint | undefined;
-  /** To which it raises maxTs, when that is something else. */
+  /** Returns the value to which the command raises maxTs, if that is not the read timestamp. */
   raises?(request: Request): bigint;
-  /** User keys that it reads, for a replica whose leader must look at them; an empty end is open. */
+  /** Returns the user key ranges that the leader must check for a replica read. An empty end is unbounded. */
   ranges(request: Request): readonly kvrpcpb.KeyRangeInit[];
-  /** The answer when the request cannot run here. */
+  /** Returns the task, or the response if the request cannot run. */
   open(
     request: Request,
     region: RegionSnapshot,
@@ -48,16 +48,16 @@ export interface TxnLongRead<Request extends TxnRequest, Response extends object
     work: RequestWork | undefined,
   ): LongTask<Response> | Response | RegionErrorResponse;
   failed(error: kvrpcpb.KeyErrorInit): Response;
-  /** Why the store is busy when too many long reads are under way; absent: the reason of KV reads. */
+  /** The ServerIsBusy reason when the read pool is full. The default is that of KV reads. */
   readonly fullText?: string;
 }
 
-/** What a task reads with beside its region. */
+/** The store-level context of a read task. */
 export interface ReadWorld {
   readonly env: TxnEnv;
-  /** A reader that sees the locks in the leader's memory too. */
+  /** Returns a reader that also sees the leader's in-memory locks. */
   readerOf(region: RegionSnapshot): MvccReader;
-  /** Counts what a reader has done in a region. */
+  /** Records a reader's statistics for a region. */
   count(reader: Pick<MvccReader, 'stats'>, region: RegionSnapshot, work?: RequestWork): void;
 }
 
@@ -65,7 +65,7 @@ export interface TxnReadOptions extends DriverOptions {
   readonly api: StorageApi;
   readonly world: ReadWorld;
   readonly stats: TxnStats;
-  /** Below which everything of the region is settled on this store; 0: not known. */
+  /** Returns the region's safe timestamp on this store, or 0 if it is unknown. */
   safeTs(regionId: number): bigint;
   /** Whether this store leads the region. */
   leads(regionId: number): boolean;
@@ -83,7 +83,7 @@ export class TxnReads {
     this.#turnReader = new TurnReader(options.tasks);
   }
 
-  /** Long reads under way. */
+  /** The number of long reads in progress. */
   get running(): number {
     return this.#longTasks.pool.running;
   }
@@ -98,7 +98,7 @@ export class TxnReads {
     else this.#get(request, reply);
   }
 
-  // Closures stand in methods of their own: where one captures a parameter, every call pays for it.
+  // Closures are kept in separate methods, because capturing a parameter slows down every call of the enclosing method.
   #getLater(request: kvrpcpb.GetRequest, reply: Reply<kvrpcpb.GetResponseInit>): void {
     this.#options.doubted.hold(request.version, reply, () => this.#get(request, reply));
   }
@@ -132,10 +132,10 @@ export class TxnReads {
     });
   }
 
-  /** `ranges`: those that the leader of a replica must look at. */
+  /** `ranges` are the ranges that the leader must check for a replica read. */
   #ask(context: kvrpcpb.Context, readTs: bigint | undefined, ranges: readonly kvrpcpb.KeyRangeInit[]): ReadGrant {
     const { kv, safeTs, stats } = this.#options;
-    // Nobody is told of a stale read: a commit below it must be impossible already.
+    // A stale read does not raise maxTs, so a commit below its timestamp must already be impossible.
     if (context.staleRead && readTs !== undefined) {
       const safe = safeTs(context.regionId);
       if (readTs <= safe) return kv.readLocal(context, readTs);
@@ -143,7 +143,7 @@ export class TxnReads {
       if (answer === undefined) stats.earlyReads++;
       return answer ?? notReady(context, safe);
     }
-    // The leader must know of it, and may know a lock that no replica has: it might commit below this read.
+    // The leader must raise maxTs, and may have an unreplicated lock that could commit below this read.
     if (context.replicaRead && readTs !== undefined && context.isolationLevel !== RC) {
       return kv.read(context, { startTs: readTs, keyRanges: ranges.map(encodedRange) }, readTs);
     }
@@ -151,8 +151,9 @@ export class TxnReads {
   }
 
   /**
-   * A stale read that comes too early, where this store leads: it is answered as any read of the leader, so that the client need not come again. Then
-   * it must be known like one, or a later commit might come below it; so one from the future is not taken.
+   * Serves a stale read above the safe timestamp as a normal read if this store is the leader, which saves the client a
+   * retry. It must then raise maxTs, or a later commit could get a lower timestamp. A timestamp from the future is not
+   * accepted.
    */
   #askAsLeader(context: kvrpcpb.Context, readTs: bigint): ReadGrant | undefined {
     const { kv, leads, world } = this.#options;
@@ -161,7 +162,7 @@ export class TxnReads {
     return kv.read({ ...context, staleRead: false, replicaRead: false }, undefined, readTs);
   }
 
-  /** A stale read raises nothing on its way in. */
+  /** A stale read does not raise maxTs on arrival, so it needs no check. */
   #doubts(ts: bigint, context: kvrpcpb.Context | undefined): boolean {
     return context?.staleRead !== true && this.#options.world.env.concurrency.doubts(ts);
   }
@@ -189,7 +190,7 @@ export class TxnReads {
     reply.done(response);
   }
 
-  /** The cold way: with loads in between. */
+  /** The slow path, which loads missing blocks and retries. */
   async #getAgain(
     request: kvrpcpb.GetRequest,
     key: Uint8Array,
@@ -276,7 +277,7 @@ export class TxnReads {
     region: RegionSnapshot,
     reply: Reply<R | RegionErrorResponse>,
   ): void {
-    // Full by now: it had to wait for its region.
+    // Check again, because the pool may have filled up while the request waited for its snapshot.
     const regionError = this.#longTasks.pool.refusal(request.context, command.fullText);
     const fail = (thrown: unknown): R => command.failed(this.fault(thrown));
     let task: LongTask<R> | R | RegionErrorResponse;
@@ -294,9 +295,9 @@ export class TxnReads {
     this.#longTasks.start(task, { region, context: request.context, startTs, reply, fail });
   }
 
-  /** The answer to a fault, for the client and for the log. */
+  /** Logs an exception and converts it to an error for the client. */
   fault(thrown: unknown): kvrpcpb.KeyErrorInit {
-    assert(!(thrown instanceof BlockMiss), 'a miss is no fault');
+    assert(!(thrown instanceof BlockMiss), 'a block miss must be handled by the caller');
     const text = describeError(thrown);
     this.#options.log.error?.('a transactional command failed', { error: text });
     const failure = failureOfFault(thrown);
@@ -318,7 +319,7 @@ function notReady(context: kvrpcpb.Context, safeTs: bigint): RegionRefusal {
 
 const failedGet = (error: kvrpcpb.KeyErrorInit): kvrpcpb.GetResponseInit => ({ error });
 
-/** With the region's error, or the lock that the leader of a replica knows. */
+/** Responds with the region error, or with the lock that the leader reported for a replica read. */
 function refuse<R extends object>(
   { error, locked }: RegionRefusal,
   reply: Reply<R | RegionErrorResponse>,
@@ -327,7 +328,7 @@ function refuse<R extends object>(
   reply.done(locked === undefined ? { regionError: error } : failed({ locked }));
 }
 
-/** As the leader's table of locks has it; an empty end is that of the region. */
+/** Encodes a range for the leader's in-memory lock table. An empty end means the end of the region. */
 function encodedRange({ startKey = EMPTY_BYTES, endKey = EMPTY_BYTES }: kvrpcpb.KeyRangeInit): kvrpcpb.KeyRangeInit {
   return {
     startKey: startKey.length === 0 ? startKey : encodeBytes(startKey),

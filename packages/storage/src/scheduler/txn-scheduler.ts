@@ -1,4 +1,4 @@
-/** Runs commands that change data: which may start, what they share, and what the store remembers of them. */
+/** Schedules transactional write commands: admission, shared resources and the cache of committed transactions. */
 import { describeError } from '@tessera/base';
 import { WriteBatch } from '@tessera/engine';
 import type { DriverOptions } from '../driver.ts';
@@ -19,29 +19,29 @@ import { TurnReader } from './turn-reader.ts';
 import { abort, type TxnCommandKind } from './txn-command.ts';
 import { TxnStats } from './txn-stats.ts';
 
-/** A waiting command keeps up to 64 KiB of received bytes alive: 512 MiB at this many, if no two of them came together. */
+/** A waiting command retains up to 64 KiB of received bytes, so this limit corresponds to 512 MiB in the worst case. */
 const JOBS_MAX = 8192;
 /** `storage.scheduler-pending-write-threshold`. */
 const WRITING_BYTES_MAX = 100 * 1024 * 1024;
-/** Half a minute of commits at full speed; a retry comes within seconds. */
+/** Half a minute of commits at full throughput. Retries arrive within seconds. */
 const KNOWN_COMMITTED_MAX = 1 << 18;
 
 export interface TxnSchedulerOptions extends DriverOptions {
-  /** `storage.max-key-size`; changeable while running. */
+  /** `storage.max-key-size`, which can change at runtime. */
   maxKeySizeBytes: number;
   readonly pessimistic: PessimisticTxnConfig;
-  /** `kv` without flow control: for commands that end transactions. */
+  /** `kv` without flow control, for commands that finish transactions. */
   readonly direct?: RaftKv | undefined;
-  /** From so many keys on a command works in steps; default: see `long-action.ts`. */
+  /** The number of keys from which a command runs in steps. For the default, see `long-action.ts`. */
   readonly longKeys?: number | undefined;
 }
 
-/** A command that waits for its keys. */
+/** A command that waits for its latches. */
 interface ScheduledJob extends LatchJob {
   readonly kind: TxnCommandKind;
   readonly context: kvrpcpb.Context;
   readonly keys: readonly Uint8Array[];
-  /** When writes pile up behind a slow disk. */
+  /** Whether the job may be rejected when writes back up on a slow disk. */
   mayBeRefused: boolean;
 }
 
@@ -51,10 +51,10 @@ export class TxnScheduler {
   readonly waits: LockWaits;
   readonly stats = new TxnStats();
   readonly latches = new Latches(JOBS_MAX);
-  /** Of the job that is between its action and its proposal. */
+  /** The write batch of the job that is currently between its action and its proposal. */
   readonly batch = new WriteBatch();
   readonly longActions: StepQueue;
-  /** Proposed and not applied yet. */
+  /** The size of the writes that are proposed but not applied yet. */
   writingBytes = 0;
   readonly #committed = new KnownCommitted(KNOWN_COMMITTED_MAX);
   readonly #turnReader: TurnReader;
@@ -67,10 +67,10 @@ export class TxnScheduler {
     this.#turnReader = new TurnReader(options.tasks);
   }
 
-  /** Starts the job, now or when its keys are free. False: the store is busy. */
+  /** Starts the job as soon as it has its latches. Returns false if the store is busy. */
   submit(job: ScheduledJob, mayBeRefused: boolean): boolean {
     this.stats.arrived(job.kind, job.context.priority);
-    // TiKV's need_flow_control: a request with high priority is never slowed down or refused for the sake of others.
+    // As in TiKV's need_flow_control, a high-priority request is never throttled or rejected by flow control.
     job.mayBeRefused = mayBeRefused && job.context.priority !== kvrpcpb.CommandPri.High;
     const isBusy = job.mayBeRefused && this.writingBytes >= WRITING_BYTES_MAX;
     const starts = !isBusy && this.latches.acquire(job.keys, job);
@@ -82,7 +82,9 @@ export class TxnScheduler {
     return new MvccReader(region.data, newMvccStats(), this.#memoryLocksOf(region));
   }
 
-  /** One that all jobs of this turn share. A job that meets a fault with it calls {@link dropReader}. */
+  /**
+   * Returns the reader shared by all jobs of this event-loop iteration. After an exception, call {@link dropReader}.
+   */
   sharedReaderOf(region: RegionSnapshot): MvccReader {
     const reader = this.#turnReader.of(region.data);
     reader.memoryLocks = this.#memoryLocksOf(region);
@@ -98,7 +100,7 @@ export class TxnScheduler {
     return locks.size > 0 && term === region.term ? locks : undefined;
   }
 
-  /** `work`: of the request that the reader read for. */
+  /** `work` belongs to the request that used the reader. */
   count({ stats }: Pick<MvccReader, 'stats'>, { flow }: RegionSnapshot, work?: RequestWork): void {
     flow.keysRead += stats.processedVersions;
     flow.bytesRead += stats.processedBytes;
@@ -108,7 +110,7 @@ export class TxnScheduler {
       work.processedBytes += stats.processedBytes;
       countReads(work);
     }
-    // Reads of a turn share a reader: each counts its own.
+    // Reset the counters, because the next request may share this reader.
     stats.totalVersions = 0;
     stats.processedVersions = 0;
     stats.processedBytes = 0;
@@ -122,7 +124,7 @@ export class TxnScheduler {
     return this.#committed.has(startTs);
   }
 
-  /** The answer to a fault, for the client and for the log. */
+  /** Logs an exception and converts it to an error for the client. */
   fault(thrown: unknown): kvrpcpb.KeyErrorInit {
     const text = describeError(thrown);
     this.options.log.error?.('a transactional command failed', { error: text });
@@ -131,7 +133,7 @@ export class TxnScheduler {
   }
 }
 
-/** How a step of a long command ended. */
+/** The outcome of one step of a long command. */
 export interface StepOutcome {
   readonly regionError?: RegionError | undefined;
   readonly error?: kvrpcpb.KeyErrorInit | undefined;

@@ -1,37 +1,37 @@
-/** What a store tells of its transactional commands. Indexes are those of {@link TXN_COMMANDS}. */
+/** Statistics for a store's transactional commands. Indexes are those of {@link TXN_COMMANDS}. */
 import { TXN_COMMANDS, type TxnCommandKind } from './txn-command.ts';
 
 export interface WorkDone {
-  /** Versions looked at, and those that were results. */
+  /** Versions examined, and versions returned as results. */
   readonly totalVersions: number;
   readonly processedVersions: number;
   readonly keysWritten: number;
 }
 
-/** Hears of times as they pass, in seconds. */
+/** Receives timings, in seconds, as they are measured. */
 export interface TxnTimes {
-  /** Of a command that writes, from its arrival to its answer. */
+  /** The duration of a write command, from arrival to response. */
   command(kind: number, seconds: number): void;
   latchWait(kind: number, seconds: number): void;
-  /** What it did between its latches and its write. */
+  /** The processing time and work between acquiring the latches and proposing the write. */
   worked(kind: number, seconds: number, done: WorkDone): void;
-  /** It waited for blocks from the disk. */
+  /** Time spent waiting for block reads from disk. */
   blocked(kind: number, seconds: number): void;
-  /** Held back by flow control. */
+  /** Time for which flow control delayed a write. */
   throttled(seconds: number): void;
   gcTask(task: 'gc' | 'unsafe_destroy_range', seconds: number, deletedVersions: number): void;
 }
 
 export class TxnStats {
-  /** Commands that arrived. */
+  /** Commands received. */
   readonly commands = new Float64Array(TXN_COMMANDS.length);
-  /** Those that were told that the store is busy. */
+  /** Commands rejected with ServerIsBusy. */
   readonly tooBusy = new Float64Array(TXN_COMMANDS.length);
   /** By `CommandPri`: normal, low, high. */
   readonly byPriority = new Float64Array(3);
-  /** Stale reads of a time that was not settled here yet. */
+  /** Stale reads that were rejected because their timestamp was above the safe timestamp. */
   earlyReads = 0;
-  /** UnsafeDestroyRange that found too many others waiting. */
+  /** UnsafeDestroyRange requests that were rejected because the queue was full. */
   gcBusy = 0;
   times: TxnTimes | undefined;
 

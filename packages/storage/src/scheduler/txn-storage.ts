@@ -1,6 +1,6 @@
 /**
- * Transactional commands as services call them: each answers its reply exactly once, in this turn when data and leadership allow
- * it. What a command does is in `txn/`; how it is driven, in `txn-reads.ts` and `txn-job.ts`.
+ * The entry point for transactional commands. Each responds exactly once, synchronously if the data is in memory and
+ * leadership is confirmed. The commands are defined in `txn/`, and `txn-reads.ts` and `txn-job.ts` execute them.
  */
 
 import { describeError } from '@tessera/base';
@@ -40,11 +40,11 @@ import * as writes from './write-commands.ts';
 export interface TxnStorageOptions extends DriverOptions {
   readonly api: StorageApi;
   readonly maxKeySizeBytes: number;
-  /** A timestamp from the oracle; rejects when it cannot be reached. */
+  /** Fetches a timestamp from the TSO. Rejects if it is unreachable. */
   readonly timestamp: () => Promise<bigint>;
-  /** `kv` without flow control: for commands that end transactions. */
+  /** `kv` without flow control, for commands that finish transactions. */
   readonly direct?: RaftKv;
-  /** Changes take effect while running. */
+  /** Changes take effect at runtime. */
   readonly pessimistic?: PessimisticTxnConfig;
   /** See `TxnSchedulerOptions`. */
   readonly longKeys?: number | undefined;
@@ -52,14 +52,16 @@ export interface TxnStorageOptions extends DriverOptions {
 
 type Answer<R> = Reply<R | RegionErrorResponse>;
 
-/** Only what brings new keys is refused for their length, as in TiKV. */
+/** As in TiKV, the key size limit applies only to commands that introduce new keys. */
 const BRINGS_KEYS: ReadonlySet<TxnCommandKind> = new Set(['prewrite', 'flush', 'acquire_pessimistic_lock']);
 
 export class TxnStorage {
   readonly concurrency = new ConcurrencyManager();
   readonly detector: DeadlockDetector;
   gc: GcWorker | undefined;
-  /** Up to which timestamp stale reads of a region may go on this store. The owner of the resolved timestamps sets it. */
+  /**
+   * Returns the timestamp up to which this store can serve stale reads of a region. Set by the resolved-ts component.
+   */
   safeTs: (regionId: number) => bigint = () => 0n;
   readonly waits: LockWaits;
   readonly #doubted = new DoubtedRequests(this.concurrency);
@@ -109,14 +111,14 @@ export class TxnStorage {
     });
   }
 
-  /** The owner of the regions (raftstore) tells it of their changes. */
+  /** The observer to which the raftstore reports region changes. */
   get observer(): RegionObserver {
     return this.#regions;
   }
 
   /**
-   * For a leader that is asked for its read index on behalf of a read at `startTs`: makes the read known, and returns the lock of a
-   * prewrite in flight that stops it. Ranges are of memcomparable keys; an empty end is open.
+   * Called on the leader for a ReadIndex request of a read at `startTs`. Raises maxTs and returns the lock of an
+   * in-flight prewrite that blocks the read, if any. The ranges use memcomparable keys, and an empty end is unbounded.
    */
   checkMemoryLocks(ranges: readonly kvrpcpb.KeyRange[], startTs: bigint): kvrpcpb.LockInfoInit | undefined {
     const { concurrency } = this;
@@ -130,7 +132,7 @@ export class TxnStorage {
     return undefined;
   }
 
-  /** The term in which this store leads the region and maxTs covers all that former leaders have served; 0: not now. */
+  /** Returns the term in which this store leads the region and maxTs covers the reads of earlier leaders, or 0. */
   syncedTerm(regionId: number): number {
     return this.#regions.of(regionId).syncedTerm;
   }
@@ -140,8 +142,9 @@ export class TxnStorage {
   }
 
   /**
-   * First half of telling up to which timestamp a region is settled: no later commit here gets one at or below `ts`, which the
-   * oracle has given. The bound that prewrites in flight leave of it is for {@link resolve}, on a snapshot taken after this.
+   * The first step in advancing a region's resolved timestamp. Ensures that no later commit here gets a timestamp at or
+   * below `ts`, which must come from the TSO. Returns `ts`, lowered to the oldest in-flight prewrite. Pass the result
+   * to {@link resolve} with a snapshot taken after this call.
    */
   settle(region: metapb.Region, ts: bigint): bigint {
     this.concurrency.updateMaxTs(ts);
@@ -150,7 +153,9 @@ export class TxnStorage {
     return oldest !== undefined && oldest < ts ? oldest : ts;
   }
 
-  /** `bound`, or the start of the oldest lock in the region; undefined when its locks cannot be read. */
+  /**
+   * Returns the minimum of `bound` and the start of the region's oldest lock, or undefined if the locks cannot be read.
+   */
   async resolve(region: RegionSnapshot, bound: bigint): Promise<bigint | undefined> {
     region.retain();
     try {
@@ -167,24 +172,27 @@ export class TxnStorage {
       }
       return settled;
     } catch (error) {
-      this.#options.log.warn?.('locks of a region cannot be read', { region: region.region.id, error });
+      this.#options.log.warn?.('failed to scan a region for locks; its resolved timestamp does not advance', { region: region.region.id, error });
       return undefined;
     } finally {
       region.release();
     }
   }
 
-  /** Of pessimistic locks that only memory knows. */
+  /** The memory used by in-memory pessimistic locks. */
   get memoryLockBytes(): number {
     return this.#regions.use.sizeBytes;
   }
 
-  /** Pessimistic locks that were kept in memory, and those that did not fit. */
+  /** Counts the lock requests that were kept in memory and those that did not fit. */
   get memoryLocks(): { readonly success: number; readonly full: number } {
     return this.#regions.kept;
   }
 
-  /** Commands that hold or await latches, bytes of proposals under way, and long reads of the pool, raw ones too when they share it. */
+  /**
+   * The commands that hold or wait for latches, the bytes of proposals in flight, and the long reads in the pool
+   * (including raw reads if they share it).
+   */
   get running(): { readonly commands: number; readonly writingBytes: number; readonly reads: number } {
     const { latches, writingBytes } = this.#scheduler;
     return { commands: latches.size, writingBytes, reads: this.#reads.running };
@@ -194,7 +202,7 @@ export class TxnStorage {
     this.#options.maxKeySizeBytes = bytes;
   }
 
-  /** Garbage is collected from {@link GcWorker.start} on. */
+  /** Creates the GC worker. Collection begins with {@link GcWorker.start}. */
   openGc(options: GcWorkerOptions): GcWorker {
     this.gc = new GcWorker(this.#scheduler, options);
     return this.gc;
@@ -218,7 +226,7 @@ export class TxnStorage {
     this.#reads.long(kvScan, request, reply);
   }
 
-  /** A read of many keys that is defined elsewhere. */
+  /** Runs a long read that is defined in another package. */
   read<Q extends TxnRequest, R extends object>(command: TxnLongRead<Q, R>, request: Q, reply: Answer<R>): void {
     this.#reads.long(command, request, reply);
   }
@@ -322,7 +330,7 @@ export class TxnStorage {
     flashback(this.#scheduler, this.#api, request, reply);
   }
 
-  /** Of this store, whatever regions there are. */
+  /** Applies to this store only, regardless of regions. */
   unsafeDestroyRange(
     { startKey, endKey }: kvrpcpb.UnsafeDestroyRangeRequest,
     reply: Reply<kvrpcpb.UnsafeDestroyRangeResponseInit>,
@@ -344,7 +352,8 @@ export class TxnStorage {
 
   #check(kind: TxnCommandKind, request: TxnRequest, keys: readonly Uint8Array[]): kvrpcpb.KeyErrorInit | undefined {
     const refused = checkWriteApi(kind, request.context, this.#api, keys);
-    // Whatever ends a transaction is let through: the locks beside a primary that was refused could never be ended.
+    // Commands that finish transactions skip the size check. Otherwise the locks of a transaction whose primary key was
+    // rejected could never be resolved.
     return refused ?? (BRINGS_KEYS.has(kind) ? checkKeySizes(keys, this.#options.maxKeySizeBytes) : undefined);
   }
 
@@ -362,7 +371,7 @@ export class TxnStorage {
     }
   }
 
-  /** `raised`: to which the job may raise maxTs. */
+  /** `raised` is the value to which the job may raise maxTs. */
   #submit(job: TxnJob, raised: bigint, reply: Reply<RegionErrorResponse>, mayBeRefused = true): void {
     if (this.concurrency.doubts(raised)) {
       this.#doubted.hold(raised, reply, () => this.#submit(job, 0n, reply, mayBeRefused));

@@ -1,4 +1,4 @@
-/** The transactional commands that change data, as the scheduler needs to know them. What they do is in `txn/`. */
+/** Describes the transactional write commands for the scheduler. Their logic is in `txn/`. */
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { kvrpcpb } from '../messages.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
@@ -22,18 +22,21 @@ import type { TxnCommandKind, TxnRequest } from './txn-command.ts';
 export interface WriteCommand<Request extends TxnRequest, Response extends object> {
   readonly kind: TxnCommandKind;
   startTs(request: Request): bigint;
-  /** To which it may raise maxTs; absent: it does not. */
+  /** Returns the value to which the command may raise maxTs. Absent if it never does. */
   raises?(request: Request): bigint;
   /** User keys to latch. */
   keys(request: Request): readonly Uint8Array[];
-  /** Refused while the store is busy with writes. Commands that end transactions are not: they make room. */
+  /**
+   * Whether the command is rejected under write pressure. Commands that finish transactions are not, since they relieve
+   * it.
+   */
   readonly mayBeRefused: boolean;
-  /** Bytes of the response may be the snapshot's, which has to live as long as the write. */
+  /** Whether the response may borrow from the snapshot, which must then be retained until the write completes. */
   readonly borrows: boolean;
   run(request: Request, reader: MvccReader, txn: MvccTxn): Response;
-  /** The same in steps, for requests with many keys, or the response without them. */
+  /** The stepwise form of `run`, for requests with many keys. May return the response directly. */
   open?(request: Request, reader: MvccReader, txn: MvccTxn): KeySteps<Response> | Response;
-  /** False: this request has to be done in one go. */
+  /** Returns false if this request must run in a single step. */
   isStepwise?(request: Request): boolean;
   failed(error: KeyErrorInit): Response;
 }

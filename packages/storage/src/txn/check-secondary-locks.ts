@@ -1,6 +1,7 @@
 /**
- * KvCheckSecondaryLocks: is an async commit complete? A secondary that is neither locked nor committed ends it: a
- * protected rollback keeps the missing prewrite out for good.
+ * KvCheckSecondaryLocks: checks whether an async commit transaction has prewritten all its keys. A secondary that is
+ * neither locked nor committed aborts the transaction, and a protected rollback permanently blocks the missing
+ * prewrite.
  */
 import { type LockRecord, txnDataKey } from '@tessera/codec';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -70,12 +71,12 @@ class CheckSecondaryLocks extends KeySteps<kvrpcpb.CheckSecondaryLocksResponseIn
 
 function checkKey(txn: MvccTxn, reader: MvccReader, key: Uint8Array): SecondaryStatus {
   const found = reader.loadLock(key);
-  // Async commit has no shared locks: only the records can tell.
+  // Async commit never uses shared locks, so in that case only the write records matter.
   const lock = found?.kind === 'shared' ? undefined : found;
   const isOwn = lock?.startTs === txn.startTs;
   if (isOwn && lock.kind !== 'pessimistic') return { kind: 'locked', lock };
   const { status, overlapped } = statusFromRecords(reader, key, txn.startTs);
-  // A pessimistic lock means that the prewrite has not been here; beside a record it is a leftover.
+  // A pessimistic lock means that the key was not prewritten. If there is also a write record, the lock is a leftover.
   if (isOwn) txn.unlock(key, true, 0n);
   if (status?.kind === 'committed') return { kind: 'committed', commitTs: status.commitTs };
   if (status === undefined) writeProtectedRollback(txn, reader, key, isOwn ? undefined : lock, overlapped);

@@ -1,5 +1,6 @@
 /**
- * KvCheckTxnStatus tells what became of the transaction whose primary lock this is; KvTxnHeartBeat lets the lock live longer.
+ * KvCheckTxnStatus determines a transaction's status from its primary key. KvTxnHeartBeat extends the primary lock's
+ * TTL.
  */
 import { assert, equalBytes } from '@tessera/base';
 import { type LockRecord, physicalMsOf, type SharedLocks, TS_MAX, txnDataKey } from '@tessera/codec';
@@ -23,7 +24,7 @@ export function checkTxnStatus(
 ): kvrpcpb.CheckTxnStatusResponseInit {
   const { lockTs, currentTs, callerStartTs, primaryKey } = request;
   const { concurrency } = txn.env;
-  // No commit may get a timestamp at which a status was asked for or a rollback is written.
+  // No commit may get a timestamp at which a status was checked or a rollback is written.
   for (const ts of [lockTs, currentTs, callerStartTs]) concurrency.updateMaxTs(ts);
   const key = txnDataKey(primaryKey);
   const status = statusOnKey(txn, reader, key, request);
@@ -43,13 +44,13 @@ function statusOnKey(
 ): TxnStatus | MvccFailure {
   const found = reader.loadLock(key);
   if (found?.kind === 'shared' && found.has(request.lockTs)) return sharedPrimary(found, request.primaryKey);
-  // Those who share the key say nothing about a transaction that is not among them.
+  // A shared lock is irrelevant to a transaction that is not one of its holders.
   const lock = found?.kind === 'shared' ? undefined : found;
   if (lock?.startTs === request.lockTs) return statusOfLock(txn, reader, key, lock, request);
   return statusWithoutLock(txn, reader, key, lock, missingAction(request), request.resolvingPessimisticLock);
 }
 
-/** The primary key is locked in exclusive mode, always: the client that asks has another key in hand. */
+/** A primary key is always locked exclusively, so a shared lock means that the client has the wrong key. */
 function sharedPrimary(holders: SharedLocks, userKey: Uint8Array): MvccFailure {
   return fail({ kind: 'PrimaryMismatch', lock: lockInfo(holders, userKey) });
 }
@@ -97,7 +98,7 @@ function statusOfLock(
   if (request.verifyIsPrimary && !equalBytes(primaryKey, lock.primary)) {
     return statusOfWrongPrimary(txn, reader, key, lock, request);
   }
-  // An async commit is decided by all its locks: ResolveLock does it.
+  // The outcome of an async commit depends on all its locks, so it is left to lock resolution.
   if (lock.useAsyncCommit && !request.forceSyncCommit) return { kind: 'uncommitted', lock, minCommitTsPushed: false };
   if (lock.kind === 'pessimistic') {
     const decided = statusOfPessimistic(txn, reader, key, lock, request);
@@ -106,7 +107,7 @@ function statusOfLock(
     return rollbackLock(txn, reader, key, lock, true) ?? { kind: 'ttlExpired' };
   }
   let current = lock;
-  // 0: an old client that does not expect to be pushed.
+  // A `minCommitTs` of 0 comes from an old client that does not expect it to be pushed.
   if (lock.minCommitTs !== 0n && callerStartTs !== TS_MAX && callerStartTs >= lock.minCommitTs) {
     const minCommitTs = callerStartTs + 1n < currentTs ? currentTs : callerStartTs + 1n;
     current = { ...lock, minCommitTs };
@@ -116,7 +117,7 @@ function statusOfLock(
   return { kind: 'uncommitted', lock: current, minCommitTsPushed };
 }
 
-/** The key is locked by the transaction, but is not its primary: not any more, or never was. */
+/** The transaction has locked the key, but the key is not, or is no longer, its primary. */
 function statusOfWrongPrimary(
   txn: MvccTxn,
   reader: MvccReader,
@@ -124,7 +125,7 @@ function statusOfWrongPrimary(
   lock: LockRecord,
   request: kvrpcpb.CheckTxnStatusRequest,
 ): TxnStatus | MvccFailure {
-  // The asker saw a prewritten lock: its primary is final, so this pessimistic lock is a leftover.
+  // The caller saw a prewritten lock, whose primary is final, so this pessimistic lock is a leftover.
   if (!request.resolvingPessimisticLock && lock.kind === 'pessimistic') {
     const status = statusWithoutLock(txn, reader, key, undefined, missingAction(request), false);
     if (!(status instanceof MvccFailure)) txn.unlock(key, true, 0n);
@@ -133,7 +134,7 @@ function statusOfWrongPrimary(
   return fail({ kind: 'PrimaryMismatch', lock: lockInfo(lock, request.primaryKey) });
 }
 
-/** Undefined: alive. */
+/** Returns undefined if the transaction is alive. */
 function statusOfPessimistic(
   txn: MvccTxn,
   reader: MvccReader,
@@ -142,7 +143,7 @@ function statusOfPessimistic(
   request: kvrpcpb.CheckTxnStatusRequest,
 ): TxnStatus | MvccFailure | undefined {
   assert(lock.kind === 'pessimistic', 'a pessimistic lock');
-  // Such a lock may have come from a stale request, after the transaction's end.
+  // A lock acquired with a conflict may come from a stale request that arrived after the transaction finished.
   if (lock.lockedWithConflict) {
     const { status } = statusFromRecords(reader, key, txn.startTs);
     if (status !== undefined) {
@@ -152,7 +153,7 @@ function statusOfPessimistic(
   }
   if (!isExpired(lock, request.currentTs)) return undefined;
   if (request.resolvingPessimisticLock) {
-    // The transaction may still choose another primary: leave no record.
+    // The transaction may still choose another primary, so write no rollback record.
     txn.unlock(key, true, 0n);
     return { kind: 'pessimisticRollback' };
   }

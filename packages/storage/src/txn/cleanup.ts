@@ -1,4 +1,4 @@
-/** KvCleanup, KvBatchRollback, KVPessimisticRollback: giving up locks. */
+/** KvCleanup, KvBatchRollback and KVPessimisticRollback: commands that roll back locks. */
 import { physicalMsOf, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { keyIsLocked } from '../mvcc/lock-info.ts';
@@ -9,10 +9,10 @@ import { KeySteps } from './key-steps.ts';
 import type { MvccTxn } from './mvcc-txn.ts';
 import { rollbackLock, statusWithoutLock } from './rollback.ts';
 
-/** Keys of one step of a command that scans for its locks: about 32 KiB to write. */
+/** The number of keys per step of a command that scans for its locks: about 32 KiB to write. */
 export const SCAN_STEP_LOCKS = 256;
 
-/** Rolls back one key, unless `currentTs` is given and the lock lives on. The record is protected. */
+/** Rolls back one key with a protected record, unless `currentTs` is given and the lock has not expired. */
 export function cleanup(
   request: kvrpcpb.CleanupRequest,
   reader: MvccReader,
@@ -65,7 +65,7 @@ class BatchRollback extends KeySteps<kvrpcpb.BatchRollbackResponseInit> {
   }
 }
 
-/** `currentTs` 0: whatever the lock's age. */
+/** A `currentTs` of 0 rolls back the lock regardless of its TTL. */
 export function cleanupKey(
   txn: MvccTxn,
   reader: MvccReader,
@@ -88,7 +88,10 @@ export function cleanupKey(
   return fail({ kind: 'Committed', startTs, commitTs: status.commitTs, key: userKeyOfDataKey(key) });
 }
 
-/** Removes pessimistic locks and leaves no trace. Without keys: see {@link pessimisticLocksOf}. */
+/**
+ * Removes pessimistic locks without writing rollback records. For a request without keys, see {@link
+ * pessimisticLocksOf}.
+ */
 export function pessimisticRollback(
   request: kvrpcpb.PessimisticRollbackRequest,
   reader: MvccReader,
@@ -135,8 +138,9 @@ export function pessimisticRollbackKey(txn: MvccTxn, reader: MvccReader, key: Ui
 }
 
 /**
- * A request without keys means all of its region: the next of its locks in `[from, end)` (data keys), perhaps none before `next`. The caller latches
- * them, calls {@link pessimisticRollbackKey} on each and, while `next` is there, goes on from it.
+ * A request without keys covers its whole region. Returns the transaction's next locks in the data key range `[from,
+ * end)`, possibly none before `next`. The caller latches them, calls {@link pessimisticRollbackKey} on each, and
+ * continues from `next` if it is set.
  */
 export function pessimisticLocksOf(
   reader: MvccReader,

@@ -1,4 +1,4 @@
-/** KvCommit: the locks of a transaction become write records. */
+/** KvCommit: replaces the locks of a transaction with write records. */
 import { compareBytes } from '@tessera/base';
 import { txnDataKey, userKeyOfDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -47,7 +47,7 @@ class Commit extends KeySteps<kvrpcpb.CommitResponseInit> {
   }
 }
 
-/** Commits the lock of `txn.startTs` on one key; fine when that was done before. */
+/** Commits the lock of `txn.startTs` on one key. Succeeds if the key is already committed. */
 export function commitKey(
   txn: MvccTxn,
   reader: MvccReader,
@@ -62,7 +62,8 @@ export function commitKey(
   if (lock?.startTs !== startTs) return checkCommitted(reader, key, startTs, commitTs, role);
   if (commitTs < lock.minCommitTs) {
     const userKey = userKeyOfDataKey(key);
-    // Of a primary this is usual: a reader pushed it. A secondary has no excuse: tell all there is.
+    // This is normal for a primary, whose `minCommitTs` a reader may push. It is unexpected for a secondary, so include
+    // the MVCC details.
     const unexpected = compareBytes(userKey, lock.primary) !== 0;
     return fail({
       kind: 'CommitTsExpired',
@@ -75,7 +76,7 @@ export function commitKey(
   }
   const isPessimistic = lock.forUpdateTs !== 0n;
   if (lock.kind === 'pessimistic') {
-    // Left over from a statement that was retried; the transaction never wrote here.
+    // The lock is left over from a retried statement, and the transaction never wrote this key.
     txn.release(key, holders, true, 0n);
     return undefined;
   }

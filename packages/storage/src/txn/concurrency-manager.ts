@@ -1,12 +1,14 @@
 /**
- * What a store remembers in memory so that async commit and one-phase commit are safe: the greatest timestamp it
- * was read at, and the locks of prewrites that are on their way through raft.
+ * The in-memory state that makes async commit and one-phase commit safe: the highest read timestamp (`maxTs`), and the
+ * locks of prewrites that are still being replicated.
  *
- * A prewrite chooses a commit timestamp above `maxTs`; a read first raises `maxTs`, then looks at these locks, then takes its
- * snapshot. So a read either is known to the prewrite or sees its lock. Since a store is one event loop, a prewrite publishes
- * its locks in the turn in which it chose the timestamp, and nothing needs a guard.
+ * A prewrite chooses a commit timestamp above `maxTs`. A read first raises `maxTs`, then checks these locks, and then
+ * takes its snapshot. Either the prewrite therefore sees the read's timestamp, or the read sees the prewrite's lock. A
+ * store runs on one event loop, and a prewrite publishes its locks synchronously after choosing the timestamp, so no
+ * mutex is needed.
  *
- * The table holds what is in flight, which the scheduler's limits bound; ranges are checked by walking all of it, unless many are asked for in a row.
+ * The lock table holds only prewrites in flight, which the scheduler's limits bound. Range checks scan all of it,
+ * unless many are made in a row.
  */
 import { latin1, lowerBound, TransientMap } from '@tessera/base';
 import { type LockRecord, TS_MAX } from '@tessera/codec';
@@ -16,45 +18,51 @@ import type { RegionError } from '../raft-kv.ts';
 import type { MaxTsLimit } from './max-ts-limit.ts';
 
 export interface MemoryLock {
-  /** Data key; owned. */
+  /** The data key, as an owned copy. */
   readonly key: Uint8Array;
-  /** Its bytes are the request's, which lives as long as the command that holds it here. */
+  /** Borrows from the request, which lives as long as the command that published the lock. */
   readonly lock: LockRecord;
   readonly useOnePc: boolean;
-  /** Its transaction has the key locked. */
+  /** Whether the transaction already holds a pessimistic lock on the key. */
   readonly overPessimisticLock: boolean;
-  /** The key as text, once it is published. */
+  /** The key as a string, set when the lock is published. */
   id: string;
 }
 
 export class ConcurrencyManager {
   #maxTs = 0n;
   readonly #locks = new TransientMap<string, MemoryLock>();
-  /** Keys in order, from the second question of {@link oldestInRange} after a change on. */
+  /** The sorted keys, built by the second {@link oldestInRange} call after a change. */
   #ordered: 'changed' | 'asked' | readonly string[] = 'changed';
 
-  /** The greatest timestamp of a read, or one the oracle gave when leadership came here. */
+  /** The highest timestamp of any read, or of the TSO when this store became a leader. */
   get maxTs(): bigint {
     return this.#maxTs;
   }
 
-  /** Guards {@link updateMaxTs} where requests come in. The code that sets it also starts and ends it. */
+  /**
+   * Validates the timestamps of incoming requests before {@link updateMaxTs}. The code that sets it also starts and
+   * closes it.
+   */
   limit: MaxTsLimit | undefined;
 
-  /** Whether a request may raise maxTs so far only after the `limit` has judged it. Before anything else that it does. */
+  /**
+   * Returns whether `limit` must validate `ts` before a request may raise maxTs to it. Check this before anything else.
+   */
   doubts(ts: bigint): boolean {
     return this.limit?.doubts(ts) === true;
   }
 
   /**
-   * For what reads on behalf of a client and does not come in as a request: why there can be no read at `ts`. The oracle has not given it yet, and all
-   * commits to come would lie behind it, where nobody sees them.
+   * Validates the timestamp of a read that runs on behalf of a client but does not arrive as a storage request. Returns
+   * an error if the TSO has not issued `ts` yet, because all later commits would then get future timestamps and be
+   * invisible.
    */
   async refusalOf(ts: bigint): Promise<RegionError | undefined> {
     return this.doubts(ts) ? await this.limit?.judge(ts) : undefined;
   }
 
-  /** The maximum stands for "latest" and does not count. */
+  /** The maximum timestamp means "latest" and is ignored. */
   updateMaxTs(ts: bigint): void {
     if (ts !== TS_MAX && ts > this.#maxTs) this.#maxTs = ts;
   }
@@ -68,7 +76,7 @@ export class ConcurrencyManager {
     }
   }
 
-  /** When the write of the prewrite has been applied or has failed. */
+  /** Call when the prewrite's write has been applied or has failed. */
   withdraw(locks: readonly MemoryLock[]): void {
     this.#ordered = 'changed';
     for (let i = 0; i < locks.length; i++) this.#locks.delete((locks[i] as MemoryLock).id);
@@ -78,19 +86,21 @@ export class ConcurrencyManager {
     return this.#locks.size;
   }
 
-  /** The lock in memory that stops a read of `key`. Comes after {@link updateMaxTs}. */
+  /** Returns the failure if an in-memory lock blocks a read of `key`. Call it after {@link updateMaxTs}. */
   checkKey(key: Uint8Array, view: ReadView): MvccFailure | undefined {
     if (this.#locks.size === 0) return undefined;
     const found = this.#locks.get(latin1(key));
     return found === undefined ? undefined : readConflict(found.lock, found.useOnePc, key, view);
   }
 
-  /** As {@link checkKey} for `[lower, upper)` of data keys; absent bounds are open. */
+  /** Like {@link checkKey}, for the data key range `[lower, upper)`. Absent bounds are unbounded. */
   checkRange(lower: Uint8Array | undefined, upper: Uint8Array | undefined, view: ReadView): MvccFailure | undefined {
     return this.#firstInRange(lower, upper, ({ key, lock, useOnePc }) => readConflict(lock, useOnePc, key, view));
   }
 
-  /** Any lock of the range that began at or before `maxVersion`: what ScanLock cannot answer yet. */
+  /**
+   * Returns KeyIsLocked for any lock in the range that started at or before `maxVersion`, since ScanLock would miss it.
+   */
   checkRangeForScanLock(
     lower: Uint8Array | undefined,
     upper: Uint8Array | undefined,
@@ -101,7 +111,10 @@ export class ConcurrencyManager {
     );
   }
 
-  /** The oldest start among the locks of `[lower, upper)` that will write data; undefined: none. A store asks it of all its regions in a row. */
+  /**
+   * Returns the oldest start timestamp among the locks in `[lower, upper)`, if any. A store calls this for all its
+   * regions in a row.
+   */
   oldestInRange(lower: Uint8Array, upper: Uint8Array): bigint | undefined {
     if (this.#locks.size === 0) return undefined;
     const [from, to] = [latin1(lower), latin1(upper)];

@@ -1,11 +1,14 @@
-/** Checks that prewrite and pessimistic lock share: does the key exist, and where did it last change. */
+/** Checks shared by prewrite and pessimistic lock: whether the key exists, and which version last changed it. */
 import { type LastChange, userKeyOfDataKey } from '@tessera/codec';
 import { fail, type MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader, Version } from '../mvcc/mvcc-reader.ts';
 
 export const NOTHING_BELOW: LastChange = { ts: 0n, versions: 1 };
 
-/** AlreadyExist when the key has a value. `newest` must be its newest version; `fenceLimit` as in `MvccReader.getWrite`. */
+/**
+ * Returns AlreadyExist if the key has a value. `newest` must be its newest version. For `fenceLimit`, see
+ * `MvccReader.getWrite`.
+ */
 export function checkNotExists(
   reader: MvccReader,
   key: Uint8Array,
@@ -13,14 +16,16 @@ export function checkNotExists(
   fenceLimit: bigint,
 ): MvccFailure | undefined {
   const { write, commitTs } = newest;
-  // The newest version has no version above it: a fence there says that it was collected.
+  // A GC fence on the newest version means that a newer version was garbage-collected, so the key does not exist.
   if (write.kind === 'delete' || (write.gcFence !== undefined && write.gcFence !== 0n)) return undefined;
   const existing = write.kind === 'put' ? newest : reader.getWrite(key, commitTs - 1n, fenceLimit);
   if (existing === undefined) return undefined;
   return fail({ kind: 'AlreadyExist', key: userKeyOfDataKey(key), existingStartTs: existing.write.startTs });
 }
 
-/** What a record put above `newest` will say. Walks down only where `newest` does not know. */
+/**
+ * Returns the last-change hint for a record written after `newest`. Reads older versions only if `newest` has no hint.
+ */
 export function nextLastChange(
   reader: MvccReader,
   key: Uint8Array,

@@ -1,9 +1,10 @@
 /**
- * What a flashback writes in one region: every key that was changed after `version` gets one more version, which equals the one at `version`.
- * Nothing is taken away, so reads of older moments stay as they were, and the flashback can itself be taken back.
+ * The writes of a flashback in one region. Every key that changed after `version` gets a new version with the value
+ * that it had at `version`. Nothing is deleted, so reads at earlier timestamps are unaffected and the flashback itself
+ * can be undone.
  *
- * The first changed key is locked before and committed last (TiKV's `actions/flashback_to_version.rs`): its lock keeps the region's resolved timestamp
- * below the commit, and its record says that the region is done.
+ * The first changed key is locked first and committed last (TiKV's `actions/flashback_to_version.rs`). Its lock keeps
+ * the region's resolved timestamp below the commit, and its commit record marks the region as done.
  */
 import { copyBytes, equalBytes } from '@tessera/base';
 import {
@@ -23,7 +24,7 @@ import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { txnIterator } from '../mvcc/txn-iterator.ts';
 import { commitRecordOf, type MvccTxn } from './mvcc-txn.ts';
 
-/** A proposal is cut here, so that raft entries stay small. */
+/** The size limit for one proposal, which keeps Raft entries small. */
 const STEP_BYTES = 32 * 1024;
 
 export interface Flashback {
@@ -32,16 +33,19 @@ export interface Flashback {
   readonly commitTs: bigint;
 }
 
-/** Keys that are looked at in one turn: a few milliseconds. */
+/** The number of keys examined per event-loop iteration: a few milliseconds of work. */
 const LOOKS_OF_TURN = 2048;
 
 export interface ChangedKeys {
   readonly keys: readonly Uint8Array[];
-  /** Data key to go on from, after all of `keys`; undefined at the end. */
+  /** The data key to continue from, which is after all of `keys`, or undefined at the end. */
   readonly next: Uint8Array | undefined;
 }
 
-/** Up to `limit` data keys in `[from, upper)` whose newest PUT or DELETE is above `version` and not at `doneTs`; perhaps none before `next`. */
+/**
+ * Returns up to `limit` data keys in `[from, upper)` whose newest PUT or DELETE is above `version` and not at `doneTs`.
+ * There may be none before `next`.
+ */
 export function keysChangedSince(
   reader: MvccReader,
   from: Uint8Array,
@@ -55,7 +59,7 @@ export function keysChangedSince(
   records.seekToFirst();
   for (let looks = 0; records.valid; looks++) {
     const at = records.key();
-    // A key that has more rollbacks than that is passed in one go, or there would be no progress.
+    // The first key is always finished, however many rollback records it has. Otherwise there would be no progress.
     if (keys.length >= limit || (looks >= LOOKS_OF_TURN && !isVersionOf(at, from))) {
       return { keys, next: copyBytes(at.subarray(0, at.length - TIMESTAMP_BYTES)) };
     }
@@ -78,7 +82,7 @@ export function keysChangedSince(
   return { keys, next: undefined };
 }
 
-/** Locks `key`, the first that was changed. Nothing to do when an earlier try has. */
+/** Locks `key`, the first changed key. Does nothing if an earlier attempt has locked it. */
 export function lockForFlashback(reader: MvccReader, txn: MvccTxn, key: Uint8Array, version: bigint): void {
   if (reader.loadLock(key) !== undefined) return;
   const old = reader.getWrite(key, version, undefined)?.write;
@@ -94,7 +98,10 @@ export function lockForFlashback(reader: MvccReader, txn: MvccTxn, key: Uint8Arr
   txn.putLock(key, lock, true);
 }
 
-/** 'done': an earlier try has committed it. 'unprepared': somebody else's lock or record is there. */
+/**
+ * Returns 'done' if an earlier attempt committed the key, and 'unprepared' if it has no lock or record of this
+ * flashback.
+ */
 export function flashbackState(
   reader: MvccReader,
   key: Uint8Array,
@@ -106,7 +113,7 @@ export function flashbackState(
   return last?.commitTs === commitTs && last.write.startTs === startTs ? 'done' : 'unprepared';
 }
 
-/** Writes `keys` as they were. Returns the key to go on from when the write is full. */
+/** Rewrites `keys` with their old values. If the write batch fills up, returns the key to continue from. */
 export function writeOldVersions(
   reader: MvccReader,
   txn: MvccTxn,
@@ -117,20 +124,20 @@ export function writeOldVersions(
     if (txn.sizeBytes >= STEP_BYTES) return key;
     const old = reader.getWrite(key, version, undefined)?.write;
     const now = reader.getWrite(key, TS_MAX, undefined)?.write;
-    // A flashback that was begun again has written most of them already.
+    // Skip keys that already have the old value, as most do in a retried flashback.
     if (old === undefined ? now === undefined : isSameValue(old, now)) continue;
     if (old !== undefined && old.shortValue === undefined) txn.putValue(key, reader.loadValue(key, old));
     txn.putWrite(key, commitTs, {
       kind: old === undefined ? 'delete' : 'put',
       startTs,
       shortValue: old?.shortValue,
-      ...{ hasOverlappedRollback: false, gcFence: undefined, lastChange: undefined, txnSource: old?.txnSource ?? 0 },
+      hasOverlappedRollback: false, gcFence: undefined, lastChange: undefined, txnSource: old?.txnSource ?? 0,
     });
   }
   return undefined;
 }
 
-/** Certain only for short values: to compare others costs as much as to write them. */
+/** May return false for equal long values, because comparing them costs as much as rewriting them. */
 function isSameValue(old: WriteRecord, now: WriteRecord | undefined): boolean {
   if (now === undefined) return false;
   if (old.startTs === now.startTs) return true;

@@ -1,6 +1,6 @@
 /**
- * KvFlush and KvBufferBatchGet: a large transaction writes its buffer ahead of its commit, generation by generation, and reads
- * it back (TiDB's pipelined DML).
+ * KvFlush and KvBufferBatchGet, for TiDB's pipelined DML. A large transaction writes its buffer in generations before
+ * it commits, and reads it back.
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import { TS_MAX, TXN_SIZE_UNKNOWN, txnDataKey } from '@tessera/codec';
@@ -38,7 +38,7 @@ export function openFlush(
     skipConstraintCheck: false,
     lockTtlMs: request.lockTtl,
     txnSize: TXN_SIZE_UNKNOWN,
-    // Not 0: readers may push it.
+    // Nonzero, so that readers can push it.
     minCommitTs: startTs + 1n,
     maxCommitTs: 0n,
     assertionLevel: request.assertionLevel,
@@ -86,7 +86,7 @@ class Flush extends KeySteps<kvrpcpb.FlushResponseInit> {
       this.#lockedBytes += lockInfoBytes(result.error.lock);
       if (this.#lockedBytes > LOCKED_BYTES_MAX) return this.end();
     } else if (result.is('AssertionFailed')) this.#assertionFailure ??= result;
-    // An older generation that comes late has nothing to add.
+    // A late flush of an older generation is ignored.
     else if (!result.is('GenerationOutOfOrder')) return failed(txn, [result]);
     return undefined;
   }
@@ -102,11 +102,13 @@ function failed(txn: MvccTxn, failures: readonly MvccFailure[]): kvrpcpb.FlushRe
   return { errors: failures.map(keyErrorOf) };
 }
 
-/** Of one step: some fifty microseconds. */
+/** The limits of one step: about fifty microseconds of work. */
 const STEP_KEYS = 64;
 const STEP_BYTES = 64 * 1024;
 
-/** Values in the transaction's own locks; a deletion is an empty value, a key it has not written is left out. */
+/**
+ * Reads the values in the transaction's own locks. A deleted key has an empty value, and unwritten keys are omitted.
+ */
 export class KvBufferBatchGet {
   readonly #request: kvrpcpb.BufferBatchGetRequest;
   readonly #bytesMax: number;

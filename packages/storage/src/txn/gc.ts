@@ -1,4 +1,4 @@
-/** Garbage collection of one key's versions: what no read at or after the safe point can see goes. */
+/** Garbage collection for one key: deletes the versions that no read at or after the safe point can see. */
 import { copyBytes } from '@tessera/base';
 import { isVersionOf, TIMESTAMP_BYTES, timestampOfKey } from '@tessera/codec';
 import { CF } from '@tessera/engine';
@@ -6,18 +6,18 @@ import type { MvccReader, Version } from '../mvcc/mvcc-reader.ts';
 import { txnIterator } from '../mvcc/txn-iterator.ts';
 import type { MvccTxn } from './mvcc-txn.ts';
 
-/** A write is cut here; the key is then done in another go, on a new snapshot. */
+/** The size limit for one write. The rest of the key is collected in another write, on a new snapshot. */
 const STEP_BYTES = 32 * 1024;
 
 export interface GcResult {
   readonly deletedVersions: number;
-  /** False: call again when this write has been applied. */
+  /** If false, call again after this write has been applied. */
   readonly isComplete: boolean;
 }
 
 /**
- * Kept: versions above `safePoint`, and the PUT that is the newest at or below it. A DELETE in that place goes last, when nothing
- * is left under it that it hides. Locks of transactions below the safe point must have been resolved.
+ * Keeps the versions above `safePoint`, and the newest version at or below it if that is a PUT. If it is a DELETE, it
+ * is deleted last, after all the versions that it hides. All locks below the safe point must have been resolved.
  */
 export function gcKey(txn: MvccTxn, reader: MvccReader, key: Uint8Array, safePoint: bigint): GcResult {
   let deletedVersions = 0;
@@ -47,17 +47,17 @@ function deleteVersion(txn: MvccTxn, key: Uint8Array, { commitTs, write }: Versi
   if (write.kind === 'put' && write.shortValue === undefined) txn.deleteValue(key, write.startTs);
 }
 
-/** Versions looked at in one go. */
+/** The number of versions examined per step. */
 const SCAN_VERSIONS = 4096;
 
 export interface GcCandidates {
-  /** Data keys that have something to collect. */
+  /** The data keys that have garbage. */
   readonly keys: readonly Uint8Array[];
-  /** Data key to go on from; undefined at the end. */
+  /** The data key to continue from, or undefined at the end. */
   readonly next: Uint8Array | undefined;
 }
 
-/** The next keys of `[lower, upper)` with versions that {@link gcKey} would delete, `limit` of them at most. */
+/** Returns up to `limit` keys in `[lower, upper)` that have versions which {@link gcKey} would delete. */
 export function gcCandidates(
   reader: MvccReader,
   lower: Uint8Array,
@@ -83,7 +83,7 @@ export function gcCandidates(
     }
     reader.stats.totalVersions++;
     if (isCandidate || timestampOfKey(at) > safePoint) continue;
-    // One PUT is what a read at the safe point sees; all else may go.
+    // A read at the safe point sees a single PUT. Anything else is garbage.
     isCandidate = ++old > 1 || cursor.value()[0] !== PUT_RECORD;
   }
   if (key !== undefined && isCandidate) keys.push(key);

@@ -1,4 +1,4 @@
-/** Transactional commands as pure actions over a reader (README.md here). */
+/** Transactional commands as pure actions over a reader. See the package's DESIGN.md. */
 export { checkSecondaryLocks } from './check-secondary-locks.ts';
 export { checkTxnStatus, txnHeartBeat } from './check-txn-status.ts';
 export {

@@ -1,6 +1,6 @@
 /**
- * A command over many keys, key by key: in one go, or in steps with other work of the loop in between (`scheduler/long-action.ts`). Its latches keep
- * the keys as they are meanwhile.
+ * A command that processes many keys one by one, either all at once or in steps that yield to the event loop
+ * (`scheduler/long-action.ts`). Its latches keep the keys unchanged in the meantime.
  */
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 
@@ -11,10 +11,10 @@ export abstract class KeySteps<Response extends object> {
     this.count = count;
   }
 
-  /** Keys come in turn, each once. A response ends the command before the last one. */
+  /** Called once for each key, in order. Returning a response ends the command early. */
   abstract key(index: number, reader: MvccReader): Response | undefined;
 
-  /** After the last key. */
+  /** Called after the last key. */
   abstract end(): Response;
 
   run(reader: MvccReader): Response {
@@ -26,7 +26,7 @@ export abstract class KeySteps<Response extends object> {
   }
 }
 
-/** All of it, for commands that may be refused before their first key. */
+/** Runs all steps of a command that may have been rejected before its first key. */
 export function runSteps<Response extends object>(opened: KeySteps<Response> | Response, reader: MvccReader): Response {
   return opened instanceof KeySteps ? opened.run(reader) : opened;
 }

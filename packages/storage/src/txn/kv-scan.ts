@@ -1,10 +1,10 @@
-/** KvScan in steps: as many pairs at a time as lie ready go straight into the encoded response. */
+/** KvScan in steps. Each batch of rows is written directly into the encoded response. */
 import type { EngineSnapshot } from '@tessera/engine';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { keyErrorOf, MvccRows, type RowBlock, readViewOf } from '../mvcc/index.ts';
 import type { PairWriter } from '../pair-writer.ts';
 
-/** A step's work: some fifty microseconds. Rows that need a look of their own cost as much as several that lie ready. */
+/** The budget of one step: about fifty microseconds. A row on the slow path costs as much as several batched rows. */
 const STEP_WORK = 256;
 const SINGLE_ROW_WORK = 8;
 const STEP_BYTES = 64 * 1024;
@@ -12,13 +12,13 @@ const STEP_BYTES = 64 * 1024;
 // HOT
 export class KvScan {
   readonly rows: MvccRows;
-  /** Of the whole request; absent: the answer is the pairs. */
+  /** A request-level error. If absent, the response consists of the pairs. */
   error: kvrpcpb.KeyErrorInit | undefined;
   readonly #request: kvrpcpb.ScanRequest;
   readonly #out: PairWriter;
   #seen = 0;
 
-  /** `lower`, `upper`: data keys of the range within the region; a reverse scan starts at `upper`. */
+  /** `lower` and `upper` are data keys within the region. A reverse scan starts at `upper`. */
   constructor(
     request: kvrpcpb.ScanRequest,
     { lower, upper }: { readonly lower: Uint8Array | undefined; readonly upper: Uint8Array | undefined },
@@ -32,7 +32,10 @@ export class KvScan {
     this.rows.seekData(lower, upper, reverse);
   }
 
-  /** Reads on, with `work` to spend; true when the scan is at its end. After a BlockMiss the next step goes on behind what was found. */
+  /**
+   * Reads with a budget of `work` and returns true when the scan is complete. After a BlockMiss, the next step resumes
+   * after the last row found.
+   */
   step(work = STEP_WORK): boolean {
     const { limit } = this.#request;
     const out = this.#out;

@@ -1,10 +1,11 @@
 /**
- * A guard for maxTs: a request whose timestamp the oracle cannot have given would push it, and with it the commit timestamps of
- * all that comes, into the future for good. The bound is the oracle's last word, what has passed since, and `maxDriftMs`.
+ * Guards maxTs against timestamps that the TSO cannot have issued. Such a request would permanently push maxTs, and
+ * with it all later commit timestamps, into the future. The limit is the last timestamp from the TSO, plus the time
+ * since then, plus `maxDriftMs`.
  *
- * Nearly all requests pass at once. One beyond the bound waits until the oracle has been asked anew, and is refused only when the oracle
- * has not given its timestamp yet: clients take the refusal for a fault of their own and do not try again. When the oracle does not answer, the
- * request passes, since a placement driver that is away must not stop reads.
+ * Nearly all requests pass immediately. A request beyond the limit waits for a new TSO query and is rejected only if it
+ * still exceeds the limit, because clients treat the rejection as their own error and do not retry. If the TSO does not
+ * respond, the request passes, so that a PD outage does not stop reads.
  */
 import { describeError, type Logger } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
@@ -13,9 +14,9 @@ import type { RegionError } from '../raft-kv.ts';
 
 export interface MaxTsConfig {
   maxDriftMs: number;
-  /** How often the oracle is asked; 0: there is no guard. */
+  /** The interval between TSO queries. 0 disables the guard. */
   syncIntervalMs: number;
-  /** Refuse, or only write a line. */
+  /** Whether an invalid timestamp is rejected or only logged. */
   refuses: boolean;
 }
 
@@ -23,7 +24,7 @@ export interface MaxTsLimitOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly timestamp: () => Promise<bigint>;
-  /** Changes take effect while running. */
+  /** Changes take effect at runtime. */
   readonly config: MaxTsConfig;
 }
 
@@ -33,20 +34,20 @@ const LOG_INTERVAL_MS = 1000;
 export class MaxTsLimit {
   readonly #options: MaxTsLimitOptions;
   readonly #stop = new AbortController();
-  /** Zero: nothing is known, and nothing refused. */
+  /** The last timestamp from the TSO. While it is zero, nothing is rejected. */
   #known = 0n;
   #atMs = 0;
-  /** The question under way. */
+  /** The TSO query in flight. */
   #asking: Promise<boolean> | undefined;
   #loggedMs = Number.NEGATIVE_INFINITY;
-  /** Timestamps beyond the bound. */
+  /** The number of timestamps that exceeded the limit. */
   invalid = 0;
 
   constructor(options: MaxTsLimitOptions) {
     this.#options = options;
   }
 
-  /** The greatest that is taken for a timestamp of the oracle; 0: not known. */
+  /** The highest timestamp that is accepted as coming from the TSO, or 0 if unknown. */
   get limit(): bigint {
     if (this.#known === 0n) return 0n;
     const { clock, config } = this.#options;
@@ -54,7 +55,7 @@ export class MaxTsLimit {
     return this.#known + (BigInt(Math.ceil(aheadMs)) << LOGICAL_BITS);
   }
 
-  /** Follows the oracle until {@link close}. */
+  /** Polls the TSO until {@link close}. */
   start(): void {
     void this.#run();
   }
@@ -64,13 +65,16 @@ export class MaxTsLimit {
   }
 
   // HOT: every transactional read passes here.
-  /** Whether `ts` may raise maxTs only after {@link judge}. The maximum stands for "latest" and raises nothing. */
+  /**
+   * Returns whether {@link judge} must validate `ts` before it raises maxTs. The maximum timestamp means "latest" and
+   * is exempt.
+   */
   doubts(ts: bigint): boolean {
-    // Nearly all are of the past.
+    // Nearly all timestamps are in the past, so that is tested first.
     return ts > this.#known && this.#known !== 0n && ts !== TS_MAX && ts > this.limit;
   }
 
-  /** Asks the oracle, then says why `ts` must not raise maxTs. Never rejects. */
+  /** Queries the TSO and returns an error if `ts` must not raise maxTs. Never rejects. */
   async judge(ts: bigint): Promise<RegionError | undefined> {
     const isAnswered = await (this.#asking ??= this.#ask());
     const { limit } = this;
@@ -89,10 +93,10 @@ export class MaxTsLimit {
     }
   }
 
-  /** One question at a time, for all who wait. False: no answer. */
+  /** All waiting requests share one query. Returns false if the query failed. */
   async #ask(): Promise<boolean> {
     const { clock, log, timestamp } = this.#options;
-    // Of the question: what passes until the answer must not narrow the bound.
+    // Use the time of the request, so that the response latency does not tighten the limit.
     const atMs = clock.monotonicMs();
     try {
       const ts = await timestamp();
@@ -103,7 +107,7 @@ export class MaxTsLimit {
       return true;
     } catch (error) {
       if (!this.#stop.signal.aborted)
-        log.warn?.('no timestamp to check those of requests', { error: describeError(error) });
+        log.warn?.('failed to get a timestamp from PD to validate request timestamps', { error: describeError(error) });
       return false;
     } finally {
       this.#asking = undefined;

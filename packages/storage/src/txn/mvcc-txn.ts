@@ -1,10 +1,10 @@
 /**
- * What one command is going to change: a write batch, and beside it what others must be told when it has been applied. An
- * action only fills this; nothing has happened until the caller proposes it. `clear` is for a command that fails
- * half way and for one that is run again after a BlockMiss.
+ * Collects the changes of one command: a write batch, and the notifications to deliver once it is applied. An action
+ * only fills this object, and nothing takes effect until the caller proposes it. `clear` resets it when a command fails
+ * halfway or is retried after a BlockMiss.
  *
- * Keys are data keys without timestamps; the batch copies them. An operation of the batch on the lock family takes the
- * place of a pessimistic lock in memory on that key: the caller drops that one when the batch has been applied.
+ * Keys are data keys without timestamps, and the batch copies them. A write to the lock CF replaces any in-memory
+ * pessimistic lock on that key, which the caller drops once the batch is applied.
  */
 import { copyBytes, latin1 } from '@tessera/base';
 import {
@@ -23,16 +23,16 @@ import type { LockedKey } from '../mvcc/lock-scan.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import type { ConcurrencyManager, MemoryLock } from './concurrency-manager.ts';
 
-/** What an action may know of its store and region beside the data. */
+/** The store and region state that is available to an action, in addition to the data. */
 export interface TxnEnv {
   readonly concurrency: ConcurrencyManager;
-  /** False from the moment a peer becomes leader until the oracle has told its store a timestamp. */
+  /** False from the time that a peer becomes leader until its store has fetched a timestamp from the TSO. */
   readonly maxTsSynced: boolean;
-  /** The store remembers that this transaction was committed: a prewrite of it must be a late retry. */
+  /** Returns whether the store knows that this transaction committed, in which case a prewrite must be a late retry. */
   isKnownCommitted(startTs: bigint): boolean;
 }
 
-/** Locks of a transaction up to a for-update timestamp, and its requests for them that still wait. */
+/** A transaction's abandoned lock up to a for-update timestamp, including its requests that still wait for it. */
 export interface GivenUpLock {
   /** Data key. */
   readonly key: Uint8Array;
@@ -40,7 +40,7 @@ export interface GivenUpLock {
   readonly forUpdateTs: bigint;
 }
 
-/** Wakes waiters. */
+/** A released lock, used to wake its waiters. */
 export interface ReleasedLock {
   readonly key: Uint8Array;
   readonly startTs: bigint;
@@ -48,7 +48,7 @@ export interface ReleasedLock {
   readonly commitTs: bigint;
   /** The transaction is pessimistic. */
   readonly pessimistic: boolean;
-  /** Others share the lock still: nobody is woken. */
+  /** Other transactions still share the lock, so no waiter is woken. */
   readonly isShared: boolean;
 }
 
@@ -57,34 +57,34 @@ export interface KnownStatus {
   readonly commitTs: bigint;
 }
 
-/** Shared locks of a key as a command leaves them; undefined: none. */
+/** The shared locks of a key after the command's changes. Undefined if none remain. */
 interface ChangedLocks {
   readonly key: Uint8Array;
   readonly locks: SharedLocks | undefined;
 }
 
 export class MvccTxn {
-  /** Of the transaction the next change belongs to; resolve-lock works for several. */
+  /** The transaction that the next change belongs to. ResolveLock handles several transactions in one command. */
   startTs: bigint;
   readonly env: TxnEnv;
   readonly batch: WriteBatch;
   readonly released: ReleasedLock[] = [];
-  /** Keys that had no lock before, or whose lock has other holders: waiters for them now wait for this lock. */
+  /** Keys that were newly locked or whose holders changed. Their waiters now wait for this lock. */
   readonly newLocks: LockedKey[] = [];
-  /** Keys whose pessimistic locks the transaction gives up. */
+  /** Keys whose pessimistic locks the transaction abandons. */
   readonly givenUp: GivenUpLock[] = [];
   /** To be published before the batch is proposed, and withdrawn when it has been applied. */
   readonly memoryLocks: MemoryLock[] = [];
-  /** To be kept in memory or, by {@link persistPessimisticLocks}, written. */
+  /** Locks to keep in memory, or to write with {@link persistPessimisticLocks}. */
   readonly pessimisticLocks: LockedKey<LockRecord>[] = [];
   /** Transactions that are committed once the batch has been applied. */
   readonly committed: KnownStatus[] = [];
   /**
-   * The batch takes shared locks. They always go through raft, because a lock in memory has one holder; the answer need not wait for that: a
-   * prewrite fails when it does not find its lock.
+   * Whether the batch acquires shared locks. They always go through Raft, because an in-memory lock has only one
+   * holder. The response need not wait for that, since a prewrite fails if it does not find its lock.
    */
   sharesLocks = false;
-  /** Keys whose shared locks this command has changed, as they are so far. One command may serve several holders. */
+  /** The current state of the shared locks that this command has changed. One command may handle several holders. */
   #shared: Map<string, ChangedLocks> | undefined;
   #sharedChanges = 0;
   #sizeBytes = 0;
@@ -95,14 +95,14 @@ export class MvccTxn {
     this.batch = batch;
   }
 
-  /** Grows with everything that is collected. */
+  /** A counter that grows with every collected change. */
   get changes(): number {
     const { batch, released, newLocks, givenUp, memoryLocks, pessimisticLocks, committed } = this;
     const told = released.length + newLocks.length + givenUp.length + committed.length;
     return batch.count + told + memoryLocks.length + pessimisticLocks.length + this.#sharedChanges;
   }
 
-  /** Bytes of keys and values so far: where a long command cuts its work. */
+  /** The size of the keys and values so far, which long commands use to split their work. */
   get sizeBytes(): number {
     return this.#sizeBytes;
   }
@@ -114,7 +114,7 @@ export class MvccTxn {
     this.#sizeBytes += key.length + value.length;
   }
 
-  /** The lock on `key`, with what this command has done to it if it is shared. */
+  /** Returns the lock on `key`, including this command's changes if it is a shared lock. */
   loadLock(reader: MvccReader, key: Uint8Array): AnyLock | undefined {
     if (this.#shared !== undefined) {
       const changed = this.#shared.get(latin1(key));
@@ -123,7 +123,7 @@ export class MvccTxn {
     return reader.loadLock(key);
   }
 
-  /** Goes into the batch with {@link writeSharedLocks}. */
+  /** The locks are added to the batch by {@link writeSharedLocks}. */
   putSharedLocks(key: Uint8Array, locks: SharedLocks): void {
     this.#change({ key, locks });
   }
@@ -134,20 +134,26 @@ export class MvccTxn {
     this.#sharedChanges++;
   }
 
-  /** After the action, once: a key with hundreds of holders is not written again for each that leaves it. */
+  /**
+   * Call once after the action, so that a key with hundreds of holders is not rewritten for each one that is removed.
+   */
   writeSharedLocks(): void {
     if (this.#shared === undefined) return;
     for (const { key, locks } of this.#shared.values()) {
       if (locks === undefined) continue;
       const value = locks.encode();
       this.batch.put(CF.lock, key, value);
-      // Records of the other holders are the snapshot's, and waiters are told when it is gone.
+      // Copy the value: the other holders' records borrow from the snapshot, and waiters are notified after its
+      // release.
       this.newLocks.push({ key, lock: SharedLocks.decode(copyBytes(value)) });
     }
     this.#shared = undefined;
   }
 
-  /** As {@link unlock}; but of `holders`, who share the key, only the transaction goes, and the last one leaves it free. */
+  /**
+   * Like {@link unlock}, but if `holders` share the key, removes only this transaction. The last holder unlocks the
+   * key.
+   */
   release(key: Uint8Array, holders: SharedLocks | undefined, pessimistic: boolean, commitTs: bigint): void {
     const rest = holders?.without(this.startTs);
     if (rest !== undefined && rest.size > 0) {
@@ -164,13 +170,13 @@ export class MvccTxn {
     this.pessimisticLocks.push({ key, lock });
   }
 
-  /** Pessimistic locks go through raft with the rest of the batch. */
+  /** Adds the pessimistic locks to the batch, so that they go through Raft. */
   persistPessimisticLocks(): void {
     for (const { key, lock } of this.pessimisticLocks) this.batch.put(CF.lock, key, encodeLockRecord(lock));
     this.pessimisticLocks.length = 0;
   }
 
-  /** `commitTs` 0: rolled back. */
+  /** A `commitTs` of 0 means a rollback. */
   unlock(key: Uint8Array, pessimistic: boolean, commitTs: bigint): void {
     this.released.push({ key, startTs: this.startTs, commitTs, pessimistic, isShared: false });
     this.batch.delete(CF.lock, key);
@@ -198,21 +204,24 @@ export class MvccTxn {
     this.#sizeBytes += key.length + TIMESTAMP_BYTES;
   }
 
-  /** A lock of async commit, which is written too, or one that becomes a commit record at once if all of its request's keys can (1PC). */
+  /**
+   * Holds a lock in memory. An async commit lock is also written. A 1PC lock becomes a commit record directly if all
+   * keys of the request qualify.
+   */
   holdInMemory(key: Uint8Array, lock: LockRecord, useOnePc: boolean, overPessimisticLock: boolean): void {
     this.memoryLocks.push({ key, lock, useOnePc, overPessimisticLock, id: '' });
   }
 
   commitOnePc(commitTs: bigint): void {
     for (const { key, lock, overPessimisticLock } of this.memoryLocks) {
-      // The timestamp is above every read, and a rollback is written by one that raised maxTs: none can be overlapped.
+      // The commit timestamp is above maxTs, which protected rollbacks also raise, so it cannot overlap one.
       this.putWrite(key, commitTs, commitRecordOf(lock, false));
       if (overPessimisticLock) this.unlock(key, true, commitTs);
     }
     this.committed.push({ startTs: this.startTs, commitTs });
   }
 
-  /** 1PC or async commit is off: what was held becomes locks of two-phase commit and nothing stays in memory. */
+  /** Falls back from 1PC or async commit. The held locks become two-phase commit locks, and none stays in memory. */
   fallBackToTwoPhases(): void {
     for (const { key, lock, useOnePc, overPessimisticLock } of this.memoryLocks) {
       if (useOnePc) this.putLock(key, lock, !overPessimisticLock);
@@ -235,12 +244,12 @@ export class MvccTxn {
   }
 }
 
-/** HOT: most are empty already, and V8 takes as long to say so of an array again as to look up a key. */
+/** HOT: most lists are already empty, and setting an array's length costs V8 as much as a key lookup. */
 function empty(list: unknown[]): void {
   if (list.length > 0) list.length = 0;
 }
 
-/** The record that committing `lock` writes; it must not be a pessimistic one. */
+/** Returns the write record for committing `lock`, which must not be a pessimistic lock. */
 export function commitRecordOf(lock: LockRecord, hasOverlappedRollback: boolean): WriteRecord {
   return {
     kind: lock.kind as WriteKind,

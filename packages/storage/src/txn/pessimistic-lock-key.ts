@@ -1,4 +1,7 @@
-/** Locks one key for a pessimistic transaction, in the order of TiKV's `acquire_pessimistic_lock`. The command around it is in `pessimistic-lock.ts`. */
+/**
+ * Locks one key for a pessimistic transaction, with the checks in the order of TiKV's `acquire_pessimistic_lock`. The
+ * command is in `pessimistic-lock.ts`.
+ */
 import {
   isVisibleThroughFence,
   type LastChange,
@@ -15,7 +18,7 @@ import type { MvccTxn } from './mvcc-txn.ts';
 
 export interface PessimisticLockProps {
   readonly startTs: bigint;
-  /** Raw key. */
+  /** The primary key as a user key, not encoded. */
   readonly primary: Uint8Array;
   readonly forUpdateTs: bigint;
   readonly lockTtlMs: number;
@@ -26,11 +29,11 @@ export interface PessimisticLockProps {
   readonly allowLockWithConflict: boolean;
 }
 
-/** What locking one key gave. */
+/** The result of locking one key. */
 export interface PessimisticLockResult {
-  /** Undefined: absent. Empty when only existence was asked for. */
+  /** Undefined if the key has no value. Empty if only existence was requested. */
   readonly value: Uint8Array | undefined;
-  /** Not 0: locked although this newer commit was there. */
+  /** If nonzero, the key was locked despite a newer commit at this timestamp. */
   readonly lockedWithConflictTs: bigint;
 }
 
@@ -60,7 +63,7 @@ class KeyLock {
   readonly #userKey: Uint8Array;
   readonly #mustNotExist: boolean;
   readonly #shared: boolean;
-  /** Those who share the key already. */
+  /** The transactions that already share the key. */
   #holders = SharedLocks.NONE;
 
   constructor(txn: MvccTxn, reader: MvccReader, props: PessimisticLockProps, toLock: KeyToLock) {
@@ -82,7 +85,7 @@ class KeyLock {
     const lock = this.#txn.loadLock(this.#reader, this.#key);
     if (lock === undefined) return this.#lockFree();
     if (lock.kind === 'shared') return this.#lockShared(lock);
-    // A lock is not made smaller either: what it protects may have been read already.
+    // Locks are not downgraded either, because the data that they protect may have been read already.
     if (lock.startTs !== startTs || this.#shared)
       return fail({ kind: 'KeyIsLocked', lock: lockInfo(lock, this.#userKey) });
     if (lock.kind !== 'pessimistic') {
@@ -103,7 +106,7 @@ class KeyLock {
     return fail({ kind: 'LockTypeNotMatch', startTs: own.startTs, key: this.#userKey, pessimistic: false });
   }
 
-  /** Nobody holds the key, or only in share mode as this one will. */
+  /** The key is unlocked, or has only shared locks and this request is also shared. */
   #lockFree(): PessimisticLockResult | MvccFailure {
     const { lockOnlyIfExists, allowLockWithConflict, forUpdateTs } = this.#props;
     const newest = this.#reader.seekWrite(this.#key, TS_MAX);
@@ -117,7 +120,7 @@ class KeyLock {
     if (rolledBack !== undefined) return rolledBack;
     if (this.#mustNotExist) {
       const exists = checkNotExists(this.#reader, this.#key, newest, this.#props.startTs);
-      // Judged on data newer than the client knows of: it must look again.
+      // The result depends on data newer than the client has seen, so the client must retry.
       if (exists !== undefined) return conflicts ? this.#conflict(newest) : exists;
     }
     const lastChange = nextLastChange(this.#reader, this.#key, newest, this.#props.startTs);
@@ -129,7 +132,7 @@ class KeyLock {
     return { value, lockedWithConflictTs: conflicts ? newest.commitTs : 0n };
   }
 
-  /** The value as of `newest`; an empty one when only its existence matters. */
+  /** Returns the value as of `newest`, or an empty value if only existence matters. */
   #read(newest: Version, conflicts: boolean): Uint8Array | undefined {
     const { returnValues, checkExistence, startTs } = this.#props;
     if (!returnValues && !checkExistence && !conflicts) return undefined;
@@ -141,7 +144,7 @@ class KeyLock {
     return returnValues || conflicts ? this.#reader.loadValue(this.#key, found.write) : new Uint8Array(0);
   }
 
-  /** The key is locked by this transaction: the request came twice, or with a newer for-update ts. */
+  /** This transaction already holds the lock. The request is a duplicate or has a newer for-update ts. */
   #lockAgain(lock: LockRecord): PessimisticLockResult | MvccFailure {
     const { allowLockWithConflict, returnValues, checkExistence, startTs } = this.#props;
     const withConflict = allowLockWithConflict && this.#props.forUpdateTs < lock.forUpdateTs;
@@ -160,7 +163,7 @@ class KeyLock {
     return { value, lockedWithConflictTs: withConflict ? lock.forUpdateTs : 0n };
   }
 
-  /** A rollback of this very transaction: as a record, or as a flag of one that lies at its start ts. */
+  /** Checks for a rollback of this transaction, either as its own record or as a flag in the record at its start ts. */
   #checkRolledBack(newest: Version): MvccFailure | undefined {
     const { startTs } = this.#props;
     const atStart = newest.commitTs > startTs ? this.#reader.seekWrite(this.#key, startTs) : newest;
@@ -171,7 +174,7 @@ class KeyLock {
 
   #put(forUpdateTs: bigint, lastChange: LastChange | undefined, lockedWithConflict: boolean, isNew: boolean): void {
     const { primary, startTs, lockTtlMs: ttlMs, minCommitTs } = this.#props;
-    // HOT: whole in one piece, as in a prewrite. To spread the defaults takes longer than all the rest of locking a key.
+    // HOT: written as one literal, as in prewrite. Spreading the defaults takes longer than the rest of locking a key.
     const lock: LockRecord = {
       kind: 'pessimistic',
       primary,

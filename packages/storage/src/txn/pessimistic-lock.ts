@@ -1,6 +1,6 @@
 /**
- * KvPessimisticLock: locks keys for a transaction that will write them, and reads them on the way. Waiting
- * for the locks of others is the caller's: the action names the transactions that are in the way.
+ * KvPessimisticLock: locks the keys that a transaction will write, and optionally reads them. The action only reports a
+ * conflicting lock, and the caller does the waiting.
  */
 import { txnDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -13,7 +13,7 @@ import { lockKey, type PessimisticLockProps, type PessimisticLockResult } from '
 
 export type PessimisticLockOutcome =
   | { readonly kind: 'done'; readonly response: kvrpcpb.PessimisticLockResponseInit }
-  /** The lock of another transaction is in the way and the request is willing to wait; nothing is written. */
+  /** Another transaction's lock blocks the request, which is willing to wait. Nothing is written. */
   | {
       readonly kind: 'wait';
       /** Data key. */
@@ -22,7 +22,7 @@ export type PessimisticLockOutcome =
       readonly mustNotExist: boolean;
     };
 
-/** The timestamp at which the request reads values, and must be known to have read; 0: it only locks. */
+/** Returns the timestamp at which the request reads and to which it must raise maxTs, or 0 if it only locks. */
 export function lockRaises(request: kvrpcpb.PessimisticLockRequest): bigint {
   const { returnValues, checkExistence, forUpdateTs, mutations } = request;
   return returnValues || checkExistence || mutations.some(mustNotExist) ? forUpdateTs : 0n;
@@ -87,7 +87,7 @@ class PessimisticLocks extends KeySteps<PessimisticLockOutcome> {
     } else {
       txn.clear();
       const { lock } = result.error;
-      // The client is told which transactions share the key before it waits: it may find that they are dead.
+      // Report the holders of the shared lock before waiting, so that the client can resolve any that are dead.
       if (!shared && lock.lockType === kvrpcpb.Op.SharedLock && closeSharedLock(txn, reader, key)) {
         return { kind: 'done', response: { errors: [keyErrorOf(result)] } };
       }
@@ -103,12 +103,12 @@ class PessimisticLocks extends KeySteps<PessimisticLockOutcome> {
 }
 
 /**
- * Keeps more holders out: otherwise a transaction that wants the key for itself might wait for ever. False when that was done before, and there is nothing to do but to
- * wait.
+ * Marks a shared lock as shrink-only, so that new holders cannot starve a transaction that wants an exclusive lock.
+ * Returns false if it was already marked, in which case the request can only wait.
  */
 function closeSharedLock(txn: MvccTxn, reader: MvccReader, key: Uint8Array): boolean {
   const lock = reader.loadLock(key);
-  // The request itself would have shared the key.
+  // The shared lock exists only in this request's own changes.
   if (lock?.kind !== 'shared') return true;
   if (lock.shrinkOnly) return false;
   txn.putSharedLocks(key, lock.closed());
@@ -133,7 +133,7 @@ export function pessimisticLockProps(request: kvrpcpb.PessimisticLockRequest): P
   };
 }
 
-/** The answer of a request that does not get its locks, after it has waited or without. */
+/** Builds the response for a request that did not acquire its locks, whether or not it waited. */
 export function failedLock(
   error: kvrpcpb.KeyErrorInit,
   { allowLockWithConflict }: PessimisticLockProps,

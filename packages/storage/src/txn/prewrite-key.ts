@@ -1,6 +1,6 @@
 /**
- * Prewrite of one key: every check in the order of TiKV's `src/storage/txn/actions/prewrite.rs`, then the lock. The command around it is in
- * `prewrite.ts`, pipelined DML in `flush.ts`.
+ * Prewrites one key: runs the checks in the order of TiKV's `src/storage/txn/actions/prewrite.rs` and then writes the
+ * lock. The command is in `prewrite.ts`, and pipelined DML is in `flush.ts`.
  */
 import {
   type AnyLock,
@@ -22,7 +22,7 @@ import { lockKindOf, type PrewriteKey, type PrewriteProps, refusalOfShared } fro
 
 const { SKIP_PESSIMISTIC_CHECK, DO_PESSIMISTIC_CHECK, DO_CONSTRAINT_CHECK } = kvrpcpb.PrewriteRequest_PessimisticAction;
 
-/** `locked`: prewritten before. `pessimistic`: locked by `for update`. `none`: not locked, or amended. */
+/** `locked`: already prewritten. `pessimistic`: has a pessimistic lock. `none`: not locked, or amended. */
 type OwnLock =
   | { readonly kind: 'locked'; readonly minCommitTs: bigint; readonly hasLongValue: boolean }
   | { readonly kind: 'pessimistic'; readonly forUpdateTs: bigint }
@@ -31,8 +31,8 @@ type OwnLock =
 const NOT_LOCKED: OwnLock = { kind: 'none' };
 
 /**
- * Adds the lock to `txn` and returns the key's minimal commit ts: 0 where none is wanted or none can be given. On
- * CommitTsTooLarge the lock has been added, as one of two-phase commit; on any other failure nothing.
+ * Adds the lock to `txn` and returns the key's minimum commit ts, or 0 if none is needed or available. On
+ * CommitTsTooLarge, the lock has been added as a two-phase commit lock. On any other failure, nothing is added.
  */
 export function prewriteKey(
   txn: MvccTxn,
@@ -57,7 +57,7 @@ class KeyPrewrite {
   readonly #kind: LockKind | undefined;
   readonly #mustNotExist: boolean;
   readonly #shared: boolean;
-  /** The transactions that share the key, this one among them. */
+  /** The transactions that share the key, including this one. */
   #holders: SharedLocks | undefined;
   #ttlMs: number;
   #minCommitTs: bigint;
@@ -79,7 +79,7 @@ class KeyPrewrite {
   run(): bigint | MvccFailure {
     const { generation, startTs } = this.#props;
     const { concurrency } = this.#txn.env;
-    // "It did not exist" is a read.
+    // An existence check counts as a read.
     if (this.#mustNotExist) concurrency.updateMaxTs(startTs);
     const mustBeLocked = this.#item.pessimisticAction === DO_PESSIMISTIC_CHECK;
     const lock = this.#txn.loadLock(this.#reader, this.#key);
@@ -103,7 +103,7 @@ class KeyPrewrite {
       if (found instanceof MvccFailure) return found;
       newest = found;
     }
-    // Pipelined DML asserts what was there before its first flush only.
+    // Pipelined DML checks assertions only in a key's first flush.
     if (!amended && own.kind !== 'locked') {
       const failure = this.#checkAssertion(newest, checked);
       if (failure !== undefined) return failure;
@@ -118,7 +118,10 @@ class KeyPrewrite {
     return max(minCommitTs, startTs + 1n);
   }
 
-  /** The key is shared, or must be. A shared lock that got lost is not amended: others may have changed the key and gone. */
+  /**
+   * The key has a shared lock, or should have one. A lost shared lock is not amended, because another transaction may
+   * have changed the key in the meantime.
+   */
   #checkShared(lock: AnyLock | undefined): OwnLock | MvccFailure {
     const userKey = this.#item.mutation.key;
     if (lock !== undefined && lock.kind !== 'shared') {
@@ -140,14 +143,15 @@ class KeyPrewrite {
     if (lock.startTs !== startTs) {
       if (this.#item.pessimisticAction === DO_PESSIMISTIC_CHECK) return this.#lockNotFound('LockTsMismatch');
       const info = lockInfo(lock, userKey);
-      // Keys without pessimistic locks are isolated by those that have them: the client may resolve at once.
+      // Keys without pessimistic locks are protected by the keys that have them, so the client may resolve this lock
+      // immediately.
       return fail({ kind: 'KeyIsLocked', lock: pessimistic ? { ...info, lockTtl: 0 } : info });
     }
     this.#lastChange = lock.lastChange;
     if (lock.kind === 'pessimistic') {
       if (!pessimistic) return fail({ kind: 'LockTypeNotMatch', startTs, key: userKey, pessimistic: true });
       const expected = this.#item.expectedForUpdateTs;
-      // Another for-update ts: the lock the client saw was lost, and this one came from a stale request.
+      // A different for-update ts means that the client's lock was lost and this one came from a stale request.
       if (expected !== undefined && expected !== lock.forUpdateTs) {
         return this.#lockNotFound('LockForUpdateTsMismatch');
       }
@@ -166,8 +170,8 @@ class KeyPrewrite {
   }
 
   /**
-   * A pessimistic lock is missing: it was in memory, or on its way, and got lost. If nothing was committed since the transaction
-   * began, the lock has protected nothing and prewrite may do without.
+   * Handles a pessimistic lock that was lost, because it was in memory or pipelined. If nothing was committed to the
+   * key since the transaction started, the lock was not needed and the prewrite can proceed.
    */
   #amendPessimisticLock(): MvccFailure | undefined {
     const newest = this.#reader.seekWrite(this.#key, TS_MAX);
@@ -183,12 +187,15 @@ class KeyPrewrite {
   #skipsConstraintCheck(): boolean {
     const { pessimistic, skipConstraintCheck, isRetry } = this.#props;
     if (!pessimistic) return skipConstraintCheck;
-    // A retry of a committed transaction finds neither lock nor conflict on such a key unless it looks.
+    // A retry must run the check. Otherwise it would not notice that the transaction has already committed this key.
     if (this.#item.pessimisticAction === SKIP_PESSIMISTIC_CHECK) return !isRetry;
     return this.#item.pessimisticAction !== DO_CONSTRAINT_CHECK;
   }
 
-  /** A plain optimistic put or deletion asks only whether the key was written since its start, which seldom takes a table's blocks. */
+  /**
+   * A plain optimistic put or delete needs to know only whether the key was written since its start ts, which rarely
+   * requires reading SST blocks.
+   */
   #needsNewest(): boolean {
     const isPlain = !this.#props.pessimistic && !this.#mustNotExist && this.#kind !== 'lock' && !this.#asserts;
     return !isPlain || this.#reader.mayHaveVersionSince(this.#key, this.#props.startTs);
@@ -199,7 +206,7 @@ class KeyPrewrite {
     return assertion !== kvrpcpb.Assertion.None && this.#props.assertionLevel !== kvrpcpb.AssertionLevel.Off;
   }
 
-  /** The newest version, when nothing newer than the transaction is there. */
+  /** Returns the newest version, or a failure if it conflicts with the transaction. */
   #checkNewerVersion(): Version | undefined | MvccFailure {
     const { startTs, pessimistic, forUpdateTs } = this.#props;
     let version = this.#reader.seekWrite(this.#key, TS_MAX);
@@ -219,7 +226,7 @@ class KeyPrewrite {
         return this.#conflict(version, 'LazyUniquenessCheck');
       }
       if (pessimistic && commitTs > forUpdateTs) {
-        // Rollbacks of others appear even under our pessimistic lock and mean nothing.
+        // Other transactions' rollbacks can appear even under our pessimistic lock, and are not conflicts.
         if (write.kind !== 'rollback') return this.#lockNotFound('NonLockKeyConflict');
         version = this.#reader.seekWrite(this.#key, commitTs - 1n);
         continue;
@@ -230,14 +237,14 @@ class KeyPrewrite {
     return undefined;
   }
 
-  /** `newest` is what was loaded, if `loaded`. */
+  /** `newest` is valid only if `loaded` is true. */
   #checkAssertion(newest: Version | undefined, loaded: boolean): MvccFailure | undefined {
     const { assertionLevel, startTs } = this.#props;
     const { assertion, key } = this.#item.mutation;
     if (!this.#asserts) return undefined;
     if (assertionLevel !== kvrpcpb.AssertionLevel.Strict && !loaded) return undefined;
     let version = newest;
-    // The newest version with a fence that is set was collected.
+    // A GC fence on the newest version means that a newer version was garbage-collected.
     if (version?.write.gcFence !== undefined && version.write.gcFence !== 0n) version = undefined;
     const isData = version?.write.kind === 'put' || version?.write.kind === 'delete';
     if (!loaded || (version !== undefined && !isData)) {
@@ -245,7 +252,7 @@ class KeyPrewrite {
     }
     const exists = version !== undefined && version.write.kind !== 'delete';
     if (exists === (assertion === kvrpcpb.Assertion.Exist)) return undefined;
-    // What looks like a wrong assertion may be a rollback or a conflict: that is the better answer.
+    // The apparent assertion failure may be caused by a rollback or a conflict, which is the more accurate error.
     if (this.#skipsConstraintCheck()) {
       const conflict = this.#checkNewerVersion();
       if (conflict instanceof MvccFailure) return conflict;
@@ -270,9 +277,9 @@ class KeyPrewrite {
     const isLong = kind === 'put' && mutation.value.length > SHORT_VALUE_BYTES_MAX;
     const asTwoPhases = commitKind === 'twoPhase';
     const minCommitTs = asTwoPhases ? 0n : this.#computeMinCommitTs();
-    // Without a timestamp that it may have it is a lock of two phases, too.
+    // Without a valid commit timestamp, the lock falls back to two-phase commit.
     const isTimed = !asTwoPhases && !(minCommitTs instanceof MvccFailure);
-    // HOT: whole in one piece, every time with the same fields in the same order.
+    // HOT: written as one literal, so that every lock has the same object shape.
     const lock: LockRecord = {
       kind,
       primary,
@@ -303,7 +310,7 @@ class KeyPrewrite {
     return minCommitTs;
   }
 
-  /** Above everything that was read here, so that no reader can have missed the commit. */
+  /** Returns a timestamp above every read on this store, so that no reader can have missed the commit. */
   #computeMinCommitTs(): bigint | MvccFailure {
     const { startTs, forUpdateTs, maxCommitTs } = this.#props;
     const { maxTs } = this.#txn.env.concurrency;

@@ -1,29 +1,29 @@
-/** What prewrite is told: of its transaction, and of each key. */
+/** The per-transaction and per-key parameters of a prewrite. */
 import type { LockKind } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { fail, type MvccFailure } from '../mvcc/mvcc-error.ts';
 
-/** How a transaction means to commit; a request may fall back to `twoPhase` between keys. */
+/** The commit protocol. A request may fall back to `twoPhase` between two keys. */
 export type CommitKind = 'twoPhase' | 'async' | 'onePc';
 
 export interface PrewriteProps {
   readonly startTs: bigint;
-  /** Raw key. */
+  /** The primary key as a user key, not encoded. */
   readonly primary: Uint8Array;
   readonly pessimistic: boolean;
   /** 0 in optimistic transactions. */
   readonly forUpdateTs: bigint;
-  /** The caller vouches that there is no newer data; optimistic only. */
+  /** The caller guarantees that there is no newer data. For optimistic transactions only. */
   readonly skipConstraintCheck: boolean;
   readonly lockTtlMs: number;
   readonly txnSize: number;
   readonly minCommitTs: bigint;
-  /** 0: no limit. */
+  /** 0 means no limit. */
   readonly maxCommitTs: bigint;
   readonly assertionLevel: kvrpcpb.AssertionLevel;
   readonly txnSource: number;
   readonly isRetry: boolean;
-  /** Above 0: pipelined DML. */
+  /** Positive for pipelined DML. */
   readonly generation: number;
 }
 
@@ -33,12 +33,15 @@ export interface PrewriteKey {
   readonly key: Uint8Array;
   readonly pessimisticAction: kvrpcpb.PrewriteRequest_PessimisticAction;
   readonly expectedForUpdateTs: bigint | undefined;
-  /** Set in async commit: raw keys, empty except for the primary. */
+  /** Set for async commit. The primary key lists the secondary user keys, and all other keys have an empty list. */
   readonly secondaries: readonly Uint8Array[] | undefined;
   readonly commitKind: CommitKind;
 }
 
-/** What a shared key cannot do: a commit timestamp that is computed could be that of another holder's record on the same key. */
+/**
+ * Rejects the modes that shared locks do not support. A computed commit timestamp could collide with another holder's
+ * record on the same key.
+ */
 export function refusalOfShared(generation: number, commitKind: CommitKind): MvccFailure | undefined {
   if (generation > 0) {
     const text = `shared lock prewrite does not support non-zero generation, generation: ${generation}`;
@@ -52,7 +55,7 @@ export function refusalOfShared(generation: number, commitKind: CommitKind): Mvc
   return fail({ kind: 'Other', text });
 }
 
-/** Undefined: nothing is written, only checked. */
+/** Returns undefined for a mutation that is only checked and writes nothing. */
 export function lockKindOf(op: kvrpcpb.Op): LockKind | undefined | MvccFailure {
   switch (op) {
     case kvrpcpb.Op.Put:

@@ -1,4 +1,4 @@
-/** KvPrewrite: the first phase of every kind of commit, and the whole of a one-phase commit. */
+/** KvPrewrite: the first phase of two-phase and async commit, and the whole of a one-phase commit. */
 import { compareBytes, equalBytes } from '@tessera/base';
 import { TS_MAX, txnDataKey, versionedKey } from '@tessera/codec';
 import { CF } from '@tessera/engine';
@@ -11,18 +11,18 @@ import type { MvccTxn } from './mvcc-txn.ts';
 import { prewriteKey } from './prewrite-key.ts';
 import type { CommitKind, PrewriteKey, PrewriteProps } from './prewrite-props.ts';
 
-/** TiKV's: from here on one look at the range is cheaper than one at each key. */
+/** As in TiKV, from this many mutations on, one range check is cheaper than checking each key. */
 const RANGE_CHECK_MUTATIONS_MIN = 13;
 
-/** A client that meets more locks than these has enough to resolve before it tries again. */
+/** Limits the locks reported in one response. The client learns of the rest when it has resolved these and retries. */
 export const LOCKED_BYTES_MAX: number = 64 * 1024 * 1024;
 
-/** Prewriting it is a read, too. */
+/** Prewriting such a mutation also counts as a read. */
 export function mustNotExist({ op }: kvrpcpb.Mutation): boolean {
   return op === kvrpcpb.Op.Insert || op === kvrpcpb.Op.CheckNotExists;
 }
 
-/** What changes from key to key, or when the request falls back. */
+/** The parameters that vary per key or change when the request falls back. */
 interface Item extends PrewriteKey {
   expectedForUpdateTs: bigint | undefined;
   secondaries: readonly Uint8Array[] | undefined;
@@ -32,8 +32,8 @@ interface Item extends PrewriteKey {
 const NO_SECONDARIES: readonly Uint8Array[] = [];
 
 /**
- * The response, with everything to write in `txn`; nothing to write when it has errors. Locks of others are reported for all
- * keys, any other error ends the command.
+ * Returns the response and adds the writes to `txn`, which stays empty if there are errors. Other transactions' locks
+ * are reported for all keys, while any other error ends the command.
  */
 export function prewrite(
   request: kvrpcpb.PrewriteRequest,
@@ -79,7 +79,7 @@ export function openPrewrite(
   return new Prewrite(request, props, txn, items);
 }
 
-/** One run over the keys; falls back from 1PC or async commit on the way when a key cannot do it. */
+/** One pass over the keys. Falls back from 1PC or async commit if a key does not allow it. */
 class Prewrite extends KeySteps<kvrpcpb.PrewriteResponseInit> {
   readonly #request: kvrpcpb.PrewriteRequest;
   readonly #props: PrewriteProps;
@@ -106,7 +106,7 @@ class Prewrite extends KeySteps<kvrpcpb.PrewriteResponseInit> {
     const item = this.#items[index] as Item;
     const result = this.#prewriteItem(item, reader);
     if (!(result instanceof MvccFailure)) {
-      // A lock that was there before had fallen back already.
+      // A result of 0 means that the key's existing lock had already fallen back.
       if (this.#kind !== 'twoPhase' && result === 0n) this.#fallBack();
       else if (this.#kind !== 'twoPhase' && result > this.#minCommitTs) this.#minCommitTs = result;
       return undefined;
@@ -121,7 +121,7 @@ class Prewrite extends KeySteps<kvrpcpb.PrewriteResponseInit> {
       this.#lockedBytes += lockInfoBytes(result.error.lock);
       if (this.#lockedBytes > LOCKED_BYTES_MAX) return this.end();
     }
-    // Every other error is more telling.
+    // Report an assertion failure last, because any other error is more informative.
     else if (result.is('AssertionFailed')) this.#assertionFailure ??= result;
     else return failed(this.#txn, [result]);
     return undefined;
@@ -136,7 +136,7 @@ class Prewrite extends KeySteps<kvrpcpb.PrewriteResponseInit> {
       const response = failed(txn, locked);
       return this.#async ? { ...response, minCommitTs: this.#minCommitTs } : response;
     }
-    // No timestamp: the request had no mutation.
+    // There is no commit timestamp if the request had no mutations.
     if (this.#kind === 'onePc' && this.#minCommitTs !== 0n) txn.commitOnePc(this.#minCommitTs);
     return this.#response(this.#minCommitTs);
   }
@@ -203,7 +203,7 @@ function hasVersions(reader: MvccReader, first: Uint8Array, last: Uint8Array): b
   return cursor.valid;
 }
 
-/** The failure may only mean that this prewrite was done and committed long ago. */
+/** Returns whether the failure could mean that this is a late retry of a prewrite that has already been committed. */
 export function mayBeLateRetry({ error }: MvccFailure): boolean {
   switch (error.kind) {
     case 'WriteConflict':

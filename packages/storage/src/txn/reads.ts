@@ -1,8 +1,8 @@
 /**
- * KvGet and KvBatchGet as requests and responses, and what must come before any read.
+ * KvGet and KvBatchGet, and the preparation that every read needs.
  *
- * Each has two halves. `prepare...` makes the read known to the store and looks at locks in memory; only then may the caller
- * take its snapshot, or a commit in between would be missed. The second half reads the snapshot and may be run again on it.
+ * A read has two phases. `prepare...` raises maxTs and checks the in-memory locks. The caller may take its snapshot
+ * only after that, or it could miss a concurrent commit. The second phase reads the snapshot and can be retried on it.
  */
 import { txnDataKey } from '@tessera/codec';
 import type { EngineSnapshot } from '@tessera/engine';
@@ -21,7 +21,10 @@ import type { TxnEnv } from './mvcc-txn.ts';
 
 const { RC } = kvrpcpb.IsolationLevel;
 
-/** A stale read is below every resolved timestamp: no commit can come under it. */
+/**
+ * Raises maxTs and returns whether locks must be checked. A stale read need not raise it, because it is at or below the
+ * resolved timestamp.
+ */
 function announce(view: ReadView, context: kvrpcpb.Context | undefined, env: TxnEnv): boolean {
   if (context?.staleRead !== true) env.concurrency.updateMaxTs(view.ts);
   return view.isolation !== RC;
@@ -34,7 +37,7 @@ export function prepareGet(
   env: TxnEnv,
 ): kvrpcpb.KeyErrorInit | undefined {
   const { concurrency } = env;
-  // HOT: what `announce` does, without a view where no lock is in memory.
+  // HOT: an inlined `announce` that avoids building a view when there are no in-memory locks.
   if (context?.staleRead !== true) concurrency.updateMaxTs(version);
   if (concurrency.lockCount === 0) return undefined;
   const view = readViewOf(context, version);
@@ -52,7 +55,7 @@ export function prepareBatchGet(request: kvrpcpb.BatchGetRequest, env: TxnEnv): 
   return undefined;
 }
 
-/** `lower`, `upper`: data keys of the range. */
+/** `lower` and `upper` are the data keys that bound the range. */
 export function prepareScan(
   lower: Uint8Array | undefined,
   upper: Uint8Array | undefined,
@@ -94,14 +97,14 @@ export function get(
   return { value: found.value, commitTs: found.commitTs };
 }
 
-/** Keys of one step: some fifty microseconds. */
+/** The limits of one step: about fifty microseconds of work. */
 const STEP_KEYS = 32;
 const STEP_BYTES = 64 * 1024;
 
-/** Pairs in the order of the request; absent keys are left out, blocked ones are pairs with their error. */
+/** Returns pairs in request order. Missing keys are omitted, and a blocked key yields a pair with its error. */
 export class KvBatchGet {
   readonly rows: MvccRows;
-  /** Of the whole request; absent: the answer is the pairs. */
+  /** A request-level error. If absent, the response consists of the pairs. */
   error: kvrpcpb.KeyErrorInit | undefined;
   readonly #keys: readonly Uint8Array[];
   readonly #out: PairWriter;

@@ -1,9 +1,9 @@
 /**
- * KvResolveLock and KvScanLock: finishing what dead transactions left.
+ * KvResolveLock and KvScanLock: finding and resolving the locks that abandoned transactions left.
  *
- * Resolving a whole region goes in steps, because keys must be latched before they are judged and a proposal has a limit:
- * `locksToResolve` finds keys, the caller latches them and takes a new snapshot, `resolveKeys` fills one write. While there is a
- * `next`, the caller goes on from there.
+ * A whole region is resolved in steps, because keys must be latched before they are resolved and proposals have a size
+ * limit. `locksToResolve` finds keys, the caller latches them and takes a new snapshot, and `resolveKeys` fills one
+ * write batch. The caller continues from `next` as long as it is set.
  */
 import { concatBytes } from '@tessera/base';
 import { type LockRecord, txnDataKey, userKeyOfDataKey } from '@tessera/codec';
@@ -17,17 +17,17 @@ import { commitKey } from './commit.ts';
 import { KeySteps, runSteps } from './key-steps.ts';
 import type { MvccTxn, TxnEnv } from './mvcc-txn.ts';
 
-/** Start ts -> commit ts, 0 = roll back. */
+/** Maps a start ts to its commit ts, or to 0 for a rollback. */
 export type TxnStatuses = ReadonlyMap<bigint, bigint>;
 
-/** A proposal is cut here, so that raft entries stay small. */
+/** The size limit for one proposal, which keeps Raft entries small. */
 const STEP_BYTES = 32 * 1024;
 
-/** What the request says of transactions, or why it makes no sense. Not for requests with keys. */
+/** Returns the transaction statuses in a request without keys, or a failure if they are invalid. */
 export function statusesOf(request: kvrpcpb.ResolveLockRequest): TxnStatuses | MvccFailure {
   const { startVersion, commitVersion, txnInfos } = request;
   const statuses = new Map<bigint, bigint>();
-  // A request that names one transaction means that one, whatever else it holds.
+  // If the request names a single transaction, `txnInfos` is ignored.
   if (startVersion > 0n) statuses.set(startVersion, commitVersion);
   else for (const { txn, status } of txnInfos) statuses.set(txn, status);
   for (const [startTs, commitTs] of statuses) {
@@ -36,7 +36,7 @@ export function statusesOf(request: kvrpcpb.ResolveLockRequest): TxnStatuses | M
   return statuses;
 }
 
-/** The form with keys. */
+/** Resolves the locks on the keys that the request lists. */
 export function resolveLockLite(
   request: kvrpcpb.ResolveLockRequest,
   reader: MvccReader,
@@ -87,13 +87,16 @@ class ResolveLockLite extends KeySteps<kvrpcpb.ResolveLockResponseInit> {
 }
 
 export interface LocksToResolve {
-  /** One a transaction: a shared key comes for each of its holders. */
+  /** One entry per transaction and key, so a key with a shared lock appears once per holder. */
   readonly locks: readonly LockedKey<LockRecord>[];
-  /** Data key to go on from; undefined at the end. */
+  /** The data key to continue from, or undefined at the end. */
   readonly next: Uint8Array | undefined;
 }
 
-/** The next locks of the transactions in `[from, end)`, data keys; perhaps none before `next`. Only locks that raft knows. */
+/**
+ * Returns the transactions' next locks in the data key range `[from, end)`, possibly none before `next`. Covers only
+ * persisted locks.
+ */
 export function locksToResolve(
   reader: MvccReader,
   statuses: TxnStatuses,
@@ -106,8 +109,8 @@ export function locksToResolve(
 }
 
 /**
- * Commits or rolls back `found.locks` in one write. Returns where to go on: `found.next`, or an earlier key when the write is
- * full.
+ * Commits or rolls back `found.locks` in one write. Returns the key to continue from: `found.next`, or an earlier key
+ * if the write batch is full.
  */
 export function resolveKeys(
   found: LocksToResolve,
@@ -123,7 +126,7 @@ export function resolveKeys(
       commitTs === 0n
         ? cleanupKey(txn, reader, key, 0n, false)
         : commitKey(txn, reader, key, commitTs, kvrpcpb.CommitRole.Unknown);
-    // A pessimistic lock that went away in the meantime is as it should be.
+    // It is not an error if a pessimistic lock has been removed in the meantime.
     if (failure !== undefined && !(failure.is('TxnLockNotFound') && lock.kind === 'pessimistic')) {
       txn.clear();
       return failure;
@@ -136,7 +139,10 @@ export function resolveKeys(
   return { next: found.next };
 }
 
-/** What may come before the snapshot of a KvScanLock only: the read is made known, and prewrites in flight answer it. */
+/**
+ * The part of KvScanLock that must precede the snapshot. Raises maxTs and fails if a prewrite in the range is in
+ * flight.
+ */
 export function prepareScanLock(
   maxVersion: bigint,
   lower: Uint8Array | undefined,
@@ -148,12 +154,15 @@ export function prepareScanLock(
   return inFlight === undefined ? undefined : keyErrorOf(inFlight);
 }
 
-/** Locks that began at or before the request's version in `[lower, upper)`, data keys within the region, in steps. */
+/**
+ * Scans, in steps, the locks that started at or before the request's version. `[lower, upper)` are data keys within the
+ * region.
+ */
 export class KvScanLock {
   readonly #request: kvrpcpb.ScanLockRequest;
   readonly #upper: Uint8Array | undefined;
   readonly #locks: kvrpcpb.LockInfoInit[] = [];
-  /** Locks so far, with each holder of a shared one. */
+  /** The number of locks so far, counting each holder of a shared lock. */
   #count = 0;
   #lower: Uint8Array | undefined;
 
@@ -163,7 +172,7 @@ export class KvScanLock {
     this.#upper = upper;
   }
 
-  /** True at the end. */
+  /** Returns true when the scan is complete. */
   step(reader: MvccReader): boolean {
     const { maxVersion, limit } = this.#request;
     let rest = limit === 0 ? Number.POSITIVE_INFINITY : limit - this.#count;
@@ -187,5 +196,5 @@ export class KvScanLock {
   }
 }
 
-/** `key` and this: the smallest key after `key`. */
+/** Appending this to a key gives the smallest key after it. */
 const AFTER_KEY = new Uint8Array(1);

@@ -1,11 +1,12 @@
 /**
- * Rolling back on one key, and the status of a transaction whose lock is not there.
+ * Rolls back one key, and determines the status of a transaction whose lock is missing.
  *
- * A rollback leaves a record, so that a prewrite that comes late is refused. Two things complicate it:
- *  - Records of one key lie at their timestamp. When another transaction committed exactly at our start ts, our rollback can
- *    only be a flag in its record ("overlapped"), with a fence that tells readers whether GC may have removed newer versions.
- *  - Unprotected rollbacks are collapsed: a newer one removes the one before, so that hot keys do not collect them.
- *    Primaries and whatever decides a status are protected.
+ * A rollback writes a record, so that a late prewrite is rejected. There are two complications:
+ * - A key has only one record per timestamp. If another transaction committed exactly at our start ts, our rollback can
+ *   only be a flag in its record (an "overlapped" rollback). A GC fence tells readers whether GC may have removed newer
+ *   versions.
+ * - Unprotected rollbacks are collapsed: a new one deletes the previous one, so that they do not accumulate on hot
+ *   keys. Rollbacks of primary keys, and those that decide a transaction's status, are protected.
  */
 import { assert, equalBytes } from '@tessera/base';
 import {
@@ -29,10 +30,10 @@ export type TxnStatus =
   | { readonly kind: 'pessimisticRollback' }
   | { readonly kind: 'lockNotExistDoNothing' };
 
-/** What to do about a transaction that left neither lock nor record. */
+/** How to handle a transaction that has neither a lock nor a write record. */
 export type MissingLockAction = 'rollback' | 'protectedRollback' | 'returnError';
 
-/** The record to write at `startTs`; undefined when the record of another transaction there may stay as it is. */
+/** Returns the record to write at `startTs`, or undefined if another transaction's record there needs no change. */
 export function rollbackWrite(
   startTs: bigint,
   isProtected: boolean,
@@ -50,7 +51,9 @@ export function collapsePreviousRollback(txn: MvccTxn, reader: MvccReader, key: 
   txn.deleteWrite(key, previous.commitTs);
 }
 
-/** Removes the transaction's own `lock` and leaves a record. `holders`: all who share the key. */
+/**
+ * Removes the transaction's own `lock` and writes a rollback record. `holders` are all transactions that share the key.
+ */
 export function rollbackLock(
   txn: MvccTxn,
   reader: MvccReader,
@@ -62,12 +65,12 @@ export function rollbackLock(
   const pessimistic = lock.forUpdateTs !== 0n;
   const record = reader.commitRecord(key, txn.startTs);
   if (record.kind === 'single' && record.write.kind !== 'rollback') {
-    // Only a client that skips the checks it should make can have put a lock beside its own commit record.
+    // A transaction can have both a lock and a commit record only if its client skipped the constraint checks.
     return fail({ kind: 'Committed', startTs: txn.startTs, commitTs: record.commitTs, key: userKeyOfDataKey(key) });
   }
   if (record.kind === 'none') {
     if (lock.kind === 'put' && lock.shortValue === undefined) txn.deleteValue(key, lock.startTs);
-    // A flushed lock is protected too: a later flush of the same key must meet the rollback, not only older data.
+    // A flushed lock is also protected, because a later flush of the same key must see the rollback.
     const isProtected = equalBytes(userKeyOfDataKey(key), lock.primary) || lock.generation > 0;
     const write = rollbackWrite(txn.startTs, isProtected, record.overlapped);
     if (write !== undefined) txn.putWrite(key, txn.startTs, write);
@@ -78,8 +81,8 @@ export function rollbackLock(
 }
 
 /**
- * The status of the transaction `txn.startTs` on a key where it has no lock; `mismatching` is the lock of another one. Writes a
- * rollback when nothing is known and `action` says so.
+ * Returns the status of transaction `txn.startTs` on a key where it has no lock. `mismatching` is another transaction's
+ * lock on the key. If there is no record either, writes a rollback if `action` requires it.
  */
 export function statusWithoutLock(
   txn: MvccTxn,
@@ -107,7 +110,7 @@ export function statusWithoutLock(
   return { kind: 'lockNotExist' };
 }
 
-/** What the records alone say; undefined when they say nothing. */
+/** Returns the status according to the write records alone. It is undefined if the transaction has no record. */
 export function statusFromRecords(
   reader: MvccReader,
   key: Uint8Array,
@@ -121,8 +124,8 @@ export function statusFromRecords(
 }
 
 /**
- * The lock of another transaction may commit exactly at our start ts and overwrite our rollback, when its commit ts is
- * computed (async commit): the lock remembers us.
+ * Records our rollback in another transaction's async commit lock. Its computed commit ts could equal our start ts, and
+ * its commit record would then overwrite our rollback record.
  */
 export function noteRollbackInLock(txn: MvccTxn, key: Uint8Array, lock: LockRecord): void {
   if (txn.startTs < lock.minCommitTs || !lock.useAsyncCommit) return;

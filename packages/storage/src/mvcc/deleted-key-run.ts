@@ -1,34 +1,39 @@
 /**
- * Keys without a row that a scan passes on its way to the next one: deleted ones, whose versions wait for garbage collection. The scan remembers how
- * far it is, since a miss makes it begin anew; it gives others their turn now and then; and it tells later scans what they can leap over.
+ * Tracks the run of deleted keys that a scan is skipping on its way to the next visible row. Their versions remain
+ * until garbage collection.
+ *
+ * The run records the scan's progress, so that the scan can resume after a block miss. It also yields periodically, and
+ * reports long runs to the engine as gaps that later scans can skip.
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import type { EngineSnapshot } from '@tessera/engine';
 import type { RowWalk } from './row-walk.ts';
 
-/** From here on it asks whether others have been here. */
+/** After this many rows, the scan starts checking for gaps that earlier scans reported. */
 const ASKS_FROM = 64;
-/** Passing fewer takes less than half a millisecond. */
+/** Shorter runs are not reported, because skipping them takes less than half a millisecond. */
 const TELLS_FROM = 256;
-/** Rows between two pauses: about a millisecond. */
+/** The number of rows between two pauses: about a millisecond of work. */
 const PAUSE_EVERY = 1024;
 
 // HOT
-export class DeadStretch {
-  /** Data key up to which all is done with, when that is behind the last row. */
+export class DeletedKeyRun {
+  /** The last data key that was skipped after the last visible row, if any. */
   passed: Uint8Array | undefined;
   #snapshot: EngineSnapshot | undefined;
   #walk: RowWalk | undefined;
   #ts = 0n;
   #isForward = true;
   #first = EMPTY_BYTES;
-  /** So far. */
+  /** The number of rows skipped so far. */
   rows = 0;
   #untilPause = PAUSE_EVERY;
-  /** What shows nothing now may show something later, or to those who do not meet a lock. */
+  /**
+   * The run contains a lock or a newer version. Another read may see rows in it, so it must not be reported as a gap.
+   */
   #isOpen = false;
 
-  /** A scan begins, or goes on where a miss or a pause ended the one before it. */
+  /** Called when a scan starts, or resumes after a block miss or a pause. */
   begin(snapshot: EngineSnapshot, walk: RowWalk, ts: bigint, isForward: boolean): void {
     this.#snapshot = snapshot;
     this.#walk = walk;
@@ -37,12 +42,15 @@ export class DeadStretch {
     this.#ask();
   }
 
-  /** Forward, each load of rows may leap: what is left of a key then is older than what was seen of it. */
+  /**
+   * A forward scan may skip a gap at every batch load, because the remaining versions of a key are older than those
+   * seen.
+   */
   #ask(): void {
     if (this.#isForward && this.rows >= ASKS_FROM && this.#walk !== undefined) this.#walk.gapsAt = this.#ts;
   }
 
-  /** Backward, only a seek from key to key may leap: now and then it is worth one. */
+  /** A reverse scan can skip a gap only when it seeks between keys, so it seeks periodically. */
   seekBack(key: Uint8Array, isInKey: boolean): void {
     const walk = this.#walk as RowWalk;
     const asks = this.rows >= ASKS_FROM && this.rows % ASKS_FROM === 0;
@@ -52,7 +60,7 @@ export class DeadStretch {
     walk.gapsAt = undefined;
   }
 
-  /** So many rows of the keys from `first` to `last` showed nothing. May throw a miss. */
+  /** Records that `rows` rows of the keys from `first` to `last` were not visible. May throw BlockMiss. */
   pass(first: Uint8Array, last: Uint8Array, rows: number): void {
     if (this.rows === 0) this.#first = first;
     this.rows += rows;
@@ -64,12 +72,12 @@ export class DeadStretch {
     this.#snapshot?.pause?.();
   }
 
-  /** A lock, or a version that is too new for this read. */
+  /** Records a lock, or a version that is too new for this read. */
   open(): void {
     this.#isOpen = true;
   }
 
-  /** At `key` there is a row, or the walk ends. */
+  /** Ends the run at `key`, which is a visible row or the end of the scan. */
   end(key: Uint8Array | undefined): void {
     if (this.rows >= TELLS_FROM && !this.#isOpen && this.#isForward && key !== undefined) {
       this.#walk?.tellGap(this.#first, key, this.#ts);
