@@ -88,7 +88,10 @@ export function decodeSegmentHeader(file: string, block: Uint8Array): SegmentHea
   if (data.getUint32(12, true) !== crc32(block.subarray(16, 32))) return undefined;
   const version = data.getUint32(8, true);
   if (version !== VERSION) {
-    throw new RaftLogError('KV:RaftLog:Invalid', `${file}: unsupported format version ${version} (this release reads version ${VERSION})`);
+    throw new RaftLogError(
+      'KV:RaftLog:Invalid',
+      `${file}: unsupported format version ${version} (this release reads version ${VERSION})`,
+    );
   }
   return { id: Number(data.getBigUint64(16, true)), nonce: data.getBigUint64(24, true) };
 }

@@ -42,6 +42,8 @@ export async function inspectRaftLog(disk: Disk, directory: string): Promise<Ins
   return {
     segments: segments.map(({ id, sizeBytes, writeOffset }) => ({ id, sizeBytes, usedBytes: writeOffset })),
     regions: inspected.sort((a, b) => a.region - b.region),
-    nextSequence, torn, damages,
+    nextSequence,
+    torn,
+    damages,
   };
 }

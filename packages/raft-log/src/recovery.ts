@@ -227,7 +227,9 @@ class Replay {
       for (const slot of [...draft.slots.values()].sort((a, b) => a.index - b.index)) {
         const last = region.lastIndex;
         if (last !== undefined && slot.index !== last + 1) {
-          this.damaged(new RaftLogError('KV:RaftLog:Corruption', `${directory}: region ${id} is missing entry ${last + 1}`));
+          this.damaged(
+            new RaftLogError('KV:RaftLog:Corruption', `${directory}: region ${id} is missing entry ${last + 1}`),
+          );
           region = new RegionIndex(id);
         }
         region.append(slot);

@@ -155,7 +155,8 @@ export class SegmentFiles {
         await this.#pause(error);
       }
     }
-    if (this.waitsForRoom) this.#options.log.info?.('raft log: disk space is available again, resuming writes', { file: next.file.path });
+    if (this.waitsForRoom)
+      this.#options.log.info?.('raft log: disk space is available again, resuming writes', { file: next.file.path });
     this.#waiting = undefined;
     this.segments.push(next);
   }

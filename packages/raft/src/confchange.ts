@@ -168,7 +168,8 @@ export function checkConfiguration(configuration: Configuration): string | undef
     if (voters.includes(id)) return `node ${id} is in learnersNext but is an incoming voter`;
   }
   if (voters.length === 0 && outgoing.length + learners.length > 0) return 'it has members but no voters';
-  if (outgoing.length === 0 && (learnersNext.length > 0 || autoLeave)) return 'it has learnersNext or autoLeave but is not joint';
+  if (outgoing.length === 0 && (learnersNext.length > 0 || autoLeave))
+    return 'it has learnersNext or autoLeave but is not joint';
   return undefined;
 }
 

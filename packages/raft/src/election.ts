@@ -21,7 +21,10 @@ export type Campaign = 'pre-vote' | 'vote' | 'transfer';
 export function campaign(core: RaftCore, kind: Campaign): void {
   if (core.role === 'leader') return;
   if (!core.promotable || core.log.lastIndex < core.claimedIndex) {
-    core.config.logger.debug?.('raft: cannot campaign because this node is not promotable', { id: core.id, term: core.term });
+    core.config.logger.debug?.('raft: cannot campaign because this node is not promotable', {
+      id: core.id,
+      term: core.term,
+    });
     return;
   }
   // An unapplied configuration change may remove this node or change the set of voters.

@@ -19,8 +19,14 @@ test('flow control: writers slow down, then hear ServerIsBusy; the engine refuse
   const gate = Promise.withResolvers<void>();
   const helpers: Helpers = { run: (job, input, call) => gate.promise.then(() => inline.run(job, input, call)) };
   const engine = await LsmEngine.open({
-    directory: '/db', disk: new MemoryDisk(), tasks: microtasks, helpers, clock,
-    memtableBytes: MEMTABLE_BYTES, memtablesMax: 16, automaticCompaction: false,
+    directory: '/db',
+    disk: new MemoryDisk(),
+    tasks: microtasks,
+    helpers,
+    clock,
+    memtableBytes: MEMTABLE_BYTES,
+    memtablesMax: 16,
+    automaticCompaction: false,
   });
   let worst = 0;
   let mostWaiting = 0;
@@ -36,8 +42,11 @@ test('flow control: writers slow down, then hear ServerIsBusy; the engine refuse
     },
   };
   const config = {
-    enable: true, memtablesThreshold: THRESHOLD, l0FilesThreshold: 1000,
-    softPendingCompactionBytesLimit: 1024 ** 4, hardPendingCompactionBytesLimit: 2 * 1024 ** 4,
+    enable: true,
+    memtablesThreshold: THRESHOLD,
+    l0FilesThreshold: 1000,
+    softPendingCompactionBytesLimit: 1024 ** 4,
+    hardPendingCompactionBytesLimit: 2 * 1024 ** 4,
   };
   const kv = new FlowControlledKv({ kv: direct, clock, signals: () => engine.signals(), config });
   const batch = new WriteBatch();
@@ -49,7 +58,7 @@ test('flow control: writers slow down, then hear ServerIsBusy; the engine refuse
       if (error === undefined) counts.done++;
       else {
         assert.equal(error.serverIsBusy?.reason, 'scheduler is busy');
-        assert.match(error.message ?? '', /memtables wait for their flush/);
+        assert.match(error.message ?? '', /memtables are waiting to be flushed/);
         counts.busy++;
       }
     };

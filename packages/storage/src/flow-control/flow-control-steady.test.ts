@@ -14,8 +14,11 @@ const STEP_MS = 10;
 const OBSERVE_MS = 50;
 const WRITERS = 64;
 const CONFIG: FlowControlConfig = {
-  enable: true, memtablesThreshold: 5, l0FilesThreshold: 20,
-  softPendingCompactionBytesLimit: 192 * 1024 * MIB, hardPendingCompactionBytesLimit: 1024 * 1024 * MIB,
+  enable: true,
+  memtablesThreshold: 5,
+  l0FilesThreshold: 20,
+  softPendingCompactionBytesLimit: 192 * 1024 * MIB,
+  hardPendingCompactionBytesLimit: 1024 * 1024 * MIB,
 };
 
 const sum = (sizes: readonly number[]): number => sizes.reduce((total, size) => total + size, 0);

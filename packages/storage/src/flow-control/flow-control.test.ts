@@ -9,8 +9,11 @@ import { type FlowControlConfig, FlowController, REFUSED } from './flow-controll
 
 const MIB = 1024 * 1024;
 const CONFIG: FlowControlConfig = {
-  enable: true, memtablesThreshold: 5, l0FilesThreshold: 20,
-  softPendingCompactionBytesLimit: 1000 * MIB, hardPendingCompactionBytesLimit: 4000 * MIB,
+  enable: true,
+  memtablesThreshold: 5,
+  l0FilesThreshold: 20,
+  softPendingCompactionBytesLimit: 1000 * MIB,
+  hardPendingCompactionBytesLimit: 4000 * MIB,
 };
 
 function signals(more: { memtables?: number; files?: number; pending?: number }): EngineSignals {
@@ -47,7 +50,7 @@ test('flow controller: at the thresholds nothing waits, above them the rate fall
     const isRefused = controller.admit(1, 5000) === REFUSED;
     assert.equal(isRefused, what === 'memtables');
     assert.ok(controller.rate > MIB / 2, `${controller.rate}`);
-    assert.match(controller.reason, what === 'memtables' ? /10 memtables/ : /40 tables in level 0/);
+    assert.match(controller.reason, what === 'memtables' ? /10 memtables/ : /40 L0 files/);
     controller.observe(signals({ [what]: threshold }), 5000);
     assert.equal(controller.admit(100 * MIB, 5000), 0);
     assert.ok(controller.idle);
@@ -89,7 +92,7 @@ test('flow controller: pending compaction bytes refuse a growing share, at the h
   assert.equal(shareAt(1000 * MIB), 0);
   assert.ok(Math.abs(shareAt(2000 * MIB) - 0.5) < 0.01);
   assert.equal(shareAt(4000 * MIB), 1);
-  assert.match(controller.reason, /wait for compaction/);
+  assert.match(controller.reason, /bytes are pending compaction/);
   assert.equal(shareAt(999 * MIB), 0);
 });
 
@@ -131,7 +134,10 @@ function world(): World {
   };
   const batch = new WriteBatch();
   const made: World = {
-    clock, written, answers: [], now: signals({}),
+    clock,
+    written,
+    answers: [],
+    now: signals({}),
     kv: new FlowControlledKv({ kv: inner, clock, signals: () => made.now, config: CONFIG }),
     write: (bytes, limitMs = 0) => {
       batch.clear();

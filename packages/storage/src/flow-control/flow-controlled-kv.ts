@@ -74,7 +74,8 @@ export class FlowControlledKv implements RaftKv {
   }
 
   setFlashback(context: kvrpcpb.Context, startTs: bigint, listener: WriteListener): void {
-    if (this.direct.setFlashback === undefined) listener.written({ message: 'flashback is not supported by this store' });
+    if (this.direct.setFlashback === undefined)
+      listener.written({ message: 'flashback is not supported by this store' });
     else this.direct.setFlashback(context, startTs, listener);
   }
 

@@ -11,7 +11,11 @@ const VERSIONS = 4n;
 
 async function openOn(disk: MemoryDisk, safePoint: bigint): Promise<LsmEngine> {
   return await LsmEngine.open({
-    directory: '/db', disk, tasks: microtasks, memtableBytes: 4 << 20, tableBytes: 64 << 10,
+    directory: '/db',
+    disk,
+    tasks: microtasks,
+    memtableBytes: 4 << 20,
+    tableBytes: 64 << 10,
     garbage: { tombstonesMin: 100, tombstonesPercent: 30, redundantMin: 100, redundantPercent: 20 },
     policy: { module: mvccPolicy, settings: () => ({ safePoint, api: 'V1', nowSeconds: 0 }) },
   });

@@ -101,7 +101,8 @@ export class GcWorker {
         }
         if (known > this.stats.safePoint) this.#announced ??= { safePoint: known, sinceMs: nowMs };
       } catch (error) {
-        if (!this.#stop.signal.aborted) log.warn?.('failed to update the GC safe point', { error: describeError(error) });
+        if (!this.#stop.signal.aborted)
+          log.warn?.('failed to update the GC safe point', { error: describeError(error) });
       }
       await sleep(clock, POLL_MS, this.#stop.signal).catch(() => {});
     }
@@ -222,7 +223,10 @@ function contextOf({ region, peerId, term }: RegionTxn): kvrpcpb.Context | undef
   if (region === undefined || term === 0) return undefined;
   const peer: metapb.Peer | undefined = region.peers.find(({ id }) => id === peerId);
   return Object.assign(new kvrpcpb.Context(), {
-    regionId: region.id, regionEpoch: region.regionEpoch, peer, term,
+    regionId: region.id,
+    regionEpoch: region.regionEpoch,
+    peer,
+    term,
     diskFullOpt: kvrpcpb.DiskFullOpt.AllowedOnAlreadyFull,
   });
 }

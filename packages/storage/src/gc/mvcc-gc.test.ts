@@ -32,8 +32,13 @@ class Gc {
   static async open(more: Partial<LsmOptions> = {}): Promise<Gc> {
     const settings = { safePoint: 0n };
     const engine = await LsmEngine.open({
-      directory: '/db', disk: new MemoryDisk(), tasks: microtasks, automaticCompaction: false,
-      blockBytes: 128, tableBytes: 512, memtableBytes: 1 << 20,
+      directory: '/db',
+      disk: new MemoryDisk(),
+      tasks: microtasks,
+      automaticCompaction: false,
+      blockBytes: 128,
+      tableBytes: 512,
+      memtableBytes: 1 << 20,
       policy: { module: mvccPolicy, settings: () => ({ safePoint: gc.safePoint, api: 'V1', nowSeconds: 0 }) },
       ...more,
     });
@@ -81,7 +86,9 @@ class Gc {
 }
 
 const record = (kind: WriteRecord['kind'], startTs: bigint, more: Partial<WriteRecord> = {}): WriteRecord => ({
-  ...WRITE_DEFAULTS, kind, startTs,
+  ...WRITE_DEFAULTS,
+  kind,
+  startTs,
   ...more,
 });
 const short = { shortValue: Buffer.from('v') };
@@ -197,7 +204,14 @@ test('mvcc properties: say what a table holds; garbage alone makes the engine co
   await gc.engine.flush();
   const [properties] = await gc.engine.tableProperties(CF.write);
   assert.deepEqual(readMvccProperties(properties ?? new Map()), {
-    minTs: 2n, maxTs: 600n, rows: 3, puts: 300, deletes: 0, versions: 300, maxRowVersions: 100, safePoint: 0n,
+    minTs: 2n,
+    maxTs: 600n,
+    rows: 3,
+    puts: 300,
+    deletes: 0,
+    versions: 300,
+    maxRowVersions: 100,
+    safePoint: 0n,
   });
   await gc.engine.collectGarbage();
   await gc.engine.settle();

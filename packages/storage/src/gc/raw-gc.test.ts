@@ -27,8 +27,13 @@ class Gc {
 
   static async open(api: 'V1ttl' | 'V2', more: Partial<LsmOptions> = {}): Promise<Gc> {
     const engine: LsmEngine = await LsmEngine.open({
-      directory: '/db', disk: new MemoryDisk(), tasks: microtasks, automaticCompaction: false,
-      blockBytes: 128, tableBytes: 512, memtableBytes: 1 << 20,
+      directory: '/db',
+      disk: new MemoryDisk(),
+      tasks: microtasks,
+      automaticCompaction: false,
+      blockBytes: 128,
+      tableBytes: 512,
+      memtableBytes: 1 << 20,
       policy: { module: mvccPolicy, settings: () => ({ safePoint: gc.safePoint, api, nowSeconds: gc.nowSeconds }) },
       ...more,
     });

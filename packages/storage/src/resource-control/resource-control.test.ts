@@ -5,7 +5,12 @@ import type { GroupSettings } from './lanes.ts';
 import { ResourceControl } from './resource-control.ts';
 
 const group = (name: string, rate: number, changes: Partial<GroupSettings> = {}): GroupSettings => ({
-  name, rate, priority: 8, burstLimit: rate, backgroundJobs: [], backgroundPercent: 0,
+  name,
+  rate,
+  priority: 8,
+  burstLimit: rate,
+  backgroundJobs: [],
+  backgroundPercent: 0,
   ...changes,
 });
 

@@ -88,7 +88,9 @@ export function flashback(
   const { startTs, commitTs, version } = request;
   answer(reply, apiRefusal('flashback_to_version', request.context, api), async () => {
     if (commitTs <= startTs || startTs <= version) {
-      throw new Ended({ error: `commit_ts ${commitTs} must be above start_ts ${startTs}, which must be above version ${version}` });
+      throw new Ended({
+        error: `commit_ts ${commitTs} must be above start_ts ${startTs}, which must be above version ${version}`,
+      });
     }
     const context = request.context ?? EMPTY_CONTEXT;
     const walk = new RegionWalk(scheduler, 'flashback_to_version', flashbackContext(context), reply.receivedMs);

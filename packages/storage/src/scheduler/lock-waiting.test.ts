@@ -324,7 +324,10 @@ test('locks in memory: those of a write that flow control holds back are not rep
   const clock = new ManualClock(1_700_000_000_000);
   const region = new TestRegion(utf8(''), utf8(''));
   const signals = (): EngineSignals => ({
-    immutableMemtables: 0, memtableBytes: 0, level0Files: [0, 0, 39, 0], pendingCompactionBytes: [0, 0, 0, 0],
+    immutableMemtables: 0,
+    memtableBytes: 0,
+    level0Files: [0, 0, 39, 0],
+    pendingCompactionBytes: [0, 0, 0, 0],
   });
   const limits = { softPendingCompactionBytesLimit: 1e12, hardPendingCompactionBytesLimit: 1e12 };
   const config = { enable: true, memtablesThreshold: 5, l0FilesThreshold: 20, ...limits };

@@ -304,7 +304,10 @@ export class RegionTxns implements RegionObserver {
         if (region.term !== 0 && region.syncs === syncs) region.maxTsSynced = true;
         return;
       } catch (error) {
-        log.warn?.('failed to sync max_ts with PD for a new leader; async commit and 1PC are unavailable until it succeeds', { region: regionId, error });
+        log.warn?.(
+          'failed to sync max_ts with PD for a new leader; async commit and 1PC are unavailable until it succeeds',
+          { region: regionId, error },
+        );
         await sleep(clock, SYNC_RETRY_MS);
       }
     }

@@ -270,7 +270,9 @@ test('resolve lock, pessimistic rollback: a request for some prefixes leaves oth
   r.lock(11n, 11n, ['a/p', 'b/p']);
   const onlyPrefixes = [utf8('a/'), utf8('c/')];
   r.send(kvrpcpb.ResolveLockRequest, kvrpcpb.ResolveLockResponse, (s, q, a) => s.resolveLock(q, a), {
-    startVersion: 10n, commitVersion: 20n, onlyPrefixes,
+    startVersion: 10n,
+    commitVersion: 20n,
+    onlyPrefixes,
   });
   await settle();
   const { PessimisticRollbackRequest: Q, PessimisticRollbackResponse: R } = kvrpcpb;
@@ -496,22 +498,32 @@ test('flow control: commands that end transactions, and heartbeats, are not held
   assert.equal(r.prewrite(20n, 'x', { x: '1' }).now.regionError?.serverIsBusy?.reason, 'scheduler is busy');
   const outcomes = [
     r.send(kvrpcpb.CommitRequest, kvrpcpb.CommitResponse, (s, q, p) => s.commit(q, p), {
-      keys: [utf8('a')], startVersion: 10n, commitVersion: 30n,
+      keys: [utf8('a')],
+      startVersion: 10n,
+      commitVersion: 30n,
     }).now,
     r.send(kvrpcpb.BatchRollbackRequest, kvrpcpb.BatchRollbackResponse, (s, q, p) => s.batchRollback(q, p), {
-      keys: [utf8('b')], startVersion: 11n,
+      keys: [utf8('b')],
+      startVersion: 11n,
     }).now,
     r.send(kvrpcpb.ResolveLockRequest, kvrpcpb.ResolveLockResponse, (s, q, p) => s.resolveLock(q, p), {
-      keys: [utf8('c')], startVersion: 12n, commitVersion: 31n,
+      keys: [utf8('c')],
+      startVersion: 12n,
+      commitVersion: 31n,
     }).now,
     r.send(kvrpcpb.CleanupRequest, kvrpcpb.CleanupResponse, (s, q, p) => s.cleanup(q, p), {
-      key: utf8('d'), startVersion: 13n,
+      key: utf8('d'),
+      startVersion: 13n,
     }).now,
     r.send(kvrpcpb.TxnHeartBeatRequest, kvrpcpb.TxnHeartBeatResponse, (s, q, p) => s.txnHeartBeat(q, p), {
-      primaryLock: utf8('e'), startVersion: 14n, adviseLockTtl: 100_000,
+      primaryLock: utf8('e'),
+      startVersion: 14n,
+      adviseLockTtl: 100_000,
     }).now,
     r.send(kvrpcpb.CheckTxnStatusRequest, kvrpcpb.CheckTxnStatusResponse, (s, q, p) => s.checkTxnStatus(q, p), {
-      primaryKey: utf8('gone'), lockTs: 15n, rollbackIfNotExist: true,
+      primaryKey: utf8('gone'),
+      lockTs: 15n,
+      rollbackIfNotExist: true,
     }).now,
   ];
   for (const { regionError, error } of outcomes) assert.deepEqual([regionError, error], [undefined, undefined]);

@@ -172,7 +172,10 @@ export class TxnStorage {
       }
       return settled;
     } catch (error) {
-      this.#options.log.warn?.('failed to scan a region for locks; its resolved timestamp does not advance', { region: region.region.id, error });
+      this.#options.log.warn?.('failed to scan a region for locks; its resolved timestamp does not advance', {
+        region: region.region.id,
+        error,
+      });
       return undefined;
     } finally {
       region.release();

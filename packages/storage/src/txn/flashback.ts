@@ -131,7 +131,10 @@ export function writeOldVersions(
       kind: old === undefined ? 'delete' : 'put',
       startTs,
       shortValue: old?.shortValue,
-      hasOverlappedRollback: false, gcFence: undefined, lastChange: undefined, txnSource: old?.txnSource ?? 0,
+      hasOverlappedRollback: false,
+      gcFence: undefined,
+      lastChange: undefined,
+      txnSource: old?.txnSource ?? 0,
     });
   }
   return undefined;

@@ -180,7 +180,9 @@ async function overfill(
   const answers = Array.from({ length: 12 }, (_, i) => disk.ask(from + i, DiskFullOpt.AllowedOnAlreadyFull));
   for (const answer of answers) answer.catch(() => {});
   await cluster.advance(5000);
-  assert.ok(cluster.log.lines.some((line) => line.startsWith('ERROR raft log: writes wait for room')));
+  assert.ok(
+    cluster.log.lines.some((line) => line.startsWith('ERROR raft log: writes are waiting for free disk space')),
+  );
   assert.ok(cluster.log.lines.some((line) => line.startsWith('WARN the disk is full: released part')));
   return { answers };
 }
