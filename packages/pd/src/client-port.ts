@@ -1,4 +1,4 @@
-/** The port of the clients: gRPC and the HTTP API side by side, with or without TLS. */
+/** The client port, which serves gRPC and the HTTP API on one listener, with or without TLS. */
 import { must } from '@tessera/base';
 import type { Env, HttpResponse } from '@tessera/env';
 import { DEFAULT_BUDGET, DEFAULT_LIMITS, GrpcServer, type MethodEntry } from '@tessera/grpc';
@@ -10,8 +10,8 @@ import { refuseCommonName, type TlsFiles } from './tls.ts';
 import type { Users } from './users/users.ts';
 
 /**
- * What a stream may send before it was read. Requests are small, and stores that report all their regions at once must not fill a turn of the
- * loop with what nobody has asked for yet: timestamps wait for it.
+ * Flow-control window of a stream. Requests are small. A store that reports all its regions at once must not fill an
+ * event-loop iteration with heartbeats, because that would delay timestamp requests.
  */
 const STREAM_WINDOW_BYTES = 256 * 1024;
 
@@ -20,7 +20,7 @@ const STORE_REPORT_BUDGET = { ...DEFAULT_BUDGET, elements: 4 * DEFAULT_BUDGET.el
 
 export interface ClientPort {
   readonly server: GrpcServer;
-  /** Scheme, host and the port that it got. */
+  /** Scheme, host and the port that the listener is bound to. */
   readonly url: string;
   close(): Promise<void>;
 }
@@ -30,13 +30,13 @@ export interface ClientPortOptions {
   readonly config: PdConfig;
   readonly tls: TlsFiles | undefined;
   readonly log: Env['log'];
-  /** As of `ServerOptions`. */
+  /** See `ServerOptions.route`. */
   readonly route: (path: string) => MethodEntry | undefined;
   readonly http: (request: UserRequest) => Promise<HttpResponse> | HttpResponse;
   readonly users: Users | undefined;
 }
 
-/** Rejects with NetworkError when the port is taken. */
+/** Rejects with NetworkError if the port is in use. */
 export async function openClientPort({
   env,
   config,
@@ -78,11 +78,11 @@ export async function openClientPort({
       return response;
     },
   });
-  // The address as given, with the port that the listener got.
+  // Keep the configured host, but use the port that was actually bound.
   return { server, url: `${url.protocol}//${url.hostname}:${listener.port}`, close: () => listener.close() };
 }
 
-/** Where to listen for, or to reach, a URL. */
+/** Returns the host and port of a URL, for listening or connecting. */
 export function addressOf(url: URL): { readonly host: string; readonly port: number } {
   const usual = url.protocol === 'https:' ? 443 : 80;
   return { host: url.hostname.replace(/^\[(.*)\]$/, '$1'), port: url.port === '' ? usual : Number(url.port) };

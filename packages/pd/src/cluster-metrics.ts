@@ -1,4 +1,7 @@
-/** Gauges of the cluster under PD's names: labels of stores, what is hot, rules, the oracle's distance to the clock. Computed when somebody asks. */
+/**
+ * Cluster gauges with TiKV PD's names: store labels, hot regions, rules and the TSO gap. They are computed on each
+ * scrape.
+ */
 import type { Clock } from '@tessera/env';
 import { Counter, Gauge, type Registry } from 'prom-client';
 import type { Cluster } from './cluster/cluster.ts';
@@ -56,35 +59,35 @@ export class ClusterMetrics {
   constructor(registry: Registry) {
     const gauge = (name: string, help: string, labelNames: string[]): Gauge =>
       new Gauge({ name, help, labelNames, registers: [registry] });
-    this.#metadata = gauge('pd_cluster_metadata', 'The id of the cluster, as a label', ['type']);
-    this.#labels = gauge('pd_cluster_placement_status', '1: the store has the label', ['type', 'name', 'store']);
-    this.#hot = gauge('pd_hotspot_status', 'What the hot regions of a store do a second', ['address', 'store', 'type']);
-    this.#rules = gauge('pd_rule_manager_status', 'Placement rules and their groups', ['type']);
-    this.#tsoGap = gauge('pd_cluster_tso_gap_millionseconds', 'Timestamps ahead of the clock, milliseconds', [
+    this.#metadata = gauge('pd_cluster_metadata', 'Cluster ID, in the type label', ['type']);
+    this.#labels = gauge('pd_cluster_placement_status', '1 if the store has the label', ['type', 'name', 'store']);
+    this.#hot = gauge('pd_hotspot_status', 'Number of hot regions on a store, and their bytes, keys and queries per second', ['address', 'store', 'type']);
+    this.#rules = gauge('pd_rule_manager_status', 'Number of placement rules and rule groups', ['type']);
+    this.#tsoGap = gauge('pd_cluster_tso_gap_millionseconds', 'Milliseconds by which the timestamp oracle is ahead of the wall clock', [
       'groupLabel',
     ]);
-    this.#lastId = gauge('pd_cluster_id', 'The last id of the durable window', ['type']);
-    this.#isolation = gauge('pd_regions_label_level', 'Regions by the label that keeps all their replicas apart', [
+    this.#lastId = gauge('pd_cluster_id', 'Last ID of the persisted allocation window', ['type']);
+    this.#isolation = gauge('pd_regions_label_level', 'Number of regions by the location label that isolates all their replicas', [
       'type',
     ]);
-    this.#labelRules = gauge('pd_region_label_status', 'Labels of ranges of keys, and how many ranges have them', [
+    this.#labelRules = gauge('pd_region_label_status', 'Number of region label rules and of their key ranges', [
       'type',
     ]);
-    this.#hotSummary = gauge('pd_scheduler_hot_peers_summary', 'What a store bears on average', ['type', 'store']);
+    this.#hotSummary = gauge('pd_scheduler_hot_peers_summary', 'Average load per store, in bytes, keys or queries per second', ['type', 'store']);
     this.#atRisk = gauge(
       'tessera_pd_regions_at_risk',
-      'Regions with a single copy, or with a majority of voters on one host',
+      'Number of regions with a single replica, or with a majority of voters on one host',
       ['type'],
     );
     this.#events = new Counter({
       name: 'pd_cluster_region_event',
-      help: 'Regions of which stores had news, and those written to the disk for it',
+      help: 'Region heartbeats that updated the region cache or the region storage',
       labelNames: ['event'],
       registers: [registry],
     });
   }
 
-  /** This member does not lead. */
+  /** Clears the metrics, for example because this member is not the leader. */
   reset(): void {
     const own = [this.#lastId, this.#isolation, this.#labelRules, this.#hotSummary, this.#atRisk, this.#events];
     for (const each of [this.#metadata, this.#labels, this.#hot, this.#rules, this.#tsoGap, ...own]) each.reset();
@@ -142,7 +145,7 @@ export class ClusterMetrics {
     for (const [type, count] of counts) this.#isolation.set({ type }, count);
   }
 
-  /** The lines beside which boards draw the stores. */
+  /** Sets the average load per store, which dashboards draw as a reference line. */
   #refreshMeans({ heat, stores }: Cluster, kind: 'read' | 'write', led: Flow): void {
     const up = stores.all().filter(({ stats }) => stats !== undefined);
     const sum = { bytes: 0, keys: 0, queries: 0 };
@@ -162,7 +165,7 @@ export class ClusterMetrics {
     }
   }
 
-  /** Sums first: labels cost more than all else, and a busy cluster has many hot regions. */
+  /** Aggregates per store first, because labeled updates are expensive and a busy cluster has many hot regions. */
   #refreshHot(cluster: Cluster, kind: 'read' | 'write'): void {
     const { regions, stores } = cluster;
     const sums = new Map<number, { readonly peer: HotSum; readonly leader: HotSum }>();

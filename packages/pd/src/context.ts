@@ -1,6 +1,7 @@
 /**
- * What the services and the HTTP API work with. A member has a {@link MemberContext} for as long as it runs, and a
- * {@link PdContext} while it leads: everything that decides is built when that begins, and ends with it.
+ * The dependencies of the gRPC services and the HTTP API. A member has a {@link MemberContext} for as long as it runs.
+ * It has a {@link PdContext} only while it is the leader: all decision-making components are created when leadership
+ * begins and stopped when it ends.
  */
 import type { HttpGate } from '@tessera/access';
 import type { Clock, Random } from '@tessera/env';
@@ -35,28 +36,28 @@ import type { PdStorage } from './state/pd-storage.ts';
 import type { WatchHub } from './state/watch-hub.ts';
 import type { UserStore } from './users/user-store.ts';
 
-/** There on every member, whoever leads. */
+/** The components that exist on every member, leader or follower. */
 export interface MemberContext {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** All members, this one among them, and who leads. */
+  /** All members, including this one, and the current leader. */
   readonly group: Group;
-  /** What this member knows of them, from stores or from the leader. */
+  /** The regions that this member has learned from stores or from the leader. */
   readonly regions: RegionCache;
   readonly clock: Clock;
   readonly random: Random;
   readonly watches: WatchHub;
   readonly metrics: Metrics;
   readonly profiles: ProfilePages;
-  /** What `diagnosticspb` looks into. */
+  /** The data sources of the `diagnosticspb` service. */
   readonly diagnostics: DiagnosticsParts;
-  /** Undefined: everybody may use all routes. */
+  /** Authorizes HTTP requests. If undefined, all routes are open to every client. */
   readonly gate: HttpGate | undefined;
-  /** Wall clock of the start. */
+  /** The wall-clock time at which this member started. */
   readonly startedMs: number;
-  /** Aborted when this context ends: the member stops or, of a {@link PdContext}, leads no more. */
+  /** Aborted when the member stops or, for a {@link PdContext}, when it loses leadership. */
   readonly closing: AbortSignal;
-  /** Runs `task` again and again until then; never before the first interval is over. */
+  /** Runs `task` periodically until `closing` is aborted. The first run is after one interval. */
   every(intervalMs: number, task: () => void): void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Begins and ends what a member does while it leads, as the replicated log says. Calls and HTTP requests for the leader are
- * passed on to it here, or held for the moment in which it is not certain that this member still leads.
+ * Starts and stops the leader's components as Raft leadership changes. Also routes the gRPC and HTTP requests that need
+ * the leader: a follower forwards them, and a leader holds them until its lease is confirmed.
  */
 import { describeError, must } from '@tessera/base';
 import type { HttpResponse } from '@tessera/env';
@@ -16,10 +16,10 @@ import { Scope } from './scope.ts';
 export class Leadership {
   readonly #parts: MemberParts;
   readonly #forwarding: Forwarding;
-  /** Hears why this member cannot lead; {@link failure} has it as well. */
+  /** Called if this member was elected but failed to start as the leader. {@link failure} holds the same error. */
   onFailure: (error: Error) => void = () => undefined;
   failure: Error | undefined;
-  /** What this member answers over HTTP while another one leads. */
+  /** The HTTP routes that this member serves itself as a follower. */
   #ownHttp: Router | undefined;
   #term: number | undefined;
   #scope: Scope | undefined;
@@ -31,27 +31,29 @@ export class Leadership {
     this.#parts = parts;
     this.#forwarding = forwarding;
     parts.group.log.onLeadership(() => this.#changed());
-    parts.group.log.onApplied(() => this.#tell());
+    parts.group.log.onApplied(() => this.#notify());
     this.#changed();
   }
 
-  /** Undefined while this member does not lead, or only begins to. */
+  /** Undefined while this member is a follower or is still initializing as the leader. */
   get leading(): Leading | undefined {
     return this.#leading;
   }
 
-  /** The cluster has an id from now on. */
+  /** Set once the cluster has an ID. */
   set member(member: MemberContext) {
     this.#ownHttp = createMemberApi(member);
   }
 
-  /** Resolves when `condition` holds; it is looked at whenever something was applied, or the leader has changed
-   * or begun to serve. */
+  /**
+   * Resolves when `condition` holds. The condition is checked whenever entries are applied, the leader changes, or this
+   * member starts serving as the leader.
+   */
   async until(condition: () => boolean): Promise<void> {
     while (!condition()) await new Promise<void>((resolve) => this.#listeners.push(resolve));
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const resolve of this.#listeners.splice(0)) resolve();
   }
 
@@ -62,7 +64,7 @@ export class Leadership {
       this.#term = leadingTerm;
       if (leadingTerm !== undefined && !this.#closed) void this.#begin(leadingTerm);
     }
-    this.#tell();
+    this.#notify();
   }
 
   async #begin(term: number): Promise<void> {
@@ -75,38 +77,38 @@ export class Leadership {
       const leading = await startLeading(this.#parts, term, scope);
       if (scope.ending.aborted) return;
       this.#leading = leading;
-      log.info?.('this member leads', { term, tookMs: Math.round(env.clock.monotonicMs() - startedMs) });
-      this.#tell();
+      log.info?.('this member is now the PD leader', { term, tookMs: Math.round(env.clock.monotonicMs() - startedMs) });
+      this.#notify();
     } catch (error) {
-      // Whoever leads no more finds all its writes refused.
+      // Writes are expected to fail if leadership was lost during initialization.
       if (scope.ending.aborted) return;
-      log.error?.('this member cannot lead', { term, error: describeError(error) });
+      log.error?.('failed to start as the PD leader', { term, error: describeError(error) });
       this.failure = error instanceof Error ? error : new Error(String(error));
       this.onFailure(this.failure);
-      this.#tell();
+      this.#notify();
     }
   }
 
-  /** Ends what leads, if something does. */
+  /** Stops the leader's components, if they are running. */
   end(): void {
     this.#leading = undefined;
     this.#scope?.end();
     this.#scope = undefined;
   }
 
-  /** For good: a member that is being stopped may still be elected. */
+  /** Stops permanently, because a member that is shutting down may still win an election. */
   close(): void {
     this.#closed = true;
     this.end();
   }
 
-  /** For `ServerOptions.route`: calls that not every member answers. */
+  /** Implements `ServerOptions.route` for the RPCs that only the leader serves. */
   route(path: string): MethodEntry | undefined {
     const leading = this.#leading;
     if (leading === undefined) return this.#forwarding.methods(path);
     const entry = leading.methods.find(path);
     const { lease } = this.#parts.group.log;
-    // A stream says nothing by being open; what it is told later is looked at where it counts.
+    // Opening a stream needs no lease. Stream handlers check the lease where a message depends on it.
     if (entry?.kind !== 'unary' || lease.isValid) return entry;
     const handler = (call: ServerCall, message: Uint8Array): void => {
       lease.confirm((leads) => {

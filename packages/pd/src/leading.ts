@@ -1,6 +1,6 @@
 /**
- * What a placement driver consists of while it leads: everything that decides, gives out time and talks to stores. Built on the
- * applied state when leadership begins, and ended as a whole.
+ * The components that exist only on the PD leader: everything that makes decisions, allocates timestamps or sends
+ * commands to stores. They are built from the applied state when leadership begins, and are stopped together.
  */
 import { must } from '@tessera/base';
 import type { Env, HttpResponse } from '@tessera/env';
@@ -54,18 +54,18 @@ import { UserStore } from './users/user-store.ts';
 
 const KEEP_ALIVE_MS = 60_000;
 const TSO_LOG_MS = 10_000;
-/** What a scheduler has learned may be lost for so long. */
+/** The interval at which schedulers persist what they have learned. A failover loses at most this much. */
 const MEMORY_MS = 300_000;
-/** How often it is looked whether a sample of what is hot is due. */
+/** The interval at which PD checks whether a sample for the hot-region history is due. */
 const HISTORY_MS = 10_000;
 const BURY_MS = 10_000;
 
-/** The placement driver has no log of slow requests. */
+/** PD has no slow log. */
 export function diagnosticsOf({ env, config }: Pick<MemberParts, 'env' | 'config'>): DiagnosticsParts {
   return { disk: env.disk, machine: env.machine, logFile: config['log.file.filename'], slowLogFile: '' };
 }
 
-/** What is there whoever leads. */
+/** The components that exist on every member, leader or follower. */
 export interface MemberParts extends Trust {
   readonly env: Env;
   readonly config: PdConfig;
@@ -80,14 +80,14 @@ export interface MemberParts extends Trust {
   readonly observer: PdObserver | undefined;
 }
 
-/** A leader at work. */
+/** The running leader and its request handlers. */
 export interface Leading {
   readonly pd: PdContext;
   readonly methods: MethodTable;
   readonly http: (request: UserRequest) => Promise<HttpResponse>;
 }
 
-/** Rejects when this member stops leading on the way; `scope` is to be ended then, too. */
+/** Rejects if this member loses leadership during initialization. The caller must then end `scope`. */
 export async function startLeading(parts: MemberParts, term: number, scope: Scope): Promise<Leading> {
   const { env, config, group, metrics, log } = parts;
   const storage = new PdStorage(new LeaderLog(group.log, term, scope.ending), {
@@ -105,13 +105,13 @@ export async function startLeading(parts: MemberParts, term: number, scope: Scop
   const rpc = new Rpc({ server: methods, clock: env.clock, log, clusterId, observer: metrics, limits: pd.limits });
   registerLeaderServices(rpc, pd);
   const http = createHttpApi(pd, rpc.names, new StoreReach(env, pd.cluster.stores, parts));
-  // Nobody waits for it: what is written later comes later.
+  // There is no need to wait for this write, because the log orders later writes after it.
   storage.writeThen([{ key: pd.keys.leader, value: pdpb.Member.encode(group.self) }], () => undefined);
   if (!group.log.isOnlyVoter) pd.tso.prepare();
   scope.atEnd(() => {
     pd.tso.stop();
     pd.leaseClock.stop();
-    rpc.endStreams(Status.UNAVAILABLE, 'not leader: this member has stopped or leads no more');
+    rpc.endStreams(Status.UNAVAILABLE, 'not leader: this member has stopped or lost leadership');
   });
   return { pd, methods, http };
 }
@@ -143,9 +143,9 @@ function build(
   const current = () => settings.current;
   const recovery = openRecovery({ cluster, clock, ids, log });
   const scheduling = openScheduling({
-    ...{ recovery, cluster, clock, random, ids, storage, keys, keyspaces },
+    recovery, cluster, clock, random, ids, storage, keys, keyspaces,
     rules: placementRules,
-    ...{ regionLabels, affinity, labelProperties, config: current },
+    regionLabels, affinity, labelProperties, config: current,
     metrics,
     log,
     onOrder: (storeId) => parts.observer?.ordered(term, storeId),
@@ -173,7 +173,7 @@ function build(
     gc: new Gc(storage, keys, clock),
     keyspaces,
     placementRules,
-    ...{ regionLabels, affinity, labelProperties, hotBuckets: cluster.hotBuckets },
+    regionLabels, affinity, labelProperties, hotBuckets: cluster.hotBuckets,
     hotHistory: new HotHistory({ storage, keys, clock, cluster, config: current }),
     recovery,
     resourceGroups: new ResourceGroups(storage, clock),
@@ -206,7 +206,7 @@ function runPeriodicTasks(
     void cluster.buryEmptyStores();
   });
   const saveMs = (): number => settings.current['pd-server.min-resolved-ts-persistence-interval'];
-  // 0 saves nothing; whether that has changed is looked at each second.
+  // An interval of 0 disables saving. In that case, check every second whether the setting has changed.
   scope.every(
     () => saveMs() || 1000,
     () => saveMs() > 0 && minResolvedTs.save(),
@@ -216,7 +216,7 @@ function runPeriodicTasks(
   if (compactor.intervalMs !== undefined) scope.every(compactor.intervalMs, () => compactor.tick());
 }
 
-/** Each lease has its full time when leadership begins. */
+/** Every etcd lease restarts with its full TTL when leadership begins. */
 function startLeases({ log }: PdStorage, clock: Env['clock']): LeaseClock {
   const leaseClock = new LeaseClock(clock, (id) => {
     log.propose({ kind: 'lease-revoke', id }, (result) => {
@@ -240,7 +240,7 @@ function storeRules(settings: Settings): ReturnType<ClusterOptions['rules']> {
   };
 }
 
-/** The window is stored in nanoseconds, as TiKV PD does. */
+/** The upper bound of the timestamp window is stored in nanoseconds, as in TiKV PD. */
 function createTso({ env, config, group, metrics, log }: MemberParts, storage: PdStorage, keys: Keys): Tso {
   const loggedMs = new Map<string, number>();
   return new Tso(
@@ -254,7 +254,7 @@ function createTso({ env, config, group, metrics, log }: MemberParts, storage: P
       onEvent: (event) => {
         metrics.tsoEvent(event);
         if (event === 'save') return;
-        // A broken clock says the same thing a thousand times a second.
+        // Rate-limit the warning: a faulty clock can cause the same event a thousand times per second.
         const nowMs = env.clock.monotonicMs();
         if (nowMs - (loggedMs.get(event) ?? Number.NEGATIVE_INFINITY) < TSO_LOG_MS) return;
         loggedMs.set(event, nowMs);

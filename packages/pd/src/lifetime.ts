@@ -1,4 +1,4 @@
-/** The running PD as a whole: its periodic tasks, and the end of everything in order. */
+/** The lifetime of a PD member: its periodic tasks and its ordered shutdown. */
 import { describeError } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import { Scope } from './scope.ts';
@@ -10,7 +10,7 @@ export class Lifetime extends Scope {
   #resolveStopped: (error: Error | undefined) => void = () => undefined;
   #ending: Promise<void> | undefined;
 
-  /** `undo`: what every part needs to end, run backwards. */
+  /** `undo` holds the cleanup steps of all components. They run in reverse order. */
   constructor(env: Env, undo: (() => Promise<void>)[]) {
     super(env.clock);
     this.#env = env;
@@ -21,7 +21,7 @@ export class Lifetime extends Scope {
     });
   }
 
-  /** The first call decides on the reason; all wait for the same end. */
+  /** The first call determines the reason. All calls wait for the same shutdown. */
   stop(error: Error | undefined): Promise<void> {
     this.#ending ??= this.#stop(error);
     return this.#ending;

@@ -1,6 +1,6 @@
 /**
- * Prometheus metrics under TiKV PD's names, so that its dashboards work, as far as this PD has something to say. Counters
- * and histograms are fed as things happen; gauges are computed when somebody asks.
+ * Prometheus metrics with TiKV PD's names, so that its dashboards work for the features that this PD has. Counters and
+ * histograms are updated as events occur. Gauges are computed on each scrape.
  */
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { Gc } from './cluster/gc.ts';
@@ -18,7 +18,7 @@ import { PD_GIT_HASH, PD_VERSION } from './version.ts';
 const SECONDS = [
   0.0001, 0.0002, 0.0004, 0.0008, 0.0016, 0.0032, 0.0064, 0.0128, 0.0256, 0.0512, 0.1, 0.2, 0.4, 0.8, 1.6, 3.2,
 ];
-/** As PD counts them. */
+/** The RPCs that TiKV PD counts as region requests. */
 const REGION_REQUESTS: ReadonlySet<string> = new Set([
   'GetRegion',
   'GetPrevRegion',
@@ -35,7 +35,7 @@ const STATES: Readonly<Record<StoreStateName, string>> = {
   Tombstone: 'store_tombstone_count',
 };
 
-/** What the gauges are read from. */
+/** The sources of the gauges. */
 interface MeasuredParts extends ScheduledParts, ClusterParts {
   readonly gc: Gc;
   readonly replication: ReplicationModes;
@@ -44,21 +44,21 @@ interface MeasuredParts extends ScheduledParts, ClusterParts {
 export class Metrics {
   readonly #registry = new Registry();
   readonly #tsoEvents = this.#counter('pd_tso_events', 'Events of the timestamp oracle', ['type', 'dc']);
-  readonly #heartbeats = this.#counter('pd_scheduler_region_heartbeat', 'Region heartbeats', [
+  readonly #heartbeats = this.#counter('pd_scheduler_region_heartbeat', 'Region heartbeats received', [
     'address',
     'store',
     'type',
     'status',
   ]);
-  /** By store, since the last time that somebody asked. */
+  /** Heartbeat counts by store since the last scrape. */
   readonly #heartbeatsOk = new Map<number, number>();
   readonly #heartbeatsRefused = new Map<number, number>();
-  readonly #calls = this.#counter('pd_service_audit_requests_total', 'Unary calls', [
+  readonly #calls = this.#counter('pd_service_audit_requests_total', 'Unary gRPC requests handled', [
     'service',
     'method',
     'caller_component',
   ]);
-  readonly #regionRequests = this.#counter('pd_server_region_request_cnt', 'Questions about regions', [
+  readonly #regionRequests = this.#counter('pd_server_region_request_cnt', 'Region lookup requests', [
     'request',
     'caller_id',
     'caller_component',
@@ -66,30 +66,30 @@ export class Metrics {
   ]);
   readonly #callSeconds = new Histogram({
     name: 'pd_service_audit_handling_seconds',
-    help: 'Time from the arrival of a unary call to its answer',
+    help: 'Time from the arrival of a unary gRPC request to its response',
     labelNames: ['service', 'method'],
     buckets: SECONDS,
     registers: [this.#registry],
   });
   readonly #storeHeartbeatSeconds = this.#histogram(
     'pd_scheduler_handle_store_heartbeat_duration_seconds',
-    'Heartbeats of stores',
+    'Time to handle a store heartbeat',
     SECONDS,
   );
   readonly #syncSeconds = this.#histogram(
     'etcd_disk_wal_fsync_duration_seconds',
-    'Write and sync of a journal frame',
+    'Time to write and sync a journal frame',
     SECONDS,
   );
-  readonly #clusterStatus = this.#gauge('pd_cluster_status', 'Stores and regions', ['type', 'engine', 'store']);
-  readonly #tso = this.#gauge('pd_cluster_tso', 'The timestamp oracle, milliseconds', ['type', 'dc']);
-  readonly #safePoint = this.#gauge('pd_gc_gc_safepoint', 'Physical part of the safe points', ['type']);
-  readonly #dbSize = this.#gauge('etcd_mvcc_db_total_size_in_bytes', 'Memory of the key-value store', []);
-  readonly #etcdState = this.#gauge('pd_server_etcd_state', 'The replicated log', ['type']);
+  readonly #clusterStatus = this.#gauge('pd_cluster_status', 'Number of stores by state, number of regions, and total storage capacity and usage', ['type', 'engine', 'store']);
+  readonly #tso = this.#gauge('pd_cluster_tso', 'Physical time and persisted limit of the timestamp oracle, in milliseconds', ['type', 'dc']);
+  readonly #safePoint = this.#gauge('pd_gc_gc_safepoint', 'Physical time of the GC and transaction safe points, in milliseconds', ['type']);
+  readonly #dbSize = this.#gauge('etcd_mvcc_db_total_size_in_bytes', 'Memory used by the etcd key-value store', []);
+  readonly #etcdState = this.#gauge('pd_server_etcd_state', 'Term, committed index and applied index of the PD Raft log', ['type']);
 
-  readonly #role = this.#gauge('service_member_role', '1: leader', ['service']);
+  readonly #role = this.#gauge('service_member_role', '1 if this member is the PD leader', ['service']);
 
-  readonly #bucketReports = this.#counter('pd_server_bucket_report', 'Reports of the buckets of regions', [
+  readonly #bucketReports = this.#counter('pd_server_bucket_report', 'Region bucket reports received', [
     'address',
     'store',
     'type',
@@ -101,7 +101,7 @@ export class Metrics {
   readonly #cluster = new ClusterMetrics(this.#registry);
 
   constructor() {
-    this.#gauge('pd_server_info', 'Version', ['version', 'hash']).set({ version: PD_VERSION, hash: PD_GIT_HASH }, 1);
+    this.#gauge('pd_server_info', 'PD version, in the labels', ['version', 'hash']).set({ version: PD_VERSION, hash: PD_GIT_HASH }, 1);
   }
 
   #counter(name: string, help: string, labelNames: string[]): Counter {
@@ -120,7 +120,7 @@ export class Metrics {
     this.#tsoEvents.inc({ type, dc: 'global' });
   }
 
-  /** HOT: labels cost more than the heartbeat, so they come when somebody asks. */
+  /** HOT: a labeled update costs more than the heartbeat itself, so labels are applied at scrape time. */
   regionHeartbeat(storeId: number, ok: boolean): void {
     const counts = ok ? this.#heartbeatsOk : this.#heartbeatsRefused;
     counts.set(storeId, (counts.get(storeId) ?? 0) + 1);
@@ -141,7 +141,7 @@ export class Metrics {
     if (method === 'StoreHeartbeat') this.#storeHeartbeatSeconds.observe(durationMs / 1000);
   }
 
-  /** `periodMs`: since the last one of the region. */
+  /** `periodMs` is the time since the region's previous report. */
   bucketReport(store: number, periodMs: number): void {
     this.#bucketReports.inc({ address: '', store, type: 'report', status: 'ok' });
     this.times.bucketReport(store, periodMs);
@@ -155,7 +155,7 @@ export class Metrics {
     return this.#registry.contentType;
   }
 
-  /** The text format. `pd`: while this member leads; what only a leader knows is left out otherwise. */
+  /** Renders the Prometheus text format. `pd` is set only on the leader; followers omit the leader's metrics. */
   async render(log: ReplicatedLog, pd?: MeasuredParts): Promise<string> {
     this.#countHeartbeats(this.#heartbeatsOk, 'ok');
     this.#countHeartbeats(this.#heartbeatsRefused, 'err');

@@ -1,6 +1,6 @@
 /**
- * What is moved between stores, from where and to where, and what schedulers go by, under PD's names: counted as operators begin and end, or computed
- * when somebody asks. Part of {@link ScheduleMetrics}.
+ * Metrics about moves between stores and the inputs of schedulers, with TiKV PD's names. They are counted when
+ * operators start and finish, or computed on each scrape. Used by {@link ScheduleMetrics}.
  */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Cluster } from './cluster/cluster.ts';
@@ -10,9 +10,9 @@ import type { OperatorFacts, StoreView } from './schedule/model.ts';
 import { BALANCE_REGION, tolerance } from './schedule/schedulers/balance-region.ts';
 import { EVICT_SLOW_STORE } from './schedule/schedulers/slow-store.ts';
 
-/** One MiB to a terabyte. */
+/** Histogram buckets from 1 MiB to 1 TiB. */
 const MIB = Array.from({ length: 21 }, (_, i) => 2 ** i);
-/** `transfer-hot-read-leader`, `move-hot-write-peer` ... */
+/** Matches operator names such as `transfer-hot-read-leader` and `move-hot-write-peer`. */
 const HOT_MOVE = /^(transfer|move)-hot-(read|write)-(leader|peer)$/;
 
 export class MoveMetrics {
@@ -34,42 +34,42 @@ export class MoveMetrics {
       new Gauge({ name, help, labelNames, registers });
     this.#sizes = new Histogram({
       name: 'pd_schedule_operator_region_size',
-      help: 'MiB of the regions that operators began with',
+      help: 'Region size in MiB at the start of an operator',
       labelNames: ['type'],
       buckets: MIB,
       registers,
     });
-    this.#limits = counter('pd_schedule_operator_limit', 'Runs and operators that a schedule limit put off', [
+    this.#limits = counter('pd_schedule_operator_limit', 'Scheduler runs and operators deferred by a schedule limit', [
       'type',
       'name',
     ]);
-    this.#balance = counter('pd_scheduler_balance_direction', 'Leaders and peers moved for balance', [
+    this.#balance = counter('pd_scheduler_balance_direction', 'Leaders and peers moved into or out of a store for balancing', [
       'type',
       'store',
       'direction',
     ]);
-    this.#hotMoves = counter('pd_scheduler_hot_region_direction', 'Hot leaders and peers that were moved', [
+    this.#hotMoves = counter('pd_scheduler_hot_region_direction', 'Hot leaders and peers moved into or out of a store', [
       'type',
       'rw',
       'store',
       'direction',
     ]);
-    this.#hotChoices = counter('pd_scheduler_hot_region', 'Stores that hot regions were to leave, or to go to', [
+    this.#hotChoices = counter('pd_scheduler_hot_region', 'Times that a store was selected as the source or target of a hot-region move', [
       'type',
       'store',
     ]);
-    this.#scattered = counter('pd_schedule_scatter_distribution', 'Peers and leaders that scattering gave to a store', [
+    this.#scattered = counter('pd_schedule_scatter_distribution', 'Peers and leaders assigned to a store by region scattering', [
       'store',
       'is_leader',
       'engine',
     ]);
-    this.#influence = gauge('pd_scheduler_op_influence', 'MiB that running operators will bring or take', [
+    this.#influence = gauge('pd_scheduler_op_influence', 'MiB that running operators will add to or remove from a store', [
       'scheduler',
       'store',
       'type',
     ]);
-    this.#tolerance = gauge('pd_scheduler_tolerant_resource', 'MiB of difference that is left alone', ['scheduler']);
-    this.#slow = gauge('pd_scheduler_evicted_slow_store_status', '1: its leaders left because it is slow', [
+    this.#tolerance = gauge('pd_scheduler_tolerant_resource', 'Imbalance in MiB that the scheduler tolerates', ['scheduler']);
+    this.#slow = gauge('pd_scheduler_evicted_slow_store_status', '1 if leaders are evicted from the store because it is slow', [
       'store',
       'slow_type',
     ]);
@@ -120,7 +120,7 @@ export class MoveMetrics {
   }
 }
 
-/** A move ends with the removal of the old peer; a handover of the lead has nothing else. */
+/** Returns the source and target stores of a peer move or, if the operator adds no peer, of its leader transfer. */
 function directionOf({ steps }: OperatorFacts): { readonly from: number; readonly to: number } {
   let from = 0;
   let to = 0;
@@ -134,7 +134,7 @@ function directionOf({ steps }: OperatorFacts): { readonly from: number; readonl
     : { from, to };
 }
 
-/** The first of the location labels by which all stores of a region differ, as PD names it; `none` when they share a place in all of them. */
+/** Returns the first location label that isolates all replicas of a region, or `none` if no label does. */
 export function isolationOf(
   region: RegionInfo,
   labels: readonly string[],
@@ -148,7 +148,7 @@ export function isolationOf(
         const value = labelOf(store, label);
         byValue.set(value, [...(byValue.get(value) ?? []), store]);
       }
-      // A store without the label may be anywhere.
+      // A store without the label could be in any location.
       const unknown = byValue.get('') ?? [];
       byValue.delete('');
       const places = byValue.size === 0 ? [unknown] : [...byValue.values()].map((place) => [...place, ...unknown]);

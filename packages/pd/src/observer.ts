@@ -1,7 +1,9 @@
-/** Hears what a member does as the leader; for checks of several members together. */
+/** Observes the actions of a PD leader, so that tests can check invariants across members. */
 export interface PdObserver {
-  /** Nobody else may lead in this term, or lead on in an earlier one. */
+  /**
+   * Called when this member becomes the leader. No other member may lead in this term or still lead in an earlier one.
+   */
   leads(term: number): void;
-  /** A store is told to change a region. */
+  /** Called when the leader sends a scheduling command to a store. */
   ordered(term: number, storeId: number): void;
 }

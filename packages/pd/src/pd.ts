@@ -1,6 +1,7 @@
 /**
- * The composition of PD: one member, which listens, follows the replicated log, and does the work of a placement driver while it
- * leads (leading.ts). Start order: lock, journal, port, leader, services. Nothing is answered before the cluster has an id.
+ * Assembles one PD member. The member listens for requests, applies the replicated log, and acts as the placement
+ * driver while it is the leader (see leading.ts). The startup order is: directory lock, journal, port, leader election,
+ * services. No request is served before the cluster has an ID.
  */
 import { must } from '@tessera/base';
 import { type Env, endsWithin, makeDurableDirectory, orAborted } from '@tessera/env';
@@ -35,17 +36,17 @@ import { WatchHub } from './state/watch-hub.ts';
 import { openTrust } from './trust.ts';
 
 export interface Pd {
-  /** Where clients reach it: scheme, host and the port that it got. */
+  /** The URL for clients, with the port that was actually bound. */
   readonly clientUrl: string;
   readonly clusterId: bigint;
-  /** Resolves when PD has stopped: with the fault that stopped it, or undefined after {@link Pd.close}. */
+  /** Resolves when PD has stopped: with the error that stopped it, or with undefined after {@link Pd.close}. */
   readonly stopped: Promise<Error | undefined>;
-  /** Ends calls, makes everything durable that was proposed, releases the directory. Idempotent; never rejects. */
+  /** Closes open calls, persists all proposals and unlocks the data directory. Idempotent; never rejects. */
   close(): Promise<void>;
 }
 
 export interface PdOptions {
-  /** Gives up waiting for other members. */
+  /** Aborts the wait for other members during startup. */
   readonly signal?: AbortSignal | undefined;
   readonly observer?: PdObserver | undefined;
   /**
@@ -55,23 +56,25 @@ export interface PdOptions {
   readonly isEmbedded?: boolean | undefined;
 }
 
-/** Calls that are being answered get this long at the end. */
+/** The time that in-flight requests get to complete during shutdown. */
 const DRAIN_MS = 1000;
-/** The next leader takes over before this one ends, if it can. */
+/** The maximum time to wait for a leadership transfer during shutdown. */
 const HAND_OVER_MS = 1000;
-/** How often a member that the others do not know yet says who it is. */
+/** The interval at which a member announces itself until the cluster has its current record. */
 const INTRODUCTION_MS = 500;
-/** How often one that they know looks whether that is still so. */
+/** The interval at which a member checks that its record is still current. */
 const KNOWN_MS = 5000;
-/** How soon a member looks again for a leader that it can follow. */
+/** The interval at which a follower retries syncing regions from the leader. */
 const FOLLOW_MS = 1000;
-/** How soon `DR_STATE` follows the replication mode, as in TiKV PD. */
+/** The interval at which the `DR_STATE` file is updated, as in TiKV PD. */
 const STATE_FILE_MS = 5000;
 
 /**
- * Starts a member of PD. Resolves when its cluster has an id and a leader, so the first members of a new cluster must be started
- * together. Rejects with ConfigError on a bad config, with DiskError when the directory is in use, with JournalCorruptError when its
- * files are not what was written, with NetworkError when a port is taken.
+ * Starts a PD member. Resolves when the cluster has an ID and a leader, so the initial members of a new cluster must be
+ * started together.
+ *
+ * Rejects with ConfigError if the config is invalid, DiskError if the data directory is in use, JournalCorruptError if
+ * the journal is corrupt, and NetworkError if a port is in use.
  */
 export async function createPd(env: Env, config: PdConfig, options: PdOptions = {}): Promise<Pd> {
   checkPdConfig(config);
@@ -142,7 +145,7 @@ async function start({
 
   let leadership: Leadership | undefined;
   const port = await openClientPort({
-    ...{ env, config, ...trust, log },
+    env, config, ...trust, log,
     route: (path) => (leadership === undefined ? STARTING : leadership.route(path)),
     http: (request) => leadership?.http(request) ?? { status: 503, body: 'starting' },
   });
@@ -155,7 +158,7 @@ async function start({
   const forwarding = new Forwarding({ group, channels, network: env.network, trust, nowMs });
   const startedMs = env.clock.wallMs();
   const parts: MemberParts = {
-    ...{ env, config, group, regions, forwarding, metrics, watches, profiles, log, startedMs },
+    env, config, group, regions, forwarding, metrics, watches, profiles, log, startedMs,
     ...trust,
     observer,
   };
@@ -206,12 +209,12 @@ async function takeProfiles(
     secondsDefault: 30,
   });
   undo.push(close);
-  // A recording that somebody asked for ends before the port waits for its answer.
+  // Stop any requested profile recording first, so that draining the port does not wait for it.
   lifetime.atEnd(() => void close());
   return pages;
 }
 
-/** While another member leads, this one knows its regions, and answers lookups where clients allow it. */
+/** Syncs regions from the leader while this member is a follower, and serves lookups that allow follower handling. */
 function followRegions(
   member: MemberContext,
   forwarding: Forwarding,
@@ -232,7 +235,7 @@ function followRegions(
     get missing() {
       return sync.isRunning ? undefined : NOT_FOUND;
     },
-    // The leader may know it, and clients ask it then.
+    // The leader may know the region, and this error makes clients retry there.
     none: NOT_FOUND,
   });
   lifetime.atEnd(() => rpc.endStreams(Status.UNAVAILABLE, 'server is stopping'));
@@ -244,7 +247,7 @@ async function handOver({ clock }: Env, log: ReplicatedLog, leadership: Leadersh
   await endsWithin(clock, HAND_OVER_MS, isDone);
 }
 
-/** Somebody leads, and this member can say so: itself when it is ready, or another where clients reach it. */
+/** Returns whether there is a leader to serve clients: this member once it is ready, or another with a client URL. */
 function isServed({ log, leader }: Group, leadership: Leadership): boolean {
   if (readClusterId(log.state.kv) === undefined || leader === undefined) return false;
   return leader.memberId === log.memberId ? leadership.leading !== undefined : leader.clientUrls.length > 0;
@@ -275,7 +278,7 @@ function memberContext(parts: MemberParts, clusterId: bigint, lifetime: Lifetime
   };
 }
 
-/** `url`: where it listens, which is what clients are told when nobody said otherwise. */
+/** Sets the member's advertised client URLs. The default is the listening address, `url`. */
 function withClientUrls(member: pdpb.MemberInit, config: PdConfig, url: string): pdpb.Member {
   const advertised = splitUrls(config['advertise-client-urls']);
   return pdpb.Member.decode(pdpb.Member.encode({ ...member, clientUrls: advertised.length > 0 ? advertised : [url] }));

@@ -1,4 +1,4 @@
-/** Something with an end: what it does every so often, and what is to happen when it is over. */
+/** A bounded lifetime that owns periodic tasks and cleanup callbacks. */
 import type { Clock, Timer } from '@tessera/env';
 
 export class Scope {
@@ -10,14 +10,14 @@ export class Scope {
     this.#clock = clock;
   }
 
-  /** Aborted at the end. */
+  /** Aborted when the scope ends. */
   get ending(): AbortSignal {
     return this.#abort.signal;
   }
 
   /**
-   * Runs `task` again and again, never before the first interval is over; then at whole multiples of it, so that an idle process is
-   * woken once for all that is due. An interval that may change is a function.
+   * Runs `task` periodically. The first run is after one interval. Later runs are aligned to multiples of the interval,
+   * so that an idle process wakes up once for all due tasks. Pass a function if the interval can change.
    */
   every(intervalMs: number | (() => number), task: () => void): void {
     const interval = typeof intervalMs === 'number' ? () => intervalMs : intervalMs;
@@ -33,15 +33,15 @@ export class Scope {
     if (!this.ending.aborted) arm(interval());
   }
 
-  /** Between a half and one and a half intervals. */
+  /** Returns the delay until the next aligned run, between 0.5 and 1.5 intervals. */
   #untilNext(intervalMs: number): number {
     const leftMs = intervalMs - (this.#clock.monotonicMs() % intervalMs);
     return leftMs < intervalMs / 2 ? leftMs + intervalMs : leftMs;
   }
 
-  /** Runs `task` at the end. */
+  /** Runs `task` when the scope ends. */
   atEnd(task: () => void): void {
-    // What was begun while it ended must end, too.
+    // Work that started after the scope ended must be cleaned up too.
     if (this.ending.aborted) task();
     else this.ending.addEventListener('abort', task, { once: true });
   }

@@ -1,11 +1,11 @@
-/** Times of what a placement driver does most, under PD's names, in plain arrays. Part of {@link Metrics}. */
+/** Latency histograms for PD's most frequent operations, with TiKV PD's names. Used by {@link Metrics}. */
 import { exponentialBuckets, family, GrowingHistogram, HistogramFamily } from '@tessera/profiling/metrics';
 
 /** 10 us to 5 s. */
 const SECONDS = exponentialBuckets(1e-5, 2, 20);
 const COUNTS = exponentialBuckets(1, 2, 15);
 
-/** What one QueryRegion asked for, and how long each part took. */
+/** The number of lookups of each type in a QueryRegion request, and the time that they took. */
 export interface RegionQuery {
   readonly keys: number;
   readonly prevKeys: number;
@@ -21,30 +21,30 @@ const QUERIES = ['keys', 'prev-keys', 'ids'] as const;
 export class TimedMetrics {
   readonly #tsoBatch = new HistogramFamily(
     'pd_server_handle_tso_batch_size',
-    'Timestamps asked for in one request',
+    'Number of timestamps per TSO request',
     COUNTS,
   );
-  readonly #tso = new HistogramFamily('pd_server_handle_tso_duration_seconds', 'Until they were granted', SECONDS);
+  readonly #tso = new HistogramFamily('pd_server_handle_tso_duration_seconds', 'Time to handle a TSO request', SECONDS);
   readonly #heartbeats = new GrowingHistogram(
     'pd_scheduler_handle_region_heartbeat_duration_seconds',
-    'Taking in a region heartbeat; one in 16 is timed',
+    'Time to handle a region heartbeat, sampled for one heartbeat in 16',
     SECONDS,
   );
   readonly #buckets = new GrowingHistogram(
     'pd_server_bucket_report_interval_seconds',
-    'Between two reports of the buckets of a region',
+    'Interval between two bucket reports of a region',
     exponentialBuckets(1, 2, 12),
   );
   readonly #txns = new HistogramFamily(
     'pd_txn_handle_txns_duration_seconds',
-    'Writes of the placement driver itself to the replicated log',
+    "Duration of PD's own writes to its Raft log",
     exponentialBuckets(1e-4, 2, 20),
     ['result="success"', 'result="failed"'],
   );
-  readonly #queries = new HistogramFamily('pd_server_query_region_duration_seconds', 'QueryRegion calls', SECONDS);
+  readonly #queries = new HistogramFamily('pd_server_query_region_duration_seconds', 'Time to handle a QueryRegion request', SECONDS);
   readonly #queryParts = new HistogramFamily(
     'pd_core_query_region_duration_seconds',
-    'Their parts',
+    'Time spent on each type of lookup in a QueryRegion request',
     SECONDS,
     QUERIES.map((type) => `type="by-${type}"`),
   );
@@ -96,7 +96,7 @@ export class TimedMetrics {
     const queried = family(
       'pd_core_query_region_count',
       'counter',
-      'Keys and ids that QueryRegion calls asked for',
+      'Keys and region IDs looked up by QueryRegion requests',
       QUERIES.map((type, i) => [`type="${type}"`, this.#queried[i] ?? 0]),
     );
     return all.map((one) => one.text()).join('') + queried;

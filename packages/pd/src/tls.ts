@@ -1,6 +1,7 @@
 /**
- * TLS files of PD. The port asks for the material synchronously at each connection, the disk answers later: so the files are
- * read again every few seconds, and a replaced certificate works within that time.
+ * PD's TLS files. The listener needs the certificates synchronously for each connection, but disk reads are
+ * asynchronous. The files are therefore reloaded every few seconds, and a rotated certificate takes effect within that
+ * time.
  */
 import { decodePemFile, describeError, type Logger } from '@tessera/base';
 import type { Disk, TlsMaterial, TlsOptions } from '@tessera/env';
@@ -26,7 +27,7 @@ export class TlsFiles {
     this.#material = material;
   }
 
-  /** Undefined when the config has no certificates. Rejects when a file cannot be read. */
+  /** Returns undefined if no certificates are configured. Rejects if a file cannot be read. */
   static async open(disk: Disk, log: Logger, config: PdConfig): Promise<TlsFiles | undefined> {
     const paths = {
       ca: config['security.cacert-path'],
@@ -41,18 +42,18 @@ export class TlsFiles {
     return { material: () => this.#material, requireClientCertificate: true, alpn: ['h2', 'http/1.1'] };
   }
 
-  /** For connections to stores. */
+  /** TLS options for outgoing connections. */
   get clientOptions(): TlsOptions {
     return { material: () => this.#material };
   }
 
-  /** Keeps the old material when the new cannot be read. */
+  /** Reloads the files. If that fails, the previous certificates remain in use. */
   refresh(): void {
     readAll(this.#disk, this.#paths).then(
       (material) => {
         this.#material = material;
       },
-      (error: unknown) => this.#log.warn?.('TLS files not read again', { error: describeError(error) }),
+      (error: unknown) => this.#log.warn?.('failed to reload the TLS files', { error: describeError(error) }),
     );
   }
 }
@@ -68,7 +69,7 @@ async function readAll(disk: Disk, paths: { ca: string; cert: string; key: strin
   return { ca, cert, key };
 }
 
-/** Why a client with this common name may not come in, by gRPC or HTTP; undefined when it may. */
+/** Returns the reason for denying a gRPC or HTTP client with this common name, or undefined if it is allowed. */
 export function refuseCommonName(config: PdConfig, name = ''): string | undefined {
   const allowed = config['security.cert-allowed-cn'];
   if (allowed.length === 0 || allowed.some((part) => name.includes(part))) return undefined;

@@ -1,4 +1,4 @@
-/** How this member, the others and the stores know each other, and whom they let in: certificates, the token of the cluster, users. */
+/** The credentials with which members, stores and clients authenticate: certificates, the cluster token and users. */
 import { readClusterToken } from '@tessera/access/cluster';
 import type { Env } from '@tessera/env';
 import type { PdConfig } from './config/items.ts';

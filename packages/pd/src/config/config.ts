@@ -1,6 +1,4 @@
-/**
- * Reading, checking and showing the config. Wrong input is a {@link ConfigError} that names the path of the key.
- */
+/** Parses, validates and renders the config. Invalid input causes a {@link ConfigError} that names the key. */
 import { nearestKey, parseDurationMs, TesseraError } from '@tessera/base';
 import { ConfigTable, readToml, TomlFault, type TomlTable } from '@tessera/base/config';
 import { CONFIG_KEYS, type ConfigKey, EXPLICIT_MAX_REPLICAS, ITEMS, type PdConfig } from './items.ts';
@@ -18,7 +16,7 @@ export const CONFIG = new ConfigTable(ITEMS, {
   aliases: {
     'log-level': 'log.level',
     'log-file': 'log.file.filename',
-    // In files of TiKV PD it has this name, in its JSON the other.
+    // TiKV PD uses the first name in config files and the second in JSON.
     'auto-compaction-retention': 'auto-compaction-retention-v2',
     'pd-server.max-reset-ts-gap': 'pd-server.max-gap-reset-ts',
   },
@@ -35,13 +33,13 @@ export function withChanges(config: PdConfig, changes: Partial<PdConfig>): PdCon
 }
 
 export interface ConfigSource {
-  /** The file that the text is from: faults name it, with the line. */
+  /** The path of the config file. Errors include it, with the line number. */
   readonly file?: string | undefined;
-  /** Is told each key of TiKV PD that is accepted and not even kept here. */
+  /** Called for each TiKV PD key that is accepted but discarded. */
   readonly onIgnored?: (key: string) => void;
 }
 
-/** Reads a config file. `changes` (from the command line) win over it. */
+/** Parses a config file. `changes` (from the command line) override it. */
 export function parsePdConfig(
   toml: string,
   changes: Partial<PdConfig> = {},
@@ -52,7 +50,7 @@ export function parsePdConfig(
   } catch (error) {
     if (error instanceof TomlFault) {
       throw new ConfigError(
-        `${file ?? 'the config is not TOML'}:${file === undefined ? ' line ' : ''}${error.line}: ${error.message}`,
+        `${file ?? 'the config is not valid TOML'}:${file === undefined ? ' line ' : ''}${error.line}: ${error.message}`,
       );
     }
     if (!(error instanceof ConfigError) || file === undefined) throw error;
@@ -67,15 +65,15 @@ function configOf(document: TomlTable, changes: Partial<PdConfig>, onIgnored?: (
     return !ignored;
   });
   const values: Record<string, unknown> = { ...readValues(leaves), ...changes };
-  // Those of the command line are as their users wrote them.
+  // Values from the command line are still unparsed strings.
   for (const [key, value] of Object.entries(changes))
     if (typeof value === 'string') Object.assign(values, readValues([[key, value]]));
-  // As in TiKV PD an empty text is one that was not given.
+  // As in TiKV PD, an empty string means that the key is not set.
   for (const [key, value] of Object.entries(values)) if (value === '') delete values[key];
   return checkPdConfig(defaultPdConfig(values as Partial<PdConfig>));
 }
 
-/** Values by path as TOML or JSON gives them, in the units of {@link PdConfig}. Throws with the path. */
+/** Converts TOML or JSON values, keyed by path, to the units of {@link PdConfig}. Errors name the path. */
 export function readValues(values: Iterable<readonly [path: string, value: unknown]>): Partial<PdConfig> {
   const result: Record<string, unknown> = {};
   for (const [path, value] of values) {
@@ -83,13 +81,13 @@ export function readValues(values: Iterable<readonly [path: string, value: unkno
       const near = nearestKey(path, CONFIG_KEYS);
       throw new ConfigError(`unknown config key ${path}${near === undefined ? '' : `, did you mean ${near}?`}`);
     }
-    // A word of `oneOf` may be left empty, too.
+    // A string may be empty even if it has a `oneOf` list.
     result[path] = value === '' && CONFIG.item(path).kind === 'text' ? value : CONFIG.read(path, value);
   }
   return result as Partial<PdConfig>;
 }
 
-/** Bounds of every key and the rules between keys. Returns its argument. */
+/** Validates the bounds of every key and the constraints between keys. Returns its argument. */
 export function checkPdConfig(config: PdConfig): PdConfig {
   CONFIG.checkBounds(config);
   if (config.name === '') throw new ConfigError('name must not be empty');
@@ -99,28 +97,28 @@ export function checkPdConfig(config: PdConfig): PdConfig {
   if (splitUrls(config['client-urls']).length !== 1) throw new ConfigError('client-urls must have exactly one URL');
   const members = initialMembers(config);
   if (members.length > 1 && !members.some(({ name }) => name === config.name)) {
-    throw new ConfigError(`initial-cluster must name this member, ${config.name}`);
+    throw new ConfigError(`initial-cluster must include this member, ${config.name}`);
   }
   checkInitialUrls(config, members);
-  if (config.join !== '' && members.length > 1) throw new ConfigError('join and initial-cluster exclude each other');
+  if (config.join !== '' && members.length > 1) throw new ConfigError('join and initial-cluster are mutually exclusive: set only one of them');
   for (const url of splitUrls(config.join)) checkUrl('join', /^https?:/.test(url) ? url : `http://${url}`);
   const security = ['security.cacert-path', 'security.cert-path', 'security.key-path'] as const;
   const given = security.filter((key) => config[key] !== '');
   if (given.length > 0 && given.length < security.length) {
-    throw new ConfigError(`${security.join(', ')} must be set all or none`);
+    throw new ConfigError(`${security.join(', ')} must be set together or not at all`);
   }
   const usesTls = config['client-urls'].startsWith('https://');
   if (usesTls !== given.length > 0) {
     throw new ConfigError(
       usesTls
-        ? 'client-urls is https but security has no certificates'
-        : 'security has certificates but client-urls is not https',
+        ? `client-urls uses https but no certificates are configured: set ${security.join(', ')}`
+        : 'TLS certificates are configured but client-urls is not https: use an https:// URL',
     );
   }
   const hasNames = config['security.cluster-cn'].length > 0;
   if (hasNames && !usesTls) throw new ConfigError('security.cluster-cn has no effect without certificates');
   if (config['security.users'] && config['security.cluster-token-path'] === '' && !hasNames) {
-    throw new ConfigError('security.users needs cluster-token-path or cluster-cn, by which servers know each other');
+    throw new ConfigError('security.users needs cluster-token-path or cluster-cn, so that servers can authenticate to each other');
   }
   if (config['schedule.low-space-ratio'] < config['schedule.high-space-ratio']) {
     throw new ConfigError('schedule.low-space-ratio must not be below schedule.high-space-ratio');
@@ -143,12 +141,14 @@ export function isolationLevelProblem(level: string, labels: readonly string[]):
   return `must be empty or one of the location labels (${labels.join(', ') || 'none'}), got ${JSON.stringify(level)}: ${todo}`;
 }
 
-/** How much history stays: milliseconds or revisions, 0 for all of it; undefined when malformed. */
+/**
+ * Returns how much history to retain, in milliseconds or revisions (0 retains all), or undefined if it is malformed.
+ */
 export function compactionRetention(config: PdConfig): { kind: 'periodic' | 'revision'; amount: number } | undefined {
   const value = config['auto-compaction-retention-v2'];
   const revision = config['auto-compaction-mode'] === 'revision';
   if (/^\d{1,12}$/.test(value)) {
-    // A bare number of the periodic mode is in hours, as in etcd.
+    // In periodic mode, a number without a unit means hours, as in etcd.
     return revision
       ? { kind: 'revision', amount: Number(value) }
       : { kind: 'periodic', amount: Number(value) * 3_600_000 };
@@ -161,7 +161,7 @@ export function splitUrls(urls: string): string[] {
   return urls.split(',').filter((url) => url !== '');
 }
 
-/** The members of `initial-cluster`: `name=url`, separated by commas; a name may come again with another URL. */
+/** Parses `initial-cluster`, a comma-separated list of `name=url`. A name may be repeated with another URL. */
 export function initialMembers(config: PdConfig): { readonly name: string; readonly peerUrls: readonly string[] }[] {
   const byName = new Map<string, string[]>();
   for (const part of splitUrls(config['initial-cluster'])) {
@@ -214,7 +214,7 @@ export function checkUrl(path: string, text: string): URL {
   return url;
 }
 
-/** Keys set to something else than their default although nothing here obeys them yet. */
+/** Returns the keys that have no effect but are set to a non-default value. */
 export function inertKeys(config: PdConfig): ConfigKey[] {
   return CONFIG_KEYS.filter((key) => {
     const item = CONFIG.item(key);
@@ -228,7 +228,7 @@ function place(json: Record<string, unknown>, path: readonly string[], value: un
   else place(json[name] as Record<string, unknown>, rest, value);
 }
 
-/** A duration as Go writes it, which is all that Go reads: it has no days. */
+/** Formats a duration as Go does. Go's parser has no unit for days. */
 export function goDuration(durationMs: number): string {
   if (durationMs > 0 && durationMs < 1000) return `${durationMs}ms`;
   const hours = Math.floor(durationMs / 3_600_000);
@@ -238,20 +238,21 @@ export function goDuration(durationMs: number): string {
   return minutes > 0 ? `${minutes}m${seconds}` : seconds;
 }
 
-/** With so many keys a region is small; where nothing is set, it follows from the size. */
+/** The maximum number of keys in a region that may be merged. If it is not set, it is derived from the size limit. */
 export function maxMergeKeys(config: PdConfig): number {
   return config['schedule.max-merge-region-keys'] || config['schedule.max-merge-region-size'] * KEYS_PER_MIB;
 }
 
-/** As TiKV PD: what a MiB of small rows holds. */
+/** The number of small rows per MiB that TiKV PD assumes. */
 export const KEYS_PER_MIB = 10_000;
 
 const TEXT_SWITCHES = /^(schedule|replication|replication-mode\.dr-auto-sync|pd-server)\./;
 
-/** The nested JSON of GET /config, under `prefix` (such as `schedule.`) or all of it. */
+/** Returns the nested JSON for GET /config, optionally only the keys under `prefix` (such as `schedule.`). */
 export function configJson(config: PdConfig, prefix = ''): Record<string, unknown> {
   const lists = CONFIG_KEYS.filter((key) => CONFIG.item(key).kind === 'list');
-  // Lists of labels are one text in PD's JSON, and so are the switches of these sections, which Go clients refuse as booleans.
+  // In TiKV PD's JSON, a list is one comma-separated string. The flags of these sections are strings too, and Go
+  // clients reject them as booleans.
   const joined = lists.map((key) => [key, (config[key] as readonly string[]).join(',')]);
   const switches = CONFIG_KEYS.filter((key) => CONFIG.item(key).kind === 'flag' && TEXT_SWITCHES.test(key));
   const texts = switches.map((key) => [key, String(config[key])]);
@@ -265,10 +266,10 @@ export function configJson(config: PdConfig, prefix = ''): Record<string, unknow
   return json;
 }
 
-/** A config file with every key at its default. */
+/** Returns a config file with every key at its default. */
 export function samplePdConfig(): string {
-  const sample = CONFIG.sample('Settings of PD with their defaults.', ({ about = '', inert, online }) =>
-    inert === true ? 'Accepted, without effect.' : `${about}${online === true ? ' (changeable while running)' : ''}`,
+  const sample = CONFIG.sample('PD configuration with the default values.', ({ about = '', inert, online }) =>
+    inert === true ? 'Accepted for compatibility; has no effect.' : `${about}${online === true ? ' Can be changed online.' : ''}`,
   );
   // Setting this key differs from leaving it at its default.
   return sample.replace(/^max-replicas =/m, '# $&');

@@ -1,4 +1,6 @@
-/** The keys of garbage collection without a TiDB. TiKV PD has none: TiDB keeps them in its tables. */
+/**
+ * Config keys for garbage collection without TiDB. TiKV PD has no such keys, because TiDB stores these settings itself.
+ */
 import { duration, flag } from '@tessera/base/config';
 
 const MINUTE = 60_000;
@@ -6,14 +8,14 @@ const ONLINE = { online: true } as const;
 
 export const GC_ITEMS = {
   'gc.enable': flag(false, {
-    about: 'old versions of keys are collected without a TiDB; see docs/guides/transactions.md',
+    about: 'Let PD run garbage collection of old MVCC versions in a cluster without TiDB. See docs/guides/transactions.md.',
     ...ONLINE,
   }),
-  // The least that TiDB allows: clients believe that younger snapshots can always be read.
+  // The minimum is the same as TiDB's, because clients assume that more recent snapshots are always readable.
   'gc.life-time': duration(10 * MINUTE, {
-    about: 'how far back snapshots can be read then',
+    about: 'Time for which garbage collection retains old versions, which limits the age of readable snapshots.',
     min: 10 * MINUTE,
     ...ONLINE,
   }),
-  'gc.run-interval': duration(10 * MINUTE, { about: 'how often it is done', min: MINUTE, ...ONLINE }),
+  'gc.run-interval': duration(10 * MINUTE, { about: 'Interval between garbage collection runs.', min: MINUTE, ...ONLINE }),
 } as const;

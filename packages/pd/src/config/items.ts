@@ -1,9 +1,10 @@
 /**
- * Every config key that PD knows, by its dotted path: type, default, bounds. Names and defaults are TiKV PD's unless a
- * comment says why not.
+ * Every PD config key by its dotted path, with its type, default and bounds. Names and defaults are those of TiKV PD
+ * unless a comment explains the difference.
  *
- * `inert`: accepted, because files of a TiKV cluster have it, but without effect here yet; a value other than the
- * default is reported at the start. `online`: may be changed by POST /config and is then kept in the cluster.
+ * - `inert`: the key is accepted because config files of TiKV clusters contain it, but it has no effect. PD logs a
+ *   warning at startup if its value is not the default.
+ * - `online`: the key can be changed with POST /config, and the change is persisted in the cluster.
  */
 
 import {
@@ -28,25 +29,25 @@ const HOUR = 60 * MINUTE;
 const MIB = 1 << 20;
 const INERT = { inert: true } as const;
 const ONLINE = { online: true } as const;
-/** Kept and shown, changeable, and without effect until there is a scheduler that obeys it. */
+/** The value is stored, displayed and changeable online, but no scheduler uses it yet. */
 const PLANNED = { online: true, inert: true } as const;
 
 export const ITEMS = {
-  name: text('pd', { about: 'name of this member' }),
-  'data-dir': text('', { about: 'where the state is kept; empty: default.NAME' }),
-  'client-urls': text('http://127.0.0.1:2379', { about: 'where clients and stores connect' }),
-  'advertise-client-urls': text('', { about: 'what they are told to connect to; empty: client-urls' }),
-  'peer-urls': text('http://127.0.0.1:2380', { about: 'where other members connect' }),
-  'advertise-peer-urls': text('', { about: 'what they are told to connect to; empty: peer-urls' }),
-  'initial-cluster': text('', { about: 'name=url of every first member, separated by commas; empty: this one alone' }),
+  name: text('pd', { about: 'Name of this PD member. It must be unique in the cluster.' }),
+  'data-dir': text('', { about: 'Directory that holds the data of this member. If empty, default.NAME is used.' }),
+  'client-urls': text('http://127.0.0.1:2379', { about: 'URL on which PD listens for clients and stores.' }),
+  'advertise-client-urls': text('', { about: 'URLs that clients and stores use to reach this member. If empty, client-urls is used.' }),
+  'peer-urls': text('http://127.0.0.1:2380', { about: 'URL on which PD listens for other PD members.' }),
+  'advertise-peer-urls': text('', { about: 'URLs that other PD members use to reach this member. If empty, peer-urls is used.' }),
+  'initial-cluster': text('', { about: 'Comma-separated name=url list of the initial members. If empty, this member starts a cluster alone.' }),
   'initial-cluster-state': text('new', {
-    about: 'existing: this member was added to the cluster of initial-cluster by the etcd API',
+    about: 'Use "new" to bootstrap a cluster, or "existing" if this member was added to the cluster in initial-cluster through the etcd API.',
     oneOf: ['new', 'existing'],
   }),
-  'initial-cluster-token': text('pd-cluster', { about: 'tells clusters with the same names of members apart' }),
-  join: text('', { about: 'client URLs of members of a cluster that this one joins at its first start' }),
+  'initial-cluster-token': text('pd-cluster', { about: 'Token that distinguishes clusters whose members have the same names.' }),
+  join: text('', { about: 'Client URLs of an existing PD cluster that this member joins at its first start.' }),
   'force-new-cluster': flag(false, {
-    about: 'this member goes on alone with what it has, for a cluster that has lost its majority',
+    about: 'Recover from quorum loss by starting a single-member cluster from the data of this member.',
   }),
   'enable-grpc-gateway': flag(true, INERT),
   lease: integer(5, { min: 1, ...INERT }),
@@ -55,72 +56,72 @@ export const ITEMS = {
   'max-concurrent-tso-proxy-streamings': integer(5000, INERT),
   'tso-proxy-recv-from-client-timeout': duration(HOUR, INERT),
   'tso-save-interval': duration(5 * SECOND, {
-    about: 'how far timestamps are reserved ahead on disk',
+    about: 'Length of the window of timestamps that PD reserves on disk in advance.',
     min: 100,
     max: 10 * MINUTE,
   }),
-  // Bounds of TiKV PD. Physical time is read from the clock at each request here; the key bounds nothing but itself.
+  // The bounds are TiKV PD's. The key has no effect, because every request reads physical time from the clock.
   'tso-update-physical-interval': duration(50, { min: 1, max: 10 * SECOND, ...INERT }),
   'enable-local-tso': flag(false, INERT),
   'cluster-version': text('', INERT),
   labels: map({}, INERT),
-  // TiKV PD has 8GiB on disk. Here the keys live in memory and a snapshot is one pass over them.
+  // TiKV PD allows 8GiB on disk. Here the keys are in memory, and a snapshot encodes all of them in one pass.
   'quota-backend-bytes': size(256 * MIB, {
-    about: 'size of the keys that others keep here through the etcd API; more are refused',
+    about: 'Maximum size of the key-value store behind the etcd API. Puts beyond this quota are rejected.',
     min: MIB,
   }),
   'auto-compaction-mode': text('periodic', {
-    about: 'old revisions of those keys go by age (periodic) or by number (revision)',
+    about: 'Compact old revisions of etcd keys by age ("periodic") or by count ("revision").',
     oneOf: ['periodic', 'revision'],
   }),
   'auto-compaction-retention-v2': text('1h', {
-    about: 'how old, or how many, may stay; in files auto-compaction-retention, too',
+    about: 'History that automatic compaction retains, as a duration or a number of revisions. Config files may also use the name auto-compaction-retention.',
   }),
-  // TiKV PD: 500ms and 3s, so that a dead leader is replaced after three to ten seconds.
-  'tick-interval': duration(100, { about: 'how often members hear of their leader', min: 10 }),
+  // TiKV PD uses 500ms and 3s, and takes three to ten seconds to replace a failed leader.
+  'tick-interval': duration(100, { about: 'Interval between Raft heartbeats from the PD leader to the other members.', min: 10 }),
   'election-interval': duration(SECOND, {
-    about: 'silence after which another member leads',
+    about: 'Time without a heartbeat from the PD leader after which the members elect a new leader.',
     min: 100,
   }),
   'enable-prevote': flag(true, INERT),
-  'max-request-bytes': size(150 * MIB, { about: 'largest request', min: 1024 }),
+  'max-request-bytes': size(150 * MIB, { about: 'Maximum size of a gRPC request.', min: 1024 }),
 
   'log.level': text('info', {
-    about: 'debug, info, warn, error or fatal',
+    about: 'Minimum level of log messages: debug, info, warn, error or fatal.',
     oneOf: ['debug', 'info', 'warn', 'error', 'fatal'],
     spellings: { warning: 'warn', dpanic: 'fatal', panic: 'fatal' },
   }),
   'log.format': text('text', {
-    about: 'text (the unified format of TiKV) or json; console is text',
+    about: "Log format: "text" (TiKV's unified log format) or "json". The value "console" is the same as text.",
     oneOf: ['text', 'json', 'console'],
   }),
   'log.disable-timestamp': flag(false, INERT),
-  'log.file.filename': text('', { about: 'file that gets the log; empty: standard error' }),
+  'log.file.filename': text('', { about: 'Path of the log file. If empty, PD logs to standard error.' }),
   'log.file.max-size': integer(300, INERT),
   'log.file.max-days': integer(0, INERT),
   'log.file.max-backups': integer(0, INERT),
 
   'profiling.size-limit': size(64 * MIB, {
-    about: 'profiles of the last days, in the data directory; 0: none are taken (not in TiKV PD)',
+    about: 'Maximum disk space for continuous profiling in the data directory. 0 disables it. TiKV PD has no such key.',
     min: 0,
   }),
 
-  'security.cacert-path': text('', { about: 'PEM file of the authority that signs clients and servers' }),
-  'security.cert-path': text('', { about: 'PEM file of this member' }),
-  'security.key-path': text('', { about: 'PEM file of its private key' }),
+  'security.cacert-path': text('', { about: 'Path of the PEM file with the CA certificate that signs client and server certificates.' }),
+  'security.cert-path': text('', { about: 'Path of the PEM file with the TLS certificate of this member.' }),
+  'security.key-path': text('', { about: 'Path of the PEM file with the TLS private key of this member.' }),
   'security.cert-allowed-cn': list([], {
-    about: 'a client certificate must contain one of these as common name; empty: any',
+    about: 'The common name of a client certificate must contain one of these strings. If empty, any name is accepted.',
   }),
   'security.users': flag(false, {
-    about: 'clients need a token or a known certificate; see docs/operations/authentication.md',
+    about: 'Require clients to authenticate with a token or a known certificate. See docs/operations/authentication.md.',
   }),
   'security.cluster-token-path': text('', {
-    about: 'file with the token that placement drivers and stores show each other',
+    about: 'Path of the file with the token that PD members and stores use to authenticate to each other.',
   }),
   'security.cluster-cn': list([], {
-    about: 'common names of the certificates of placement drivers and stores, which need no token then',
+    about: 'Certificate common names that identify PD members and stores, which then need no cluster token.',
   }),
-  // TiKV PD: "MARKER" puts marks around what true leaves out.
+  // In TiKV PD, "MARKER" wraps user data in markers, whereas true omits it.
   'security.redact-info-log': flag(false, { spellings: { marker: 'true' }, ...INERT }),
   'security.encryption.data-encryption-method': text('plaintext', {
     about: 'Cipher for encryption at rest of the journal and the region metadata.',
@@ -150,122 +151,122 @@ export const ITEMS = {
   'metric.interval': duration(15 * SECOND, INERT),
 
   'schedule.max-snapshot-count': integer(64, {
-    about: 'a store that sends or receives more snapshots gets no new replicas',
+    about: 'A store that is sending or receiving more snapshots than this gets no new replicas.',
     ...ONLINE,
   }),
   'schedule.max-pending-peer-count': integer(64, {
-    about: 'a store with more replicas that lag gets no new ones; 0: no limit',
+    about: 'A store with more pending (lagging) peers than this gets no new replicas. 0 means no limit.',
     ...ONLINE,
   }),
   'schedule.max-merge-region-size': integer(54, {
-    about: 'regions up to this many MiB are merged with a neighbour; 0: none',
+    about: 'Maximum size in MiB of a region that is merged into an adjacent region. 0 disables merging.',
     ...ONLINE,
   }),
   'schedule.max-merge-region-keys': integer(0, {
-    about: 'and up to this many keys; 0: follows from the size',
+    about: 'Maximum number of keys in a region that is merged into an adjacent region. 0 derives it from max-merge-region-size.',
     ...ONLINE,
   }),
   'schedule.split-merge-interval': duration(HOUR, {
-    about: 'a region is not merged within this time after its split, nor after a start',
+    about: 'Minimum time after a region split, or after PD starts, before a region can be merged.',
     ...ONLINE,
   }),
   'schedule.switch-witness-interval': duration(HOUR, PLANNED),
-  'schedule.enable-one-way-merge': flag(false, { about: 'regions are merged into the next one only', ...ONLINE }),
+  'schedule.enable-one-way-merge': flag(false, { about: 'Merge a region only into the next region, never into the previous one.', ...ONLINE }),
   'schedule.enable-cross-table-merge': flag(true, {
-    about: 'regions of different tables of TiDB may be merged',
+    about: 'Allow merging regions that belong to different TiDB tables.',
     ...ONLINE,
   }),
   'schedule.patrol-region-interval': duration(10, {
-    about: 'pause between looks at a batch of regions',
+    about: 'Pause between two batches of regions that the checkers inspect.',
     min: 1,
     ...ONLINE,
   }),
   'schedule.max-store-down-time': duration(30 * MINUTE, {
-    about: 'silence after which the replicas of a store are made elsewhere',
+    about: 'Time without heartbeats after which a store is Down and its replicas are rebuilt on other stores.',
     ...ONLINE,
   }),
   'schedule.max-store-preparing-time': duration(48 * HOUR, PLANNED),
-  'schedule.leader-schedule-limit': integer(4, { about: 'moves of leaders under way for balance; 0: none', ...ONLINE }),
+  'schedule.leader-schedule-limit': integer(4, { about: 'Maximum number of concurrent leader transfers for balancing. 0 disables them.', ...ONLINE }),
   'schedule.leader-schedule-policy': text('count', {
-    about: 'leaders are balanced by their number (count) or their size',
+    about: 'Balance leaders by their number ("count") or by the size of their regions ("size").',
     oneOf: ['count', 'size'],
     ...ONLINE,
   }),
   'schedule.region-schedule-limit': integer(2048, {
-    about: 'moves of replicas under way for balance; 0: none',
+    about: 'Maximum number of concurrent replica moves for balancing. 0 disables them.',
     ...ONLINE,
   }),
   'schedule.witness-schedule-limit': integer(4, PLANNED),
-  'schedule.replica-schedule-limit': integer(64, { about: 'repairs of regions under way; 0: none', ...ONLINE }),
-  'schedule.merge-schedule-limit': integer(8, { about: 'merges under way; 0: none', ...ONLINE }),
-  'schedule.hot-region-schedule-limit': integer(4, { about: 'moves of hot regions under way; 0: none', ...ONLINE }),
-  'schedule.affinity-schedule-limit': integer(0, { about: 'moves of affinity groups under way; 0: none', ...ONLINE }),
+  'schedule.replica-schedule-limit': integer(64, { about: 'Maximum number of concurrent replica repairs. 0 disables them.', ...ONLINE }),
+  'schedule.merge-schedule-limit': integer(8, { about: 'Maximum number of concurrent region merges. 0 disables them.', ...ONLINE }),
+  'schedule.hot-region-schedule-limit': integer(4, { about: 'Maximum number of concurrent moves of hot regions. 0 disables them.', ...ONLINE }),
+  'schedule.affinity-schedule-limit': integer(0, { about: 'Maximum number of concurrent region moves for affinity groups. 0 disables them.', ...ONLINE }),
   'schedule.split-scatter-schedule-limit': integer(4, PLANNED),
   'schedule.hot-region-cache-hits-threshold': integer(3, {
-    about: 'reports for which a region must have been hot before it is moved',
+    about: 'Number of reports in which a region must be hot before the hot-region scheduler moves it.',
     ...ONLINE,
   }),
   'schedule.store-balance-rate': float(15, PLANNED),
   'schedule.tolerant-size-ratio': float(0, {
-    about: 'difference that balance leaves alone, in regions; 0: chosen from the load of the store',
+    about: 'Imbalance between stores, in regions, that balancing tolerates. 0 derives it from the load of the store.',
     ...ONLINE,
   }),
   'schedule.low-space-ratio': float(0.8, {
-    about: 'a store that is fuller than this gets no more replicas',
+    about: 'A store whose fraction of used disk space exceeds this ratio gets no new replicas.',
     max: 1,
     ...ONLINE,
   }),
   'schedule.high-space-ratio': float(0.7, {
-    about: 'with score formula v1, free space counts for balance in stores that are fuller than this',
+    about: 'With score formula v1, free space affects the score of a store whose fraction of used disk space exceeds this ratio.',
     max: 1,
     ...ONLINE,
   }),
   'schedule.region-score-formula-version': text('v2', {
-    about: 'how size and free space make the score of a store',
+    about: 'Formula that computes the region score of a store from its data size and free space: v1 or v2.',
     oneOf: ['v1', 'v2'],
     ...ONLINE,
   }),
   'schedule.scheduler-max-waiting-operator': integer(5, PLANNED),
   'schedule.enable-remove-down-replica': flag(true, {
-    about: 'replicas on stores that are down are replaced',
+    about: 'Replace replicas on stores that are down.',
     ...ONLINE,
   }),
   'schedule.enable-replace-offline-replica': flag(true, {
-    about: 'replicas on stores that are being removed are moved',
+    about: 'Move replicas off stores that are being removed.',
     ...ONLINE,
   }),
-  'schedule.enable-make-up-replica': flag(true, { about: 'missing replicas are made', ...ONLINE }),
-  'schedule.enable-remove-extra-replica': flag(true, { about: 'surplus replicas are removed', ...ONLINE }),
+  'schedule.enable-make-up-replica': flag(true, { about: 'Add replicas to regions that have too few.', ...ONLINE }),
+  'schedule.enable-remove-extra-replica': flag(true, { about: 'Remove replicas from regions that have too many.', ...ONLINE }),
   'schedule.enable-location-replacement': flag(true, {
-    about: 'replicas move to where labels keep them further apart',
+    about: 'Move replicas to stores whose location labels isolate them better.',
     ...ONLINE,
   }),
   'schedule.enable-debug-metrics': flag(false, PLANNED),
   'schedule.enable-joint-consensus': flag(true, PLANNED),
-  'schedule.enable-tikv-split-region': flag(true, { about: 'regions may be split', ...ONLINE }),
+  'schedule.enable-tikv-split-region': flag(true, { about: 'Allow stores to split regions.', ...ONLINE }),
   'schedule.enable-heartbeat-breakdown-metrics': flag(true, PLANNED),
   'schedule.enable-heartbeat-concurrent-runner': flag(true, PLANNED),
   'schedule.hot-regions-write-interval': duration(10 * MINUTE, {
-    about: 'how often hot regions are written down',
+    about: 'Interval at which PD records the hot regions in the hot-region history.',
     min: 1000,
     ...ONLINE,
   }),
-  'schedule.hot-regions-reserved-days': integer(7, { about: 'how long that is kept; 0: never written', ...ONLINE }),
+  'schedule.hot-regions-reserved-days': integer(7, { about: 'Number of days for which the hot-region history is retained. 0 disables the history.', ...ONLINE }),
   'schedule.max-movable-hot-peer-size': integer(512, PLANNED),
   'schedule.enable-diagnostic': flag(true, PLANNED),
   'schedule.enable-witness': flag(false, PLANNED),
   'schedule.slow-store-evicting-affected-store-ratio-threshold': float(0.3, {
-    about: 'evict-slow-trend-scheduler acts when this share of stores answers less',
+    about: 'Fraction of stores whose throughput must drop before evict-slow-trend-scheduler evicts a slow store.',
     max: 1,
     ...ONLINE,
   }),
   'schedule.store-limit-version': text('v1', { oneOf: ['v1', 'v2'], ...PLANNED }),
-  'schedule.halt-scheduling': flag(false, { about: 'nothing is moved, repaired or merged', ...ONLINE }),
+  'schedule.halt-scheduling': flag(false, { about: 'Halt all scheduling: no region is moved, repaired or merged.', ...ONLINE }),
   'schedule.patrol-region-worker-count': integer(1, { min: 1, max: 8, ...PLANNED }),
-  'schedule.max-affinity-merge-region-size': integer(256, { about: 'MiB of merged regions of one group', ...ONLINE }),
-  'schedule.default-store-limit.add-peer': float(15, { about: 'replicas that a store may get in a minute', ...ONLINE }),
+  'schedule.max-affinity-merge-region-size': integer(256, { about: 'Size limit in MiB for merging regions of the same affinity group.', ...ONLINE }),
+  'schedule.default-store-limit.add-peer': float(15, { about: 'Default maximum number of replicas added to a store per minute.', ...ONLINE }),
   'schedule.default-store-limit.remove-peer': float(15, {
-    about: 'replicas that a store may lose in a minute',
+    about: 'Default maximum number of replicas removed from a store per minute.',
     ...ONLINE,
   }),
 
@@ -276,32 +277,33 @@ export const ITEMS = {
     max: 127,
     ...ONLINE,
   }),
-  // TiKV PD: none. Stores of one process share a host (`tessera store --threads`); where nobody sets the label it changes nothing.
+  // TiKV PD has no default. Stores in one process share a host (`tessera store --threads`). The default has no effect
+  // if no store has the label.
   'replication.location-labels': list(['host'], {
-    about: 'labels of stores that keep replicas apart, the largest unit first (TiKV PD: none)',
+    about: 'Store labels that describe failure domains, largest first. PD spreads replicas across them. TiKV PD has none by default.',
     ...ONLINE,
   }),
   'replication.strictly-match-label': flag(false, {
-    about: 'stores that lack one of these labels, or have others, are refused',
+    about: 'Reject stores that lack one of the location labels or have other labels.',
     ...ONLINE,
   }),
   'replication.enable-placement-rules': flag(true, {
-    about: 'placement rules say where replicas are, not only max-replicas',
+    about: 'Place replicas according to placement rules, and not only according to max-replicas.',
     ...ONLINE,
   }),
   'replication.enable-placement-rules-cache': flag(false, PLANNED),
   'replication.isolation-level': text('', {
-    about: 'One of location-labels. Two replicas of a region never share its value, even if a replica is then missing.',
+    about: 'Location label whose value two replicas of a region must never share, even if a replica is then missing.',
     ...ONLINE,
   }),
 
   'pd-server.use-region-storage': flag(true, PLANNED),
   'pd-server.max-gap-reset-ts': duration(24 * HOUR, {
-    about: 'how far ahead the clock of timestamps may be set by hand',
+    about: 'Maximum distance by which an operator can advance the timestamp oracle manually.',
     ...ONLINE,
   }),
   'pd-server.key-type': text('table', {
-    about: 'table (TiDB), raw or txn: whether borders of tables count for merges',
+    about: 'Type of the keys in the cluster: "table" (TiDB), "raw" or "txn". It determines whether merges consider table boundaries.',
     oneOf: ['table', 'raw', 'txn'],
     ...ONLINE,
   }),
@@ -310,18 +312,18 @@ export const ITEMS = {
   'pd-server.dashboard-address': text('auto', PLANNED),
   'pd-server.flow-round-by-digit': integer(3, PLANNED),
   'pd-server.min-resolved-ts-persistence-interval': duration(SECOND, {
-    about: 'how often the least resolved timestamp of the stores is saved; 0s: never',
+    about: 'Interval at which the minimum resolved timestamp of the stores is persisted. 0s disables persisting it.',
     ...ONLINE,
   }),
   'pd-server.server-memory-limit': float(0, { max: 0.99, ...PLANNED }),
   'pd-server.server-memory-limit-gc-trigger': float(0.7, { max: 0.99, ...PLANNED }),
   'pd-server.enable-gogc-tuner': flag(true, PLANNED),
   'pd-server.gc-tuner-threshold': float(0.6, { max: 0.9, ...PLANNED }),
-  'pd-server.block-safe-point-v1': flag(false, { about: 'the older calls for safe points are refused', ...ONLINE }),
+  'pd-server.block-safe-point-v1': flag(false, { about: 'Reject the legacy (v1) safe point RPCs.', ...ONLINE }),
 
   ...GC_ITEMS,
 
-  'dashboard.allow-writes': flag(false, { about: 'keys can be changed and deleted in the console', ...ONLINE }),
+  'dashboard.allow-writes': flag(false, { about: 'Allow users of the web console to change and delete keys.', ...ONLINE }),
   'dashboard.allowed-hosts': list([], {
     about:
       'Host names under which browsers may use the console and the HTTP API without TLS, in addition to IP addresses, localhost and the names in client-urls.',
@@ -338,13 +340,13 @@ export const ITEMS = {
 
   ...REPLICATION_MODE_ITEMS,
 
-  'keyspace.pre-alloc': list([], { about: 'keyspaces that are made at the first start' }),
+  'keyspace.pre-alloc': list([], { about: 'Names of the keyspaces that PD creates at startup if they do not exist.' }),
   'keyspace.wait-region-split': flag(true, {
-    about: 'a new keyspace is ready when its regions are split off',
+    about: 'Enable a new keyspace only after regions have been split at its boundaries.',
     ...ONLINE,
   }),
-  'keyspace.wait-region-split-timeout': duration(30 * SECOND, { about: 'how long it waits for that', ...ONLINE }),
-  'keyspace.check-region-split-interval': duration(50, { about: 'how often it looks', min: 1, ...ONLINE }),
+  'keyspace.wait-region-split-timeout': duration(30 * SECOND, { about: 'Maximum time to wait for the region splits of a new keyspace.', ...ONLINE }),
+  'keyspace.check-region-split-interval': duration(50, { about: 'Interval at which PD checks whether the regions of a new keyspace have been split.', min: 1, ...ONLINE }),
 } as const satisfies Record<string, ConfigItem<unknown>>;
 
 export type ConfigKey = keyof typeof ITEMS;

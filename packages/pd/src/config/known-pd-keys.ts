@@ -1,6 +1,6 @@
 /**
- * Keys of TiKV PD, of any release since 3.0, that mean nothing here: a file of a running cluster loads, and `--config-check` lists them. A name
- * stands for all below it, too.
+ * Keys of TiKV PD releases since 3.0 that have no meaning here. They are accepted so that the config file of an
+ * existing cluster loads, and `--config-check` lists them. A name also covers all keys nested under it.
  */
 const KNOWN_PD_KEYS = `
   controller enable-redact-log label-property micro-service keyspaces namespace-classifier
@@ -17,7 +17,7 @@ const KNOWN_PD_KEYS = `
   .trim()
   .split(/\s+/);
 
-/** `path` belongs to the configuration of TiKV PD. */
+/** Returns whether `path` is one of the ignored TiKV PD keys. */
 export function isKnownPdKey(path: string): boolean {
   return KNOWN_PD_KEYS.some((known) => path === known || path.startsWith(`${known}.`));
 }

@@ -1,35 +1,35 @@
-/** Keys of `replication-mode`: one cluster in two data centres. As in `items.ts`. */
+/** The `replication-mode` keys, for a cluster that spans two data centers. See `items.ts` for the conventions. */
 import { duration, flag, integer, text } from '@tessera/base/config';
 
 export const REPLICATION_MODE_ITEMS = {
   'replication-mode.replication-mode': text('majority', {
-    about: 'majority, or dr-auto-sync: a write is answered when both of two data centres have it',
+    about: 'Replication mode: "majority", or "dr-auto-sync" to acknowledge a write only after both of two data centers have it.',
     oneOf: ['majority', 'dr-auto-sync'],
     spellings: { dr_auto_sync: 'dr-auto-sync' },
     online: true,
   }),
   'replication-mode.dr-auto-sync.label-key': text('', {
-    about: 'label that names the data centre of a store',
+    about: 'Store label that identifies the data center of a store.',
     online: true,
   }),
   'replication-mode.dr-auto-sync.primary': text('', {
-    about: 'its value in the data centre that goes on alone',
+    about: 'Label value of the primary data center, which remains available if the other one fails.',
     online: true,
   }),
-  'replication-mode.dr-auto-sync.dr': text('', { about: 'its value in the other one', online: true }),
+  'replication-mode.dr-auto-sync.dr': text('', { about: 'Label value of the disaster recovery (DR) data center.', online: true }),
   'replication-mode.dr-auto-sync.primary-replicas': integer(0, { inert: true, online: true }),
   'replication-mode.dr-auto-sync.dr-replicas': integer(0, { inert: true, online: true }),
   'replication-mode.dr-auto-sync.wait-store-timeout': duration(60_000, {
-    about: 'a store that is silent for so long is down',
+    about: 'Time without heartbeats after which DR auto-sync considers a store down.',
     min: 1000,
     online: true,
   }),
   'replication-mode.dr-auto-sync.wait-recover-timeout': duration(0, {
-    about: 'how long the first data centre stays alone at least',
+    about: 'Minimum time in the async state before the cluster returns to synchronous replication.',
     online: true,
   }),
   'replication-mode.dr-auto-sync.pause-region-split': flag(false, {
-    about: 'no region is split while the data centres differ',
+    about: 'Pause region splits while the two data centers are not in sync.',
     online: true,
   }),
 } as const;

@@ -1,6 +1,6 @@
 /**
- * The settings in force: the config file, with what was changed online on top, and what was changed for a while above both. Online
- * changes are kept in the cluster's state and so win over the file after a restart, as in TiKV PD.
+ * The effective settings. Online changes override the config file, and temporary changes override both. Online changes
+ * are stored in the replicated state, so they still override the file after a restart, as in TiKV PD.
  */
 import { fromUtf8, type Logger, nearestKey } from '@tessera/base';
 import type { PdStorage, Write } from '../state/pd-storage.ts';
@@ -8,9 +8,9 @@ import { CONFIG, ConfigError, checkPdConfig, isolationLevelProblem, readValues, 
 import { CONFIG_KEYS, type ConfigKey, type PdConfig } from './items.ts';
 import type { TemporarySettings, Values } from './temporary.ts';
 
-/** Sections that POST /config searches for a key without one. */
+/** The sections that POST /config searches when a key has no section prefix. */
 const SECTIONS = ['schedule', 'replication', 'pd-server', 'keyspace'];
-/** Names of TiKV PD for temporary limits: those of one store, and those of stores without their own. */
+/** TiKV PD's names for temporary store limits: per-store limits here, and the defaults in `DEFAULT_LIMITS`. */
 const STORE_LIMIT = /^(add|remove)-peer-\d{1,16}$/;
 const ISOLATION_LEVEL = 'replication.isolation-level';
 const DEFAULT_LIMITS: Readonly<Record<string, ConfigKey>> = {
@@ -21,13 +21,16 @@ const DEFAULT_LIMITS: Readonly<Record<string, ConfigKey>> = {
 export class Settings {
   #lasting: PdConfig;
   #current: PdConfig;
-  /** That `#current` was made with. */
+  /** The temporary values from which `#current` was computed. */
   #overlay: Values | undefined;
   readonly #storage: PdStorage;
   readonly #key: string;
   readonly #temporary: TemporarySettings;
   #changed: Record<string, unknown> = {};
-  /** Sees every lasting change before it is made: refuses it with a {@link ConfigError}, or has more written along with it. */
+  /**
+   * Called before every persistent change. It can reject the change by throwing a {@link ConfigError}, or return
+   * additional writes to commit with it.
+   */
   onChange: (before: PdConfig, after: PdConfig) => readonly Write[] = () => [];
 
   constructor(config: PdConfig, storage: PdStorage, key: string, temporary: TemporarySettings, log: Logger) {
@@ -49,12 +52,12 @@ export class Settings {
       }
       this.#lasting = applyChanges(config, this.#changed);
     } catch (error) {
-      log.warn?.('settings changed online are not usable, ignored', { error: String(error) });
+      log.warn?.('ignoring invalid saved online settings', { error: String(error) });
       this.#changed = {};
     }
   }
 
-  /** In force now. */
+  /** The settings in effect now, including temporary changes. */
   get current(): PdConfig {
     const overlay = this.#temporary.values;
     if (overlay !== this.#overlay) {
@@ -65,12 +68,12 @@ export class Settings {
     return this.#current;
   }
 
-  /** Without what holds for a while only: what PD shows. */
+  /** The settings without temporary changes. The HTTP API shows these. */
   get lasting(): PdConfig {
     return this.#lasting;
   }
 
-  /** Changes by dotted path or bare name, all or nothing. Rejects with {@link ConfigError}. */
+  /** Atomically changes settings, identified by dotted path or bare name. Rejects with {@link ConfigError}. */
   async change(values: Values): Promise<void> {
     await this.#storage.change(async () => {
       const changes = readChanges(values);
@@ -86,7 +89,7 @@ export class Settings {
     });
   }
 
-  /** As {@link change}, for `seconds`; 0 ends it now. */
+  /** Like {@link change}, but the change expires after `seconds`. 0 reverts it immediately. */
   async changeFor(seconds: number, values: Values): Promise<void> {
     await this.#storage.change(async () => {
       const limits = Object.entries(values).filter(([name]) => STORE_LIMIT.test(name));
@@ -98,7 +101,7 @@ export class Settings {
       const changes = readChanges(
         Object.fromEntries(others.map(([name, value]) => [DEFAULT_LIMITS[name] ?? name, value])),
       );
-      // Refuses what does not go together.
+      // Throws if the combination of settings is invalid.
       applyChanges(this.current, changes);
       await this.#temporary.set({ ...changes, ...Object.fromEntries(rates) }, seconds);
     });
@@ -125,7 +128,7 @@ function resolveKey(name: string): ConfigKey {
     const path = `${section}.${name}`;
     if (CONFIG.has(path)) return path;
   }
-  // By the last part of its name: the section is seldom written.
+  // Match on the last part of the name, because users rarely include the section.
   const leafOf = (key: string): string => key.slice(key.lastIndexOf('.') + 1);
   const near = nearestKey(leafOf(name).replaceAll('_', '-'), CONFIG_KEYS.map(leafOf));
   const similar = CONFIG_KEYS.find((key) => leafOf(key) === near);

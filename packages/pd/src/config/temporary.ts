@@ -1,7 +1,7 @@
 /**
- * Settings for a while (`POST /config?ttlSecond=300`): backup and restore slow scheduling down that way, and must not leave it so when
- * they crash. Values run out by the wall clock, so that a restart of PD does not lengthen them. Nothing ticks: a reader sees what has
- * run out.
+ * Temporary settings (`POST /config?ttlSecond=300`). Backup and restore tools use them to slow down scheduling, and
+ * must not leave it slow if they crash. Values expire by the wall clock, so a PD restart does not extend them. There is
+ * no timer: expired values are dropped on read.
  */
 import { fromUtf8, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -9,7 +9,7 @@ import type { PdStorage } from '../state/pd-storage.ts';
 
 interface Entry {
   readonly value: unknown;
-  /** Unix milliseconds. */
+  /** The expiry time in Unix milliseconds. */
   readonly until: number;
 }
 
@@ -23,7 +23,7 @@ export class TemporarySettings {
   readonly #clock: Clock;
   #entries: Readonly<Record<string, Entry>> = {};
   #values = NOTHING;
-  /** When `#values` is out of date. */
+  /** The time at which the next entry of `#values` expires. */
   #changesMs = Number.POSITIVE_INFINITY;
 
   constructor(storage: PdStorage, key: string, clock: Clock, log: Logger) {
@@ -35,11 +35,11 @@ export class TemporarySettings {
     try {
       this.#take(JSON.parse(fromUtf8(saved)) as Record<string, Entry>);
     } catch (error) {
-      log.warn?.('temporary settings are not usable, ignored', { error: String(error) });
+      log.warn?.('ignoring invalid saved temporary settings', { error: String(error) });
     }
   }
 
-  /** What is in force, by name. The same object until something changes. */
+  /** The unexpired values by name. Returns the same object until a value changes or expires. */
   get values(): Values {
     if (this.#changesMs !== Number.POSITIVE_INFINITY && this.#clock.wallMs() >= this.#changesMs)
       this.#take(this.#entries);
@@ -54,7 +54,7 @@ export class TemporarySettings {
     this.#changesMs = Math.min(...alive.map(([, { until }]) => until));
   }
 
-  /** Inside a change. Puts the values in force for `seconds`; 0 takes them back. */
+  /** Sets the values for `seconds`; 0 reverts them. Must be called inside `PdStorage.change`. */
   async set(values: Values, seconds: number): Promise<void> {
     const until = this.#clock.wallMs() + seconds * 1000;
     const next = { ...this.#entries };

@@ -16,7 +16,7 @@ function fixture({ isEnabled = false, speaks = 1, hasTidb = false, follows = fal
   const calls: string[] = [];
   const state = { resolvedMs: clock.wallMs(), error: undefined as Error | undefined, hasTidb };
   const collector = new GarbageCollector({
-    ...{ clock, log },
+    clock, log,
     config: () => ({ 'gc.enable': isEnabled, 'gc.life-time': 20 * MINUTE, 'gc.run-interval': 10 * MINUTE }),
     minResolvedTs: () => composeTimestamp(follows ? clock.wallMs() : state.resolvedMs, 0),
     hasTidb: () => state.hasTidb,

@@ -1,10 +1,11 @@
 /**
- * Old versions of keys, and what transactions left whose clients have gone, in a cluster where no TiDB looks after them. The leading member
- * decides when; a client of the cluster does the work.
+ * Garbage collection of old MVCC versions and orphaned locks in a cluster without TiDB. The PD leader decides when to
+ * run, and an internal client does the work.
  *
- *   gc.enable        -> the safe point moves to `gc.life-time` ago, after all older transactions have ended
- *   always           -> transactions whose time is over are ended when the cluster's resolved timestamp has stood still for two minutes, since
- *                       log backups, feeds and stale reads wait for it
+ * - With `gc.enable`, the collector resolves all transactions older than `gc.life-time` and then advances the safe
+ *   point to that time.
+ * - Regardless of that setting, it resolves expired transactions when the cluster's resolved timestamp has stalled for
+ *   two minutes, because log backups, change feeds and stale reads wait for that timestamp.
  */
 import { describeError, type Logger } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
@@ -12,7 +13,7 @@ import type { Clock } from '@tessera/env';
 import type { PdConfig } from '../config/items.ts';
 import { isoTime } from '../iso-time.ts';
 
-/** What is needed of a client of the cluster. */
+/** The client methods that the collector needs. */
 export interface Collecting {
   gc(options: { readonly keepMs: number }): Promise<{ readonly safePoint: bigint; readonly resolvedLocks: number }>;
   resolveLocks(options: { readonly allKeyspaces: boolean }): Promise<number>;
@@ -21,16 +22,16 @@ export interface Collecting {
 
 type ApiVersion = 1 | 2;
 
-/** Long enough for whoever meets the locks of a dead client, or for a store to come back. */
-const STILL_MS = 120_000;
+/** Long enough for another transaction to resolve the locks of a crashed client, or for a store to restart. */
+const STALL_MS = 120_000;
 
 export interface GarbageCollectorParts {
   readonly clock: Clock;
   readonly log: Logger;
   readonly config: () => Pick<PdConfig, 'gc.enable' | 'gc.life-time' | 'gc.run-interval'>;
-  /** 0n before stores have reported. */
+  /** Returns 0n until the stores have reported. */
   readonly minResolvedTs: () => bigint;
-  /** It collects by itself, and may keep versions for longer. */
+  /** Whether the cluster has a TiDB server. TiDB runs its own GC and may retain versions for longer. */
   readonly hasTidb: () => boolean;
   readonly connect: (apiVersion: ApiVersion) => Promise<Collecting>;
 }
@@ -38,58 +39,60 @@ export interface GarbageCollectorParts {
 export class GarbageCollector {
   readonly #parts: GarbageCollectorParts;
   #collectedMs: number;
-  /** Last time that locks were looked for. */
-  #lookedMs: number;
+  /** The time of the last scan for locks. */
+  #scannedMs: number;
   #isRunning = false;
   #hasStopped = false;
   #client: Collecting | undefined;
-  /** What the stores speak; found out at the first run. */
+  /** The API version of the stores, detected during the first run. */
   #apiVersion: ApiVersion | undefined;
 
   constructor(parts: GarbageCollectorParts) {
     this.#parts = parts;
     this.#collectedMs = parts.clock.monotonicMs();
-    this.#lookedMs = this.#collectedMs;
+    this.#scannedMs = this.#collectedMs;
   }
 
-  /** Ends a run that is under way. */
+  /** Aborts a run that is in progress. */
   stop(): void {
     this.#hasStopped = true;
     void this.#client?.close();
   }
 
-  /** To be called often: does something when a run is due. Never rejects. */
+  /** Starts a run if one is due. Call it frequently. Never rejects. */
   async tick(): Promise<void> {
     const { clock, config, log } = this.#parts;
     const nowMs = clock.monotonicMs();
     const { 'gc.enable': isEnabled, 'gc.life-time': keepMs, 'gc.run-interval': intervalMs } = config();
     const collects = isEnabled && nowMs - this.#collectedMs >= intervalMs;
-    if (this.#isRunning || !(collects || this.#standsStill(nowMs))) return;
+    if (this.#isRunning || !(collects || this.#isStalled(nowMs))) return;
     this.#isRunning = true;
     try {
       await this.#run(collects ? keepMs : undefined);
     } catch (error) {
-      if (!this.#hasStopped) log.warn?.('garbage was not collected', { error: describeError(error) });
+      if (!this.#hasStopped) log.warn?.('garbage collection failed', { error: describeError(error) });
     } finally {
-      this.#lookedMs = clock.monotonicMs();
-      if (collects) this.#collectedMs = this.#lookedMs;
+      this.#scannedMs = clock.monotonicMs();
+      if (collects) this.#collectedMs = this.#scannedMs;
       this.#isRunning = false;
     }
   }
 
-  /** The resolved timestamp does, and nobody has looked for the locks that may hold it. */
-  #standsStill(nowMs: number): boolean {
+  /**
+   * Returns whether the resolved timestamp has stalled and no recent run has scanned for the locks that may block it.
+   */
+  #isStalled(nowMs: number): boolean {
     const { clock, minResolvedTs, hasTidb } = this.#parts;
-    if (nowMs - this.#lookedMs < STILL_MS) return false;
+    if (nowMs - this.#scannedMs < STALL_MS) return false;
     const resolved = minResolvedTs();
-    return resolved > 0n && clock.wallMs() - physicalMsOf(resolved) > STILL_MS && !hasTidb();
+    return resolved > 0n && clock.wallMs() - physicalMsOf(resolved) > STALL_MS && !hasTidb();
   }
 
-  /** `keepMs`: undefined where only transactions are ended. */
+  /** If `keepMs` is undefined, the run only resolves locks. */
   async #run(keepMs: number | undefined): Promise<void> {
     const { log, hasTidb } = this.#parts;
     if (hasTidb()) {
-      log.warn?.('TiDB collects the garbage of this cluster: gc.enable has no effect');
+      log.warn?.('gc.enable has no effect because TiDB runs garbage collection in this cluster');
       return;
     }
     if (this.#apiVersion === undefined) {
@@ -107,15 +110,15 @@ export class GarbageCollector {
     const client = await connect(apiVersion);
     this.#client = client;
     try {
-      // It ended meanwhile.
+      // The collector was stopped while it was connecting.
       if (this.#hasStopped) return;
       if (keepMs === undefined) {
         const resolvedLocks = await client.resolveLocks({ allKeyspaces: true });
-        if (resolvedLocks > 0) log.info?.('ended transactions whose clients are gone', { resolvedLocks });
+        if (resolvedLocks > 0) log.info?.('resolved the locks of expired transactions', { resolvedLocks });
       } else {
         const { safePoint, resolvedLocks } = await client.gc({ keepMs });
         const before = isoTime(physicalMsOf(safePoint));
-        log.info?.('versions that were replaced before this may go', { before, resolvedLocks });
+        log.info?.('advanced the GC safe point', { before, resolvedLocks });
       }
       this.#apiVersion = apiVersion;
     } finally {

@@ -1,4 +1,4 @@
-/** Puts the garbage collector to work on the real cluster, for as long as this member leads. */
+/** Runs the garbage collector against the cluster while this member is the leader. */
 import { must } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import type { PdContext } from '../context.ts';
@@ -6,9 +6,9 @@ import type { Scope } from '../scope.ts';
 import type { Trust } from '../trust.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 
-/** How often it is looked whether a run is due. */
+/** The interval at which the collector checks whether a run is due. */
 const TICK_MS = 10_000;
-/** Where TiDB servers say that they are there. */
+/** The etcd key prefixes under which TiDB servers register. */
 const TIDB_SERVERS = ['/tidb/server/info/', '/topology/tidb/'];
 
 export function openGarbageCollector(
@@ -24,11 +24,11 @@ export function openGarbageCollector(
     minResolvedTs: () => minResolvedTs.cluster,
     hasTidb: () => TIDB_SERVERS.some((prefix) => storage.list(prefix).length > 0),
     connect: async (apiVersion) => {
-      // Most members never need it.
+      // Load the client lazily, because most members never need it.
       const { connect } = await import('@tessera/client');
       return await connect({
-        ...{ env, apiVersion, name: 'gc' },
-        pdEndpoints: [must(group.self.clientUrls[0], 'a member that leads is known')],
+        env, apiVersion, name: 'gc',
+        pdEndpoints: [must(group.self.clientUrls[0], 'the leader has a client URL')],
         ...(tls === undefined ? {} : { tls: tls.clientOptions }),
         ...(clusterToken === undefined ? {} : { token: clusterToken }),
       });

@@ -1,10 +1,13 @@
-/** HTTP: parts of TiKV PD that run as services of their own, or not at all. A PD that does all by itself answers so, and so does this one. */
+/**
+ * HTTP routes for features that TiKV PD runs as microservices or that are not supported here. The responses are those
+ * of a TiKV PD without microservices.
+ */
 import type { PdContext } from '../context.ts';
 import { needCluster, V1, V2 } from './cluster-api.ts';
 import { HttpError, type Router, rawResponse } from './router.ts';
 
 const NO_METRICS = rawResponse({
-  ...{ status: 502, headers: { 'content-type': 'application/json; charset=utf-8', 'cache-control': 'no-store' } },
+  status: 502, headers: { 'content-type': 'application/json; charset=utf-8', 'cache-control': 'no-store' },
   body: '{"status":"error","errorType":"proxy","error":"metric query failed"}',
 });
 
@@ -14,7 +17,7 @@ export function registerAbsentApi(router: Router, pd: PdContext): void {
       needCluster(pd);
       throw new HttpError(status, message);
     });
-  // Groups of keyspaces are for several timestamp services.
+  // Keyspace groups exist only with TSO microservices.
   const groups = `${V2}/tso/keyspace-groups`;
   for (const [method, path] of [
     ['GET', ''],
@@ -36,10 +39,10 @@ export function registerAbsentApi(router: Router, pd: PdContext): void {
   refuse('GET', `${V2}/ms/primary/{service}`, 404, 'not support microservice');
   router.on('POST', `${V1}/tso/allocator/transfer/{name}`, () => 'The transfer command is deprecated.');
   refuse('POST', `${V2}/ms/tso/primary/evict`, 404, 'not support microservice');
-  // Nobody has told it of a Prometheus.
+  // No Prometheus server is configured.
   for (const method of ['GET', 'POST']) {
     for (const query of ['query', 'query_range']) router.on(method, `${V1}/metric/${query}`, () => NO_METRICS);
   }
   for (const method of ['POST', 'DELETE'])
-    refuse(method, `${V1}/plugin`, 500, 'plugins of TiKV PD are programs in Go, which can not run here');
+    refuse(method, `${V1}/plugin`, 500, 'TiKV PD plugins are Go libraries, which Tessera does not support');
 }

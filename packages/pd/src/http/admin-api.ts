@@ -1,4 +1,4 @@
-/** HTTP: what restore tools need. Timestamps moved forward, and the mark of a cluster that is being restored. */
+/** HTTP routes for restore tools: advancing the timestamp oracle and marking the cluster as being restored. */
 import { LOGICAL_BITS } from '../cluster/tso.ts';
 import type { PdContext } from '../context.ts';
 import { oneTimestamp } from '../services/tso-service.ts';
@@ -20,11 +20,11 @@ export function registerAdminApi(router: Router, pd: PdContext): void {
       throw new HttpError(403, 'the specified ts is too large');
     }
     if (!pd.tso.reset(physical, logical)) {
-      // Tools that restore want at least that, and have it.
+      // A restore tool needs the oracle to be at least at this timestamp, which it already is.
       if (force) return 'Reset ts successfully.';
       throw new HttpError(403, 'the specified ts is not larger than the current one');
     }
-    // The next timestamp is granted only when the window that contains it is durable.
+    // Wait for durability: a timestamp is granted only after the window that contains it is persisted.
     await oneTimestamp(pd);
     return 'Reset ts successfully.';
   });

@@ -1,4 +1,7 @@
-/** HTTP: affinity groups. Paths and answers are TiKV PD's (its `server/apiv2/handlers/affinity.go`); keys are Base64, as Go writes bytes. */
+/**
+ * HTTP routes for affinity groups. Paths and responses follow TiKV PD (`server/apiv2/handlers/affinity.go`). Keys are
+ * Base64, which is how Go encodes bytes in JSON.
+ */
 import { latin1 } from '@tessera/base';
 import type { PdContext } from '../context.ts';
 import { affinityError, content, type KeyRange, notFound } from '../placement/affinity-groups.ts';
@@ -38,7 +41,7 @@ function rangesOf(fields: Fields, missing: string): KeyRange[] {
   return ranges;
 }
 
-/** Ranges by group; a group may be named several times. */
+/** Collects the ranges by group. A group may appear several times. */
 function changesOf(body: Fields, name: string): Map<string, KeyRange[]> {
   const changes = new Map<string, KeyRange[]>();
   for (const json of body.list(name)) {
@@ -55,7 +58,7 @@ function flag(value: string | null, name: string): boolean {
   return /^[t1]/i.test(value);
 }
 
-/** A group as TiKV PD shows it. Its regions are counted now. */
+/** Returns a group in TiKV PD's JSON format. Its regions are counted on each call. */
 function stateOf({ affinity, cluster }: PdContext, id: string): Record<string, unknown> | undefined {
   const group = affinity.get(id);
   if (group === undefined) return undefined;
@@ -74,8 +77,8 @@ function stateOf({ affinity, cluster }: PdContext, id: string): Record<string, u
   const placed =
     group.leaderStore === 0 ? {} : { leader_store_id: group.leaderStore, voter_store_ids: group.voterStores };
   return {
-    ...{ id, create_timestamp: affinity.createdSeconds(id), ...placed, phase },
-    ...{ range_count: ranges.length, region_count: regions, affinity_region_count: right },
+    id, create_timestamp: affinity.createdSeconds(id), ...placed, phase,
+    range_count: ranges.length, region_count: regions, affinity_region_count: right,
   };
 }
 

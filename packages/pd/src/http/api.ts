@@ -31,7 +31,7 @@ import { registerStoreApi } from './store-api.ts';
 import { registerUnsafeApi } from './unsafe-api.ts';
 import { registerUserApi } from './user-api.ts';
 
-/** What a member answers while another one leads; the rest goes to the leader. */
+/** Creates the routes that a follower serves itself. All other requests are forwarded to the leader. */
 export function createMemberApi(member: MemberContext): Router {
   const router = new Router(member.gate);
   registerMetrics(router, () => member.metrics.render(member.group.log), member);

@@ -1,4 +1,7 @@
-/** HTTP: what stores may balance among themselves while the placement driver is away. They keep what they heard last. */
+/**
+ * HTTP routes for balance grants, which let stores balance among themselves while PD is down. Stores keep the grants
+ * that they last received.
+ */
 import { fromUtf8, utf8 } from '@tessera/base';
 import { BALANCE_GRANTS, parseBalanceGrant } from '@tessera/codec';
 import type { PdContext } from '../context.ts';
@@ -7,7 +10,7 @@ import { HttpError, type Router } from './router.ts';
 
 const PATH = `${V1}/balance-grants`;
 const NAME = /^[\w.-]{1,64}$/;
-/** Each store looks at all of them every second. */
+/** Every store evaluates all grants once per second. */
 const GRANTS_MAX = 1000;
 
 export function registerBalanceApi(router: Router, { storage }: PdContext): void {
@@ -19,7 +22,7 @@ export function registerBalanceApi(router: Router, { storage }: PdContext): void
   router.on('GET', PATH, () => Object.fromEntries(all().map(({ name, json }) => [name, json])));
   router.on('POST', `${PATH}/{name}`, async ({ params, json }) => {
     const { name = '' } = params;
-    if (!NAME.test(name)) throw new HttpError(400, 'a grant has a name of up to 64 letters, digits, "-", "_" and "."');
+    if (!NAME.test(name)) throw new HttpError(400, `invalid grant name ${JSON.stringify(name)}: use up to 64 letters, digits, "-", "_" and "."`);
     const value = JSON.stringify(json());
     try {
       parseBalanceGrant(utf8(value));
@@ -29,7 +32,7 @@ export function registerBalanceApi(router: Router, { storage }: PdContext): void
     await storage.change(async () => {
       const grants = all();
       if (grants.length >= GRANTS_MAX && !grants.some((one) => one.name === name))
-        throw new HttpError(400, `there are ${GRANTS_MAX} grants already`);
+        throw new HttpError(400, `the maximum of ${GRANTS_MAX} grants is reached: revoke one first`);
       await storage.write([{ key: BALANCE_GRANTS + name, value }]);
     });
     return 'granted';
@@ -37,7 +40,7 @@ export function registerBalanceApi(router: Router, { storage }: PdContext): void
   router.on('DELETE', `${PATH}/{name}`, ({ params }) =>
     storage.change(async () => {
       const key = BALANCE_GRANTS + (params['name'] ?? '');
-      if (storage.get(key) === undefined) throw new HttpError(404, `there is no grant ${params['name']}`);
+      if (storage.get(key) === undefined) throw new HttpError(404, `grant ${params['name']} does not exist`);
       await storage.write([{ key, value: undefined }]);
       return 'revoked';
     }),

@@ -1,4 +1,4 @@
-/** The JSON body of a request, field by field; what is missing or of the wrong kind is a 400 that names it. */
+/** Typed access to the fields of a JSON request body. A missing or mistyped field causes a 400 error that names it. */
 import { fromHex, latin1 } from '@tessera/base';
 import type * as metapb from '@tessera/proto/metapb';
 import { HttpError } from './router.ts';
@@ -27,11 +27,11 @@ export class Body {
 
   text(name: string): string {
     const value = this.#fields[name];
-    if (typeof value !== 'string') throw this.#fault(name, 'a text');
+    if (typeof value !== 'string') throw this.#fault(name, 'a string');
     return value;
   }
 
-  /** A number, also as decimal text. */
+  /** Accepts a number or a decimal string. */
   number(name: string): number {
     const value = this.#fields[name];
     const number = typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
@@ -45,7 +45,7 @@ export class Body {
     return id;
   }
 
-  /** Absent is none. */
+  /** A missing field is an empty list. */
   ids(name: string): number[] {
     return this.#list(name).map((value) => {
       const id = typeof value === 'string' ? Number(value) : value;
@@ -54,10 +54,10 @@ export class Body {
     });
   }
 
-  /** Absent is none. */
+  /** A missing field is an empty list. */
   texts(name: string): string[] {
     return this.#list(name).map((value) => {
-      if (typeof value !== 'string') throw this.#fault(name, 'a list of texts');
+      if (typeof value !== 'string') throw this.#fault(name, 'a list of strings');
       return value;
     });
   }
@@ -69,7 +69,7 @@ export class Body {
     return value;
   }
 
-  /** Hex to latin1; absent is the empty key. */
+  /** Decodes a hex key to a latin1 string. A missing field is the empty key. */
   hexKey(name: string): string {
     const bytes = this.has(name) ? fromHex(this.text(name)) : new Uint8Array(0);
     if (bytes === undefined) throw this.#fault(name, 'a key in hex');
@@ -77,12 +77,12 @@ export class Body {
   }
 }
 
-/** An object of texts. */
+/** Converts an object with string values to store labels. */
 export function labelsOf(body: unknown): metapb.StoreLabelInit[] {
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     throw new HttpError(400, 'labels must be an object');
   return Object.entries(body).map(([key, value]) => {
-    if (typeof value !== 'string') throw new HttpError(400, `label ${key} must be a text`);
+    if (typeof value !== 'string') throw new HttpError(400, `label ${key} must be a string`);
     return { key, value };
   });
 }

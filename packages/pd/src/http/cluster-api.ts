@@ -1,4 +1,4 @@
-/** HTTP: the cluster, safe points, minimum resolved timestamps, keyspaces. */
+/** HTTP routes for the cluster, safe points, minimum resolved timestamps and keyspaces. */
 
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -18,7 +18,7 @@ export { V1 } from './member-api.ts';
 
 export const V2 = '/pd/api/v2';
 
-/** For routes that make no sense before there is a cluster. */
+/** Rejects the request if the cluster is not bootstrapped. */
 export function needCluster(pd: PdContext): void {
   if (pd.cluster.bootstrapped) return;
   throw new HttpError(500, '[PD:cluster:ErrNotBootstrapped]TiKV cluster not bootstrapped, please start TiKV first');
@@ -35,7 +35,7 @@ function parseId(text: string, name: string): number {
   return id;
 }
 
-/** Failures of the cluster become status codes. */
+/** Converts a {@link Failure} to an {@link HttpError} with a matching status code. */
 export function orThrow<T>(value: T | Failure): T {
   if (!(value instanceof Failure)) return value;
   const isMissing = value.type === pdpb.ErrorType.ENTRY_NOT_FOUND || value.message.endsWith('not found');
@@ -148,7 +148,7 @@ function registerKeyspaces(router: Router, pd: PdContext): void {
   });
   const create = async (request: RouteRequest, hasId: boolean): Promise<unknown> => {
     const body = request.json() as { name?: unknown; config?: unknown; id?: unknown } | null;
-    if (typeof body?.name !== 'string') throw new HttpError(400, 'name must be a text');
+    if (typeof body?.name !== 'string') throw new HttpError(400, 'name must be a string');
     const id = hasId ? body.id : undefined;
     if (hasId && !(typeof id === 'number' && Number.isSafeInteger(id) && id >= 0 && id <= MAX_KEYSPACE_ID))
       throw new HttpError(400, `id must be a whole number up to ${MAX_KEYSPACE_ID}`);
@@ -175,7 +175,7 @@ function registerKeyspaces(router: Router, pd: PdContext): void {
     const config = (request.json() as { config?: Record<string, unknown> } | null)?.config ?? {};
     const changes = new Map<string, string | undefined>();
     for (const [key, value] of Object.entries(config)) {
-      if (value !== null && typeof value !== 'string') throw new HttpError(400, `config ${key} must be a text or null`);
+      if (value !== null && typeof value !== 'string') throw new HttpError(400, `config ${key} must be a string or null`);
       changes.set(key, value ?? undefined);
     }
     return keyspaceJson(orThrow(await keyspaces.setConfig(keyspaceIdOf(named(request)), changes)));

@@ -1,4 +1,4 @@
-/** HTTP: the settings, and those that may change while PD runs. */
+/** HTTP routes for reading settings and changing them online. */
 
 import { formatVersion } from '../cluster/version.ts';
 import { CONFIG, configJson, defaultPdConfig } from '../config/config.ts';
@@ -24,7 +24,7 @@ export function registerConfigApi(router: Router, pd: PdContext): void {
     await settings.changeFor(seconds, values);
     return seconds === 0 ? 'The ttl config is deleted.' : 'The ttl config is updated.';
   };
-  /** With what is kept per store and per scheduler elsewhere, but shown here by PD. */
+  /** Includes the store limits and schedulers, which are stored elsewhere but which TiKV PD shows here. */
   const scheduleJson = (): Record<string, unknown> => ({
     ...configJson(settings.lasting, 'schedule.'),
     'store-limit': storeLimitsJson(pd),
@@ -58,7 +58,7 @@ export function registerConfigApi(router: Router, pd: PdContext): void {
   router.on('GET', `${V1}/config/cluster-version`, () => formatVersion(pd.cluster.stores.clusterVersion()));
 }
 
-/** For how many seconds a change is meant; undefined for good. */
+/** Returns the duration of a temporary change in seconds, or undefined for a permanent change. */
 export function ttlOf({ query }: RouteRequest): number | undefined {
   const text = query.get('ttlSecond') ?? '';
   if (text === '') return undefined;

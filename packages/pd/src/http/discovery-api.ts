@@ -1,4 +1,4 @@
-/** HTTP: the stores as targets for Prometheus (its `http_sd_configs`), so that nobody lists them by hand. */
+/** The HTTP route for Prometheus service discovery (`http_sd_configs`), which lists the stores as targets. */
 import type { PdContext } from '../context.ts';
 import { type Router, rawResponse } from './router.ts';
 
@@ -7,7 +7,7 @@ export function registerDiscoveryApi(router: Router, pd: PdContext): void {
     const groups = [...pd.cluster.stores.all()]
       .filter((store) => pd.cluster.stores.stateName(store) !== 'Tombstone' && store.meta.statusAddress !== '')
       .map(({ meta }) => ({ targets: [meta.statusAddress], labels: { job: 'tikv', store: String(meta.id) } }));
-    // Prometheus insists on the type, without parameters or with utf-8.
+    // Prometheus requires this content type, either without parameters or with a UTF-8 charset.
     const headers = { 'content-type': 'application/json' };
     return rawResponse({ status: 200, headers, body: JSON.stringify(groups) });
   });

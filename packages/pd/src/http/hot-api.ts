@@ -1,6 +1,6 @@
 /**
- * HTTP: what is hot. Flows of stores and peers are what their last heartbeats say; `hot_degree` is for how many of them a peer has been
- * hot.
+ * HTTP routes for hot spots. The flows of stores and peers come from their latest heartbeats. `hot_degree` is the
+ * number of heartbeats for which a peer has been hot.
  */
 import { fromLatin1, toHex } from '@tessera/base';
 import type { HotRecord } from '../cluster/hot-history.ts';
@@ -32,7 +32,7 @@ export function registerHotApi(router: Router, pd: PdContext): void {
   });
 }
 
-/** Which records a request asks for: each filter is a list of values, none is all. */
+/** Serves the hot-region history. Each filter is a list of values, and an empty filter matches all records. */
 function registerHistory(router: Router, pd: PdContext): void {
   const filters: Readonly<Record<string, keyof HotRecord>> = {
     region_ids: 'region_id',
@@ -59,7 +59,7 @@ function registerHistory(router: Router, pd: PdContext): void {
   });
 }
 
-/** Of stores that keep buckets (`coprocessor.enable-region-bucket`). */
+/** Serves the hot buckets. Only stores with `coprocessor.enable-region-bucket` report buckets. */
 function registerBuckets(router: Router, pd: PdContext): void {
   router.on('GET', `${V1}/hotspot/buckets`, ({ query }) => {
     needCluster(pd);
@@ -68,9 +68,9 @@ function registerBuckets(router: Router, pd: PdContext): void {
     const shown = [...hot].map(([id, buckets]) => [
       id,
       buckets.map(({ startKey, endKey, ...bucket }) => ({
-        ...{ start_key: toHex(fromLatin1(startKey)), end_key: toHex(fromLatin1(endKey)), hot_degree: bucket.degree },
-        ...{ read_bytes: bucket.readBytes, read_keys: bucket.readKeys },
-        ...{ write_bytes: bucket.writeBytes, write_keys: bucket.writeKeys },
+        start_key: toHex(fromLatin1(startKey)), end_key: toHex(fromLatin1(endKey)), hot_degree: bucket.degree,
+        read_bytes: bucket.readBytes, read_keys: bucket.readKeys,
+        write_bytes: bucket.writeBytes, write_keys: bucket.writeKeys,
       })),
     ]);
     return Object.fromEntries(shown);
@@ -88,7 +88,7 @@ interface HotStore {
   readonly statistics: Record<string, unknown>[];
 }
 
-/** What each store has of them; the order stays. */
+/** Groups hot peers by store, preserving their order. */
 function byStore(peers: readonly HotPeer[], degree: (peer: HotPeer) => number): Record<number, HotStore> {
   const stores: Record<number, HotStore> = {};
   for (const peer of peers) {
@@ -96,12 +96,12 @@ function byStore(peers: readonly HotPeer[], degree: (peer: HotPeer) => number): 
     let store = stores[storeId];
     if (store === undefined) {
       store = {
-        ...{ store_bytes: 0, store_keys: 0, store_query: 0 },
-        ...{ total_flow_bytes: 0, total_flow_keys: 0, total_flow_query: 0, regions_count: 0, statistics: [] },
+        store_bytes: 0, store_keys: 0, store_query: 0,
+        total_flow_bytes: 0, total_flow_keys: 0, total_flow_query: 0, regions_count: 0, statistics: [],
       };
       stores[storeId] = store;
     }
-    // The sums of what is hot; what a store does beside that is in /hotspot/stores.
+    // These totals cover only the hot peers. /hotspot/stores has the full load of each store.
     store.store_bytes = store.total_flow_bytes += bytes;
     store.store_keys = store.total_flow_keys += keys;
     store.store_query = store.total_flow_query += queries;
@@ -123,7 +123,7 @@ function byStore(peers: readonly HotPeer[], degree: (peer: HotPeer) => number): 
   return stores;
 }
 
-/** Bytes and keys a second by store. */
+/** Returns the bytes and keys per second of each store. */
 function storeFlows(pd: PdContext): Record<string, Record<number, number>> {
   const flows: Record<string, Record<number, number>> = {
     'bytes-write-rate': {},

@@ -1,4 +1,4 @@
-/** HTTP: what every member answers about itself and the others, whoever leads. */
+/** HTTP routes about the members. Both the leader and followers serve them. */
 import type { MemberContext } from '../context.ts';
 import { PD_GIT_HASH, PD_VERSION } from '../version.ts';
 import { HttpError, type Router, rawResponse } from './router.ts';
@@ -26,7 +26,7 @@ export function registerMemberApi(router: Router, member: MemberContext): void {
       client_urls: clientUrls,
       health: memberId === member.memberId ? !member.closing.aborted : group.isHealthy(memberId),
     }));
-  // Only the leader hears from all members, and says who is well.
+  // Only the leader is in contact with all members, so its view of their health is preferred.
   router.on('GET', `${V1}/health`, health, { leaderFirst: true });
   router.on('GET', '/health', health);
   router.on('GET', `${V1}/members`, () => {

@@ -1,4 +1,4 @@
-/** HTTP: members leave, get priorities and hand over the lead. */
+/** HTTP routes for removing members, setting leader priorities and transferring leadership. */
 import type { PdContext } from '../context.ts';
 import type { Refusal } from '../state/refusal.ts';
 import { V1 } from './member-api.ts';

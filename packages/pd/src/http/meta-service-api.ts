@@ -1,4 +1,7 @@
-/** HTTP: services that keep metadata of keyspaces. Paths and answers are TiKV PD's (its `server/apiv2/handlers/meta_service_group.go`). */
+/**
+ * HTTP routes for meta-service groups, which store keyspace metadata. Paths and responses follow TiKV PD
+ * (`server/apiv2/handlers/meta_service_group.go`).
+ */
 import { GROUP_KEY } from '../cluster/meta-service-groups.ts';
 import type { PdContext } from '../context.ts';
 import { needCluster, V2 } from './cluster-api.ts';
@@ -6,7 +9,7 @@ import { HttpError, type Router } from './router.ts';
 
 const PATH = `${V2}/meta-service-groups`;
 
-/** What a merge patch says of each group; undefined removes it. */
+/** Parses a JSON merge patch into the new addresses of each group. Undefined removes the group. */
 function changesOf(json: unknown): Map<string, string | undefined> {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
     throw new HttpError(400, 'request body must be a JSON object');
@@ -17,7 +20,7 @@ function changesOf(json: unknown): Map<string, string | undefined> {
     if (id === '') throw new HttpError(400, 'group ID cannot be empty or whitespace-only');
     if (changes.has(id)) throw new HttpError(400, 'duplicate meta-service group ID after trimming');
     if (value !== null && typeof value !== 'string')
-      throw new HttpError(400, `the addresses of ${id} must be a text or null`);
+      throw new HttpError(400, `the addresses of ${id} must be a string or null`);
     const addresses = value?.trim();
     if (addresses !== undefined && id.includes('/')) throw new HttpError(400, "group ID cannot contain '/'");
     if (addresses === '') throw new HttpError(400, 'group addresses cannot be empty or whitespace-only');

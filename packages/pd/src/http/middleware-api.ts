@@ -1,4 +1,4 @@
-/** HTTP: limits for calls that come too often, with the routes and words of TiKV PD (`config set service-middleware` of pd-ctl). */
+/** HTTP routes for rate limits, with the paths and messages of TiKV PD (`config set service-middleware` in pd-ctl). */
 import type { PdContext } from '../context.ts';
 import type { CallKind, CallLimit } from '../limits/call-limits.ts';
 import { ROUTE_LABELS } from '../limits/route-labels.ts';
@@ -8,17 +8,17 @@ import { HttpError, type RouteRequest, type Router, rawResponse } from './router
 type Body = Readonly<Record<string, unknown>>;
 
 const CONFIG = `${V1}/service-middleware/config`;
-/** Their sections, and the names of their limits and switches in them. */
+/** For each protocol, the JSON names of its section, limits and enable flag, and its title in responses. */
 const SECTIONS = {
-  http: { name: 'rate-limit', limits: 'limiter-config', enable: 'enable-rate-limit', said: 'Rate limiter' },
+  http: { name: 'rate-limit', limits: 'limiter-config', enable: 'enable-rate-limit', title: 'Rate limiter' },
   grpc: {
-    ...{ name: 'grpc-rate-limit', limits: 'grpc-limiter-config', enable: 'enable-grpc-rate-limit' },
-    said: 'gRPC limiter',
+    name: 'grpc-rate-limit', limits: 'grpc-limiter-config', enable: 'enable-grpc-rate-limit',
+    title: 'gRPC limiter',
   },
 } as const;
 const KINDS = ['http', 'grpc'] as const;
 
-/** `grpcLabels`: the names of all calls that PD serves. */
+/** `grpcLabels` holds the names of all RPCs that can be limited. */
 export function registerMiddlewareApi(router: Router, { limits }: PdContext, grpcLabels: ReadonlySet<string>): void {
   const section = (kind: CallKind): Body => {
     const { limits: list, enable } = SECTIONS[kind];
@@ -30,7 +30,7 @@ export function registerMiddlewareApi(router: Router, { limits }: PdContext, grp
   };
   router.on('GET', CONFIG, () => ({
     audit: { 'enable-audit': 'false' },
-    ...{ 'rate-limit': section('http'), 'grpc-rate-limit': section('grpc') },
+    'rate-limit': section('http'), 'grpc-rate-limit': section('grpc'),
   }));
   router.on('POST', CONFIG, async (request) => {
     for (const [name, value] of Object.entries(bodyOf(request))) {
@@ -43,10 +43,10 @@ export function registerMiddlewareApi(router: Router, { limits }: PdContext, grp
     return text('The service-middleware config is updated.');
   });
   const change = async (kind: CallKind, label: string, { qps, concurrency }: Body): Promise<unknown> => {
-    const { said } = SECTIONS[kind];
+    const { title } = SECTIONS[kind];
     const given: Partial<CallLimit> = { ...numberOf({ qps }), ...numberOf({ concurrency }) };
-    if (Object.keys(given).length === 0) return text(`${said} is not changed.`);
-    return text(`${said} is ${(await limits.change(kind, label, given)) === undefined ? 'deleted' : 'updated'}.`);
+    if (Object.keys(given).length === 0) return text(`${title} is not changed.`);
+    return text(`${title} is ${(await limits.change(kind, label, given)) === undefined ? 'deleted' : 'updated'}.`);
   };
   router.on('POST', `${CONFIG}/rate-limit`, (request) => {
     const body = bodyOf(request);
@@ -83,6 +83,6 @@ function numberOf(given: Body): Partial<CallLimit> {
   const [name, value] = Object.entries(given)[0] ?? [];
   if (value === undefined) return {};
   if (typeof value !== 'number' || !Number.isFinite(value) || value < 0)
-    throw new HttpError(400, `${name} must be a number from 0 on`);
+    throw new HttpError(400, `${name} must be a non-negative number`);
   return { [name as string]: value };
 }

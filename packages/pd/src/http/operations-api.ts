@@ -1,4 +1,4 @@
-/** HTTP: what operators and their tools change beside the settings: the log, restores, tasks of maintenance, properties of labels. */
+/** HTTP routes for operational tasks: the log level, restore markers, maintenance tasks and label properties. */
 import { fromUtf8 } from '@tessera/base';
 import { formatVersion, parseVersion } from '../cluster/version.ts';
 import type { PdContext } from '../context.ts';
@@ -25,7 +25,7 @@ export function registerOperationsApi(router: Router, pd: PdContext): void {
     if (wanted === undefined) throw new HttpError(400, 'not set cluster-version');
     const current = formatVersion(pd.cluster.stores.clusterVersion());
     if (formatVersion(wanted) !== current) {
-      throw new HttpError(500, `the cluster version follows the stores, of which the oldest has ${current}`);
+      throw new HttpError(500, `the cluster version cannot be set: it is that of the oldest store, ${current}`);
     }
     return 'The cluster version is updated.';
   });
@@ -67,7 +67,7 @@ function registerLabelProperties(router: Router, { labelProperties }: PdContext)
     const { action, type, 'label-key': key, 'label-value': value } = body;
     if (action !== 'set' && action !== 'delete') throw new HttpError(500, `unknown action ${String(action)}`);
     if (typeof type !== 'string' || typeof key !== 'string' || typeof value !== 'string')
-      throw new HttpError(400, 'type, label-key and label-value must be texts');
+      throw new HttpError(400, 'type, label-key and label-value must be strings');
     await labelProperties.change(type, { key, value }, action === 'set');
     return 'The config is updated.';
   });
@@ -80,7 +80,10 @@ interface Task {
   readonly description: string;
 }
 
-/** One task at a time in the whole cluster: tools ask before they begin, so that two never restart stores at once. */
+/**
+ * Only one maintenance task can run in the cluster. Tools register a task first, so that two of them never restart
+ * stores at the same time.
+ */
 function registerMaintenance(router: Router, { storage, keys, clock }: PdContext): void {
   const running = (): Task | undefined => {
     const saved = storage.get(keys.maintenance);
@@ -88,7 +91,7 @@ function registerMaintenance(router: Router, { storage, keys, clock }: PdContext
   };
   const conflict = (error: string, existing: Task): unknown =>
     rawResponse({
-      ...{ status: 409, headers: { 'content-type': 'application/json' } },
+      status: 409, headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ error, existing_task: existing }),
     });
   const path = `${V2}/maintenance`;

@@ -1,4 +1,4 @@
-/** HTTP: operators: those under way, those that ended, orders by hand, and the word of the checkers on a region. */
+/** HTTP routes for operators: listing running and finished ones, creating them manually, and explaining a region. */
 import { fromHex } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import type { RegionInfo } from '../cluster/region-info.ts';
@@ -21,8 +21,8 @@ import { idParam, needCluster, V1 } from './cluster-api.ts';
 import { HttpError, type Router } from './router.ts';
 import type { Query } from './url.ts';
 
-/** New peers of one order: no region has more. */
-const IDS_OF_AN_ORDER = 16;
+/** The number of IDs reserved for the new peers of a manual operator. No region needs more. */
+const IDS_PER_OPERATOR = 16;
 
 const STATES = { running: 'RUNNING', success: 'SUCCESS', timeout: 'TIMEOUT', cancelled: 'CANCEL', replaced: 'REPLACE' };
 
@@ -47,7 +47,7 @@ function operatorJson(pd: PdContext, operator: Operator): Record<string, unknown
   };
 }
 
-/** Texts as PD gives them, or objects with `?object`. */
+/** Returns strings, as TiKV PD does, or objects if the query has `?object`. */
 function list(pd: PdContext, operators: readonly Operator[], query: Query): unknown[] {
   return query.has('object')
     ? operators.map((operator) => operatorJson(pd, operator))
@@ -65,7 +65,7 @@ export function registerOperatorApi(router: Router, pd: PdContext): void {
   });
   router.on('DELETE', path, () => {
     needCluster(pd);
-    for (const { regionId } of operators.running()) operators.cancel(regionId, 'cancelled by hand');
+    for (const { regionId } of operators.running()) operators.cancel(regionId, 'cancelled manually');
     return 'All pending operators are canceled.';
   });
   router.on('GET', `${path}/records`, ({ query }) => {
@@ -85,10 +85,10 @@ export function registerOperatorApi(router: Router, pd: PdContext): void {
   router.on('DELETE', `${path}/{id}`, (request) => {
     needCluster(pd);
     const id = idParam(request);
-    if (!operators.cancel(id, 'cancelled by hand')) throw new HttpError(404, `operator of region ${id} not found`);
+    if (!operators.cancel(id, 'cancelled manually')) throw new HttpError(404, `operator of region ${id} not found`);
     return 'The pending operator is canceled.';
   });
-  // Ours: what the checkers think of a region, in words.
+  // A Tessera extension that explains the checkers' assessment of a region.
   router.on('GET', `${V1}/regions/explain/{id}`, (request) => {
     needCluster(pd);
     const region = pd.cluster.regions.tree.byId(idParam(request));
@@ -107,7 +107,7 @@ export function registerOperatorApi(router: Router, pd: PdContext): void {
     if (name === 'scatter-region' || name === 'scatter-regions') return scatter(pd, name, body);
     const id = body.id(name === 'merge-region' ? 'source_region_id' : 'region_id');
     regionOf(pd, id);
-    await pd.ids.ensure(IDS_OF_AN_ORDER);
+    await pd.ids.ensure(IDS_PER_OPERATOR);
     const region = regionOf(pd, id);
     const spec = orderOf(pd, name, region, body);
     const refused = typeof spec === 'string' ? spec : pd.scheduling.add(spec, region);
@@ -178,11 +178,11 @@ async function scatter(pd: PdContext, name: string, body: Body): Promise<unknown
   return { 'processed-percentage': percentage, failures: Object.fromEntries(failures) };
 }
 
-/** Named, or all that a range of keys (hex) touches. */
+/** Returns the region IDs in the body, or those of all regions that overlap its hex key range. */
 export function scatterIds(pd: PdContext, body: Body): readonly number[] {
   if (body.has('region_ids')) return body.ids('region_ids');
   if (body.has('regions_id')) return body.ids('regions_id');
-  if (!body.has('start_key')) throw new HttpError(400, 'region_ids or start_key and end_key are needed');
+  if (!body.has('start_key')) throw new HttpError(400, 'either region_ids or start_key and end_key are required');
   const end = body.hexKey('end_key');
   const regions = pd.cluster.regions.tree.scan(body.hexKey('start_key'), end === '' ? undefined : end);
   return Array.from(regions, ({ meta }) => meta.id);

@@ -250,11 +250,11 @@ const ROWS: readonly Row[] = [
     call: `POST ${V1}/config/placement-rule?partial=true`,
     body: [
       {
-        ...{ group_id: 'keyspace-77', group_index: 100, group_override: true },
+        group_id: 'keyspace-77', group_index: 100, group_override: true,
         rules: [
           {
-            ...{ group_id: 'keyspace-77', id: 'keyspace-77-rule-txn', role: 'voter', count: 3 },
-            ...{ start_key: '7800004d00000000fb', end_key: '7800004e00000000fb' },
+            group_id: 'keyspace-77', id: 'keyspace-77-rule-txn', role: 'voter', count: 3,
+            start_key: '7800004d00000000fb', end_key: '7800004e00000000fb',
             label_constraints: [{ key: 'disk', op: 'in', values: ['ssd'] }],
           },
         ],
@@ -372,7 +372,7 @@ const ROWS: readonly Row[] = [
     command: 'resource groups keep their runaway rules',
     call: `POST ${RESOURCE}/group`,
     body: {
-      ...{ name: 'report', mode: 'RUMode', priority: 4 },
+      name: 'report', mode: 'RUMode', priority: 4,
       r_u_settings: { r_u: { settings: { fill_rate: 500, burst_limit: '-1' } } },
       runaway_settings: { rule: { exec_elapsed_time_ms: 60_000 }, action: 3, watch: { type: 2 } },
     },

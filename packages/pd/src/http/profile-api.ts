@@ -1,4 +1,4 @@
-/** HTTP: where this process spends its time and memory, also under the paths of TiKV PD. */
+/** HTTP routes for CPU and memory profiles of this process, which are also available under TiKV PD's paths. */
 import type { MemberContext } from '../context.ts';
 import { V1 } from './member-api.ts';
 import { HttpError, type RouteRequest, type Router, rawResponse } from './router.ts';
@@ -6,7 +6,7 @@ import { HttpError, type RouteRequest, type Router, rawResponse } from './router
 export function registerProfileApi(router: Router, member: MemberContext): void {
   const show = async (path: string, { query }: RouteRequest): Promise<unknown> => {
     const response = await member.profiles.get(path, query);
-    if (response === undefined) throw new HttpError(404, `${path} is a profile of programs in Go`);
+    if (response === undefined) throw new HttpError(404, `${path} is not available: Tessera does not provide Go profiles`);
     return rawResponse(response);
   };
   router.on('GET', '/profiles', (request) => show('/profiles', request));

@@ -1,13 +1,14 @@
 /**
- * HTTP: whether this member lives, and whether it can take part: for Kubernetes and its like. Names and answers are TiKV PD's (its
- * `server/apiv2/handlers/ready.go`). A member that could not read its own state would not run.
+ * HTTP liveness and readiness probes, for Kubernetes and similar systems. Names and responses follow TiKV PD
+ * (`server/apiv2/handlers/ready.go`). Some checks always pass, because a member that cannot read its own state does not
+ * start.
  */
 import type { MemberContext } from '../context.ts';
 import { type Router, rawResponse } from './router.ts';
 
 const V2 = '/pd/api/v2';
 
-/** Why it fails; undefined: it does not. */
+/** Returns the reason for a failure, or undefined if the check passes. */
 type Check = () => string | undefined;
 
 export function registerReadyApi(router: Router, { group, memberId, regions }: MemberContext): void {
@@ -25,7 +26,7 @@ export function registerReadyApi(router: Router, { group, memberId, regions }: M
   serve(router, `${V2}/readyz`, ready);
   router.on('GET', `${V2}/ready`, ({ query }) => {
     if (!query.has('verbose')) return rawResponse({ status: 200, body: '' });
-    // Regions are read before a member serves anything.
+    // A member loads its regions before it serves any request.
     const isBootstrapped = regions.tree.size > 0;
     return { region_loaded: isBootstrapped, is_bootstrapped: isBootstrapped };
   });

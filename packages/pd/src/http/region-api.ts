@@ -1,4 +1,7 @@
-/** HTTP: regions by id, key, range and store, their statistics, holes. Keys are the bytes of the URL, or hex. */
+/**
+ * HTTP routes for regions by ID, key, range and store, and for region statistics and range holes. Keys are the raw
+ * bytes of the URL, or hex.
+ */
 import { fromHex, latin1 } from '@tessera/base';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
@@ -8,7 +11,7 @@ import { HttpError, type RouteRequest, type Router } from './router.ts';
 import { NO_REGION, regionJson, regionsJson } from './shapes.ts';
 import { unescapeBytes } from './url.ts';
 
-/** Regions of one answer when nobody names a limit, and the most that anybody gets. */
+/** The default and maximum number of regions in a response. */
 const DEFAULT_LIMIT = 16;
 const MAX_LIMIT = 10_240;
 
@@ -53,13 +56,13 @@ export function registerRegionApi(router: Router, pd: PdContext): void {
   router.on('GET', `${V1}/region/id/{id}`, (request) => {
     needCluster(pd);
     const id = idParam(request);
-    return id === 0 ? NO_REGION : answer(pd, tree.byId(id), request.params['id']);
+    return id === 0 ? NO_REGION : regionResponse(pd, tree.byId(id), request.params['id']);
   });
   router.on('GET', `${V1}/region/key/{key}`, (request) => {
     needCluster(pd);
-    // As PD reads a key in a path: escaped like one in a query, where a plus is a space.
+    // TiKV PD unescapes a key in a path like a query value, where a plus sign is a space.
     const key = unescapeBytes(request.escapedParams['key'] ?? '', true) ?? '';
-    return answer(pd, tree.byKey(decodeKey(request, key)), request.params['key']);
+    return regionResponse(pd, tree.byKey(decodeKey(request, key)), request.params['key']);
   });
   router.on('DELETE', `${V1}/admin/cache/region/{id}`, (request) => {
     needCluster(pd);
@@ -79,18 +82,18 @@ export function registerRegionApi(router: Router, pd: PdContext): void {
   });
 }
 
-function answer({ replication }: PdContext, region: RegionInfo | undefined, wanted: string | undefined): unknown {
+function regionResponse({ replication }: PdContext, region: RegionInfo | undefined, wanted: string | undefined): unknown {
   if (region === undefined) throw new HttpError(404, `region ${wanted ?? ''} not found`);
   const status = replication.regionJson(region.meta.id);
   return { ...regionJson(region), ...(status && { replication_status: status }) };
 }
 
-/** The key (latin1) that a parameter of the query names. */
+/** Returns the key in a query parameter as a latin1 string. */
 function keyOf(request: RouteRequest, name: string): string {
   return decodeKey(request, request.query.bytes(name));
 }
 
-/** With `format=hex` the bytes of the URL are hex digits; else they are the key. */
+/** With `format=hex`, the bytes of the URL are hex digits. Otherwise they are the key itself. */
 function decodeKey(request: RouteRequest, bytes: string): string {
   return request.query.get('format') === 'hex' ? keyFromHex(bytes) : bytes;
 }
@@ -135,7 +138,7 @@ function* on(regions: Iterable<RegionInfo>, storeId: number, type: string): Gene
 
 const SUMS = ['leader', 'peer'].flatMap((who) => ['count', 'size', 'keys'].map((what) => `store_${who}_${what}`));
 
-/** `countOnly`: the parts that cost a look at every region are left out, as PD does. */
+/** `countOnly` omits everything except the count, as in TiKV PD. */
 function statistics(regions: Iterable<RegionInfo>, countOnly: boolean): Record<string, unknown> {
   let count = 0;
   let empty = 0;

@@ -1,4 +1,4 @@
-/** HTTP: labels of key ranges. Paths and answers are TiKV PD's (its `server/api/region_label.go`). */
+/** HTTP routes for the labels of key ranges. Paths and responses follow TiKV PD (`server/api/region_label.go`). */
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import { keyspaceIdOf } from '../cluster/keyspaces.ts';
 import type { PdContext } from '../context.ts';
@@ -12,7 +12,7 @@ import { granted } from './rule-api.ts';
 const PATH = `${V1}/config/region-label`;
 const KEYSPACE_RULE = 'keyspaces/';
 
-/** TiKV PD keeps the ranges of keyspaces as such rules; here they follow from the ids. */
+/** TiKV PD stores the ranges of a keyspace as a label rule. Here the rule is derived from the keyspace ID. */
 function keyspaceRule(id: number): LabelRule {
   const [rawStart = '', rawEnd, txnStart = '', txnEnd] = keyspaceBorders(id);
   const label = { key: 'id', value: String(id), ttl: '', startAt: '', untilWallMs: Number.POSITIVE_INFINITY };
@@ -72,7 +72,7 @@ export function registerRegionLabelApi(router: Router, pd: PdContext): void {
       throw new HttpError(404, `[PD:region:ErrRegionRuleNotFound]region label rule not found for id ${id}`);
     }
     await regionLabels.patch([], [id]);
-    // Plain text in TiKV PD, too.
+    // TiKV PD also responds with plain text here.
     return rawResponse({ status: 200, body: 'Delete rule successfully.' });
   });
   registerLabelsOfRegion(router, pd);

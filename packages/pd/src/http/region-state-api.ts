@@ -1,4 +1,7 @@
-/** HTTP: regions by what is the matter with them, the largest and busiest ones, scattering, splitting, replication of a range. */
+/**
+ * HTTP routes for regions by condition, the largest and busiest regions, scattering, splitting, and the replication
+ * state of a range.
+ */
 import { fromHex } from '@tessera/base';
 import { REGION_CHECKS, regionCheckContext } from '../cluster/region-checks.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
@@ -13,7 +16,7 @@ import { keyFromHex, limitOf, take } from './region-api.ts';
 import { HttpError, type Router } from './router.ts';
 import { regionsJson } from './shapes.ts';
 
-/** What `/regions/{name}` orders by, largest first. */
+/** The sort key of each `/regions/{name}` route. Results are in descending order. */
 const TOPS: Readonly<Record<string, (region: RegionInfo) => number>> = {
   writeflow: ({ stats }) => stats.writtenBytes,
   readflow: ({ stats }) => stats.readBytes,
@@ -29,12 +32,12 @@ const DEFAULT_BUCKET_MIB = 10;
 const DEFAULT_BUCKET_KEYS = 10_000;
 
 export function registerRegionStateApi(router: Router, pd: PdContext): void {
-  registerQuestions(router, pd);
+  registerQueries(router, pd);
   registerHistograms(router, pd);
   registerActions(router, pd);
 }
 
-function registerQuestions(router: Router, pd: PdContext): void {
+function registerQueries(router: Router, pd: PdContext): void {
   const { tree } = pd.cluster.regions;
   for (const [name, check] of Object.entries(REGION_CHECKS)) {
     router.on('GET', `${V1}/regions/check/${name}`, () => {
@@ -102,7 +105,7 @@ function registerActions(router: Router, pd: PdContext): void {
       if (key === undefined) throw new HttpError(400, `not a key in hex: ${JSON.stringify(text)}`);
       return key;
     });
-    if (keys.length === 0) throw new HttpError(400, 'split_keys are needed');
+    if (keys.length === 0) throw new HttpError(400, 'split_keys is required');
     const retries = body.has('retry_limit') ? body.id('retry_limit') : 0;
     const { percentage, regionIds } = await splitRegions(pd, keys, retries);
     return { 'processed-percentage': percentage, 'regions-id': regionIds };

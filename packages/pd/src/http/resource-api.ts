@@ -1,4 +1,4 @@
-/** HTTP: resource groups, with the routes and field names of TiKV PD's resource manager. */
+/** HTTP routes for resource groups, with the paths and field names of TiKV PD's resource manager. */
 
 import { keyspaceIdOf } from '../cluster/keyspaces.ts';
 import type { PdContext } from '../context.ts';
@@ -22,7 +22,7 @@ export function registerResourceApi(router: Router, { resourceGroups: groups, st
       throw new HttpError(error.isMissing ? 404 : 500, error.message);
     }
   };
-  /** Nobody names one: the groups of clusters without keyspaces. */
+  /** A request without a keyspace name refers to the groups that belong to no keyspace. */
   const keyspaceOf = (name: string | null | undefined): number => {
     if (name === undefined || name === null || name === '') return NULL_KEYSPACE;
     const meta = keyspaces.byName(name);

@@ -1,4 +1,7 @@
-/** Resource groups as JSON: the names of the protocol's fields, enumerations by number or name, whole numbers also as text. Fields nobody knows are left out. */
+/**
+ * Converts resource groups to and from JSON with the protobuf field names. Enums may be numbers or names, and integers
+ * may be strings. Unknown fields are ignored.
+ */
 import * as resource from '@tessera/proto/resource_manager';
 import { HttpError } from './router.ts';
 
@@ -22,7 +25,7 @@ const RUNAWAY: Readonly<Record<string, Kind>> = {
 };
 const GROUP: Fields = {
   fields: {
-    ...{ name: 'text', mode: enumeration(resource.GroupMode), priority: 'number' },
+    name: 'text', mode: enumeration(resource.GroupMode), priority: 'number',
     r_u_settings: { fields: { r_u: { fields: BUCKET } } },
     runaway_settings: { fields: RUNAWAY },
     background_settings: { fields: { job_types: 'texts', utilization_limit: 'number' } },
@@ -38,11 +41,11 @@ function read(name: string, kind: Kind, value: unknown): unknown {
     new HttpError(400, `invalid resource group JSON: ${name} must be ${wanted}, got ${JSON.stringify(value)}`);
   if (kind === 'text') {
     if (typeof value === 'string') return value;
-    throw wrong('a text');
+    throw wrong('a string');
   }
   if (kind === 'texts') {
     if (Array.isArray(value) && value.every((each) => typeof each === 'string')) return value;
-    throw wrong('a list of texts');
+    throw wrong('a list of strings');
   }
   if (kind === 'number' || 'enumeration' in kind) {
     const named = kind === 'number' ? undefined : kind.enumeration[String(value)];
@@ -59,7 +62,7 @@ function read(name: string, kind: Kind, value: unknown): unknown {
   return found;
 }
 
-/** The keyspace as well, where the group names one. Throws {@link HttpError}. */
+/** Parses a group and its keyspace ID, if it has one. Throws {@link HttpError}. */
 export function groupOfJson(value: unknown): { group: resource.ResourceGroup; keyspaceId: number | undefined } {
   const init = read('the body', GROUP, value) as resource.ResourceGroupInit;
   const keyspace = isObject(value) ? value['keyspace_id'] : undefined;
@@ -67,7 +70,7 @@ export function groupOfJson(value: unknown): { group: resource.ResourceGroup; ke
   return { group: resource.ResourceGroup.decode(resource.ResourceGroup.encode(init)), keyspaceId };
 }
 
-/** Without what is 0 or empty, as Go's encoder leaves it out. */
+/** Omits zero and empty fields, as Go's JSON encoder does. */
 function shown(message: object): Json {
   const fields = Object.entries(message).map(([name, value]) => {
     const isMessage = isObject(value) && !(value instanceof Uint8Array);
@@ -83,8 +86,8 @@ export function jsonOfGroup(group: resource.ResourceGroupInit): Json {
   const { fillRate = 0, burstLimit = 0 } = settings ?? {};
   const { runawaySettings, backgroundSettings, rUStats } = group;
   return {
-    ...{ name: group.name ?? '', mode: group.mode ?? 0, priority: group.priority ?? 0 },
-    ...{ r_u_settings: { r_u: { settings: { fill_rate: fillRate, burst_limit: burstLimit }, state: { tokens } } } },
+    name: group.name ?? '', mode: group.mode ?? 0, priority: group.priority ?? 0,
+    r_u_settings: { r_u: { settings: { fill_rate: fillRate, burst_limit: burstLimit }, state: { tokens } } },
     ...(runawaySettings && { runaway_settings: shown(runawaySettings) }),
     ...(backgroundSettings && { background_settings: shown(backgroundSettings) }),
     ...(rUStats && { ru_consumption: shown(rUStats) }),

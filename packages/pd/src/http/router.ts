@@ -1,4 +1,7 @@
-/** Routes of the HTTP API: path patterns with `{names}`, JSON answers, errors as PD gives them: a JSON string. */
+/**
+ * The router of the HTTP API. Path patterns contain `{names}`, responses are JSON, and an error is a JSON string, as in
+ * TiKV PD.
+ */
 import type { HttpGate, HttpUser } from '@tessera/access';
 import { describeError, fromUtf8, JsonLimitError, parseRequestJson } from '@tessera/base';
 import type { HttpRequest, HttpResponse } from '@tessera/env';
@@ -7,7 +10,7 @@ import { ConfigError } from '../config/config.ts';
 import type { CallLimits } from '../limits/call-limits.ts';
 import { Query, textOfBytes, unescapeBytes } from './url.ts';
 
-/** A request that cannot be served; the body is the message as a JSON string. */
+/** Fails a request with an HTTP status. The response body is the message as a JSON string. */
 export class HttpError extends Error {
   override name = 'HttpError';
   readonly status: number;
@@ -17,7 +20,7 @@ export class HttpError extends Error {
   }
 }
 
-/** An HTTP request and who sent it; undefined where nobody is asked for a name. */
+/** An HTTP request with its caller. `user` is undefined if authentication is disabled. */
 export interface UserRequest extends HttpRequest {
   readonly user?: HttpUser | undefined;
 }
@@ -25,16 +28,16 @@ export interface UserRequest extends HttpRequest {
 export interface RouteRequest {
   readonly user: HttpUser | undefined;
   readonly params: Readonly<Record<string, string>>;
-  /** The same parameters as they were sent, with their escapes. */
+  /** The path parameters as they were sent, without unescaping. */
   readonly escapedParams: Readonly<Record<string, string>>;
   readonly query: Query;
-  /** The body as JSON; throws {@link HttpError} 400. */
+  /** Parses the body as JSON. Throws {@link HttpError} if it is invalid or too large. */
   json(): unknown;
-  /** The body as it is. */
+  /** Returns the body as a string. */
   text(): string;
 }
 
-/** A value becomes JSON; an {@link HttpResponse} made by {@link rawResponse} goes out as it is. */
+/** The result is serialized as JSON, unless it was created by {@link rawResponse}. */
 export type RouteHandler = (request: RouteRequest) => unknown;
 
 const RAW = Symbol('raw');
@@ -55,25 +58,28 @@ export class Router {
   readonly #gate: HttpGate | undefined;
   readonly #limits: CallLimits | undefined;
 
-  /** `gate`: decides who may use a route; `limits`: how often. */
+  /** `gate` authorizes requests, and `limits` rate-limits them. */
   constructor(gate: HttpGate | undefined, limits?: CallLimits) {
     this.#gate = gate;
     this.#limits = limits;
   }
 
-  /** `leaderFirst`: of a route that every member has, the leader's answer is better; a member gives its own where nobody leads. */
+  /**
+   * Registers a route. With `leaderFirst`, a follower forwards the request, and serves it itself only if there is no
+   * leader.
+   */
   on(method: string, path: string, handler: RouteHandler, { leaderFirst = false } = {}): void {
     this.#routes.push({ method, parts: path.split('/'), handler, leaderFirst });
   }
 
-  /** The name of the route that serves `METHOD path`, for limits. */
+  /** Returns the name of the route that serves `METHOD path`. Rate limits use this name. */
   routeOf(wanted: string): string | undefined {
     const [method, path = ''] = wanted.split(' ');
     const found = this.#routes.find((route) => route.method === method && match(route.parts, path.split('/')));
     return found === undefined ? undefined : nameOf(found);
   }
 
-  /** Whether this member answers the request itself; `hasLeader`: another one leads. */
+  /** Returns whether this follower serves the request itself instead of forwarding it. */
   serves({ method, target }: HttpRequest, hasLeader: boolean): boolean {
     const parts = trimSlash(target.replace(/\?.*/s, '')).split('/');
     const route = this.#routes.find((one) => one.method === method && match(one.parts, parts) !== undefined);
@@ -115,7 +121,7 @@ export class Router {
       let value: unknown;
       try {
         value = await route.handler({
-          ...{ user: request.user, params, escapedParams, query },
+          user: request.user, params, escapedParams, query,
           json: () => parseBody(request.body),
           text: () => fromUtf8(request.body),
         });
@@ -132,7 +138,7 @@ export class Router {
     const refusal = this.#gate.refuse(user, `${method} ${parts.join('/')}`);
     if (refusal === undefined) return undefined;
     const response = jsonResponse(refusal.why, refusal.status);
-    // As RFC 6750 wants it.
+    // RFC 6750 requires this header.
     if (refusal.status === 401) return { ...response, headers: { ...response.headers, 'www-authenticate': 'Bearer' } };
     return response;
   }
@@ -188,10 +194,10 @@ function jsonResponse(value: unknown, status: number): HttpResponse {
   };
 }
 
-// In every Node we run on; the library types of TypeScript do not have it yet.
+// All supported Node.js versions have `JSON.rawJSON`, but TypeScript's library types do not.
 const rawJson = (JSON as unknown as { rawJSON: (text: string) => unknown }).rawJSON;
 
-/** JSON with 64-bit integers as numbers, as Go writes them. */
+/** Serializes 64-bit integers as JSON numbers, as Go does. */
 function toJson(value: unknown): string {
   return JSON.stringify(
     value ?? null,

@@ -1,4 +1,6 @@
-/** HTTP: placement rules, their groups, and both together as bundles. Paths and answers are TiKV PD's (its `server/api/rule.go`). */
+/**
+ * HTTP routes for placement rules, rule groups and bundles. Paths and responses follow TiKV PD (`server/api/rule.go`).
+ */
 import { fromHex, latin1 } from '@tessera/base';
 import type * as metapb from '@tessera/proto/metapb';
 import type { RegionInfo } from '../cluster/region-info.ts';
@@ -31,7 +33,7 @@ const GROUP = `${V1}/config/rule_group`;
 const BUNDLE = `${V1}/config/placement-rule`;
 
 export function registerRuleApi(router: Router, pd: PdContext): void {
-  /** While placement rules are switched off nobody may look at them. */
+  /** Registers a route that fails while placement rules are disabled. */
   const on = (method: string, path: string, handler: RouteHandler): void => {
     router.on(method, path, (request) => {
       needCluster(pd);
@@ -41,7 +43,7 @@ export function registerRuleApi(router: Router, pd: PdContext): void {
       return handler(request);
     });
   };
-  registerQuestions(on, pd);
+  registerQueries(on, pd);
   registerRules(on, pd);
   registerGroups(on, pd);
   registerBundles(on, pd);
@@ -53,7 +55,9 @@ function setOf(pd: PdContext): RuleSet {
   return pd.placementRules.current;
 }
 
-/** What is wrong with a rule is 400; with all of them together 500, as in TiKV PD. */
+/**
+ * Converts rule errors to HTTP errors as TiKV PD does: 400 for an invalid rule, and 500 for an invalid set of rules.
+ */
 export async function granted<T>(change: () => T | Promise<T>): Promise<T> {
   try {
     return await change();
@@ -67,7 +71,7 @@ function contextOf(pd: PdContext, groupId?: string): RuleContext {
   return { keyType: pd.settings.current['pd-server.key-type'], groupId };
 }
 
-/** A rule that no store can follow is a mistake in a label. */
+/** Rejects a rule that matches no store, which usually indicates a mistyped label. */
 function checked(pd: PdContext, rule: Rule): Rule {
   const stores = pd.cluster.stores.views();
   if (stores.length === 0 || stores.some((store) => mismatch(store, rule.labelConstraints) === undefined)) return rule;
@@ -85,7 +89,7 @@ function regionOf(pd: PdContext, { params }: RouteRequest): RegionInfo {
   return region;
 }
 
-function registerQuestions(on: On, pd: PdContext): void {
+function registerQueries(on: On, pd: PdContext): void {
   on('GET', RULES, () => setOf(pd).all().map(ruleJson));
   on('GET', `${RULES}/group/{group}`, ({ params }) =>
     setOf(pd)
@@ -123,7 +127,7 @@ function fitJson(pd: PdContext, region: RegionInfo): Record<string, unknown> {
   };
 }
 
-/** The default rule's count is `max-replicas`; the setting goes first and takes the rule along. */
+/** The count of the default rule is `max-replicas`. Change that setting first, which also updates the rule. */
 async function setRules(pd: PdContext, rules: readonly Rule[]): Promise<void> {
   for (const rule of rules) {
     const isDefault = rule.groupId === DEFAULT_GROUP && rule.id === DEFAULT_RULE;
@@ -172,7 +176,7 @@ function registerRules(on: On, pd: PdContext): void {
   });
 }
 
-/** One of a batch: a rule with `action` add, or the names of one with `action` del. */
+/** Parses one operation of a batch: a rule with `action` add, or the IDs of a rule with `action` del. */
 function operationOf(json: unknown, read: (json: unknown) => Rule): (draft: RuleDraft) => void {
   const fields = new Fields(json, 'an operation');
   const action = fields.text('action');
@@ -214,7 +218,7 @@ function registerBundles(on: On, pd: PdContext): void {
     for (const rule of bundle.rules) checked(pd, rule);
     return bundle;
   };
-  /** The bundles take the place of the groups that match. */
+  /** Replaces the matching groups with the bundles. */
   const replace = (matches: (groupId: string) => boolean, bundles: readonly GroupBundle[]): Promise<void> =>
     pd.placementRules.change((draft) => {
       draft.delete(({ groupId }) => matches(groupId));

@@ -1,4 +1,4 @@
-/** HTTP: schedulers and checkers: which there are, adding, removing, pausing, configuring, and what each last said. */
+/** HTTP routes to list, add, remove, pause, configure and diagnose schedulers, and to pause checkers. */
 import { parseDurationMs } from '@tessera/base';
 import type { PdContext } from '../context.ts';
 import { Checkers } from '../schedule/checkers/checkers.ts';
@@ -12,7 +12,7 @@ import { needCluster, V1 } from './cluster-api.ts';
 import { HttpError, type RouteRequest, type Router } from './router.ts';
 import { unescapeBytes } from './url.ts';
 
-/** A year is as good as for ever; more is a mistake in the unit. */
+/** A pause longer than a year is almost certainly in the wrong unit. */
 const MAX_PAUSE_SECONDS = 366 * 86_400;
 const WITH_STORES: readonly string[] = [EVICT_LEADER, GRANT_LEADER];
 
@@ -22,7 +22,7 @@ export function registerSchedulerApi(router: Router, pd: PdContext): void {
   registerCheckers(router, pd);
 }
 
-/** Wishes that cannot be granted are the caller's fault. */
+/** Converts a rejected scheduler change to a 4xx error. */
 async function granted(change: Promise<void>): Promise<void> {
   try {
     await change;
@@ -49,7 +49,7 @@ async function addStore(pd: PdContext, name: string, storeId: number): Promise<v
   if (!stores.includes(storeId)) await granted(pd.schedulers.put(name, { stores: [...stores, storeId] }));
 }
 
-/** The last store takes the scheduler with it. */
+/** Removing the last store also removes the scheduler. */
 async function removeStore(pd: PdContext, name: string, storeId: number): Promise<void> {
   const stores = storesOf(pd, name);
   if (!stores.includes(storeId)) throw new HttpError(404, `scheduler ${name} of store ${storeId} not found`);
@@ -74,7 +74,7 @@ function registerList(router: Router, pd: PdContext): void {
     const type = body.text('name');
     if (WITH_STORES.includes(type)) await addStore(pd, type, body.id('store_id'));
     else {
-      const { name, config } = wishOf(pd, type, body);
+      const { name, config } = requestedScheduler(pd, type, body);
       const existed = schedulers.record(name) !== undefined && type !== BALANCE_RANGE;
       if (existed) throw new HttpError(500, '[PD:scheduler:ErrSchedulerExisted]scheduler existed');
       await granted(pd.schedulers.put(name, config));
@@ -90,7 +90,7 @@ function registerList(router: Router, pd: PdContext): void {
       throw new HttpError(404, `scheduler ${name} not found`);
     }
     const { standstill } = pd.scheduling;
-    // Seconds, as Go clients read them.
+    // Go clients expect seconds.
     const timestamp = Math.floor(found.wallMs / 1000);
     if (standstill !== undefined) return { name, status: 'halted', summary: standstill, timestamp };
     return { name, status: found.status, summary: found.summary, timestamp };
@@ -113,8 +113,8 @@ function registerList(router: Router, pd: PdContext): void {
   });
 }
 
-/** Which scheduler a request is for, by which name, with which settings: the fields are those of `pd-ctl`. */
-function wishOf(pd: PdContext, type: string, body: Body): { readonly name: string; readonly config: SchedulerConfig } {
+/** Returns the name and config of the requested scheduler. The body has the fields that `pd-ctl` sends. */
+function requestedScheduler(pd: PdContext, type: string, body: Body): { readonly name: string; readonly config: SchedulerConfig } {
   const { schedulers } = pd.scheduling;
   switch (type) {
     case SCATTER_RANGE:
@@ -132,13 +132,13 @@ function wishOf(pd: PdContext, type: string, body: Body): { readonly name: strin
       return { name: type, config: { ...known, job: { engine, rule, alias, timeoutMs, ...range } } };
     }
     case GRANT_HOT_REGION:
-      refuseBeside(pd, HOT_REGION);
+      rejectIfRunning(pd, HOT_REGION);
       return {
         name: type,
         config: { 'store-leader-id': body.text('store-leader-id'), 'store-id': body.text('store-id') },
       };
     case HOT_REGION:
-      refuseBeside(pd, GRANT_HOT_REGION);
+      rejectIfRunning(pd, GRANT_HOT_REGION);
       return { name: type, config: {} };
     case SHUFFLE_HOT_REGION:
       return { name: type, config: body.has('limit') ? { limit: body.id('limit') } : {} };
@@ -147,13 +147,13 @@ function wishOf(pd: PdContext, type: string, body: Body): { readonly name: strin
   }
 }
 
-/** The two would undo each other's work. */
-function refuseBeside(pd: PdContext, other: string): void {
+/** Rejects a scheduler if `other` is running, because they would undo each other's moves. */
+function rejectIfRunning(pd: PdContext, other: string): void {
   if (!pd.scheduling.schedulers.has(other)) return;
   throw new HttpError(400, `${other} is running, please remove it first`);
 }
 
-/** A key (latin1) that was escaped as in a query. */
+/** Decodes a query-escaped key to a latin1 string. */
 function escaped(body: Body, name: string): string {
   const key = unescapeBytes(body.has(name) ? body.text(name) : '', true);
   if (key === undefined) throw new HttpError(400, `${name} has a malformed escape`);
@@ -162,7 +162,7 @@ function escaped(body: Body, name: string): string {
 
 const NANOSECONDS = 1e9;
 
-/** {"delay": seconds}; 0 resumes. BR says nanoseconds, and PD takes them. */
+/** Returns the end of the pause in {"delay": seconds}; 0 resumes. BR sends nanoseconds, which TiKV PD accepts too. */
 function pauseEnd(request: RouteRequest, nowMs: number): number {
   const delay = new Body(request.json()).id('delay');
   const seconds = delay > MAX_PAUSE_SECONDS && delay % NANOSECONDS === 0 ? delay / NANOSECONDS : delay;
@@ -170,7 +170,7 @@ function pauseEnd(request: RouteRequest, nowMs: number): number {
   return seconds === 0 ? 0 : nowMs + seconds * 1000;
 }
 
-/** PD shows stores with the ranges of keys they are emptied of; ours are always emptied wholly. */
+/** TiKV PD lists the key ranges that the scheduler covers on each store. Here it always covers the whole key space. */
 function shown(pd: PdContext, name: string, config: SchedulerConfig): SchedulerConfig {
   if (!WITH_STORES.includes(name)) return pd.scheduling.schedulers.shown(name) ?? config;
   const everything = [{ 'start-key': '', 'end-key': '' }];

@@ -1,4 +1,4 @@
-/** The JSON shapes of TiKV's PD (its `server/api`): snake_case, empty fields left out, sizes for people. */
+/** The JSON formats of TiKV PD (`server/api`): snake_case names, no empty fields, and human-readable sizes. */
 
 import { toHex } from '@tessera/base';
 import * as metapb from '@tessera/proto/metapb';
@@ -81,7 +81,7 @@ export function regionJson(region: RegionInfo): Json {
   };
 }
 
-/** PD's answer for region 0, which is no region: the same fields, empty. */
+/** TiKV PD's response for region ID 0: the usual fields with empty values. */
 export const NO_REGION: Json = {
   id: 0,
   start_key: '',
@@ -103,7 +103,7 @@ export function regionsJson(regions: Iterable<RegionInfo>): Json {
 
 const NODE_STATES = ['Preparing', 'Serving', 'Removing', 'Removed'];
 
-/** `view` is one for all stores of an answer. */
+/** All stores in a response share one `view`. */
 export function storeJson(pd: PdContext, store: StoreInfo, view: View): Json {
   const { meta } = store;
   return {
@@ -156,8 +156,8 @@ function statusJson(pd: PdContext, store: StoreInfo, view: View): Json {
       receiving_snap_count: stats?.receivingSnapCount,
       is_busy: stats?.isBusy,
       slow_trend: stats?.slowTrend && {
-        ...{ cause_value: stats.slowTrend.causeValue, cause_rate: stats.slowTrend.causeRate },
-        ...{ result_value: stats.slowTrend.resultValue, result_rate: stats.slowTrend.resultRate },
+        cause_value: stats.slowTrend.causeValue, cause_rate: stats.slowTrend.causeRate,
+        result_value: stats.slowTrend.resultValue, result_rate: stats.slowTrend.resultRate,
       },
     }),
     ...(startedMs === 0 ? {} : { start_ts: isoTime(startedMs), uptime: uptime(pd.clock.wallMs() - startedMs) }),

@@ -1,4 +1,4 @@
-/** HTTP: stores: their states, labels, weights and limits, and how far those are that leave. */
+/** HTTP routes for stores: their states, labels, weights and limits, and the progress of their removal. */
 import * as metapb from '@tessera/proto/metapb';
 import type { Progress } from '../cluster/drain-progress.ts';
 import type { StoreInfo } from '../cluster/stores.ts';
@@ -132,7 +132,7 @@ function registerSettings(router: Router, pd: PdContext): void {
       return 'Set store limit successfully.';
     }
     await settings.setLimits(ids, types, rate);
-    // Stores that are yet to come are all stores, too.
+    // A limit for all stores also applies to stores that are added later.
     if (labels.length === 0) {
       const keys = types.map((type) => [`schedule.default-store-limit.${type}`, rate]);
       await pd.settings.change(Object.fromEntries(keys));
@@ -157,7 +157,7 @@ function registerSettings(router: Router, pd: PdContext): void {
   });
 }
 
-/** Limits for a while; `others`: also of stores that are yet to come. */
+/** Sets temporary limits. With `others`, they also apply to stores that are added later. */
 async function limitFor(
   pd: PdContext,
   seconds: number,
@@ -174,7 +174,7 @@ function living(pd: PdContext): StoreInfo[] {
   return pd.cluster.stores.all().filter(({ meta }) => meta.state !== metapb.StoreState.Tombstone);
 }
 
-/** {"type": "add-peer" | "remove-peer", "rate": per minute}; without a type both. Other fields are labels. */
+/** Parses {"type": "add-peer" | "remove-peer", "rate": per minute, "labels": {...}}. A missing type means both. */
 function limitOf(json: unknown): {
   readonly types: readonly LimitType[];
   readonly rate: number;
@@ -183,7 +183,7 @@ function limitOf(json: unknown): {
   const body = new Body(json);
   if (!body.has('rate')) throw new HttpError(400, 'rate unset');
   const rate = body.number('rate');
-  // As in TiKV PD, 0 is refused: a store that may neither gain nor lose peers is better served by pausing the schedulers.
+  // As in TiKV PD, 0 is rejected. To stop peers from moving, pause the schedulers instead.
   if (rate <= 0) throw new HttpError(400, 'invalid rate which should be larger than 0');
   const type = body.has('type') ? body.text('type') : '';
   const types = LIMIT_TYPES.filter((known) => type === '' || type === known);
@@ -226,6 +226,6 @@ function registerProgress(router: Router, pd: PdContext): void {
 }
 
 function progressJson({ done, mibPerSecond, leftSeconds }: Progress): Record<string, unknown> {
-  // A time that nobody can tell is as long as PD's numbers go.
+  // An unknown remaining time is reported as the largest number.
   return { progress: done, current_speed: mibPerSecond, left_seconds: leftSeconds ?? Number.MAX_VALUE };
 }

@@ -1,4 +1,4 @@
-/** HTTP: the way back for regions that lost their quorum, with PD's routes, arguments and answers. */
+/** HTTP routes for unsafe recovery from quorum loss, with TiKV PD's paths, arguments and responses. */
 import type { PdContext } from '../context.ts';
 import { V1 } from './cluster-api.ts';
 import { HttpError, type Router } from './router.ts';

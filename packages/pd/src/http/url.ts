@@ -1,10 +1,13 @@
 /**
- * The parts of a request's URL as bytes. Keys are any bytes (`%F5`), so a URL must not be decoded as UTF-8 before it is known that
- * a part is text. Bytes are latin1 strings here, as in the region tree.
+ * Parses the parts of a URL as bytes. Keys can contain any byte (such as `%F5`), so only the parts that are known to be
+ * text may be decoded as UTF-8. Bytes are represented as latin1 strings, as in the region tree.
  */
 import { fromLatin1, fromUtf8 } from '@tessera/base';
 
-/** Undoes percent-escapes; undefined when one is malformed. `plusIsSpace`: as in queries and in what Go's `url.QueryEscape` writes. */
+/**
+ * Decodes percent-escapes, or returns undefined if one is malformed. Set `plusIsSpace` for queries and for the output
+ * of Go's `url.QueryEscape`.
+ */
 export function unescapeBytes(text: string, plusIsSpace: boolean): string | undefined {
   if (/%(?![0-9a-fA-F]{2})/.test(text)) return undefined;
   const spaced = plusIsSpace ? text.replaceAll('+', ' ') : text;
@@ -15,7 +18,7 @@ export function textOfBytes(bytes: string): string {
   return fromUtf8(fromLatin1(bytes));
 }
 
-/** The query of a URL, with the names of URLSearchParams for text, and {@link Query.bytes} for keys. */
+/** A URL query. It has the methods of URLSearchParams for text, and {@link Query.bytes} for keys. */
 export class Query {
   readonly #pairs: readonly (readonly [name: string, value: string])[];
 
@@ -41,7 +44,7 @@ export class Query {
     return this.#pairs.some(([key]) => key === name);
   }
 
-  /** The first value as text; null when there is none. */
+  /** Returns the first value as a string, or null if there is none. */
   get(name: string): string | null {
     const pair = this.#pairs.find(([key]) => key === name);
     return pair === undefined ? null : textOfBytes(pair[1]);
@@ -51,7 +54,7 @@ export class Query {
     return this.#pairs.filter(([key]) => key === name).map(([, value]) => textOfBytes(value));
   }
 
-  /** The first value as bytes (latin1); empty when there is none. */
+  /** Returns the bytes of the first value as a latin1 string, which is empty if there is none. */
   bytes(name: string): string {
     return this.#pairs.find(([key]) => key === name)?.[1] ?? '';
   }

@@ -1,4 +1,4 @@
-/** HTTP: users, their roles and tokens. A token is shown once, in the answer that makes it. */
+/** HTTP routes for users, their roles and their tokens. A token is shown only in the response that creates it. */
 import { TesseraError } from '@tessera/base';
 import type { PdContext } from '../context.ts';
 import { V1 } from './member-api.ts';
@@ -26,7 +26,7 @@ export function registerUserApi(router: Router, { users }: PdContext): void {
       name,
       grants: grantsJson(grants),
       common_names: commonNames,
-      // Never the hashes: nobody needs them, and somebody could try words on them.
+      // Never return the hashes, which would allow offline guessing.
       tokens: tokens.map(({ id, createdMs }) => ({ id, created_ms: createdMs })),
     }));
   });
@@ -69,5 +69,5 @@ function changeOf(request: RouteRequest): UserChange {
 function commonNamesOf(value: unknown): readonly string[] | undefined {
   if (value === undefined) return undefined;
   if (Array.isArray(value) && value.every((name) => typeof name === 'string')) return value;
-  throw new HttpError(400, 'common_names must be a list of texts');
+  throw new HttpError(400, 'common_names must be a list of strings');
 }

@@ -1,6 +1,7 @@
 /**
- * How often calls may come and how many at a time, by their label: people set that when some program asks too much (`config set
- * service-middleware`). Kept as TiKV PD shows it. Without limits a call pays for one look at a map that is empty.
+ * Rate and concurrency limits for requests, by label. An operator sets them with `config set service-middleware` when
+ * an application overloads PD. They are stored in the form that TiKV PD displays. Without limits, a request pays only
+ * for checking that a map is empty.
  */
 import { fromUtf8 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -9,9 +10,9 @@ import type { PdStorage } from '../state/pd-storage.ts';
 export type CallKind = 'http' | 'grpc';
 
 export interface CallLimit {
-  /** A second; 0: any. */
+  /** Maximum requests per second. 0 means no limit. */
   readonly qps: number;
-  /** At a time; 0: any. */
+  /** Maximum concurrent requests. 0 means no limit. */
   readonly concurrency: number;
 }
 
@@ -25,12 +26,12 @@ interface Counted {
 type Saved = Readonly<Record<string, CallLimit>>;
 
 export class CallLimits {
-  /** False: limits are kept and not enforced. */
+  /** If false, the limits are stored but not enforced. */
   readonly enabled: Record<CallKind, boolean> = { http: true, grpc: true };
   readonly #storage: PdStorage;
   readonly #key: string;
   readonly #clock: Clock;
-  /** By kind and label. */
+  /** Keyed by `kind:label`. */
   readonly #counted = new Map<string, Counted>();
 
   constructor(storage: PdStorage, key: string, clock: Clock) {
@@ -50,7 +51,7 @@ export class CallLimits {
     return new Map(own.map(([name, { limit }]) => [name.slice(prefix.length), limit]));
   }
 
-  /** What is not given stays. Returns what holds now; undefined when there is no limit any more. */
+  /** Changes only the given fields. Returns the new limit, or undefined if the label is no longer limited. */
   async change(kind: CallKind, label: string, change: Partial<CallLimit>): Promise<CallLimit | undefined> {
     return await this.#storage.change(async () => {
       const name = `${kind}:${label}`;
@@ -84,7 +85,7 @@ export class CallLimits {
   }
 
   // HOT: every call.
-  /** False: too many. Otherwise {@link end} must follow. */
+  /** Returns false if the request exceeds a limit. Otherwise the caller must call {@link end} when it completes. */
   begin(kind: CallKind, label: string): boolean {
     if (this.#counted.size === 0 || !this.enabled[kind]) return true;
     const counted = this.#counted.get(`${kind}:${label}`);

@@ -1,4 +1,4 @@
-/** By which names people limit reads over HTTP: those of TiKV PD, with the routes that they stand for. */
+/** TiKV PD's labels for rate-limiting HTTP reads, each with its route. */
 
 const TABLE = `
   CheckRegionPlacementRule /config/rules/region/{region}/detail
@@ -78,7 +78,7 @@ const TABLE = `
   getDiagnosticResult /schedulers/diagnostic/{name}
 `;
 
-/** `GET` routes under `/pd/api/v1`, with their parameters in braces. */
+/** Maps each label to a `GET` route under `/pd/api/v1`. Route parameters are in braces. */
 export const ROUTE_LABELS: ReadonlyMap<string, string> = new Map(
   TABLE.trim()
     .split('\n')

@@ -1,13 +1,14 @@
 /**
- * What a member that does not lead does with requests for the leader, as TiKV's PD:
+ * Decides how a follower handles requests that are meant for the leader. The rules are those of TiKV PD:
  *
- * - calls of the etcd API go to the leader: etcd's clients expect every member to answer them;
- * - so do other calls whose metadata has `pd-forwarded-host`: the client cannot reach the leader itself;
- * - lookups of regions whose metadata has `pd-allow-follower-handle` are answered here;
- * - the rest is refused with "not leader", after which clients ask who leads;
- * - HTTP requests go to the leader, with `PD-Redirector`.
+ * - etcd API calls are forwarded, because etcd clients expect every member to serve them.
+ * - Other calls are forwarded if their metadata has `pd-forwarded-host`, which means that the client cannot reach the
+ *   leader.
+ * - Region lookups are served locally if their metadata has `pd-allow-follower-handle`.
+ * - All other calls fail with "not leader", which makes clients look up the leader.
+ * - HTTP requests are forwarded with the `PD-Redirector` header.
  *
- * Only ever to the leader that raft knows, whatever address a request names, and only once.
+ * A request is forwarded at most once, and only to the Raft leader, regardless of the address that it names.
  */
 import { onBehalfOf, USER_HEADER } from '@tessera/access/cluster';
 import type { HttpResponse, Network } from '@tessera/env';
@@ -32,9 +33,9 @@ import type { MemberChannels } from './member-channels.ts';
 
 /** Clients set it to the leader's address. */
 const FORWARDED_HOST = 'pd-forwarded-host';
-/** Set by clients that take what a member knows of regions, whoever leads. */
+/** Set by clients that accept region information from a follower. */
 const FOLLOWER_HANDLE = 'pd-allow-follower-handle';
-/** Set on what was forwarded: the name of the member that did it. */
+/** Marks a forwarded request. The value is the name of the forwarding member. */
 export const REDIRECTOR = 'pd-redirector';
 const HTTP_TIMEOUT_MS = 30_000;
 
@@ -42,7 +43,7 @@ export interface ForwardingOptions {
   readonly group: Group;
   readonly channels: MemberChannels;
   readonly network: Network;
-  /** The leader takes this member's word for who asks. */
+  /** The credentials that make the leader trust the caller identity that this member forwards. */
   readonly trust: Trust;
   readonly nowMs: () => number;
 }
@@ -51,7 +52,7 @@ export class Forwarding {
   readonly #options: ForwardingOptions;
   readonly #entry: MethodEntry = { kind: 'stream', handler: (call) => this.#forward(call) };
 
-  /** What this member answers itself where clients allow it. */
+  /** The methods that a follower serves itself if the client allows it. */
   readonly own = new MethodTable();
 
   constructor(options: ForwardingOptions) {
@@ -62,7 +63,7 @@ export class Forwarding {
     return this.#entry;
   }
 
-  /** Where the leader is reached, if that is another member. */
+  /** Returns the leader's client URL, or undefined if there is no leader or this member is the leader. */
   #leaderUrl(): string | undefined {
     const { leader, self } = this.#options.group;
     return leader === undefined || leader.memberId === self.memberId ? undefined : leader.clientUrls[0];
@@ -84,7 +85,7 @@ export class Forwarding {
     );
   }
 
-  /** Has the leader do it: for a member that has just handed over. */
+  /** Asks the leader to remove a member. A member that removes itself calls this after transferring leadership. */
   async removeMember(memberId: bigint): Promise<void> {
     const url = this.#leaderUrl();
     if (url === undefined) throw new GrpcError(Status.UNAVAILABLE, REFUSALS.noLeader.message);
@@ -92,12 +93,12 @@ export class Forwarding {
   }
 
   #marked(metadata: Metadata): Metadata {
-    // Who calls was decided here.
+    // This member has already authenticated the caller.
     const others = [...metadata].filter(([name]) => ![FORWARDED_HOST, 'authorization', USER_HEADER].includes(name));
     return new Map([...others, [REDIRECTOR, this.#options.group.self.name]]);
   }
 
-  /** In place of those of the client, whom this member knows. */
+  /** Replaces the credentials of an authenticated client with the cluster token and the user's identity. */
   #credentials({ user, headers }: UserRequest): Readonly<Record<string, string>> {
     if (user === undefined) return headers;
     const { authorization: _, [USER_HEADER]: __, ...others } = headers;
@@ -109,7 +110,7 @@ export class Forwarding {
     };
   }
 
-  /** An HTTP request. */
+  /** Forwards an HTTP request to the leader. */
   async handle(request: UserRequest): Promise<HttpResponse> {
     const url = this.#leaderUrl();
     if (request.headers[REDIRECTOR] !== undefined) return problem('redirect to not leader');
@@ -130,7 +131,7 @@ export class Forwarding {
       });
       return { ...response, headers: passedOn(response.headers ?? {}) };
     } catch (error) {
-      return problem(`the leader at ${url} does not answer: ${error instanceof Error ? error.message : error}`);
+      return problem(`the leader at ${url} is unreachable: ${error instanceof Error ? error.message : error}`);
     }
   }
 }
@@ -143,7 +144,7 @@ function problem(text: string): HttpResponse {
   };
 }
 
-/** Without those that are about one connection. */
+/** Removes the hop-by-hop headers. */
 function passedOn(headers: Readonly<Record<string, string>>): Record<string, string> {
   const own = ['connection', 'content-length', 'date', 'expect', 'host', 'keep-alive', 'transfer-encoding', 'upgrade'];
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !own.includes(name.toLowerCase())));
@@ -156,7 +157,7 @@ function refused(call: ServerCall, message: string): StreamReceiver {
   return IGNORED;
 }
 
-/** A unary call that came as a stream, because only its metadata said who answers it. */
+/** Runs a unary handler for a call that was accepted as a stream because its routing depended on its metadata. */
 class UnaryReceiver implements StreamReceiver {
   readonly #call: ServerCall;
   readonly #handler: UnaryHandler;
@@ -185,12 +186,12 @@ const BYTES: MessageType<Uint8Array, Uint8Array> = {
   encode: (message) => message,
 };
 
-/** A method whose messages pass as they are. */
+/** Returns a method descriptor that passes messages through without decoding them. */
 function bytesMethod(path: string): Method<Uint8Array, Uint8Array, Uint8Array, Uint8Array> {
   return { path, clientStreaming: true, serverStreaming: true, request: BYTES, response: BYTES };
 }
 
-/** A call that goes on at another member, with back pressure both ways. */
+/** Proxies a call to another member, with backpressure in both directions. */
 class ForwardedCall implements StreamReceiver {
   readonly #call: ServerCall;
   readonly #stream: ClientStream<Uint8Array>;

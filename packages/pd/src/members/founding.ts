@@ -1,6 +1,7 @@
 /**
- * How a member comes to its place, when its directory is new: it founds a cluster alone or with others (`initial-cluster`), or
- * joins one that is there (`join`, or `initial-cluster-state = "existing"` after somebody added it by the etcd API).
+ * Bootstraps a member whose data directory is new. It either creates a cluster, alone or with the members in
+ * `initial-cluster`, or joins an existing one (with `join`, or with `initial-cluster-state = "existing"` after an
+ * operator has added it through the etcd API).
  */
 import type { Logger } from '@tessera/base';
 import { type Clock, sleep } from '@tessera/env';
@@ -26,12 +27,12 @@ export interface JoinOptions {
   readonly channels: MemberChannels;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Where the others will reach this member. */
+  /** The URLs at which other members will reach this member. */
   readonly peerUrls: readonly string[];
   readonly signal: AbortSignal | undefined;
 }
 
-/** `self`: as this member is configured. */
+/** `self` is this member as its config describes it. */
 export function foundingOf(options: JoinOptions, self: pdpb.MemberInit): Founding {
   const { config } = options;
   const forceNewCluster = config['force-new-cluster'];
@@ -84,7 +85,10 @@ export async function checkJoinedCluster(
   await Promise.all(checks);
 }
 
-/** The id under which the cluster takes this member. Asks until somebody answers; rejects with {@link JoinError}. */
+/**
+ * Returns the ID that the cluster assigns to this member. Retries until a member responds. Rejects with {@link
+ * JoinError} if the cluster denies the request.
+ */
 async function join(options: JoinOptions): Promise<bigint> {
   const { clock, log, signal } = options;
   for (;;) {
@@ -92,7 +96,7 @@ async function join(options: JoinOptions): Promise<bigint> {
     const reasons: string[] = [];
     for (const url of endpointsOf(options)) {
       try {
-        return await (options.config.join === '' ? findPlace(options, url) : takePlace(options, url));
+        return await (options.config.join === '' ? findMemberId(options, url) : addSelf(options, url));
       } catch (error) {
         if (!(error instanceof GrpcError)) throw error;
         if (error.status === Status.FAILED_PRECONDITION) throw new JoinError(error.message);
@@ -111,8 +115,8 @@ function endpointsOf({ config, peerUrls }: JoinOptions): string[] {
     .filter((url) => !peerUrls.includes(url));
 }
 
-/** By the client URL of a member. */
-async function takePlace({ config, channels, peerUrls }: JoinOptions, url: string): Promise<bigint> {
+/** Adds this member to the cluster through the client URL of an existing member. */
+async function addSelf({ config, channels, peerUrls }: JoinOptions, url: string): Promise<bigint> {
   const call = { timeoutMs: CALL_TIMEOUT_MS };
   const { members } = await channels.to(url).unary(etcd.Cluster.MemberList, { linearizable: true }, call);
   const known = members.find((member) => sharesUrl(member.peerURLs, peerUrls));
@@ -134,8 +138,8 @@ async function takePlace({ config, channels, peerUrls }: JoinOptions, url: strin
   return added.member?.id ?? 0n;
 }
 
-/** By the peer URL of a member, after this one was added by the etcd API. */
-async function findPlace({ channels, peerUrls }: JoinOptions, url: string): Promise<bigint> {
+/** Looks up this member's ID through the peer URL of an existing member, after it was added through the etcd API. */
+async function findMemberId({ channels, peerUrls }: JoinOptions, url: string): Promise<bigint> {
   const { members } = await channels.to(url).unary(Peer.Members, {}, { timeoutMs: CALL_TIMEOUT_MS });
   const own = members.find(({ member }) => sharesUrl(member?.peerUrls ?? [], peerUrls));
   if (own?.member?.memberId !== undefined) return own.member.memberId;

@@ -1,4 +1,4 @@
-/** The members of this placement driver as one of them sees them: who they are, who leads, and who answers. */
+/** One member's view of the PD cluster: its members, its leader, and which members are healthy. */
 import * as pdpb from '@tessera/proto/pdpb';
 import { sharesUrl } from '../config/config.ts';
 import type { Command } from '../state/commands.ts';
@@ -7,9 +7,9 @@ import type { ReplicatedLog } from '../state/replicated-log.ts';
 
 export class Group {
   readonly log: ReplicatedLog;
-  /** Where other members reach this one; undefined: they cannot. */
+  /** The URL at which other members reach this one. Undefined if the peer port is not open. */
   readonly peerUrl: string | undefined;
-  /** As this member was started; the others may not have heard of it yet. */
+  /** This member's record from its config. The replicated record may still be older. */
   readonly #self: pdpb.Member;
 
   constructor(log: ReplicatedLog, self: pdpb.Member, peerUrl: string | undefined) {
@@ -29,7 +29,7 @@ export class Group {
     return members.map((member) => (member.memberId === this.#self.memberId ? this.self : member));
   }
 
-  /** Undefined while nobody is known to lead. */
+  /** Undefined while there is no known leader. */
   get leader(): pdpb.Member | undefined {
     const { leaderId } = this.log;
     return leaderId === undefined ? undefined : this.members.find(({ memberId }) => memberId === leaderId);
@@ -40,7 +40,10 @@ export class Group {
     return [...learners, ...learnersNext].includes(raftIdOf(memberId));
   }
 
-  /** Whether a member answers, as far as this one can tell: the leader knows of all, the others of it. */
+  /**
+   * Returns whether a member is known to be responsive. The leader tracks all members; a follower tracks only the
+   * leader.
+   */
   isHealthy(memberId: bigint): boolean {
     const { raft, leaderId, memberId: own } = this.log;
     if (memberId === own) return leaderId !== undefined;
@@ -62,7 +65,7 @@ export class Group {
     });
   }
 
-  /** Tells the others who this member is and where it is reached, if they do not know. */
+  /** The command that publishes this member's name and URLs, or undefined if there is nothing to publish. */
   get introduction(): Command | undefined {
     const record = this.log.state.members.get(this.#self.memberId);
     if (record === undefined || sameMember(record.member, this.self)) return undefined;

@@ -1,4 +1,4 @@
-/** Connections to other members, by URL, opened by the first call. */
+/** Connections to other members, keyed by URL and opened on first use. */
 import type { Env } from '@tessera/env';
 import { type Credentials, GrpcClient } from '@tessera/grpc';
 import { addressOf } from '../client-port.ts';
@@ -6,13 +6,16 @@ import type { Trust } from '../trust.ts';
 
 export type ChannelEnv = Pick<Env, 'clock' | 'network' | 'tasks' | 'log'>;
 
-/** A member that does not take a connection in this time is not waited for: raft and callers try again. */
+/** The timeout is short because Raft and other callers retry. */
 const CONNECT_TIMEOUT_MS = 1000;
-/** Silence on a connection that is in use; a member that was cut off is found out by it before an election is over. */
+/** The keepalive interval of a connection in use. It detects a partitioned member within about an election timeout. */
 const KEEPALIVE_MS = 1000;
-/** The same where nobody waits for an answer: asking each second would be most of what an idle member does. */
+/**
+ * The keepalive interval for streams that are not latency-critical. A ping per second would dominate the CPU time of an
+ * idle member.
+ */
 const QUIET_KEEPALIVE_MS = 10_000;
-/** Snapshots and large transactions. */
+/** Large enough for snapshots and large transactions. */
 const MESSAGE_BYTES = 1 << 30;
 
 export class MemberChannels {
@@ -25,7 +28,9 @@ export class MemberChannels {
     this.#credentials = { tls: tls?.clientOptions, token: clusterToken };
   }
 
-  /** `isQuiet`: for streams that tell what is new, and can be late. */
+  /**
+   * `isQuiet` selects a separate connection with a longer keepalive interval, for update streams that tolerate delay.
+   */
   to(url: string, isQuiet = false): GrpcClient {
     const key = isQuiet ? `quiet ${url}` : url;
     let channel = this.#channels.get(key);
@@ -46,7 +51,7 @@ export class MemberChannels {
     return channel;
   }
 
-  /** Ends all calls to that URL. */
+  /** Closes the connection to `url` and cancels its calls. */
   end(url: string): void {
     this.#channels.get(url)?.close();
     this.#channels.delete(url);

@@ -1,8 +1,9 @@
 /**
- * What a leader changes about the members: who they are, who votes, who leads next.
+ * Membership changes on the leader: adding, promoting and removing members, and transferring leadership.
  *
- * A new member learns first. It becomes a voter when it has caught up, so that a member that never starts costs the others
- * nothing. A voter that is removed is made a learner before, because the others may need its vote until they know of the change.
+ * A new member starts as a learner and is promoted when it has caught up, so a member that never starts does not affect
+ * the quorum. A voter is demoted to a learner before it is removed, because the other members may need its vote until
+ * they have learned of the change.
  */
 import { type Clock, type Random, sleep } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -15,18 +16,18 @@ import { REFUSALS, type Refusal } from '../state/refusal.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { Group } from './group.ts';
 
-/** A change waits for the one before. */
+/** The maximum time that a membership change waits for the previous one. */
 const CHANGE_TIMEOUT_MS = 5000;
 const CHANGE_RETRY_MS = 20;
 const PROMOTE_MS = 200;
-/** TiKV PD: a minute. */
+/** The interval at which leader priorities are checked. TiKV PD uses one minute. */
 const PRIORITY_MS = 10_000;
 
 export interface MembershipParts {
   readonly group: Group;
   readonly clock: Clock;
   readonly random: Random;
-  /** Aborted when this member leads no more. */
+  /** Aborted when this member loses leadership. */
   readonly closing: AbortSignal;
   every(intervalMs: number, task: () => void): void;
 }
@@ -35,7 +36,7 @@ export class Membership {
   readonly #member: MembershipParts;
 
   readonly #forwarding: Forwarding;
-  /** For a learner to catch up. */
+  /** Whether a timer is pending that checks if learners have caught up. */
   #isWaiting = false;
 
   constructor(member: MembershipParts, forwarding: Forwarding) {
@@ -46,10 +47,10 @@ export class Membership {
       member.group.log.onApplied(() => this.#promoteLater()),
     );
     this.#promoteLater();
-    member.every(PRIORITY_MS, () => this.#obeyPriorities());
+    member.every(PRIORITY_MS, () => this.#enforcePriorities());
   }
 
-  /** The new member; it has no name until it starts. */
+  /** Adds a learner and returns it. The new member has no name until it starts. */
   async add(peerUrls: readonly string[], staysLearner: boolean): Promise<pdpb.Member | Refusal> {
     const { group, random } = this.#member;
     if (group.peerUrl === undefined) return REFUSALS.noPeerUrl;
@@ -64,7 +65,9 @@ export class Membership {
     return refused ?? pdpb.Member.decode(pdpb.Member.encode(record.member));
   }
 
-  /** Undefined when it is done. A leader cannot remove itself: it hands over, and the next one does it. */
+  /**
+   * Returns undefined on success. A leader cannot remove itself, so it transfers leadership and asks the new leader.
+   */
   async remove(memberId: bigint): Promise<Refusal | undefined> {
     const { group } = this.#member;
     if (!group.members.some((member) => member.memberId === memberId)) return REFUSALS.memberNotFound;
@@ -77,7 +80,7 @@ export class Membership {
       const others = group.members.filter((other) => other.memberId !== memberId && !group.isLearner(other.memberId));
       const healthy = others.filter((other) => group.isHealthy(other.memberId));
       if (healthy.length <= others.length / 2) return REFUSALS.notEnoughMembers;
-      // It is not to be promoted again when it has caught up.
+      // Prevent the demoted member from being promoted again automatically.
       const record = group.log.state.members.get(memberId);
       await group.log.submit({ kind: 'put-member', record: { ...record, staysLearner: true } });
       const refused = await this.#change(ConfChangeType.AddLearnerNode, memberId);
@@ -94,7 +97,7 @@ export class Membership {
     return await this.#change(ConfChangeType.AddNode, memberId);
   }
 
-  /** Other addresses, or another priority, of a member. */
+  /** Changes the URLs or the leader priority of a member. */
   async update(memberId: bigint, changes: pdpb.MemberInit): Promise<Refusal | undefined> {
     const { log } = this.#member.group;
     const record = log.state.members.get(memberId);
@@ -106,16 +109,16 @@ export class Membership {
     return result.kind === 'refused' ? result : undefined;
   }
 
-  /** Hands the lead to that member, or to whoever can take it. Resolves when another member leads. */
+  /** Transfers leadership to the given member or to the best candidate. Resolves when another member is the leader. */
   async handOver(memberId?: bigint): Promise<Refusal | undefined> {
     const { group, clock } = this.#member;
     if (memberId === group.log.memberId) return undefined;
     const until = clock.monotonicMs() + CHANGE_TIMEOUT_MS;
     const { log } = group;
-    // Between two terms of its own this member does not lead either.
+    // Also wait while there is no leader, because this member may be re-elected.
     while (log.raft.isLeader || log.leaderId === undefined) {
-      const isUnderWay = !log.raft.isLeader || log.handOver(memberId);
-      if (!isUnderWay || clock.monotonicMs() > until) return REFUSALS.noSuccessor;
+      const isInProgress = !log.raft.isLeader || log.handOver(memberId);
+      if (!isInProgress || clock.monotonicMs() > until) return REFUSALS.noSuccessor;
       await sleep(clock, CHANGE_RETRY_MS);
     }
     return undefined;
@@ -148,7 +151,7 @@ export class Membership {
     return closing.aborted ? REFUSALS.notLeader : REFUSALS.unhealthy;
   }
 
-  /** Only while somebody learns: an idle member is not to be woken for nothing. */
+  /** Polls only while there are learners, so that an idle member is not woken needlessly. */
   #promoteLater(): void {
     const { clock, closing, group } = this.#member;
     const { learners, learnersNext } = group.log.confState;
@@ -171,7 +174,7 @@ export class Membership {
     }
   }
 
-  #obeyPriorities(): void {
+  #enforcePriorities(): void {
     const { group } = this.#member;
     const own = group.self.leaderPriority;
     const better = group.members

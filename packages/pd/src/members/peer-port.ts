@@ -1,6 +1,6 @@
 /**
- * Where other members reach this one. A member that is alone runs without, when the port is taken: several placement drivers with the
- * default URL may share a machine, as long as nobody joins them.
+ * The port on which other members reach this one. A single member runs without it if the port is in use. Several
+ * single-member clusters with the default peer URL can therefore share a machine, as long as no member joins them.
  */
 import { describeError } from '@tessera/base';
 import type { Env, Listener } from '@tessera/env';
@@ -11,14 +11,14 @@ import type { PdConfig } from '../config/items.ts';
 import { refuseCommonName, type TlsFiles } from '../tls.ts';
 import type { Users } from '../users/users.ts';
 
-/** Large transactions; snapshots come in pieces. */
+/** Large enough for large transactions. Snapshots are sent in chunks. */
 const MESSAGE_BYTES = 1 << 30;
 
 export interface PeerPort {
   readonly server: GrpcServer;
-  /** Undefined: nobody can reach this member. */
+  /** Undefined if the port could not be opened. */
   readonly url: string | undefined;
-  /** Why. */
+  /** The error that prevented opening the port. */
   readonly fault: unknown;
   close(): Promise<void>;
 }
@@ -51,7 +51,7 @@ export async function openPeerPort(
     });
   } catch (error) {
     if (!options.isOptional) throw error;
-    log.info?.('no other member can join: nothing listens at peer-urls', {
+    log.info?.('failed to listen on peer-urls, so no other member can join', {
       url: url.href,
       error: describeError(error),
     });

@@ -8,7 +8,7 @@ import type { ReplicatedLog } from '../state/replicated-log.ts';
 import { type PeerTransport, REMOVED_STATUS } from './peer-transport.ts';
 import type { RestartGuard } from './restart-guard.ts';
 
-/** A snapshot beyond the quota of keys, their history and the regions of a large cluster. */
+/** More than the key quota, the key history and the regions of a large cluster need. */
 const SNAPSHOT_BYTES_MAX = 4 * 2 ** 30;
 
 export function registerPeerService(
@@ -21,7 +21,7 @@ export function registerPeerService(
     message: (bytes) => {
       const received = RaftMessages.decode(bytes);
       const [first] = received.messages;
-      if (!refuses(log, call, received.clusterId, first?.from ?? 0)) transport.take(call, received);
+      if (!rejectsSender(log, call, received.clusterId, first?.from ?? 0)) transport.take(call, received);
       else if (first !== undefined) guard.addressedByOtherCluster(first);
     },
     halfClosed: () => call.finish(),
@@ -44,7 +44,7 @@ export function registerPeerService(
   });
 }
 
-function refuses(log: ReplicatedLog, call: ServerCall, clusterId: bigint, from: number): boolean {
+function rejectsSender(log: ReplicatedLog, call: ServerCall, clusterId: bigint, from: number): boolean {
   const ours = readClusterId(log.state.kv) ?? 0n;
   if (clusterId !== 0n && ours !== 0n && clusterId !== ours) {
     call.finish(Status.INVALID_ARGUMENT, `this member belongs to cluster ${ours}, not ${clusterId}`);
@@ -70,7 +70,7 @@ class SnapshotReceiver implements StreamReceiver {
 
   message(bytes: Uint8Array): void {
     const { clusterId, data } = SnapshotChunk.decode(bytes);
-    if (this.#sizeBytes === 0 && refuses(this.#log, this.#call, clusterId, 0)) return;
+    if (this.#sizeBytes === 0 && rejectsSender(this.#log, this.#call, clusterId, 0)) return;
     this.#sizeBytes += data.length;
     if (this.#sizeBytes > SNAPSHOT_BYTES_MAX) this.#call.finish(Status.RESOURCE_EXHAUSTED, 'the snapshot is too large');
     else this.#chunks.push(data);

@@ -1,9 +1,9 @@
 /**
- * Raft's messages to other members: one stream to each, and one call for each snapshot. Raft repeats what matters, so nothing is kept
- * for a member that cannot be reached.
+ * Sends Raft messages to other members, with one stream per member and one call per snapshot. Messages for an
+ * unreachable member are dropped, because Raft retransmits.
  *
- * What answers a member goes back on its own stream: a heartbeat and its answer wake each side once, and keep one connection
- * alive instead of two. A stream that nobody uses ends with its connection.
+ * Responses travel back on the stream that the other member opened. A heartbeat and its response therefore wake each
+ * side once and keep one connection alive instead of two. An idle stream is closed with its connection.
  */
 import { describeError, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -18,13 +18,13 @@ export interface PeerTransportOptions {
   readonly channels: MemberChannels;
   readonly clock: Clock;
   readonly log: Logger;
-  /** The peer URL of a member by its id in raft; undefined when it is none. */
+  /** Returns the peer URL for a Raft ID, or undefined if there is no such member. */
   readonly urlOf: (raftId: number) => string | undefined;
-  /** Of this member. */
+  /** The peer URL of this member. */
   readonly ownUrl: string;
-  /** 0n while it is not known. */
+  /** Returns 0n until the cluster ID is known. */
   readonly clusterId: () => bigint;
-  /** A message of another member; its bytes belong to whoever takes it. */
+  /** Called with each incoming message. The callee owns its bytes. */
   readonly receive: (message: Message) => void;
   /** Returns the marks to attach to outgoing messages. */
   readonly marks: () => readonly Mark[];
@@ -32,18 +32,21 @@ export interface PeerTransportOptions {
   readonly onMarks: (marks: readonly Mark[]) => void;
   readonly onUnreachable: (raftId: number) => void;
   readonly onSnapshotSent: (raftId: number, delivered: boolean) => void;
-  /** Others say that this member was removed. */
+  /** Called when another member reports that this member was removed. */
   readonly onRemoved: () => void;
 }
 
-/** Unsent bytes to one member beyond which its messages are dropped: older than an election on any network. */
+/** Messages are dropped while more than this is buffered for a member. They would be stale on arrival anyway. */
 const BUFFER_BYTES_MAX = 64 << 20;
 const CHUNK_BYTES = 1 << 20;
-/** A member that was silent for so long may be gone without its connection's end: what it is told goes over a stream that is watched. */
+/**
+ * An incoming stream that has been idle for this long may be dead without having been closed. Messages then use an
+ * outgoing stream, which has keepalives.
+ */
 const ANSWER_MS = 1000;
-/** Between leader and followers something is said all the time. */
+/** An outgoing stream is closed after this idle time. Streams between the leader and followers are never idle. */
 const IDLE_MS = 10_000;
-/** The status with which a member turns away one that is none any more. */
+/** The status with which a member rejects messages from a removed member. */
 export const REMOVED_STATUS = Status.FAILED_PRECONDITION;
 
 interface OwnStream {
@@ -55,9 +58,11 @@ interface OwnStream {
 export class PeerTransport implements Transport {
   readonly #options: PeerTransportOptions;
   readonly #streams = new Map<number, OwnStream>();
-  /** The streams of other members. */
+  /** The streams that other members have opened, by Raft ID. */
   readonly #callers = new Map<number, { readonly call: ServerCall; heardMs: number }>();
-  /** Where members are as they say themselves: later than any list, and a new member has none yet. */
+  /**
+   * The URLs that members report themselves. They are newer than the member list, which a new member does not have yet.
+   */
   readonly #heardOf = new Map<number, string>();
   #closed = false;
 
@@ -86,12 +91,12 @@ export class PeerTransport implements Transport {
     return [...new Set(others.map((raftId) => this.#urlOf(raftId)))].filter((url) => url !== undefined);
   }
 
-  /** Where a member is reached. */
+  /** Records the peer URL of a member. */
   heard(from: number, url: string): void {
     if (this.#heardOf.get(from) !== url && URL.canParse(url)) this.#heardOf.set(from, url);
   }
 
-  /** Messages of a member over its stream. */
+  /** Handles messages from a stream that another member has opened. */
   take(call: ServerCall, received: RaftMessages): void {
     const { messages, senderUrl } = received;
     const from = messages[0]?.from ?? 0;
@@ -106,7 +111,7 @@ export class PeerTransport implements Transport {
   #receive({ messages, marks }: RaftMessages): void {
     this.#options.onMarks(marks);
     for (const message of messages) {
-      // Entries stay in memory for long; views would keep all that was received with them.
+      // Copy the data. Entries stay in memory for a long time, and a view would retain the whole receive buffer.
       for (const entry of message.entries) entry.data = entry.data.slice();
       this.#options.receive(message);
     }
@@ -140,7 +145,7 @@ export class PeerTransport implements Transport {
     return own;
   }
 
-  /** The next message opens another connection, which is sure to work. */
+  /** Closes an idle stream and its connection, so that the next message uses a fresh connection. */
   #leave(to: number): void {
     const own = this.#streams.get(to);
     this.#streams.delete(to);
@@ -159,7 +164,7 @@ export class PeerTransport implements Transport {
     const url = this.#urlOf(message.to);
     const bytes = RaftMessage.encode(message);
     try {
-      if (url === undefined || this.#closed) throw new Error('its address is not known');
+      if (url === undefined || this.#closed) throw new Error('the peer URL of the member is unknown');
       await new Promise<void>((resolve, reject) => {
         let position = 0;
         const push = (): void => {

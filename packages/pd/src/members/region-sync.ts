@@ -1,6 +1,6 @@
 /**
- * Keeps the regions of a member that does not lead as its leader knows them (services/region-sync-service.ts says how), so that it can
- * answer lookups, and knows all regions when it leads one day.
+ * Replicates the leader's regions to a follower, so that the follower can serve lookups and has all regions when it
+ * becomes the leader. See services/region-sync-service.ts for the protocol.
  */
 import type { Logger } from '@tessera/base';
 import type { ClientStream } from '@tessera/grpc';
@@ -24,21 +24,24 @@ export class RegionSync {
   #url: string | undefined;
   #stream: ClientStream<pdpb.SyncRegionRequestInit> | undefined;
   #isRunning = false;
-  /** While the leader tells everything: the regions that it has named, and how often it has named one. */
+  /** During a full sync, the IDs of the regions received so far. `#received` counts the region records. */
   #named: Set<number> | undefined;
-  #told = 0;
+  #received = 0;
 
   constructor(options: RegionSyncOptions) {
     this.#options = options;
     options.group.log.onLeadership(() => this.follow());
   }
 
-  /** The leader has spoken, and is heard on: what is known here is as new as can be. */
+  /** Whether the sync stream is open and has delivered a response, so that the local regions are current. */
   get isRunning(): boolean {
     return this.#isRunning;
   }
 
-  /** Turns to the leader, if it is another one. To be called now and then: streams end, and a new leader has yet to say where it is. */
+  /**
+   * Opens a stream to the leader, if that is another member. Call it periodically, because streams can break and a new
+   * leader may not have published its client URL yet.
+   */
   follow(): void {
     const { leader, self } = this.#options.group;
     const url = leader === undefined || leader.memberId === self.memberId ? undefined : leader.clientUrls[0];
@@ -78,23 +81,23 @@ export class RegionSync {
 
   #take({ regions, startIndex, ...lists }: pdpb.SyncRegionResponse): void {
     const { history, tree } = this.#options.regions;
-    if (startIndex === 0 && regions.length > 0) [this.#named, this.#told] = [new Set(), 0];
-    if (this.#named !== undefined && startIndex !== this.#told) this.#endOfAll(startIndex, this.#named);
+    if (startIndex === 0 && regions.length > 0) [this.#named, this.#received] = [new Set(), 0];
+    if (this.#named !== undefined && startIndex !== this.#received) this.#finishFullSync(startIndex, this.#named);
     if (this.#named === undefined) history.skipTo(startIndex);
     for (const [i, region] of regions.entries()) {
       this.#copy(region, lists, i);
       if (this.#named === undefined) history.record(region.id, tree.size);
       else this.#named.add(region.id);
     }
-    this.#told += regions.length;
+    this.#received += regions.length;
     this.#isRunning = true;
   }
 
-  /** What the leader has not named is no more. */
-  #endOfAll(index: number, named: ReadonlySet<number>): void {
+  /** Completes a full sync by removing the regions that the leader did not send. */
+  #finishFullSync(index: number, named: ReadonlySet<number>): void {
     const { regions, log } = this.#options;
     for (const { meta } of [...regions.tree.all()]) if (!named.has(meta.id)) regions.copyRemoval(meta.id);
-    log.info?.('the leader has told all regions', { regions: regions.tree.size });
+    log.info?.('completed a full region sync from the leader', { regions: regions.tree.size });
     this.#named = undefined;
     regions.history.restart(index);
   }
@@ -124,7 +127,7 @@ export class RegionSync {
         writtenKeys: stats?.keysWritten ?? 0,
         readKeys: stats?.keysRead ?? 0,
       },
-      // Keys of buckets are views of the message.
+      // Copy the buckets, because their keys are views into the message.
       buckets:
         buckets === undefined || buckets.regionId === 0
           ? undefined

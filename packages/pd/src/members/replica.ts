@@ -1,4 +1,4 @@
-/** This member's copy of the log, with the port at which the others reach it. */
+/** This member's replica of the Raft log, together with its peer port. */
 import { type Logger, must } from '@tessera/base';
 import { type Env, SpacePlaceholder } from '@tessera/env';
 import type * as pdpb from '@tessera/proto/pdpb';
@@ -42,16 +42,16 @@ export interface ReplicaOptions {
 
 export interface Replica {
   readonly durable: ReplicatedLog;
-  /** Without client URLs. */
+  /** This member's record, without client URLs. */
   readonly self: pdpb.MemberInit;
-  /** Undefined: nobody can reach this member. */
+  /** Undefined if the peer port is not open. */
   readonly peerUrl: string | undefined;
   /** Resolves with the reason if this member must exit: it has lost data, was removed, or duplicates another member. */
   readonly rejected: Promise<Error>;
   reject(error: Error): void;
 }
 
-/** How often a member without a leader asks whether it still is one. */
+/** The interval at which a member without a leader checks whether it was removed. */
 const REMOVAL_CHECK_MS = 2000;
 
 export async function openReplica(options: ReplicaOptions): Promise<Replica> {
@@ -167,7 +167,9 @@ async function openMarks(options: ReplicaOptions, start: LogStart, identity: Mem
   throw dataLossError(identity, evidence, !isAlone);
 }
 
-/** Nobody tells a member that it was removed when it did not hear so in time; it asks when it hears of no leader. */
+/**
+ * A member may miss its own removal, and is not notified later. It therefore polls the others while it has no leader.
+ */
 function watchForRemoval(
   log: ReplicatedLog,
   channels: MemberChannels,

@@ -1,4 +1,4 @@
-/** Unsafe recovery over the real cluster. */
+/** Connects unsafe recovery to the cluster state. */
 import { type Logger, latin1 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -31,7 +31,7 @@ export function openRecovery({ cluster, clock, ids, log }: RecoveryParts): Unsaf
       await stores.becomeTombstone(id);
     },
     takeId: () => ids.take(),
-    // Those that were there have a later epoch, and would keep the new one out of the tree.
+    // Drop the overlapping regions. Their epochs are newer, so the tree would reject the new region.
     created: ({ startKey = new Uint8Array(0), endKey = new Uint8Array(0) }) => {
       const span = { start: latin1(startKey), end: endKey.length === 0 ? undefined : latin1(endKey) };
       for (const old of [...regions.tree.all()]) {

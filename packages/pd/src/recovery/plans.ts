@@ -1,4 +1,7 @@
-/** The next step of a recovery: what each store that is left shall do, as far as the last reports tell. Undefined: nothing of this kind. */
+/**
+ * Computes the next recovery step for each surviving store from the latest reports. A function returns undefined if its
+ * kind of step is not needed.
+ */
 import { fromLatin1 } from '@tessera/base';
 import { PeerRole, type RegionInit } from '@tessera/proto/metapb';
 import type { RecoveryPlanInit } from '@tessera/proto/pdpb';
@@ -6,11 +9,14 @@ import { type KeySpan, type Survey, spanOf, spansMeet } from './survey.ts';
 
 export interface Plans {
   readonly byStore: ReadonlyMap<number, RecoveryPlanInit>;
-  /** For people, by store. */
+  /** Human-readable descriptions of the actions, by store. */
   readonly actions: Readonly<Record<string, readonly string[]>>;
 }
 
-/** A peer on TiFlash that has most of a region's log can not lead it, and would not bear with a leader that has less: it ends. */
+/**
+ * Tombstones a TiFlash peer that has the most complete log of a region. It cannot become the leader, and it would
+ * conflict with a leader that has a shorter log.
+ */
 export function endLearners(survey: Survey, neverLead: ReadonlySet<number>): Plans | undefined {
   const byStore = new Map<number, { readonly tombstones: number[] }>();
   for (const { region } of survey.newest) {
@@ -20,13 +26,13 @@ export function endLearners(survey: Survey, neverLead: ReadonlySet<number>): Pla
     byStore.set(best.storeId, plan);
     plan.tombstones.push(region.id);
   }
-  const told = [...byStore].map(
+  const described = [...byStore].map(
     ([id, { tombstones }]) => [id, [`tombstone the peers of regions: ${tombstones.join(', ')}`]] as const,
   );
-  return byStore.size === 0 ? undefined : { byStore, actions: actionsOf(told) };
+  return byStore.size === 0 ? undefined : { byStore, actions: actionsOf(described) };
 }
 
-/** Regions without a quorum get a leader that does without it. */
+/** Chooses a force leader for each region without a quorum. */
 export function forceLeaders(survey: Survey, stores: readonly number[], mergesOnly: boolean): Plans | undefined {
   const wanted = new Map<number, { readonly regions: number[]; readonly failed: Set<number> }>();
   for (const { region, report } of survey.newest) {
@@ -40,35 +46,37 @@ export function forceLeaders(survey: Survey, stores: readonly number[], mergesOn
     wanted.set(leader.storeId, own);
   }
   if (wanted.size === 0) return undefined;
-  // Also for stores without one: a plan that has no such part would end the leaders that they have.
+  // Send a `forceLeader` part to every store, because a plan without one would make a store exit force leadership.
   const byStore = new Map<number, RecoveryPlanInit>();
   for (const id of stores) {
     const { regions = [], failed = [] } = wanted.get(id) ?? {};
     byStore.set(id, { forceLeader: { enterForceLeaders: regions, failedStores: [...failed] } });
   }
-  const told = [...wanted].map(
+  const described = [...wanted].map(
     ([id, { regions }]) => [id, [`force leader on regions: ${regions.join(', ')}`]] as const,
   );
-  return { byStore, actions: actionsOf(told) };
+  return { byStore, actions: actionsOf(described) };
 }
 
-/** Leaders of that kind make the lost voters learners; peers of ranges that newer regions have end. */
+/**
+ * Makes force leaders demote the lost voters, and tombstones the peers of regions that newer regions have superseded.
+ */
 export function demotions(survey: Survey): Plans | undefined {
   const byStore = new Map<
     number,
     { demotes: NonNullable<RecoveryPlanInit['demotes']>[number][]; tombstones: number[] }
   >();
-  const told = new Map<number, string[]>();
+  const described = new Map<number, string[]>();
   const planOf = (storeId: number, text: string) => {
     const plan = byStore.get(storeId) ?? { demotes: [], tombstones: [] };
     byStore.set(storeId, plan);
-    told.set(storeId, [...(told.get(storeId) ?? []), text]);
+    described.set(storeId, [...(described.get(storeId) ?? []), text]);
     return plan;
   };
   for (const { region } of survey.newest) {
     const leader = survey.hasQuorum(region) ? undefined : survey.forcedLeader(region.id);
     if (leader === undefined) continue;
-    // Where the end of a joint state is enough, nobody is demoted.
+    // No demotion is needed if leaving the joint state restores the quorum.
     const failedVoters = survey.hasQuorum(leader.region, true) ? [] : survey.lostMembers(leader.region);
     const text = `region ${region.id} demotes peers ${failedVoters.map(({ id, storeId }) => `${id} on store ${storeId}`).join(', ')}`;
     planOf(leader.storeId, text).demotes.push({ regionId: region.id, failedVoters });
@@ -81,10 +89,10 @@ export function demotions(survey: Survey): Plans | undefined {
       planOf(storeId, `tombstone the peer of region ${regionId}`).tombstones.push(regionId);
     }
   }
-  return byStore.size === 0 ? undefined : { byStore, actions: actionsOf([...told]) };
+  return byStore.size === 0 ? undefined : { byStore, actions: actionsOf([...described]) };
 }
 
-/** Ranges of which nobody has anything. */
+/** Returns the key ranges that no surviving region covers. */
 export function holesOf(survey: Survey): (KeySpan & { readonly storeId: number })[] {
   const holes: (KeySpan & { storeId: number })[] = [];
   let end: string | undefined = '';
@@ -99,35 +107,38 @@ export function holesOf(survey: Survey): (KeySpan & { readonly storeId: number }
   return holes;
 }
 
-/** A text when a hole is none, because a peer has some of its range. */
+/** Returns an error message if a surviving peer has keys in one of the holes. */
 export function overlapOf(survey: Survey, holes: readonly KeySpan[]): string | undefined {
   for (const [id, peers] of survey.peers) {
     for (const { region, storeId } of peers) {
       if (region.peers.length === 0) continue;
       const span = spanOf(region);
       if (holes.some((hole) => spansMeet(hole, span))) {
-        return `the peer of region ${id} on store ${storeId} has keys where a new empty region is to be`;
+        return `the peer of region ${id} on store ${storeId} has keys in the range of a new empty region`;
       }
     }
   }
   return undefined;
 }
 
-/** `stores`: those that may lead, of which there must be one. `takeId` gives a new id, or undefined when there is none yet. */
+/**
+ * Creates an empty region for each hole. `stores` lists the stores that can lead and must not be empty. `takeId`
+ * returns a new ID, or undefined if none is available yet.
+ */
 export function emptyRegions(
   holes: readonly (KeySpan & { readonly storeId: number })[],
   stores: readonly number[],
   takeId: () => number | undefined,
 ): (Plans & { readonly regions: readonly RegionInit[] }) | 'no ids yet' {
   const byStore = new Map<number, { creates: RegionInit[] }>();
-  const told = new Map<number, string[]>();
+  const described = new Map<number, string[]>();
   const regions: RegionInit[] = [];
   for (const [i, hole] of holes.entries()) {
     const [id, peerId] = [takeId(), takeId()];
     if (id === undefined || peerId === undefined) return 'no ids yet';
     const storeId = stores.includes(hole.storeId) ? hole.storeId : (stores[i % stores.length] as number);
     const region: RegionInit = {
-      ...{ id, startKey: fromLatin1(hole.start), endKey: fromLatin1(hole.end ?? '') },
+      id, startKey: fromLatin1(hole.start), endKey: fromLatin1(hole.end ?? ''),
       regionEpoch: { confVer: 1, version: 1 },
       peers: [{ id: peerId, storeId, role: PeerRole.Voter }],
     };
@@ -135,9 +146,9 @@ export function emptyRegions(
     const plan = byStore.get(storeId) ?? { creates: [] };
     plan.creates.push(region);
     byStore.set(storeId, plan);
-    told.set(storeId, [...(told.get(storeId) ?? []), `create region ${id}: ${hexOf(hole)}`]);
+    described.set(storeId, [...(described.get(storeId) ?? []), `create region ${id}: ${hexOf(hole)}`]);
   }
-  return { byStore, regions, actions: actionsOf([...told]) };
+  return { byStore, regions, actions: actionsOf([...described]) };
 }
 
 function hexOf({ start, end }: KeySpan): string {
@@ -145,6 +156,6 @@ function hexOf({ start, end }: KeySpan): string {
   return `[${hex(start)}, ${end === undefined ? 'end' : hex(end)})`;
 }
 
-function actionsOf(told: readonly (readonly [storeId: number, texts: readonly string[]])[]): Plans['actions'] {
-  return Object.fromEntries(told.map(([id, texts]) => [`store ${id}`, texts]));
+function actionsOf(described: readonly (readonly [storeId: number, texts: readonly string[]])[]): Plans['actions'] {
+  return Object.fromEntries(described.map(([id, texts]) => [`store ${id}`, texts]));
 }

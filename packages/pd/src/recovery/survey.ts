@@ -1,18 +1,18 @@
-/** What the stores that are left have of each region, when others are lost with their data. */
+/** Summarizes the replicas on the surviving stores after other stores were permanently lost. */
 import { latin1 } from '@tessera/base';
 import { type Peer, PeerRole, type Region } from '@tessera/proto/metapb';
 import type { PeerReport, StoreReport } from '@tessera/proto/pdpb';
 import { hasQuorumWithout } from '@tessera/raft';
 import { epochOf } from '../cluster/region-info.ts';
 
-/** A peer, and what it says of its region. */
+/** A surviving peer and its report. */
 export interface Survivor {
   readonly storeId: number;
   readonly report: PeerReport;
   readonly region: Region;
 }
 
-/** Latin1; `end` undefined is the end of the key space. */
+/** A range of latin1 keys. An undefined `end` is the end of the key space. */
 export interface KeySpan {
   readonly start: string;
   readonly end: string | undefined;
@@ -27,9 +27,9 @@ export function spansMeet(a: KeySpan, b: KeySpan): boolean {
 }
 
 export class Survey {
-  /** By region. */
+  /** The surviving peers by region ID. */
   readonly peers = new Map<number, Survivor[]>();
-  /** Of each range the newest region that somebody has, in the order of their keys. */
+  /** The newest surviving region for each range, in key order. */
   readonly newest: readonly Survivor[];
   readonly #isLost: (storeId: number) => boolean;
 
@@ -48,7 +48,10 @@ export class Survey {
     this.newest = newestOf([...this.peers.values()]);
   }
 
-  /** Whether members that are left can elect a leader; `incoming`: as far as the voters count that stay after a joint state. */
+  /**
+   * Returns whether the surviving peers can elect a leader. With `incoming`, only the voters that remain after a joint
+   * state count.
+   */
   hasQuorum({ peers }: Region, incoming = false): boolean {
     return hasQuorumWithout(peers, ({ storeId }) => this.#isLost(storeId), incoming);
   }
@@ -61,7 +64,7 @@ export class Survey {
     return this.peers.get(regionId)?.find(({ report }) => report.isForceLeader);
   }
 
-  /** Who has most of the region's log: nobody who voted could have elected another. */
+  /** Returns the peer with the most complete log, the one that Raft's voting rules would elect. */
   bestLeader(regionId: number): Survivor | undefined {
     let best: Survivor | undefined;
     for (const one of this.peers.get(regionId) ?? []) if (best === undefined || isAhead(one, best)) best = one;
@@ -69,11 +72,11 @@ export class Survey {
   }
 }
 
-/** The newest of each region; of those that overlap the one with the later epoch. */
+/** Picks the newest version of each region and, among overlapping regions, the one with the newer epoch. */
 function newestOf(regions: readonly (readonly Survivor[])[]): Survivor[] {
   const candidates = regions
     .map((peers) => peers.reduce((a, b) => (byEpoch(a.region, b.region) < 0 ? b : a)))
-    // One that waits for its first snapshot knows nothing.
+    // A peer that is waiting for its first snapshot has no region metadata.
     .filter(({ region }) => region.peers.length > 0)
     .sort((a, b) => byEpoch(b.region, a.region) || a.region.id - b.region.id);
   const taken: { readonly span: KeySpan; readonly survivor: Survivor }[] = [];
@@ -103,7 +106,7 @@ function isAhead(a: Survivor, b: Survivor): boolean {
   return at >= 0 && (one[at] as number) > (other[at] as number);
 }
 
-/** What decides, the most important first. */
+/** Returns the criteria for choosing a leader, most significant first. */
 function ranksOf({ storeId, report, region }: Survivor): readonly number[] {
   const { raftState, appliedIndex } = report;
   const last = raftState?.lastIndex ?? 0;

@@ -9,7 +9,7 @@ import { UnsafeRecovery } from './unsafe-recovery.ts';
 class Model {
   nowMs = 0;
   readonly stores = [1, 2, 3].map((id) => ({
-    ...{ id, state: StoreState.Up as StoreState, mayLive: id === 1, neverLeads: false },
+    id, state: StoreState.Up as StoreState, mayLive: id === 1, neverLeads: false,
   }));
   readonly peers = new Map<number, Map<number, PeerReportInit>>([1, 2, 3].map((id) => [id, new Map()]));
   readonly created: RegionInit[] = [];

@@ -1,12 +1,15 @@
 /**
- * Brings regions back that lost their quorum with stores that will never return. What only those stores had is lost; hence the name, which
- * is TiKV's. A state machine over the heartbeats of the stores that are left:
+ * Recovers regions that have lost their quorum because stores failed permanently. Data that only those stores had is
+ * lost, which is why TiKV calls this unsafe recovery. It is a state machine driven by the heartbeats of the surviving
+ * stores:
  *
- *   collect reports -> force leaders -> demote lost voters -> create empty regions -> leaders as usual -> finished
- *                         ^    each step is a plan for every store, and is over when all of them have reported    |
- *                         +---------------------- what is still missing is read off the last reports -------------+
+ *    collect reports -> force leaders -> demote lost voters -> create empty regions -> exit force leader -> finished
  *
- * Its state is in memory: when PD's leader changes, people begin anew, and what was done stays done.
+ * Each step sends a plan to every store, and ends when all of them have reported. The next step is derived from those
+ * reports, so a stage can be skipped or repeated.
+ *
+ * The state is in memory. If the PD leader changes, the operator starts the recovery again, and completed steps remain
+ * in effect.
  */
 import type { Logger } from '@tessera/base';
 import { type RegionInit, StoreState } from '@tessera/proto/metapb';
@@ -35,26 +38,26 @@ export interface RecoveryPorts {
     readonly id: number;
     readonly state: StoreState;
     readonly mayLive: boolean;
-    /** TiFlash only learns. */
+    /** True for TiFlash, which has only learners. */
     readonly neverLeads?: boolean;
   }[];
-  /** Takes a lost store out of the cluster for good. */
+  /** Permanently removes a failed store from the cluster. */
   bury(storeId: number): Promise<void>;
   takeId(): number | undefined;
-  /** Regions that begin anew in this range: what was known of it is no more. */
+  /** Called for each new empty region. PD must discard the regions that it knew in that range. */
   created(region: RegionInit): void;
 }
 
 export interface RecoveryOptions {
-  /** Undefined: every store that PD does not know. */
+  /** If undefined, every store that PD does not know counts as failed. */
   readonly failedStores: readonly number[] | undefined;
   readonly timeoutMs: number;
-  /** After it a store gets its plan again. */
+  /** The time after which a plan is sent again to a store that has not reported. */
   readonly planTimeoutMs: number;
   readonly allowOverlap: boolean;
 }
 
-/** One line of what `show` answers, as TiKV PD has it. */
+/** One entry in the output of `show`, in TiKV PD's format. */
 export interface StageOutput {
   readonly info: string;
   readonly time: string;
@@ -74,9 +77,9 @@ export class UnsafeRecovery {
   #output: StageOutput[] = [];
   #plans: Plans = NO_PLANS;
   #error: string | undefined;
-  /** Of each store that is left: what it has reported in this step. */
+  /** The report of each surviving store in the current step. */
   #reports = new Map<number, StoreReport | undefined>();
-  /** When a store that has not reported gets its plan again. */
+  /** For each store that has not reported, the time at which its plan is sent again. */
   readonly #expiresMs = new Map<number, number>();
   readonly #created: number[] = [];
 
@@ -84,12 +87,12 @@ export class UnsafeRecovery {
     this.#ports = ports;
   }
 
-  /** Nothing may be moved, split or merged meanwhile. */
+  /** No region may be moved, split or merged while this is true. */
   get isRunning(): boolean {
     return this.#stage !== 'idle' && this.#stage !== 'finished' && this.#stage !== 'failed';
   }
 
-  /** Why not, or undefined when it has begun. */
+  /** Starts a recovery. Returns undefined on success, or an error message. */
   async start(options: RecoveryOptions): Promise<string | undefined> {
     if (this.isRunning) return 'unsafe recovery is running';
     const failed = options.failedStores ?? [];
@@ -120,7 +123,7 @@ export class UnsafeRecovery {
     return undefined;
   }
 
-  /** Ends it as well as possible: stores that have a plan may carry it out. */
+  /** Aborts on a best-effort basis. Stores that have already received a plan may still execute it. */
   abort(): string | undefined {
     if (!this.isRunning) return 'invalid input no ongoing unsafe recovery';
     this.#fail('aborted by operator');
@@ -133,7 +136,7 @@ export class UnsafeRecovery {
     return this.isRunning ? [...this.#output, this.#progress()] : this.#output;
   }
 
-  /** A store that is left said so, and maybe what it has. Answers its plan, if it is to get one now. */
+  /** Handles a store heartbeat and its optional report. Returns the store's plan if one is due. */
   heartbeat(storeId: number, report: StoreReport | undefined): RecoveryPlanInit | undefined {
     if (!this.isRunning) return undefined;
     this.#checkTime();
@@ -148,7 +151,7 @@ export class UnsafeRecovery {
     return { ...this.#plans.byStore.get(storeId), step: this.#step };
   }
 
-  /** All have reported: the most urgent of what is still wrong comes next. */
+  /** Starts the most urgent remaining step after all stores have reported. */
   #next(): void {
     const reports = this.#reports as Map<number, StoreReport>;
     const failed = this.#options?.failedStores;
@@ -164,7 +167,7 @@ export class UnsafeRecovery {
     this.#enter(this.#error === undefined ? 'finished' : 'failed', NO_PLANS, details);
   }
 
-  /** False: nothing is wrong any more. */
+  /** Starts the next repair step. Returns false if there is nothing left to repair. */
   #repair(survey: Survey, stores: readonly number[]): boolean {
     const known = this.#ports.stores();
     const neverLead = new Set(known.filter(({ neverLeads }) => neverLeads === true).map(({ id }) => id));
@@ -196,7 +199,7 @@ export class UnsafeRecovery {
       return;
     }
     const made = emptyRegions(holes, stores, this.#ports.takeId);
-    // The next heartbeat finds them.
+    // Try again at the next heartbeat.
     if (made === 'no ids yet') return;
     for (const region of made.regions) {
       this.#ports.created(region);
@@ -225,11 +228,14 @@ export class UnsafeRecovery {
     this.#ports.log.warn?.(info, { actions, details });
     for (const id of this.#reports.keys()) this.#reports.set(id, undefined);
     this.#expiresMs.clear();
-    // A leader of PD that comes later counts on from there.
+    // Derive the step number from the wall clock, so that it keeps increasing across PD leader changes.
     this.#step = Math.max(this.#step + 1, Math.floor(this.#ports.wallMs()));
   }
 
-  /** The first time leaders that do without a quorum are ended; after that it is over at once, and they end by themselves. */
+  /**
+   * The first failure makes the stores exit force leadership. A failure during that stage ends the recovery
+   * immediately, and the remaining force leaders expire automatically.
+   */
   #fail(reason: string): void {
     const isSecond = this.#stage === 'exit force leader';
     this.#error ??= reason;
@@ -240,7 +246,7 @@ export class UnsafeRecovery {
   }
 
   #checkTime(): void {
-    if (this.isRunning && this.#ports.nowMs() > this.#deadlineMs) this.#fail('it took longer than its timeout');
+    if (this.isRunning && this.#ports.nowMs() > this.#deadlineMs) this.#fail('the recovery timed out');
   }
 
   #progress(): StageOutput {

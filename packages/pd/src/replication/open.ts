@@ -1,4 +1,4 @@
-/** Replication modes over the real cluster. */
+/** Connects the replication modes to the cluster state. */
 import type { Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -24,7 +24,7 @@ export interface ReplicationParts {
 export function openReplication(parts: ReplicationParts, scope: Scope): ReplicationModes {
   const { storage, keys, clock, log, cluster, ids, rules, config } = parts;
   const modes = new ReplicationModes({
-    ...{ storage, clock, config, key: keys.replicationMode('dr-auto-sync') },
+    storage, clock, config, key: keys.replicationMode('dr-auto-sync'),
     log: log.child({ name: 'replication-mode' }),
     allocateId: () => ids.allocate(1),
     stores: () => cluster.stores.views(),

@@ -1,15 +1,16 @@
 /**
- * Two data centres as one cluster (DR auto-sync): stores answer a write when both have it, and go on with one while the other is away.
+ * DR auto-sync, for a cluster that spans two data centers. Stores acknowledge a write when both data centers have it,
+ * and continue with the primary alone while the DR data center is down.
  *
- *            DR down                all its stores obey
- *     sync ----------> async_wait ------------------------> async
- *      ^  <----------  (list of stores changed: again)       |
- *      |     DR up                                           | DR up
- *      +------------------------ sync_recover <--------------+
- *        all regions have caught up          (DR down: async)
+ *             DR down          all primary stores confirm
+ *      sync ----------> async_wait ------------------------> async
+ *       ^  <----------  (repeats if the store list changes)   |
+ *       |     DR up                                           | DR up
+ *       +------------------------ sync_recover <--------------+
+ *         all regions have caught up          (DR down: async)
  *
- * Each state has an id that grows. It is durable before any store hears of it, so two leaders of PD never mean different things by it.
- * Behaves as TiKV PD's `pkg/replication`.
+ * Each state has an increasing ID. The state is persisted before any store receives it, so two PD leaders never use one
+ * ID for different states. The behavior follows TiKV PD's `pkg/replication`.
  */
 import { describeError, fromUtf8, type Logger } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -24,16 +25,16 @@ import type { PdStorage } from '../state/pd-storage.ts';
 const STATES = ['sync', 'async_wait', 'async', 'sync_recover'] as const;
 type State = (typeof STATES)[number];
 const DR_MODE = 'dr-auto-sync';
-/** After a start stores have so much time to report, before anybody is taken for dead. */
+/** After startup, stores have this long to send a heartbeat before they can be considered down. */
 const GRACE_MS = 60_000;
 const WAIT_SYNC_SECONDS = 60;
 
-/** As TiKV PD keeps it. */
+/** The persisted state, in TiKV PD's format. */
 interface Saved {
   readonly state: State;
   readonly state_id: number;
   readonly async_start?: string;
-  /** The same for us: unix time. */
+  /** `async_start` in Unix milliseconds. TiKV PD does not have this field. */
   readonly async_start_ms?: number;
   readonly recover_start?: string;
   readonly available_stores?: readonly number[];
@@ -41,13 +42,13 @@ interface Saved {
 
 export interface ReplicationPorts {
   readonly storage: PdStorage;
-  /** Where the state is kept. */
+  /** The key under which the state is stored. */
   readonly key: string;
   readonly clock: Clock;
   readonly log: Logger;
   config(): PdConfig;
   allocateId(): Promise<number>;
-  /** Without tombstones, by id. */
+  /** Returns the stores that are not tombstones, sorted by ID. */
   stores(): readonly StoreView[];
   rules(): readonly Rule[];
   readonly regions: Pick<RegionTree, 'size' | 'all'>;
@@ -56,14 +57,14 @@ export interface ReplicationPorts {
 export class ReplicationModes {
   readonly #ports: ReplicationPorts;
   readonly #startedMs: number;
-  /** In force; undefined: a majority decides. */
+  /** The current state. Undefined in majority mode. */
   #saved: Saved | undefined;
   #switching = false;
-  /** Looks at the state. */
+  /** The number of state checks, for metrics. */
   ticks = 0;
-  /** What stores said last. */
+  /** The last status that each store reported. */
   readonly #stores = new Map<number, pb.StoreDRAutoSyncStatusInit>();
-  /** Regions whose members in both data centres have caught up in the present state. */
+  /** The regions whose peers in both data centers have caught up in the current state. */
   readonly #synced = new Set<number>();
 
   constructor(ports: ReplicationPorts) {
@@ -82,7 +83,7 @@ export class ReplicationModes {
     );
   }
 
-  /** What stores are told. */
+  /** The status that is sent to stores. */
   get status(): pb.ReplicationStatusInit {
     const saved = this.#saved;
     if (saved === undefined) return { mode: pb.ReplicationMode.MAJORITY };
@@ -104,7 +105,7 @@ export class ReplicationModes {
     return pauses && this.#saved !== undefined && this.#saved.state !== 'sync';
   }
 
-  /** As Go prints {@link status}. */
+  /** {@link status} in Go's protobuf text format. */
   get text(): string {
     const saved = this.#saved;
     if (saved === undefined) return '';
@@ -116,7 +117,7 @@ export class ReplicationModes {
     return `mode:DR_AUTO_SYNC dr_auto_sync:<label_key:${labelKey} ${state}state_id:${saved.state_id} ${hint}${stores}${pauses}> `;
   }
 
-  /** `GET /replication_mode/status`. */
+  /** Returns the response of `GET /replication_mode/status`. */
   json(): Record<string, unknown> {
     const saved = this.#saved;
     if (saved === undefined) {
@@ -130,7 +131,7 @@ export class ReplicationModes {
       mode: DR_MODE,
       [DR_MODE]: {
         label_key: this.#ports.config()['replication-mode.dr-auto-sync.label-key'],
-        ...{ state: saved.state, state_id: saved.state_id, acid_consistent: !isRecovering },
+        state: saved.state, state_id: saved.state_id, acid_consistent: !isRecovering,
         ...(isRecovering && progress),
       },
     };
@@ -148,19 +149,19 @@ export class ReplicationModes {
     else this.#synced.delete(regionId);
   }
 
-  /** Of a region, as TiKV PD shows it; undefined while a majority decides. */
+  /** Returns the replication status of a region in TiKV PD's format, or undefined in majority mode. */
   regionJson(regionId: number): Record<string, unknown> | undefined {
     if (this.#saved === undefined) return undefined;
     const state = this.#synced.has(regionId) ? 'INTEGRITY_OVER_LABEL' : 'SIMPLE_MAJORITY';
     return { state, state_id: this.#saved.state_id };
   }
 
-  /** How often to call {@link tick}. */
+  /** The interval at which to call {@link tick}. */
   get intervalMs(): number {
     return this.#wantsDr ? 500 : 2000;
   }
 
-  /** Never rejects. */
+  /** Performs a state transition if one is due. Never rejects. */
   async tick(): Promise<void> {
     if (this.#switching) return;
     if (!this.#wantsDr) {
@@ -177,15 +178,15 @@ export class ReplicationModes {
       await storage.write([{ key, value: JSON.stringify(saved) }]);
       this.#saved = saved;
       this.#synced.clear();
-      log.info?.('replication state', { ...saved });
+      log.info?.('changed the replication state', { ...saved });
     } catch (error) {
-      log.warn?.('replication state not changed', { wanted: next.state, error: describeError(error) });
+      log.warn?.('failed to change the replication state', { wanted: next.state, error: describeError(error) });
     } finally {
       this.#switching = false;
     }
   }
 
-  /** A cluster that begins like this has nothing to catch up with. */
+  /** Returns the initial state. A new cluster has no data to catch up on, so it starts in sync. */
   #first(): Omit<Saved, 'state_id'> {
     return this.#ports.regions.size > 1 ? this.#recover() : { state: 'sync' };
   }
@@ -205,17 +206,17 @@ export class ReplicationModes {
     const isSame = sameIds(saved.available_stores ?? [], primary);
     switch (saved.state) {
       case 'sync':
-        // Without a majority nothing would be won.
+        // Without a majority, switching to async would not restore availability.
         return !canSync && hasMajority ? { state: 'async_wait', available_stores: primary } : undefined;
       case 'async_wait':
         if (canSync) return { state: 'sync' };
         if (!isSame) return { state: 'async_wait', available_stores: primary };
-        return this.#allObey(saved, primary) ? this.#async(primary) : undefined;
+        return this.#allConfirmed(saved, primary) ? this.#async(primary) : undefined;
       case 'async': {
         const aloneMs = clock.wallMs() - (saved.async_start_ms ?? 0);
         const waitMs = this.#ports.config()['replication-mode.dr-auto-sync.wait-recover-timeout'];
         if (canSync && aloneMs > waitMs) return this.#recover();
-        return !isSame && this.#allObey(saved, primary) ? this.#async(primary, saved.async_start_ms) : undefined;
+        return !isSame && this.#allConfirmed(saved, primary) ? this.#async(primary, saved.async_start_ms) : undefined;
       }
       default:
         if (!canSync && hasMajority) return this.#async(primary);
@@ -223,23 +224,23 @@ export class ReplicationModes {
     }
   }
 
-  #allObey({ state, state_id: stateId }: Saved, storeIds: readonly number[]): boolean {
+  #allConfirmed({ state, state_id: stateId }: Saved, storeIds: readonly number[]): boolean {
     return storeIds.every((id) => {
-      const said = this.#stores.get(id);
-      return said?.stateId === stateId && said.state === STATES.indexOf(state);
+      const reported = this.#stores.get(id);
+      return reported?.stateId === stateId && reported.state === STATES.indexOf(state);
     });
   }
 
   #allSynced(): boolean {
     const { regions } = this.#ports;
-    // Regions that were merged away are in the set until somebody looks.
+    // The set may still contain regions that have been merged. They are removed below.
     if (regions.size === 0 || this.#synced.size < regions.size) return false;
     const there = new Set(Array.from(regions.all(), ({ meta }) => meta.id));
     for (const id of this.#synced) if (!there.has(id)) this.#synced.delete(id);
     return this.#synced.size === there.size;
   }
 
-  /** Who is up, and what that is enough for. */
+  /** Determines which stores are up, and whether they are enough for synchronous replication and for a majority. */
   #survey(): { readonly primary: readonly number[]; readonly canSync: boolean; readonly hasMajority: boolean } {
     const config = this.#ports.config();
     const labelKey = config['replication-mode.dr-auto-sync.label-key'];
@@ -254,11 +255,11 @@ export class ReplicationModes {
     let primaryHasVoter = false;
     let drHasVoter = false;
     for (const rule of this.#ports.rules()) {
-      // Rules for a part of the keys say nothing about the others.
+      // Skip learner rules and rules that cover only part of the key space.
       if (rule.startKey !== '' || rule.endKey !== undefined || rule.role === 'learner') continue;
       voters += rule.count;
-      const inPrimary = votersSurely(rule, primary, isUp);
-      const inDr = votersSurely(rule, dr, isUp);
+      const inPrimary = minVotersUp(rule, primary, isUp);
+      const inDr = minVotersUp(rule, dr, isUp);
       primaryHasVoter ||= inPrimary > 0;
       drHasVoter ||= inDr > 0;
       votersUp += Math.min(rule.count, inPrimary + inDr);
@@ -271,8 +272,8 @@ export class ReplicationModes {
   }
 }
 
-/** How many voters of the rule are up there, wherever its peers are: those that are down may have taken as many as there are of them. */
-function votersSurely(rule: Rule, stores: readonly StoreView[], isUp: (store: StoreView) => boolean): number {
+/** Returns a lower bound on the rule's voters that are up among `stores`, assuming that each down store holds one. */
+function minVotersUp(rule: Rule, stores: readonly StoreView[], isUp: (store: StoreView) => boolean): number {
   const fitting = stores.filter((store) => mismatch(store, rule.labelConstraints) === undefined);
   const up = fitting.filter(isUp).length;
   return Math.min(up, Math.max(0, rule.count - (fitting.length - up)));

@@ -1,6 +1,7 @@
 /**
- * `DR_STATE`, a file that every member keeps in its data directory, as TiKV PD's do: when a data centre is lost with the majority of the members,
- * what is left can still be read, and says whether the other one had all that was answered.
+ * The `DR_STATE` file, which every member keeps in its data directory, as in TiKV PD. If a data center is lost together
+ * with a majority of the PD members, the file on a surviving member shows whether the remaining data center has all
+ * acknowledged writes.
  */
 import { describeError, fromUtf8, type Logger, utf8 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
@@ -12,9 +13,9 @@ export interface StateFileOptions {
   readonly disk: Disk;
   readonly log: Logger;
   readonly directory: string;
-  /** Of this member, whoever leads. */
+  /** The local key-value store of this member. */
   readonly kv: MvccKv;
-  /** Under which the leader keeps the state. */
+  /** The key under which the leader stores the state. */
   readonly key: string;
 }
 
@@ -27,7 +28,7 @@ export class StateFile {
     this.#options = options;
   }
 
-  /** Writes the file when the state has changed. Never rejects: the next call tries again. */
+  /** Writes the file if the state has changed. Never rejects; the next call retries a failed write. */
   async refresh(): Promise<void> {
     const { kv, key, log } = this.#options;
     const value = kv.get(key)?.value;
@@ -42,7 +43,7 @@ export class StateFile {
       await this.#write(utf8(JSON.stringify(state)));
       this.#written = state.state_id;
     } catch (error) {
-      log.warn?.('DR_STATE not written', { error: describeError(error) });
+      log.warn?.('failed to write DR_STATE', { error: describeError(error) });
     } finally {
       this.#writing = false;
     }

@@ -1,6 +1,6 @@
 /**
- * What clients that obey resource groups go by: what a request costs, how long they wait for request units. They read it at TiKV PD's key and hear of
- * changes there, so this is only kept and shown.
+ * The config of client-side resource control: the cost of requests, and how long clients wait for request units.
+ * Clients read and watch it under TiKV PD's key, so PD only stores and displays it.
  */
 import { fromUtf8, parseDurationMs } from '@tessera/base';
 import { goDuration } from '../config/config.ts';
@@ -11,7 +11,7 @@ const KEY = 'resource_group/controller';
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** As clients have them without being told; `resource-control.*` of stores goes by the same costs. */
+/** The defaults that clients assume. The `resource-control.*` settings of stores use the same costs. */
 const DEFAULTS = {
   'degraded-mode-wait-duration': '0s',
   'ltb-max-wait-duration': '30s',
@@ -36,7 +36,7 @@ export function controllerConfig(storage: PdStorage): Json {
   return { ...DEFAULTS, ...rest, 'request-unit': { ...DEFAULTS['request-unit'], ...units } };
 }
 
-/** By name, with or without the section. Rejects with {@link ResourceGroupError}. */
+/** Changes settings by name, with or without the section prefix. Rejects with {@link ResourceGroupError}. */
 export async function changeControllerConfig(storage: PdStorage, changes: Json): Promise<void> {
   await storage.change(async () => {
     const config: Record<string, unknown> = { ...controllerConfig(storage) };
@@ -53,7 +53,7 @@ export async function changeControllerConfig(storage: PdStorage, changes: Json):
 }
 
 function costOf(name: string, value: unknown): number {
-  if (typeof value !== 'number' || !(value >= 0)) throw new ResourceGroupError(`${name} must be a number from 0 on`);
+  if (typeof value !== 'number' || !(value >= 0)) throw new ResourceGroupError(`${name} must be a non-negative number`);
   return value;
 }
 

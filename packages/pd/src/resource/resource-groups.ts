@@ -1,6 +1,7 @@
 /**
- * Resource groups: each has so many request units a second, which clients fetch before they send requests. Settings are kept under TiKV PD's keys, where
- * stores watch them; what was consumed is counted in memory, and begins anew with each leader.
+ * Resource groups. Each group has a quota of request units per second, which clients acquire before they send requests.
+ * Settings are stored under TiKV PD's keys, where stores watch them. Consumption is counted in memory and resets when
+ * the leader changes.
  */
 import { must } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -9,7 +10,7 @@ import type { PdStorage } from '../state/pd-storage.ts';
 import { ServiceLimits } from './service-limits.ts';
 import { type Grant, TokenBucket, UNLIMITED_BURST } from './token-bucket.ts';
 
-/** Names a failure that is the caller's. */
+/** An error caused by an invalid request. */
 export class ResourceGroupError extends Error {
   override name = 'ResourceGroupError';
   readonly isMissing: boolean;
@@ -24,7 +25,7 @@ function invalid(what: string): ResourceGroupError {
   return new ResourceGroupError(`[PD:resourcemanager:ErrInvalidGroup]invalid group settings, please check ${what}`);
 }
 
-/** Clusters without keyspaces, and clients that name none. */
+/** The keyspace ID for clusters without keyspaces and for clients that specify none. */
 export const NULL_KEYSPACE = 0xffff_ffff;
 const DEFAULT_GROUP = 'default';
 const UNLIMITED_RATE = 0x7fff_ffff;
@@ -48,7 +49,7 @@ export class ResourceGroups {
   readonly #storage: PdStorage;
   readonly #clock: Clock;
   readonly limits: ServiceLimits;
-  /** By {@link keyOf}. */
+  /** Keyed by {@link keyOf}. */
   readonly #groups = new Map<string, Group>();
 
   constructor(storage: PdStorage, clock: Clock) {
@@ -67,7 +68,7 @@ export class ResourceGroups {
     return found.map((group) => shown(group, keyspaceId, withStatistics)).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** Throws {@link ResourceGroupError} when there is none. */
+  /** Throws {@link ResourceGroupError} if the group does not exist. */
   get(keyspaceId: number, name: string, withStatistics: boolean): resource.ResourceGroupInit {
     return shown(this.#find(keyspaceId, name), keyspaceId, withStatistics);
   }
@@ -76,7 +77,7 @@ export class ResourceGroups {
     const checked = check(group);
     await this.#storage.change(async () => {
       if (this.#groups.size >= GROUPS_MAX)
-        throw new ResourceGroupError(`there are ${GROUPS_MAX} resource groups already`);
+        throw new ResourceGroupError(`the maximum of ${GROUPS_MAX} resource groups is reached: delete one first`);
       await this.#save(keyspaceId, checked);
     });
   }
@@ -106,7 +107,7 @@ export class ResourceGroups {
     });
   }
 
-  /** Undefined: there is no such group. */
+  /** Grants request units to a client. Returns undefined if the group does not exist. */
   request(keyspaceId: number, name: string, client: string, units: number, periodMs: number): Grant | undefined {
     const group =
       this.#groups.get(keyOf(keyspaceId, name)) ?? (name === DEFAULT_GROUP ? this.#default(keyspaceId) : undefined);
@@ -133,11 +134,11 @@ export class ResourceGroups {
     );
   }
 
-  /** There without being made, and without limits. */
+  /** The default group exists implicitly and is unlimited. */
   #default(keyspaceId: number): Group {
     const settings = { fillRate: UNLIMITED_RATE, burstLimit: UNLIMITED_BURST };
     const init = {
-      ...{ name: DEFAULT_GROUP, mode: resource.GroupMode.RUMode, priority: MIDDLE_PRIORITY },
+      name: DEFAULT_GROUP, mode: resource.GroupMode.RUMode, priority: MIDDLE_PRIORITY,
       rUSettings: { rU: { settings } },
     };
     return this.#take(keyOf(keyspaceId, DEFAULT_GROUP), copyOf(init));
@@ -169,7 +170,7 @@ function keyOf(keyspaceId: number, name: string): string {
   return keyspaceId === NULL_KEYSPACE ? `${SETTINGS}${name}` : `${KEYSPACE_SETTINGS}${keyspaceId}/${name}`;
 }
 
-/** Of an answer. The bytes of a request are gone when it ends. */
+/** Returns a deep copy, because the bytes of a request are invalid after the call ends. */
 function copyOf(group: resource.ResourceGroupInit): resource.ResourceGroup {
   return resource.ResourceGroup.decode(resource.ResourceGroup.encode(group));
 }

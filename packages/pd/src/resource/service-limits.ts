@@ -1,6 +1,7 @@
 /**
- * How many request units a second all resource groups of a keyspace may have together, whatever their own settings say. As TiKV PD's
- * `service_limit.go`: up to five seconds' worth is kept, because clients fetch for five seconds at a time.
+ * Limits the total request units per second of all resource groups in a keyspace, regardless of their own settings. As
+ * in TiKV PD's `service_limit.go`, up to five seconds of tokens accumulate, because clients acquire tokens for five
+ * seconds at a time.
  */
 import { fromUtf8 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -30,7 +31,7 @@ export class ServiceLimits {
     }
   }
 
-  /** 0: no limit. */
+  /** A rate of 0 removes the limit. */
   async set(keyspaceId: number, ratePerSecond: number): Promise<void> {
     await this.#storage.change(async () => {
       await this.#storage.write([{ key: `${PREFIX}${keyspaceId}`, value: JSON.stringify(ratePerSecond) }]);
@@ -38,14 +39,14 @@ export class ServiceLimits {
     });
   }
 
-  /** With the names of TiKV PD. */
+  /** Returns the limit with TiKV PD's field names. */
   shown(keyspaceId: number): Readonly<Record<string, unknown>> {
     const { ratePerSecond = 0, tokens = 0 } = this.#refilled(keyspaceId) ?? {};
     const lastUpdate = isoTime(this.#clock.wallMs());
     return { service_limit: ratePerSecond, available_tokens: tokens, last_update: lastUpdate };
   }
 
-  /** What is left of a grant, spent no faster than the limit. */
+  /** Reduces a grant to the available tokens, and slows its trickle to the rate limit. */
   apply(keyspaceId: number, { tokens, trickleMs }: Grant): Grant {
     const limit = this.#refilled(keyspaceId);
     if (limit === undefined) return { tokens, trickleMs };

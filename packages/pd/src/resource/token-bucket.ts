@@ -1,35 +1,37 @@
 /**
- * The request units of one resource group, shared by the clients that ask for them. They come in at a steady rate, and what nobody fetches is kept up to a
- * limit, for bursts. A client asks for what it is going to need in its next period:
+ * The token bucket of one resource group, shared by its clients. Request units accrue at a constant rate, and unused
+ * units accumulate in a reserve up to the burst limit. A client requests the units for its next period, and gets:
  *
- *   granted at once   what has come in for it, then its part of what is kept
- *   granted in time   on loan from its part of the coming period, to be spent evenly over it
+ * - immediately: the units that have accrued for it, and then its share of the reserve;
+ * - gradually: a loan against its share of the next period, to be spent evenly over that period.
  *
- * So all clients together get no more than the rate, plus what was kept. A client's part of what comes in follows its demand: nobody gets less than an even
- * part if it asks for that much, and what others leave goes to those who want more.
+ * All clients together therefore get at most the rate plus the reserve. The rate is divided by max-min fairness: every
+ * client can get an equal share, and unused capacity goes to the clients with higher demand.
  */
 
-/** As TiKV PD: keeps whatever comes in, and does not count. */
+/** As in TiKV PD, this burst limit disables accounting and grants every request. */
 export const UNLIMITED_BURST = -1;
-/** May use so much more than its rate while nobody else minds; the placement driver has no word of that, so it counts as unlimited. */
+/**
+ * The group may exceed its rate while there is spare capacity. PD cannot observe that, so it treats it as unlimited.
+ */
 const MODERATED_BURST = -2;
-/** A client that has not asked for so long takes no part. */
+/** A client that has sent no request for this long loses its share. */
 const CLIENT_EXPIRES_MS = 600_000;
-/** Without a limit of its own a group keeps what comes in during so many seconds. */
+/** Without an explicit burst limit, the reserve holds this many seconds of tokens. */
 const USUAL_BURST_SECONDS = 10;
 
 export interface Grant {
   readonly tokens: number;
-  /** Over which they are to be spent; 0: at once. */
+  /** The period over which the tokens must be spent. 0 means that they are available immediately. */
   readonly trickleMs: number;
 }
 
 interface Client {
-  /** Request units a second that it last asked for. */
+  /** The request units per second that the client last requested. */
   demand: number;
-  /** Of {@link TokenBucket.#ratePerSecond}, between 0 and 1. */
+  /** The client's share of the rate, between 0 and 1. */
   part: number;
-  /** What has come in for it; below 0: on loan. */
+  /** The units that have accrued for the client. A negative value is an outstanding loan. */
   credit: number;
   seenMs: number;
 }
@@ -37,7 +39,7 @@ interface Client {
 export class TokenBucket {
   #ratePerSecond: number;
   #burst: number;
-  /** Of nobody. */
+  /** The reserve, which belongs to no client. */
   #kept: number;
   #updatedMs: number;
   readonly #clients = new Map<string, Client>();
@@ -49,7 +51,7 @@ export class TokenBucket {
     this.#updatedMs = nowMs;
   }
 
-  /** Below 0: clients have more on loan than is kept. */
+  /** The available tokens. Negative if the clients' loans exceed the reserve. */
   get tokens(): number {
     let sum = this.#kept;
     for (const { credit } of this.#clients.values()) sum += credit;
@@ -60,7 +62,7 @@ export class TokenBucket {
     return this.#burst > 0 ? this.#burst : this.#ratePerSecond * USUAL_BURST_SECONDS;
   }
 
-  /** From now on; what is kept stays, as far as the new limit allows. */
+  /** Changes the rate and the burst limit. The reserve is kept, up to the new limit. */
   configure(ratePerSecond: number, burst: number, nowMs: number): void {
     this.#refill(nowMs);
     this.#ratePerSecond = ratePerSecond;
@@ -73,7 +75,7 @@ export class TokenBucket {
     if (this.#burst === UNLIMITED_BURST || this.#burst === MODERATED_BURST) return { tokens: wanted, trickleMs: 0 };
     this.#refill(nowMs);
     const seconds = Math.max(0.001, periodMs / 1000);
-    const client = this.#asks(id, wanted / seconds, nowMs);
+    const client = this.#setDemand(id, wanted / seconds, nowMs);
     if (client === undefined) return { tokens: 0, trickleMs: 0 };
     const own = Math.min(wanted, Math.max(0, client.credit));
     const spare = Math.min(wanted - own, this.#kept * client.part);
@@ -106,8 +108,8 @@ export class TokenBucket {
     this.#share();
   }
 
-  /** Undefined: it wants nothing, and takes no part. */
-  #asks(id: string, demand: number, nowMs: number): Client | undefined {
+  /** Records a client's demand. A client without demand is removed, and the result is then undefined. */
+  #setDemand(id: string, demand: number, nowMs: number): Client | undefined {
     if (demand <= 0) {
       this.#forget(id);
       return undefined;
@@ -119,7 +121,7 @@ export class TokenBucket {
     return client;
   }
 
-  /** Fills up the smallest demands first, so that each client gets the same level or all that it wants. */
+  /** Divides the rate by max-min fairness, satisfying the smallest demands first. */
   #share(): void {
     const clients = [...this.#clients.values()].sort((a, b) => a.demand - b.demand);
     let left = this.#ratePerSecond;

@@ -1,4 +1,4 @@
-/** pdpb.PD: bootstrap, ids, stores, cluster record, marks and minimum resolved timestamps. */
+/** pdpb.PD: bootstrap, ID allocation, stores, the cluster record, restore markers and minimum resolved timestamps. */
 import { GrpcError, Status } from '@tessera/grpc';
 import * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -10,7 +10,9 @@ import type { Rpc } from './rpc.ts';
 
 const { PD } = pdpb;
 
-/** Ids of one AllocID. Far more than any store asks for; a limit so that nobody uses up the space of ids. */
+/**
+ * The maximum count of one AllocID request. It is far more than a store needs, and prevents exhausting the ID space.
+ */
 const MAX_IDS = 1_000_000;
 
 export function registerClusterService(rpc: Rpc, pd: PdContext): void {

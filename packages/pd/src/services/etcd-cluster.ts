@@ -1,11 +1,11 @@
-/** etcdserverpb.Cluster and Maintenance, as far as clients ask: who is there and how it fares. */
+/** etcdserverpb.Cluster and Maintenance: the read-only calls for the member list and status. */
 import * as etcd from '@tessera/proto/etcdserverpb';
 import type { MemberContext } from '../context.ts';
 import type { Group } from '../members/group.ts';
 import { etcdHeader } from './etcd-header.ts';
 import type { Rpc } from './rpc.ts';
 
-/** What we behave like; etcd clients refuse servers below 3.x. */
+/** The etcd version that PD reports. etcd clients reject servers older than 3.x. */
 const ETCD_VERSION = '3.5.15';
 
 export function etcdMembers(group: Group): etcd.MemberInit[] {
@@ -36,6 +36,6 @@ export function registerEtcdCluster(rpc: Rpc, pd: MemberContext): void {
       raftTerm: log.term,
     };
   });
-  // Nobody has raised an alarm: a full quota refuses writes and heals by itself.
+  // There are never alarms. A full quota rejects writes, and the condition clears when space is freed.
   rpc.unary(etcd.Maintenance.Alarm, () => ({ header: etcdHeader(pd) }));
 }

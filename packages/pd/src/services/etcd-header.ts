@@ -1,4 +1,6 @@
-/** What the etcd services share: their header, proposals with a reply, refusals as statuses. */
+/**
+ * Helpers shared by the etcd services: response headers, proposals, and the conversion of rejections to gRPC errors.
+ */
 import { GrpcError, type ServerCall } from '@tessera/grpc';
 import type * as etcd from '@tessera/proto/etcdserverpb';
 import type { MemberContext, PdContext } from '../context.ts';
@@ -22,7 +24,9 @@ export function refusedError(refusal: Refusal): GrpcError {
 
 export type Applied = Exclude<ApplyResult, Refusal>;
 
-/** Proposes and hears of the success; a refusal ends the call. No promise: for the paths that clients load. */
+/**
+ * Proposes a command and calls `done` on success. A rejection fails the call. Hot paths use this to avoid a promise.
+ */
 export function proposeFor(pd: PdContext, call: ServerCall, command: Command, done: (result: Applied) => void): void {
   pd.storage.log.propose(command, (result) => {
     // This runs while the log is being applied, where an exception would stop PD.
@@ -35,7 +39,7 @@ export function proposeFor(pd: PdContext, call: ServerCall, command: Command, do
   });
 }
 
-/** What a write must pass before it is proposed: room in memory. Deletes and compactions always may. */
+/** Checks the memory quota before a put is proposed. Deletes and compactions are exempt. */
 export function checkQuota(pd: PdContext, addedBytes: number): void {
   const { kv } = pd.storage.log.state;
   if (kv.sizeBytes + addedBytes > pd.settings.current['quota-backend-bytes']) throw refusedError(REFUSALS.noSpace);

@@ -1,4 +1,4 @@
-/** etcdserverpb.KV over PD's key-value store. Reads answer at once: what is applied is durable. */
+/** etcdserverpb.KV over PD's key-value store. Reads are served immediately, because the applied state is durable. */
 import { latin1 } from '@tessera/base';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import type { PdContext } from '../context.ts';
@@ -73,7 +73,7 @@ function mayPut(request: etcd.TxnRequest): boolean {
   );
 }
 
-/** etcd's responses inside a transaction have headers too; clients read the revision of a put there. */
+/** In etcd, the responses inside a transaction also have headers, from which clients read the revision of a put. */
 function withHeaders(response: etcd.TxnResponseInit, header: etcd.ResponseHeaderInit): etcd.ResponseOpInit[] {
   return (response.responses ?? []).map(({ response: op }): etcd.ResponseOpInit => {
     switch (op?.kind) {

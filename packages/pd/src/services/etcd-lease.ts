@@ -1,4 +1,4 @@
-/** etcdserverpb.Lease: granting and revoking go through the log, time is measured here. */
+/** etcdserverpb.Lease. Grants and revocations go through the log, and the leader tracks expiry locally. */
 import { fromLatin1 } from '@tessera/base';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import type { PdContext } from '../context.ts';
@@ -7,15 +7,15 @@ import { REFUSALS } from '../state/refusal.ts';
 import { etcdHeader, proposeFor, refusedError } from './etcd-header.ts';
 import type { Rpc } from './rpc.ts';
 
-/** A lease costs a few hundred bytes; clients hold a handful each. */
+/** A lease costs a few hundred bytes, and a typical client holds only a few. */
 const MAX_LEASES = 100_000;
 
-/** What TiKV PD has with its usual settings: clients that ask for less live with it. */
+/** The minimum TTL of TiKV PD with its default settings. Shorter TTLs are raised to it. */
 const MIN_TTL_SECONDS = 5;
 
 export function registerEtcdLease(rpc: Rpc, pd: PdContext): void {
   const { leases } = pd.storage.log.state;
-  // As etcd: a lease must outlive an election, so that a change of leader does not end it.
+  // As in etcd, a lease must outlive an election, so that a leader change does not make it expire.
   const minTtlSeconds = Math.max(MIN_TTL_SECONDS, Math.ceil((1.5 * pd.settings.current['election-interval']) / 1000));
 
   rpc.server.unary(etcd.Lease.LeaseGrant, (call, bytes) => {
@@ -41,10 +41,10 @@ export function registerEtcdLease(rpc: Rpc, pd: PdContext): void {
   rpc.stream(etcd.Lease.LeaseKeepAlive, (call) => ({
     message: (bytes) => {
       const { id } = etcd.LeaseKeepAliveRequest.decode(bytes);
-      // Another member may lead already, whose clock it is that counts.
+      // Confirm leadership first, because only the current leader's clock determines expiry.
       pd.group.log.lease.confirm((leads) => {
         if (!leads) return;
-        // TTL 0 says that the lease is gone.
+        // A TTL of 0 indicates that the lease no longer exists.
         const ttl = leases.has(id) ? pd.leaseClock.renew(id) : undefined;
         call.send(etcd.LeaseKeepAliveResponse, { header: etcdHeader(pd), id, ttl: ttl ?? 0 });
       });
@@ -70,7 +70,7 @@ export function registerEtcdLease(rpc: Rpc, pd: PdContext): void {
   }));
 }
 
-/** Positive and, with 63 random bits, new. */
+/** Returns a random positive ID. With this many random bits, a collision is negligible. */
 function randomLeaseId(pd: PdContext): bigint {
   const bytes = Buffer.from(pd.random.fill(new Uint8Array(8)));
   return (bytes.readBigUInt64BE() >> 1n) | 1n;

@@ -1,4 +1,7 @@
-/** etcdserverpb.Cluster and Maintenance: members join, leave, vote and hand over the lead, as the leader decides. */
+/**
+ * etcdserverpb.Cluster and Maintenance: the leader's calls to add, remove and promote members and to transfer
+ * leadership.
+ */
 import { describeError } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
@@ -22,7 +25,7 @@ function checked(peerUrls: readonly string[]): readonly string[] {
 
 export function registerEtcdMembership(rpc: Rpc, pd: PdContext): void {
   const { group, membership } = pd;
-  const answer = async (change: Promise<Refusal | undefined>) => {
+  const respond = async (change: Promise<Refusal | undefined>) => {
     const refused = await change;
     if (refused !== undefined) throw refusedError(refused);
     return { header: etcdHeader(pd), members: etcdMembers(group) };
@@ -33,11 +36,11 @@ export function registerEtcdMembership(rpc: Rpc, pd: PdContext): void {
     const members = etcdMembers(group);
     return { header: etcdHeader(pd), members, member: members.find(({ id }) => id === added.memberId) };
   });
-  rpc.unary(etcd.Cluster.MemberRemove, ({ id }) => answer(membership.remove(id)));
+  rpc.unary(etcd.Cluster.MemberRemove, ({ id }) => respond(membership.remove(id)));
   rpc.unary(etcd.Cluster.MemberUpdate, ({ id, peerURLs }) =>
-    answer(membership.update(id, { peerUrls: checked(peerURLs) })),
+    respond(membership.update(id, { peerUrls: checked(peerURLs) })),
   );
-  rpc.unary(etcd.Cluster.MemberPromote, ({ id }) => answer(membership.promote(id)));
+  rpc.unary(etcd.Cluster.MemberPromote, ({ id }) => respond(membership.promote(id)));
   rpc.unary(etcd.Maintenance.MoveLeader, async ({ targetID }) => {
     const refused = await membership.handOver(targetID);
     if (refused !== undefined) throw refusedError(refused);

@@ -1,4 +1,4 @@
-/** etcdserverpb.Watch: many watches in one stream, each a cursor into the history (state/watch-hub.ts). */
+/** etcdserverpb.Watch. One stream carries many watches, each a cursor into the history (state/watch-hub.ts). */
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import type * as mvccpb from '@tessera/proto/mvccpb';
@@ -8,7 +8,7 @@ import type { Watch, WatchEvent } from '../state/watch-hub.ts';
 import { etcdHeader } from './etcd-header.ts';
 import type { Rpc } from './rpc.ts';
 
-/** Watches of one stream: more is a client that forgets to cancel. */
+/** The maximum number of watches per stream. More indicates a client that does not cancel its watches. */
 const MAX_WATCHES = 10_000;
 const NO_WATCH = -1;
 const { NOPUT, NODELETE } = etcd.WatchCreateRequest_FilterType;
@@ -16,7 +16,7 @@ const { NOPUT, NODELETE } = etcd.WatchCreateRequest_FilterType;
 export function toEvent(event: WatchEvent): mvccpb.EventInit {
   const { kv, previous } = event;
   const prevKv = previous === undefined ? undefined : toKeyValue(previous);
-  // A deletion shows the key and its revision only.
+  // A delete event has only the key and its revision.
   return { type: kv.version === 0 ? 1 : 0, kv: toKeyValue(kv), prevKv };
 }
 
@@ -48,7 +48,7 @@ class WatchStream implements StreamReceiver {
         this.#cancel(union.value.watchId);
         break;
       case 'progressRequest':
-        // Answered only when every watch is up to date: then it is true of all.
+        // Respond only if every watch is up to date, because the response applies to all of them.
         if ([...this.#watches.values()].every(({ watch }) => watch.synced)) this.#send({ watchId: NO_WATCH });
         break;
       default:
@@ -122,7 +122,7 @@ class WatchStream implements StreamReceiver {
     this.#send({ watchId: id, canceled: true });
   }
 
-  /** For watches that asked for it: nothing happened up to here. */
+  /** Sends a progress notification to the up-to-date watches that requested them. */
   notifyProgress(): void {
     for (const [id, { watch, progressNotify }] of this.#watches) {
       if (progressNotify && watch.synced && this.#call.writable) this.#send({ watchId: id });
@@ -149,9 +149,9 @@ class WatchStream implements StreamReceiver {
   }
 }
 
-/** etcd reads an empty key as the first one. */
+/** etcd treats an empty key as the smallest key. */
 const FIRST_KEY = Uint8Array.of(0);
-/** etcd's own interval. */
+/** etcd's default interval for progress notifications. */
 const PROGRESS_MS = 600_000;
 
 export function registerEtcdWatch(rpc: Rpc, pd: MemberContext): void {

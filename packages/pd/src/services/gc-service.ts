@@ -1,4 +1,4 @@
-/** pdpb.PD: garbage collection safe points, old and new calls over one model (cluster/gc.ts). */
+/** pdpb.PD: garbage collection safe points. The legacy and current RPCs share one model (cluster/gc.ts). */
 import { fromUtf8, utf8 } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Failure, unknown } from '../cluster/failure.ts';
@@ -37,8 +37,8 @@ function blocked(pd: PdContext): Failure | undefined {
 }
 
 /**
- * Where the state of the keyspace is kept. A keyspace without its own GC shares that of the cluster: users may
- * read and guard it there (`shared`), but only the cluster's own GC advances it.
+ * Returns the scope that holds the GC state of a keyspace. A keyspace without its own GC shares the cluster's state.
+ * Its clients may read that state and set barriers on it (`shared`), but only the cluster's GC advances it.
  */
 function resolve(pd: PdContext, scope: pdpb.KeyspaceScope | undefined, shared: boolean): GcScope | Failure {
   const keyspace = scope?.keyspace;

@@ -1,4 +1,4 @@
-/** pdpb.PD: the global config, plain keys under a path in the key-value store. */
+/** pdpb.PD: the global config, which consists of ordinary keys under a path in the key-value store. */
 import { fromLatin1, fromUtf8, latin1, prefixEnd, utf8 } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -14,7 +14,7 @@ import { afterRequest, serveWatch } from './watch-stream.ts';
 
 const { PD } = pdpb;
 
-/** Paths join with exactly one slash. Names and paths are UTF-8, keys latin1 strings of its bytes. */
+/** Joins a path and a name with exactly one slash. The result holds their UTF-8 bytes as a latin1 string. */
 function keyOf(path: string, name: string): string {
   return latin1(utf8(`${prefixOf(path)}${name.replace(/^\/+/, '')}`));
 }

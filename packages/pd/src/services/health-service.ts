@@ -1,4 +1,4 @@
-/** grpc.health.v1.Health: SERVING while PD runs, NOT_SERVING to watchers when it stops. */
+/** grpc.health.v1.Health. It reports SERVING while PD runs, and sends NOT_SERVING to watchers on shutdown. */
 import { GrpcError, type ServerCall, Status } from '@tessera/grpc';
 import * as health from '@tessera/proto/grpc.health.v1';
 import type { MemberContext } from '../context.ts';
@@ -6,7 +6,7 @@ import type { Rpc } from './rpc.ts';
 import { afterRequest } from './watch-stream.ts';
 
 const { SERVING, NOT_SERVING, SERVICE_UNKNOWN } = health.HealthCheckResponse_ServingStatus;
-/** The empty name is the whole server. */
+/** The empty name refers to the server as a whole. */
 const SERVICES: readonly string[] = [
   '',
   'pdpb.PD',

@@ -1,30 +1,30 @@
 /**
- * Region heartbeats, a slice at a time: a store that has just found its leader reports all its regions at once, and timestamps must not
- * wait until the last is taken in.
+ * Processes region heartbeats in time slices. A store that has just connected to the PD leader reports all its regions
+ * at once, and timestamp requests must not wait for all of those heartbeats.
  */
 import type { Clock } from '@tessera/env';
 import type { ServerCall } from '@tessera/grpc';
 
-/** At most so many of a slice, and at most for so long: a timestamp waits for one slice. */
+/** The maximum size and duration of a slice. A timestamp request waits for at most one slice. */
 const SLICE = 1024;
 const SLICE_MS = 2;
-/** The clock is read after so many. */
+/** The clock is read once per this many heartbeats. */
 const CLOCK_EACH = 16;
-/** A stream with more that wait is not read on. */
+/** Streams are paused while this many heartbeats are queued. */
 const WAITING_MAX = 512;
 
 export interface HeartbeatTaker {
-  /** Never throws but by an assertion. */
+  /** Throws only on a failed assertion. */
   take(message: Uint8Array): void;
 }
 
 export class HeartbeatQueue {
   readonly #clock: Clock;
-  /** In pairs of who takes it and what. */
+  /** Alternating handlers and messages. */
   readonly #waiting: (HeartbeatTaker | Uint8Array)[] = [];
   readonly #paused = new Set<ServerCall>();
   #next = 0;
-  /** Taken since the loop was last free for others, and since when. */
+  /** The number of heartbeats processed in the current slice, and its start time. */
   #taken = 0;
   #sinceMs = 0;
   #isArmed = false;
@@ -33,7 +33,7 @@ export class HeartbeatQueue {
     this.#clock = clock;
   }
 
-  /** Has `taker` take the message now, or later in order. */
+  /** Passes the message to `taker` immediately, or queues it in FIFO order if the slice is used up. */
   add(call: ServerCall, taker: HeartbeatTaker, message: Uint8Array): void {
     this.#arm();
     if (this.#next === this.#waiting.length && this.#hasTime()) {

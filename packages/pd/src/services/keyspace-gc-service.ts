@@ -1,4 +1,4 @@
-/** pdpb.PD: the safe points of single keyspaces as TiDB 8.5 asks for them (the calls named V2), over the model of cluster/gc.ts. */
+/** pdpb.PD: the per-keyspace safe point RPCs (named V2) of the 8.5 protocol, on the model in cluster/gc.ts. */
 import { fromUtf8, prefixEnd, utf8 } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import { Failure } from '../cluster/failure.ts';
@@ -23,7 +23,7 @@ export function registerKeyspaceGcService(rpc: Rpc, pd: PdContext): void {
   rpc.pd(PD.GetGCSafePointV2, ({ keyspace }) => {
     const id = known(keyspace);
     if (id instanceof Failure) return id;
-    // Garbage of a keyspace without a safe point of its own goes by that of the cluster.
+    // A keyspace without its own safe point uses the cluster's.
     return { safePoint: gc.state(id).gcSafePoint || gc.state(undefined).gcSafePoint };
   });
   rpc.pd(PD.UpdateGCSafePointV2, async ({ keyspace, safePoint }) => {
@@ -60,11 +60,11 @@ export function registerKeyspaceGcService(rpc: Rpc, pd: PdContext): void {
       };
       return serveWatch(pd.watches, call, options, {
         events: (target, events, upTo) => {
-          const told = events.flatMap(({ kv }) => parseGcSafePoint(kv.value) ?? []);
-          if (told.length === 0) return;
+          const changes = events.flatMap(({ kv }) => parseGcSafePoint(kv.value) ?? []);
+          if (changes.length === 0) return;
           target.send(pdpb.WatchGCSafePointV2Response, {
             header: rpc.header,
-            events: told.map(({ keyspaceId, safePoint }) => ({
+            events: changes.map(({ keyspaceId, safePoint }) => ({
               keyspace: { kind: 'keyspaceId' as const, value: keyspaceId },
               safePoint,
               type: pdpb.EventType.PUT,

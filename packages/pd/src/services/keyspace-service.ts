@@ -1,4 +1,4 @@
-/** keyspacepb.Keyspace: keyspaces of API V2 (created over HTTP). */
+/** keyspacepb.Keyspace: the keyspaces of API V2. They are created through the HTTP API. */
 import { fromLatin1, prefixEnd } from '@tessera/base';
 import * as keyspacepb from '@tessera/proto/keyspacepb';
 import { Failure } from '../cluster/failure.ts';
@@ -19,11 +19,11 @@ function idOf(ref: KeyspaceRef): number {
 
 export function registerKeyspaceService(rpc: Rpc, pd: PdContext): void {
   const { keyspaces } = pd;
-  const answer = (meta: keyspacepb.KeyspaceMeta | undefined, what: string) =>
+  const respond = (meta: keyspacepb.KeyspaceMeta | undefined, what: string) =>
     meta === undefined ? notFound(what) : { keyspace: meta };
 
-  rpc.pd(Keyspace.LoadKeyspace, ({ name }) => answer(keyspaces.byName(name), name));
-  rpc.pd(Keyspace.LoadKeyspaceByID, ({ keyspace }) => answer(keyspaces.byId(idOf(keyspace)), `id ${idOf(keyspace)}`));
+  rpc.pd(Keyspace.LoadKeyspace, ({ name }) => respond(keyspaces.byName(name), name));
+  rpc.pd(Keyspace.LoadKeyspaceByID, ({ keyspace }) => respond(keyspaces.byId(idOf(keyspace)), `id ${idOf(keyspace)}`));
   rpc.pd(Keyspace.GetAllKeyspaces, ({ startKeyspace, limit }) => ({
     keyspaces: keyspaces.all(idOf(startKeyspace), limit),
   }));
@@ -52,7 +52,7 @@ export function registerKeyspaceService(rpc: Rpc, pd: PdContext): void {
           const changed = events.map(({ kv }) => keyspacepb.KeyspaceMeta.decode(kv.value));
           target.send(keyspacepb.WatchKeyspacesResponse, { header: rpc.header, keyspaces: changed });
         },
-        // A reader that slow must ask again; the first message of a watch is the whole truth.
+        // A client that falls this far behind must watch again. The first message of a watch has the complete state.
         compacted: () => undefined,
       });
     }),

@@ -1,11 +1,11 @@
-/** pdpb.PD: who the members are and who leads, as every member answers it, whatever the header says. */
+/** pdpb.PD: the member list and the leader. Every member serves these calls, without checking the cluster ID. */
 import * as pdpb from '@tessera/proto/pdpb';
 import type { MemberContext } from '../context.ts';
 import type { Rpc } from './rpc.ts';
 
 const { PD } = pdpb;
 
-/** Clients learn the cluster id from these two. */
+/** Clients learn the cluster ID from these two calls. */
 export function registerMemberService(rpc: Rpc, { group }: MemberContext): void {
   rpc.unary(PD.GetMembers, () => {
     const { members, leader } = group;

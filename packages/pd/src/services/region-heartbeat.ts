@@ -1,4 +1,4 @@
-/** The stream on which a store tells of the regions that it leads, and hears what it is to do with them. */
+/** The stream on which a store reports the regions that it leads and receives scheduling commands for them. */
 import { type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import type * as metapb from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -9,10 +9,10 @@ import type { PdContext } from '../context.ts';
 import type { HeartbeatQueue, HeartbeatTaker } from './heartbeat-queue.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
 
-/** Two looks at the clock and a sample cost a good part of what a heartbeat does. */
+/** Timing is sampled, because two clock reads and a histogram update are a large part of the cost of a heartbeat. */
 const TIMED_EACH = 16;
 
-/** Answers are pushed by PD, not one for one; an error answers a heartbeat that was ignored. */
+/** PD pushes responses independently of heartbeats. An error response means that a heartbeat was ignored. */
 export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
   readonly #rpc: Rpc;
   readonly #pd: PdContext;
@@ -49,7 +49,7 @@ export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
     }
   }
 
-  /** HOT: most regions have nothing to say but their traffic. */
+  /** HOT: in most heartbeats, only the traffic statistics have changed. */
   #takeQuiet(bytes: Uint8Array): boolean {
     const region = this.#quiet.read(bytes);
     const { leaderStore, clusterId } = this.#quiet;
@@ -110,7 +110,7 @@ export class RegionHeartbeatStream implements StreamReceiver, HeartbeatTaker {
   }
 }
 
-/** For the heat map of the console. */
+/** Records the traffic for the console's heat map. */
 function countTraffic({ cluster, clock }: PdContext, region: RegionInfo): void {
   const { startKey, endKey, stats } = region;
   const { seconds, writtenBytes, readBytes, writtenKeys, readKeys } = stats;

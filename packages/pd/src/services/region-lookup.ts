@@ -1,4 +1,4 @@
-/** pdpb.PD: which region has a key. Answered by the leader and, where clients allow it, by any member that follows its regions. */
+/** pdpb.PD: region lookups. The leader serves them, and so does a synced follower if the client allows it. */
 import { latin1 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -10,17 +10,17 @@ import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
 
 const { PD } = pdpb;
 export const NOT_FOUND = new Failure(pdpb.ErrorType.REGION_NOT_FOUND, 'region not found');
-/** Of one request; the answer holds a region per key. */
+/** The maximum number of keys in one request. The response can hold one region per key. */
 const MAX_QUERY_KEYS = 100_000;
 
 export interface KnownRegions {
   readonly tree: RegionTree;
-  /** Why nothing can be said now. */
+  /** If set, lookups currently fail with this error. */
   readonly missing: Failure | undefined;
   readonly clock: Clock;
-  /** Hears of each QueryRegion. */
+  /** Called after each QueryRegion request. */
   queried(query: RegionQuery): void;
-  /** The answer when no region is found. Absent: one without regions. */
+  /** The error to return if no region is found. If omitted, the response is empty instead. */
   readonly none?: Failure;
 }
 
@@ -36,20 +36,20 @@ function describe(region: RegionInfo, withBuckets: boolean): pdpb.RegionInit {
 
 export function registerRegionLookups(rpc: Rpc, known: KnownRegions): void {
   const { tree } = known;
-  // An unknown region is an answer without one: clients back off and ask again.
-  const answer = (region: RegionInfo | undefined, withBuckets: boolean): pdpb.RegionInit | Failure =>
+  // An unknown region produces an empty response, which makes clients back off and retry.
+  const respond = (region: RegionInfo | undefined, withBuckets: boolean): pdpb.RegionInit | Failure =>
     known.missing ?? (region === undefined ? (known.none ?? {}) : describe(region, withBuckets));
 
-  rpc.pd(PD.GetRegion, ({ regionKey, needBuckets }) => answer(tree.byKey(latin1(regionKey)), needBuckets));
-  rpc.pd(PD.GetPrevRegion, ({ regionKey, needBuckets }) => answer(tree.previousOf(latin1(regionKey)), needBuckets));
-  rpc.pd(PD.GetRegionByID, ({ regionId, needBuckets }) => answer(tree.byId(regionId), needBuckets));
+  rpc.pd(PD.GetRegion, ({ regionKey, needBuckets }) => respond(tree.byKey(latin1(regionKey)), needBuckets));
+  rpc.pd(PD.GetPrevRegion, ({ regionKey, needBuckets }) => respond(tree.previousOf(latin1(regionKey)), needBuckets));
+  rpc.pd(PD.GetRegionByID, ({ regionId, needBuckets }) => respond(tree.byId(regionId), needBuckets));
   rpc.pd(PD.ScanRegions, ({ startKey, endKey, limit }) => {
     const regions = take(tree.scan(latin1(startKey), endOf(endKey)), limit);
     const refused = known.missing ?? (regions.length === 0 ? known.none : undefined);
     if (refused !== undefined) return refused;
     return {
       regions: regions.map((region) => describe(region, false)),
-      // Clients before the list of regions read these two.
+      // Older clients read these two fields instead of `regions`.
       regionMetas: regions.map((region) => region.meta),
       leaders: regions.map((region) => region.leader ?? {}),
     };
@@ -70,7 +70,7 @@ function endOf(endKey: Uint8Array): string | undefined {
   return endKey.length === 0 ? undefined : latin1(endKey);
 }
 
-/** `limit` <= 0: all. */
+/** A `limit` of 0 or less returns all regions. */
 function take(regions: Iterable<RegionInfo>, limit: number): RegionInfo[] {
   const taken: RegionInfo[] = [];
   for (const region of regions) {
@@ -97,7 +97,7 @@ function batchScan(
       if (request.limit > 0 && regions.length >= request.limit) return { regions };
       if (request.containAllKeyRange && next !== undefined && region.startKey > next) return hole(next);
       next = region.endKey;
-      // A region that spans two ranges comes once.
+      // A region that spans two ranges is returned only once.
       if (regions.at(-1)?.region?.id !== region.meta.id) regions.push(describe(region, request.needBuckets));
     }
     const reached = next === undefined || (to !== undefined && next >= to);

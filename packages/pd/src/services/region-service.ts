@@ -58,7 +58,7 @@ function registerSplits(rpc: Rpc, pd: PdContext): void {
     const refusal = pd.scheduling.refusesSplit(region?.id ?? 0, isWanted);
     if (refusal !== undefined) return unknown(refusal);
     if (pd.replication.pausesSplits) return unknown('region split is paused by replication mode');
-    if (pd.recovery.isRunning) return unknown('unsafe recovery is running: no region is split');
+    if (pd.recovery.isRunning) return unknown('unsafe recovery is running, so regions cannot be split');
     const ids = await cluster.askSplit(region, count);
     if (ids instanceof Failure) return ids;
     pd.scheduling.splitAsked([region?.id ?? 0, ...ids.map(({ regionId }) => regionId)]);
@@ -101,7 +101,7 @@ function registerSplits(rpc: Rpc, pd: PdContext): void {
     const wanted = request.regionsId.length > 0 ? request.regionsId : [single];
     const { percentage, failures } = await scatterRegions(pd, wanted, request.group, request.retryLimit);
     const [why] = failures.values();
-    // Of a single region the reason is told; many are listed.
+    // A request for a single region fails with the reason. A request for several lists the failed regions.
     if (request.regionsId.length === 0 && why !== undefined) return unknown(why);
     return { finishedPercentage: percentage, failedRegionsId: [...failures.keys()] };
   });

@@ -1,9 +1,11 @@
 /**
- * pdpb.PD.SyncRegions: the leader tells the other members of all regions, then of what becomes of them, in the messages of TiKV's PD.
+ * pdpb.PD.SyncRegions: the leader sends all regions to its followers and then streams changes, using TiKV PD's
+ * messages.
  *
- * A member asks from the index that it has reached (cluster/region-history.ts). If the leader knows what it has seen, it hears what is
- * new; else everything, in the order of keys, numbered from 0, and then what changed meanwhile. A message without regions says up to
- * which index all was told. A region without peers is one that is no more.
+ * A follower requests changes from the history index that it has reached (cluster/region-history.ts). If the leader's
+ * history includes that index, the sync is incremental. Otherwise the leader sends all regions in key order, numbered
+ * from 0, and then the changes made in the meantime. A message without regions carries the index up to which the sync
+ * is complete. A region without peers means that the region was removed.
  */
 import type { ServerCall, StreamReceiver } from '@tessera/grpc';
 import type * as metapb from '@tessera/proto/metapb';
@@ -12,17 +14,17 @@ import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PdContext } from '../context.ts';
 import { CLUSTER_MISMATCH_STATUS, type Rpc } from './rpc.ts';
 
-/** Regions of one message, encoded in about a millisecond. */
+/** The maximum number of regions per message. Encoding them takes about a millisecond. */
 const BATCH = 256;
-/** How soon others hear of a change. */
-const TELL_MS = 100;
-/** Silence says nothing; this is how often TiKV's PD breaks it. */
+/** The delay before changes are sent to followers. */
+const SEND_DELAY_MS = 100;
+/** The interval of keepalive messages on an idle stream, as in TiKV PD. */
 const KEEP_ALIVE_MS = 10_000;
 
 export function registerRegionSync(rpc: Rpc, pd: PdContext): void {
   const streams = new Set<SyncStream>();
   let isArmed = false;
-  const tellLater = (delayMs: number): void => {
+  const sendLater = (delayMs: number): void => {
     if (isArmed || streams.size === 0) return;
     isArmed = true;
     pd.clock.setTimer(delayMs, () => {
@@ -30,15 +32,15 @@ export function registerRegionSync(rpc: Rpc, pd: PdContext): void {
       let isBehind = false;
       for (const stream of streams) {
         if (stream.isOver) streams.delete(stream);
-        else if (stream.tell()) isBehind = true;
+        else if (stream.sendNext()) isBehind = true;
       }
-      if (isBehind) tellLater(0);
+      if (isBehind) sendLater(0);
     });
   };
-  pd.regions.history.onChange = () => tellLater(TELL_MS);
-  pd.every(KEEP_ALIVE_MS, () => tellLater(0));
+  pd.regions.history.onChange = () => sendLater(SEND_DELAY_MS);
+  pd.every(KEEP_ALIVE_MS, () => sendLater(0));
   rpc.stream(pdpb.PD.SyncRegions, (call) => {
-    const stream = new SyncStream(rpc, pd, call, () => tellLater(0));
+    const stream = new SyncStream(rpc, pd, call, () => sendLater(0));
     streams.add(stream);
     return stream;
   });
@@ -48,16 +50,19 @@ class SyncStream implements StreamReceiver {
   readonly #rpc: Rpc;
   readonly #pd: PdContext;
   readonly #call: ServerCall;
-  /** There is something to tell, or room for it. */
+  /** Schedules sending, when there is new data or the stream is writable again. */
   readonly #wake: () => void;
-  /** All before it is told, or will be with the regions behind `#cursor`. Undefined until the member has said where it is. */
+  /**
+   * All changes before this index have been sent, or are covered by the rest of the full sync. Undefined until the
+   * follower has sent its request.
+   */
   #index: number | undefined;
-  /** Where telling everything goes on; undefined: that is done. */
+  /** The next key of a full sync, or undefined if none is in progress. */
   #cursor: string | undefined;
-  #told = 0;
-  /** Something was told since the last message that said how far it goes. */
+  #sentRegions = 0;
+  /** Whether regions were sent since the last message that carried the sync index. */
   #owesIndex = true;
-  #spokeMs = 0;
+  #lastSentMs = 0;
 
   constructor(rpc: Rpc, pd: PdContext, call: ServerCall, wake: () => void) {
     this.#wake = wake;
@@ -79,7 +84,7 @@ class SyncStream implements StreamReceiver {
     }
     const { history } = this.#pd.regions;
     if (startIndex > 0 && history.reaches(startIndex)) this.#index = startIndex;
-    else this.#tellAll();
+    else this.#startFullSync();
     this.#wake();
   }
 
@@ -87,65 +92,65 @@ class SyncStream implements StreamReceiver {
     this.#wake();
   }
 
-  #tellAll(): void {
+  #startFullSync(): void {
     this.#index = this.#pd.regions.history.next;
     this.#cursor = '';
-    this.#told = 0;
+    this.#sentRegions = 0;
   }
 
   halfClosed(): void {
     this.#call.finish();
   }
 
-  /** One message at most. True: there is more. */
-  tell(): boolean {
+  /** Sends at most one message. Returns true if there may be more to send. */
+  sendNext(): boolean {
     if (this.#index === undefined || !this.#call.writable) return false;
-    if (this.#cursor !== undefined) this.#tellFrom(this.#cursor);
-    else if (this.#index < this.#pd.regions.history.next) this.#tellNews(this.#index);
-    else if (this.#owesIndex || this.#pd.clock.monotonicMs() - this.#spokeMs >= KEEP_ALIVE_MS / 2) this.#tellIndex();
+    if (this.#cursor !== undefined) this.#sendFullSyncBatch(this.#cursor);
+    else if (this.#index < this.#pd.regions.history.next) this.#sendChanges(this.#index);
+    else if (this.#owesIndex || this.#pd.clock.monotonicMs() - this.#lastSentMs >= KEEP_ALIVE_MS / 2) this.#sendIndex();
     else return false;
     return true;
   }
 
-  #tellFrom(cursor: string): void {
+  #sendFullSyncBatch(cursor: string): void {
     const regions: RegionInfo[] = [];
     for (const region of this.#pd.regions.tree.scan(cursor)) {
       regions.push(region);
       if (regions.length === BATCH) break;
     }
     this.#cursor = regions.length === BATCH ? regions.at(-1)?.endKey : undefined;
-    if (regions.length > 0) this.#send(this.#told, regions);
-    this.#told += regions.length;
+    if (regions.length > 0) this.#send(this.#sentRegions, regions);
+    this.#sentRegions += regions.length;
   }
 
-  #tellNews(index: number): void {
+  #sendChanges(index: number): void {
     const { history, tree } = this.#pd.regions;
     if (!history.reaches(index)) {
-      this.#tellAll();
+      this.#startFullSync();
       return;
     }
     const { ids, next } = history.from(index, BATCH);
     const regions = ids.filter((id) => id !== 0).map((id) => tree.byId(id) ?? id);
-    // Of one term, the indexes of a message follow each other; the first of a term stands for no region.
+    // The indexes in a message are consecutive and belong to one term. The first index of a term represents no region.
     if (regions.length > 0) this.#send(next - regions.length, regions);
     this.#index = next;
   }
 
-  #tellIndex(): void {
+  #sendIndex(): void {
     this.#owesIndex = false;
     this.#send(this.#index ?? 0, []);
   }
 
   #send(startIndex: number, regions: readonly (RegionInfo | number)[]): void {
     if (regions.length > 0) this.#owesIndex = true;
-    this.#spokeMs = this.#pd.clock.monotonicMs();
+    this.#lastSentMs = this.#pd.clock.monotonicMs();
     this.#call.send(pdpb.SyncRegionResponse, { header: this.#rpc.header, startIndex, ...columnsOf(regions) });
   }
 }
 
 const NONE: metapb.PeerInit = {};
 
-/** One entry for each region in every list, or an empty list where no region has any. */
+/** Returns parallel lists with one entry per region. A list is empty if no region has a value for it. */
 function columnsOf(regions: readonly (RegionInfo | number)[]): Omit<pdpb.SyncRegionResponseInit, 'header'> {
   const known = regions.map((region) => (typeof region === 'number' ? undefined : region));
   const some = (has: (region: RegionInfo) => boolean): boolean => known.some((one) => one !== undefined && has(one));

@@ -1,4 +1,4 @@
-/** All gRPC services: those of every member, and those of the leader, which others forward or refuse. */
+/** Registers all gRPC services. Followers forward or reject calls to the leader's services. */
 import { registerDiagnostics } from '@tessera/profiling/diagnostics';
 import type { MemberContext, PdContext } from '../context.ts';
 import { registerClusterService } from './cluster-service.ts';
@@ -21,7 +21,7 @@ import type { Rpc } from './rpc.ts';
 import { registerTsoService } from './tso-service.ts';
 import { registerUserService } from './user-service.ts';
 
-/** Answered by every member. */
+/** Registers the services that every member serves. */
 export function registerMemberServices(rpc: Rpc, member: MemberContext): void {
   registerMemberService(rpc, member);
   registerEtcdWatch(rpc, member);
@@ -30,7 +30,7 @@ export function registerMemberServices(rpc: Rpc, member: MemberContext): void {
   registerDiagnostics(rpc.server, member.diagnostics);
 }
 
-/** Answered by the leader only. */
+/** Registers the services that only the leader serves. */
 export function registerLeaderServices(rpc: Rpc, pd: PdContext): void {
   registerClusterService(rpc, pd);
   registerRegionService(rpc, pd);

@@ -1,4 +1,4 @@
-/** resource_manager.ResourceManager: resource groups, and the request units that clients fetch for them. */
+/** resource_manager.ResourceManager: resource groups, and the request units that clients acquire from them. */
 import { GrpcError, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import * as resource from '@tessera/proto/resource_manager';
 import type { PdContext } from '../context.ts';
@@ -14,7 +14,7 @@ function keyspaceOf(ref: resource.KeyspaceIDValue | undefined): number {
   return typeof value === 'number' ? value : value.keyspaceId;
 }
 
-/** TiKV PD answers these with the status UNKNOWN, too. */
+/** Converts resource group errors to the status UNKNOWN, as TiKV PD does. */
 async function attempt<T>(work: () => T | Promise<T>): Promise<T> {
   try {
     return await work();
@@ -62,12 +62,12 @@ class TokenStream implements StreamReceiver {
 
   message(bytes: Uint8Array): void {
     const { requests, targetRequestPeriodMs, clientUniqueId } = resource.TokenBucketsRequest.decode(bytes);
-    const responses = requests.flatMap((request) => this.#answer(request, targetRequestPeriodMs, `${clientUniqueId}`));
+    const responses = requests.flatMap((request) => this.#respond(request, targetRequestPeriodMs, `${clientUniqueId}`));
     this.#call.send(resource.TokenBucketsResponse, { responses });
   }
 
-  /** Nothing for a group that does not exist, as TiKV PD does. */
-  #answer(request: resource.TokenBucketRequest, periodMs: number, client: string): resource.TokenBucketResponseInit[] {
+  /** Returns no response for a group that does not exist, as in TiKV PD. */
+  #respond(request: resource.TokenBucketRequest, periodMs: number, client: string): resource.TokenBucketResponseInit[] {
     const { resourceGroupName, consumptionSinceLastRequest, isBackground, request: wanted } = request;
     const keyspaceId = keyspaceOf(request.keyspaceId);
     if (consumptionSinceLastRequest !== undefined) {

@@ -1,6 +1,6 @@
 /**
- * The edge between gRPC and PD: decodes, checks the cluster id, puts the header on every answer, turns a
- * {@link Failure} into `header.error` and a thrown GrpcError into the status of the call.
+ * The boundary between gRPC and PD. It decodes requests, checks the cluster ID and adds the header to every response. A
+ * returned {@link Failure} becomes `header.error`, and a thrown GrpcError becomes the status of the call.
  */
 import { describeError, type Logger, throttledLog } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -19,8 +19,8 @@ interface WithResponseHeader {
 export type Answer<RI> = Failure | Omit<RI, 'header'>;
 
 /**
- * The status of a wrong cluster id, the same that stores answer with. TiKV PD has FAILED_PRECONDITION. No known client
- * branches on it: they match the text or compare ids themselves.
+ * The status for a wrong cluster ID, the same as stores return. TiKV PD returns FAILED_PRECONDITION. No known client
+ * depends on the status: clients match the message or compare the IDs themselves.
  */
 export const CLUSTER_MISMATCH_STATUS = Status.INVALID_ARGUMENT;
 
@@ -36,9 +36,9 @@ export class Rpc {
   readonly #clusterId: bigint;
   readonly #observer: RpcObserver;
   readonly #limits: CallLimits | undefined;
-  /** Of the unary calls that are served here. */
+  /** The names of the registered unary methods. */
   readonly names = new Set<string>();
-  /** Streaming calls, closed ones too until the next sweep. */
+  /** The streaming calls. Closed calls remain until the next sweep. */
   readonly #streams = new Set<ServerCall>();
   #sweepAt = 64;
 
@@ -48,7 +48,7 @@ export class Rpc {
     log: Logger;
     clusterId: bigint;
     observer: RpcObserver;
-    /** Absent: nobody can limit these calls. */
+    /** If omitted, these calls cannot be rate-limited. */
     limits?: CallLimits;
   }) {
     this.server = options.server;
@@ -60,13 +60,13 @@ export class Rpc {
     this.header = { clusterId: options.clusterId };
   }
 
-  /** The text for a wrong cluster id; undefined when it is right. A missing header counts as id 0. */
+  /** Returns the error message for a wrong cluster ID, or undefined if it matches. A missing header counts as ID 0. */
   mismatch(header: WithRequestHeader['header']): string | undefined {
     const got = header?.clusterId ?? 0n;
     return got === this.#clusterId ? undefined : `mismatch cluster id, need ${this.#clusterId} but got ${got}`;
   }
 
-  /** A call of PD's own services: request and response have headers. */
+  /** Registers a unary method of PD's own services, whose requests and responses have headers. */
   pd<Q extends WithRequestHeader, QI, R, RI extends WithResponseHeader>(
     method: Method<Q, QI, R, RI>,
     handler: (request: Q, call: ServerCall) => Answer<RI> | Promise<Answer<RI>>,
@@ -88,7 +88,7 @@ export class Rpc {
     return { ...this.header, error: { type: failure.type, message: failure.message } };
   }
 
-  /** Any unary call; the handler answers now, later, or throws. */
+  /** Registers a unary method. The handler may return a response or a promise, or throw. */
   unary<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, handler: (request: Q, call: ServerCall) => RI | Promise<RI>): void {
     const name = method.path.slice(method.path.lastIndexOf('/') + 1);
     this.names.add(name);
@@ -127,7 +127,7 @@ export class Rpc {
     });
   }
 
-  /** Any streaming call. All of them end with the service: a push channel would otherwise keep it open. */
+  /** Registers a streaming method. Its calls are tracked so that `endStreams` can close them when the service stops. */
   stream(method: AnyMethod, handler: StreamHandler): void {
     this.server.stream(method, (call) => {
       if (this.#streams.size >= this.#sweepAt) this.#sweep();
@@ -146,7 +146,7 @@ export class Rpc {
     this.#streams.clear();
   }
 
-  /** Fails a call whose handler threw outside the transport's own call to it. */
+  /** Fails a call whose handler threw an error that the transport could not catch, such as an asynchronous one. */
   fail(call: ServerCall, error: unknown): void {
     if (error instanceof GrpcError) call.finish(error.status, error.message);
     else if (!call.closed) call.fail(error);

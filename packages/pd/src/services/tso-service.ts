@@ -1,7 +1,8 @@
 /**
- * pdpb.PD: timestamps. One request, one answer, in order; client-go batches thousands of timestamps into a
- * request, client-java opens a stream for each and closes its side at once.
- * HOT: no allocation per request but the decoded message.
+ * pdpb.PD: timestamps. Each request gets one response, in order. client-go batches thousands of timestamps into one
+ * request, whereas client-java opens a stream per request and half-closes it immediately.
+ *
+ * HOT: the decoded message is the only allocation per request.
  */
 import { GrpcError, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -23,14 +24,14 @@ class TsoStream implements StreamReceiver, TsoConsumer {
   readonly #rpc: Rpc;
   readonly #pd: PdContext;
   readonly #call: ServerCall;
-  /** Encoded before the next grant, hence one object for all. */
+  /** One object is reused for all responses, because each is encoded before the next grant. */
   readonly #response: {
     header: pdpb.ResponseHeaderInit;
     count: number;
     timestamp: { physical: number; logical: number };
   };
   #waiting = 0;
-  /** Of the request that waits longest. */
+  /** The arrival time of the oldest waiting request. */
   #sinceMs = 0;
   #halfClosed = false;
 
@@ -61,7 +62,7 @@ class TsoStream implements StreamReceiver, TsoConsumer {
     this.#response.timestamp.logical = logical;
     this.#call.send(pdpb.TsoResponse, this.#response);
     this.#pd.metrics.times.tsoGranted(this.#pd.clock.monotonicMs() - this.#sinceMs);
-    this.#answered();
+    this.#responded();
   }
 
   refused(reason: TsoError): void {
@@ -74,13 +75,13 @@ class TsoStream implements StreamReceiver, TsoConsumer {
     if (this.#waiting === 0) this.#call.finish();
   }
 
-  #answered(): void {
+  #responded(): void {
     this.#waiting--;
     if (this.#halfClosed && this.#waiting === 0) this.#call.finish();
   }
 }
 
-/** One timestamp as a promise. */
+/** Allocates one timestamp. */
 export function oneTimestamp(pd: PdContext): Promise<{ physical: number; logical: number }> {
   return new Promise((resolve, reject) => {
     pd.tso.request(1, {

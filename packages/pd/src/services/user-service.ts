@@ -1,4 +1,4 @@
-/** The list of users for stores, which ask again and again. */
+/** Serves the user list to stores, which poll it. */
 import { EMPTY_BYTES } from '@tessera/base';
 import { UserList } from '@tessera/proto/tesserapb';
 import type { PdContext } from '../context.ts';

@@ -1,15 +1,15 @@
-/** A watch whose events become messages of one server-streaming call: the small watch APIs of PD are all alike. */
+/** Delivers the events of a watch over a server-streaming call. PD's simple watch APIs share this code. */
 import type { ServerCall, StreamReceiver } from '@tessera/grpc';
 import type { Watch, WatchEvent, WatchHub, WatchOptions } from '../state/watch-hub.ts';
 
 export interface WatchMessages {
-  /** Sends the events; all of them up to `revision`. */
+  /** Sends a batch with all events up to `revision`. */
   events(call: ServerCall, events: readonly WatchEvent[], revision: number): void;
-  /** Says that history before the revision is gone; the call is finished afterwards. */
+  /** Reports that the history before the revision has been compacted. The call is closed afterwards. */
   compacted(call: ServerCall, compactRevision: number): void;
 }
 
-/** Serves one call; the request has been read. Pumps what there is already. */
+/** Serves a watch on a call whose request has been read, starting with the events that already exist. */
 export function serveWatch(
   hub: WatchHub,
   call: ServerCall,
@@ -35,7 +35,7 @@ export function serveWatch(
   };
 }
 
-/** A server-streaming call: its one request opens the receiver that lives on. */
+/** Adapts a server-streaming call: its single request creates the receiver that handles the rest of the call. */
 export function afterRequest(open: (bytes: Uint8Array) => StreamReceiver | undefined): StreamReceiver {
   let receiver: StreamReceiver | undefined;
   return {

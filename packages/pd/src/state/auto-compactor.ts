@@ -1,22 +1,22 @@
 /**
- * Forgets old revisions by itself, so that the history of keys that change all the time (the timestamp window) does not
- * grow for ever: either what is older than a time, or all but a number of revisions.
+ * Compacts old revisions automatically, so that the history of frequently changed keys (such as the timestamp window)
+ * does not grow without bound. It retains either a period of time or a number of revisions.
  */
 import type { Clock } from '@tessera/env';
 import type { LeaderLog } from './leader-log.ts';
 
 export type Retention = { readonly kind: 'periodic' | 'revision'; readonly amount: number };
 
-/** How often the revision mode looks. */
+/** The compaction interval in revision mode. */
 const REVISION_INTERVAL_MS = 300_000;
-/** The periodic mode forgets in steps of a tenth of its time. */
+/** Periodic mode compacts this many times per retention period. */
 const STEPS = 10;
 
 export class AutoCompactor {
   readonly #log: LeaderLog;
   readonly #clock: Clock;
   readonly #retention: Retention;
-  /** Oldest first: revisions and when they were current. */
+  /** Samples of the current revision over time, oldest first. */
   readonly #samples: { readonly atMs: number; readonly revision: number }[] = [];
 
   constructor(log: LeaderLog, clock: Clock, retention: Retention) {
@@ -25,7 +25,7 @@ export class AutoCompactor {
     this.#retention = retention;
   }
 
-  /** How often to call {@link tick}; undefined: everything is kept. */
+  /** The interval at which to call {@link tick}. Undefined if all history is retained. */
   get intervalMs(): number | undefined {
     if (this.#retention.amount <= 0) return undefined;
     return this.#retention.kind === 'revision' ? REVISION_INTERVAL_MS : this.#retention.amount / STEPS;
@@ -34,7 +34,7 @@ export class AutoCompactor {
   tick(): void {
     const revision = this.#due();
     if (revision <= this.#log.state.kv.compactRevision) return;
-    // Refused only when PD stops or a client has compacted further: nothing to do either way.
+    // The proposal fails only if PD is stopping or a client has compacted further. Neither case needs handling.
     this.#log.propose({ kind: 'compact', revision }, () => undefined);
   }
 

@@ -1,7 +1,7 @@
 /**
- * The commands of PD's state machine and their bytes: one kind byte, then a protobuf message. They are what the
- * journal stores and raft replicates; the bytes are a file format (docs/internals/formats/pd-journal.md), so a
- * kind or a field is never reused.
+ * The commands of PD's state machine and their encoding: one byte for the kind, then a protobuf message. Raft
+ * replicates the encoded commands and the journal stores them. The encoding is a file format
+ * (docs/internals/formats/pd-journal.md), so never reuse a kind or a field number.
  */
 import { TesseraError } from '@tessera/base';
 import { Reader, Writer } from '@tessera/proto';
@@ -10,20 +10,20 @@ import * as metapb from '@tessera/proto/metapb';
 import * as pdpeer from '@tessera/proto/pdpeer';
 
 export type Command =
-  /** Reads and writes of keys, all or nothing. */
+  /** Atomic reads and writes of keys. */
   | { readonly kind: 'txn'; readonly request: etcd.TxnRequestInit }
-  /** Forgets history below a revision. */
+  /** Discards the history below a revision. */
   | { readonly kind: 'compact'; readonly revision: number }
   | { readonly kind: 'lease-grant'; readonly id: bigint; readonly ttlSeconds: number }
-  /** By a client, or by the leader when the lease has run out. */
+  /** Proposed for a client, or by the leader when the lease expires. */
   | { readonly kind: 'lease-revoke'; readonly id: bigint }
-  /** Region metadata: outside the revisions of keys, because nobody watches it and it changes often. */
+  /** Region metadata. It has no revisions, because it is not watched and changes often. */
   | {
       readonly kind: 'save-regions';
       readonly regions: readonly metapb.RegionInit[];
       readonly removed: readonly number[];
     }
-  /** What a member says of itself, or the leader of it: names, addresses, priority. */
+  /** Updates the name, URLs or priority of a member. Proposed by the member itself or by the leader. */
   | { readonly kind: 'put-member'; readonly record: pdpeer.MemberRecordInit };
 
 const KINDS = {
@@ -73,7 +73,7 @@ export function encodeCommand(command: Command): Uint8Array {
 const REGION_TAG = (1 << 3) | 2;
 const REMOVED_TAG = 2 << 3;
 
-/** The result borrows `bytes`. Throws when they are no command: the file was written by a newer program or is bad. */
+/** The result borrows `bytes`. Throws on an invalid command, which means a newer release or a corrupt file. */
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new Reader(bytes, 1);
   const kind = bytes[0];

@@ -1,4 +1,7 @@
-/** Commands that came while the disk was full: they wait until it is tried again, and are proposed or refused for sure. */
+/**
+ * Commands that arrive while the disk is full. They wait for the next write attempt, and are then either proposed or
+ * rejected with a definite error.
+ */
 import type { Tasks } from '@tessera/env';
 import type { ApplyResult } from './pd-state.ts';
 import type { Refusal } from './refusal.ts';
@@ -11,7 +14,7 @@ export interface HeldProposal {
 
 export class HeldProposals {
   readonly #tasks: Tasks;
-  /** Tries to write what waits. */
+  /** Retries the write that failed. */
   readonly #retry: () => Promise<void>;
   readonly #decide: (held: HeldProposal) => void;
   #held: HeldProposal[] = [];

@@ -1,30 +1,33 @@
 /**
- * The bytes of the journal and of snapshots. All integers little endian; checksums are CRC-32C.
+ * The encoding of log files and snapshots. All integers are little endian, and checksums are CRC-32C.
  *
- * Log file `<base, 16 hex digits>.log`, with the entries behind index `base`:
+ * The log file `<base, 16 hex digits>.log` holds the entries after index `base`:
  *
- *     offset 0        8         16          24        28
- *            +--------+---------+-----------+---------+----------------
- *            |TSPDJNL2| base u64| member u64| crc u32 | frames ...      member: whose log it is
- *            +--------+---------+-----------+---------+----------------   crc: over bytes 0..24
+ *      offset 0        8         16          24        28
+ *             +--------+---------+-----------+---------+----------------
+ *             |TSPDJNL2| base u64| member u64| crc u32 | frames ...      member: the owner of the log
+ *             +--------+---------+-----------+---------+----------------   crc: over bytes 0..24
  *
- * A frame is what one write and one fdatasync made durable: all entries of a turn, with the hard state of raft.
+ * A frame is the unit of one write and one fdatasync. It holds a batch of entries and the Raft hard state.
  *
- *     offset 0        4           8          16          20          24         32         40           48
- *            +--------+-----------+----------+-----------+-----------+----------+----------+------------+-----------
- *            |"FRM2"  |length u32 | first u64| count u32 | crc u32   | term u64 | vote u64 | commit u64 | entries
- *            +--------+-----------+----------+-----------+-----------+----------+----------+------------+-----------
- *     length: bytes after the frame header of 24. first: index of its first entry; entries from there on that came
- *     before are void. crc: over bytes 4..20 and the body. An entry: size u32, type u8, term u64, data.
+ *      offset 0        4           8          16          20          24         32         40           48
+ *             +--------+-----------+----------+-----------+-----------+----------+----------+------------+--------
+ *             |"FRM2"  |length u32 | first u64| count u32 | crc u32   | term u64 | vote u64 | commit u64 | entries
+ *             +--------+-----------+----------+-----------+-----------+----------+----------+------------+--------
  *
- * Only the last frame of the last file can be torn, because the next frame is written after the sync of the one
- * before. So bytes that are no frame, with a good frame somewhere behind them, are corruption, not a torn tail.
+ * - `length` is the number of bytes after the 24-byte frame header.
+ * - `first` is the index of the first entry. Previously written entries at or after that index are superseded.
+ * - `crc` covers bytes 4..20 and the body.
+ * - Each entry consists of size u32, type u8, term u64, and data.
  *
- * Snapshot file `<index, 16 hex digits>.snap`: "TSPDSNP2", index u64 (last entry inside), length u64 of all after the
- * header, crc u32 over the rest of the header and all after it, u32 size of the head; the head; the state
- * (PdState.encode).
+ * Only the last frame of the last file can be torn, because a frame is written only after the previous one is synced.
+ * Invalid bytes that are followed by a valid frame are therefore corruption, not a torn tail.
  *
- * Version 1 (magic numbers with a 1) had one member. It is read by `journal-v1.ts`.
+ * The snapshot file `<index, 16 hex digits>.snap` consists of "TSPDSNP2", index u64 (the last included entry), length
+ * u64 (of everything after the header), crc u32 (over the rest of the file), the size of the head as u32, the head, and
+ * the state (PdState.encode).
+ *
+ * Version 1, whose magic numbers end in 1, supported only one member. `journal-v1.ts` reads it.
  */
 import { crc32c, EMPTY_BYTES, TesseraError } from '@tessera/base';
 import { Reader, Writer } from '@tessera/proto';
@@ -40,10 +43,10 @@ const SNAPSHOT_HEADER_BYTES = 32;
 const JOURNAL_MAGIC = Buffer.from('TSPDJNL2');
 const FRAME_MAGIC = Buffer.from('FRM2');
 const SNAPSHOT_MAGIC = Buffer.from('TSPDSNP2');
-/** What the magic numbers of both versions begin with. */
+/** The common prefix of the frame magic numbers of both versions. */
 const FRAME_START = Buffer.from('FRM');
 
-/** A file that is not what we wrote. The owner stops; details name the file and the offset. */
+/** A journal file is corrupt, and PD cannot start. `details` has the file and the offset. */
 export class JournalCorruptError extends TesseraError {
   override name = 'JournalCorruptError';
   constructor(file: string, offset: number, reason: string) {
@@ -57,7 +60,7 @@ export function fileName(index: number, suffix: 'log' | 'snap'): string {
   return `${index.toString(16).padStart(16, '0')}.${suffix}`;
 }
 
-/** The index in a name that {@link fileName} made; undefined for other names. */
+/** Returns the index in a name created by {@link fileName}, or undefined for any other name. */
 export function parseFileName(name: string, suffix: 'log' | 'snap'): number | undefined {
   const match = /^([0-9a-f]{16})\.(log|snap)$/.exec(name);
   if (match === null || match[2] !== suffix) return undefined;
@@ -81,7 +84,7 @@ export function encodeLogHeader(base: number, memberId: bigint): Uint8Array {
   return bytes;
 }
 
-/** Undefined when the header is not whole or not ours. */
+/** Returns undefined if the header is incomplete or invalid. */
 export function decodeLogHeader(file: Uint8Array): LogHeader | undefined {
   const bytes = asBuffer(file);
   const isV1 = startsWith(bytes, JOURNAL_MAGIC_V1, 0);
@@ -92,7 +95,7 @@ export function decodeLogHeader(file: Uint8Array): LogHeader | undefined {
   return { base, memberId: isV1 ? undefined : bytes.readBigUInt64LE(16), sizeBytes: end + 4 };
 }
 
-/** `entries` are copied. `first`: the index of the first one, or where it would be. */
+/** Copies `entries` into a frame. `first` is the index of the first entry, or the next index if there are none. */
 export function encodeFrame(hardState: HardState, first: number, entries: readonly Entry[]): Uint8Array {
   let length = HARD_STATE_BYTES;
   for (const entry of entries) length += ENTRY_HEADER_BYTES + entry.data.length;
@@ -122,15 +125,15 @@ function frameChecksum(bytes: Uint8Array, start: number, end: number): number {
 
 export interface Frame {
   readonly first: number;
-  /** Their data are views of the file. */
+  /** The data of the entries are views into the file's buffer. */
   readonly entries: readonly Entry[];
-  /** Undefined in version 1: what is there is committed. */
+  /** Undefined in version 1, where every stored entry is committed. */
   readonly hardState: HardState | undefined;
-  /** Offset just behind the frame. */
+  /** The offset just after the frame. */
   readonly end: number;
 }
 
-/** The frame at `offset`, of either version; undefined when there is no whole, good one. */
+/** Decodes the frame at `offset`, in either version. Returns undefined if it is incomplete or invalid. */
 export function decodeFrame(file: Uint8Array, offset: number): Frame | undefined {
   const bytes = asBuffer(file);
   const body = offset + FRAME_HEADER_BYTES;
@@ -172,7 +175,7 @@ export function storedEntry(index: number, term: number, entryType: number, data
   return entry;
 }
 
-/** Offset of the first good frame at or after `offset`; undefined when there is none. */
+/** Returns the offset of the first valid frame at or after `offset`, or undefined if there is none. */
 export function findFrame(file: Uint8Array, offset: number): number | undefined {
   const bytes = asBuffer(file);
   for (let at = bytes.indexOf(FRAME_START, offset); at !== -1; at = bytes.indexOf(FRAME_START, at + 1)) {
@@ -181,19 +184,19 @@ export function findFrame(file: Uint8Array, offset: number): number | undefined 
   return undefined;
 }
 
-/** A snapshot as the journal keeps it. */
+/** A snapshot as it is stored in the journal. */
 export interface StoredSnapshot {
-  /** Last entry inside, and its term. */
+  /** The index and term of the last included entry. */
   readonly index: number;
   readonly term: number;
   readonly confState: ConfState;
-  /** As of when it was written: counts when no frame came after. */
+  /** The hard state at the time of the snapshot. It is used if no frame follows. */
   readonly hardState: HardState;
-  /** PdState.encode. */
+  /** The result of `PdState.encode`. */
   readonly content: Uint8Array;
 }
 
-/** Everything before the content. */
+/** Encodes the part of a snapshot file that precedes the content. */
 export function encodeSnapshotHead(snapshot: StoredSnapshot): Uint8Array {
   const writer = new Writer(256);
   writer.unsigned(snapshot.term);
@@ -215,7 +218,10 @@ function headChecksum(bytes: Uint8Array, end: number): number {
   return crc32c(bytes, 28, end, crc32c(bytes, 0, 24));
 }
 
-/** Of either version. Throws {@link JournalCorruptError}: a snapshot gets its name only when it is whole. */
+/**
+ * Decodes a snapshot of either version. Any defect throws {@link JournalCorruptError}, because a snapshot is renamed
+ * into place only when it is complete.
+ */
 export function decodeSnapshot(path: string, file: Uint8Array): StoredSnapshot & { readonly isV1: boolean } {
   const bytes = asBuffer(file);
   const isV1 = startsWith(bytes, SNAPSHOT_MAGIC_V1, 0);
@@ -224,7 +230,7 @@ export function decodeSnapshot(path: string, file: Uint8Array): StoredSnapshot &
   }
   const length = bytes.length - SNAPSHOT_HEADER_BYTES;
   if (BigInt(length) !== bytes.readBigUInt64LE(16)) {
-    throw new JournalCorruptError(path, bytes.length, `content has ${length} bytes, header says otherwise`);
+    throw new JournalCorruptError(path, bytes.length, `content has ${length} bytes, which does not match the header`);
   }
   const sum = isV1
     ? crc32c(bytes, SNAPSHOT_HEADER_BYTES, bytes.length, crc32c(bytes, 0, 24))

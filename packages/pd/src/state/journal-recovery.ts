@@ -1,6 +1,6 @@
 /**
- * Reads a journal back: the newest snapshot and the log files behind it. Cuts a torn tail off the last file and says so;
- * anything else that is wrong throws with file and offset.
+ * Recovers a journal from its newest snapshot and the log files after it. A torn tail of the last file is dropped and
+ * logged. Any other defect throws an error with the file and offset.
  */
 import { assert, type Logger } from '@tessera/base';
 import type { Disk } from '@tessera/env';
@@ -18,22 +18,22 @@ import {
 } from './journal-format.ts';
 
 export interface Recovered {
-  /** Whose log it is; undefined in a new directory and in one of version 1. */
+  /** The owner of the log. Undefined for a new directory or version 1. */
   readonly memberId: bigint | undefined;
-  /** The newest one; undefined when there is none. */
+  /** The newest snapshot, if there is one. */
   readonly snapshot: StoredSnapshot | undefined;
-  /** Those behind the snapshot, without gaps. */
+  /** The contiguous entries after the snapshot. */
   readonly entries: readonly Entry[];
-  /** Undefined when nothing said it: a new directory, or version 1, where all that is there is committed. */
+  /** Undefined for a new directory, and for version 1, where every stored entry is committed. */
   readonly hardState: HardState | undefined;
-  /** Version 0.1.0 wrote it. */
+  /** Whether release 0.1.0 wrote the journal. */
   readonly isV1: boolean;
-  /** There is a log file to go on with. */
+  /** Whether there is a log file to append to. */
   readonly isOpen: boolean;
 }
 
 export interface Position {
-  /** Name of the log file to go on with; undefined: none yet. */
+  /** The name of the log file to append to, if there is one. */
   readonly file: string | undefined;
   readonly fileSizeBytes: number;
   readonly lastIndex: number;
@@ -60,7 +60,7 @@ export async function recover(
     const path = pathOf(fileName(base, 'log'));
     const file = await disk.readFile(path);
     memberId = decodeLogHeader(file)?.memberId ?? memberId;
-    // One that the snapshot replaces: it was not removed yet.
+    // The snapshot supersedes this file, which has not been removed yet.
     if (base < start) continue;
     if (base > tail.lastIndex) {
       throw new JournalCorruptError(path, 8, `entries ${tail.lastIndex + 1} to ${base} are missing`);
@@ -102,7 +102,7 @@ function indexesOf(names: readonly string[], suffix: 'log' | 'snap'): number[] {
   return indexes.sort((a, b) => a - b);
 }
 
-/** The entries behind a snapshot as frames build them up: each replaces what was at its place and behind. */
+/** Accumulates the entries after a snapshot. Each frame replaces the entries at and after its first index. */
 class Tail {
   readonly #start: number;
   readonly entries: Entry[] = [];
@@ -118,7 +118,7 @@ class Tail {
     return this.#start + this.entries.length;
   }
 
-  /** False: entries between are missing. */
+  /** Returns false if the frame does not connect to the previous entries. */
   add(first: number, entries: readonly Entry[], hardState: HardState | undefined): boolean {
     if (first > this.lastIndex + 1 || first <= this.#start) return false;
     if (entries.length > 0) this.entries.length = first - this.#start - 1;
@@ -129,7 +129,10 @@ class Tail {
   }
 }
 
-/** Reads one log file up to `endOffset`; only the last file may have bytes behind it, and no frame among them. */
+/**
+ * Reads one log file and returns where its frames end. Only the last file may have trailing bytes, and they must not
+ * contain a valid frame.
+ */
 function readLogFile(
   path: string,
   file: Uint8Array,

@@ -1,10 +1,11 @@
 /**
- * The journal as version 0.1.0 wrote it, when a placement driver had one member: commands, numbered from 1, each of them
- * committed when it was durable. They are read as entries of raft's first term. (docs/internals/formats/pd-journal.md)
+ * Reads the journal of release 0.1.0, in which PD had a single member. Commands were numbered from 1 and were committed
+ * as soon as they were durable. They are read as entries of the first Raft term. See
+ * docs/internals/formats/pd-journal.md.
  *
- *     frame   "FRM1", length u32, first u64, count u32, crc u32, count x (size u32, command)
- *     file    "TSPDJNL1", base u64, crc u32 over bytes 0..16, frames
- *     snap    "TSPDSNP1", index u64, length u64, crc u32, 4 bytes zero, state
+ *      frame   "FRM1", length u32, first u64, count u32, crc u32, count x (size u32, command)
+ *      file    "TSPDJNL1", base u64, crc u32 over bytes 0..16, frames
+ *      snap    "TSPDSNP1", index u64, length u64, crc u32, 4 bytes zero, state
  */
 import { ConfState, Entry, EntryType, HardState } from '@tessera/proto/eraftpb';
 
@@ -12,11 +13,11 @@ export const JOURNAL_MAGIC_V1 = Buffer.from('TSPDJNL1');
 export const FRAME_MAGIC_V1 = Buffer.from('FRM1');
 export const SNAPSHOT_MAGIC_V1 = Buffer.from('TSPDSNP1');
 
-/** The term of everything that was there before the first election. */
+/** The term of everything that precedes the first election. */
 export const FIRST_TERM = 1;
 const SNAPSHOT_HEADER_BYTES = 32;
 
-/** The commands of a frame whose checksum is right; undefined when its sizes contradict each other. */
+/** Decodes the commands of a frame with a verified checksum. Returns undefined if its sizes are inconsistent. */
 export function decodeFrameV1(
   bytes: Buffer,
   frame: { readonly body: number; readonly end: number; readonly first: number; readonly count: number },
@@ -39,7 +40,7 @@ export function decodeFrameV1(
   return position === end ? entries : undefined;
 }
 
-/** Of a file whose checksum is right. */
+/** Decodes a snapshot file with a verified checksum. */
 export function decodeSnapshotV1(bytes: Buffer): {
   readonly index: number;
   readonly term: number;

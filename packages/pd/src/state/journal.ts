@@ -1,13 +1,14 @@
 /**
- * The journal of one member: raft's entries and hard state in an append-only log, plus snapshots, in one directory.
+ * The journal of one member: a directory with snapshots and an append-only log of Raft entries and hard state.
  *
- * - `append` resolves when its frame is on disk (write + fdatasync): only then may anybody be told.
- * - `startFile` begins a new log file; `writeSnapshot` makes the files before it superfluous and removes them.
- * - `begin` makes the directory that of a member whose state is a given snapshot, whatever was there before.
- * - On a full disk nothing of a frame stays in the file, and the journal goes on: there may be room for the next one.
- * - Any other failed write or sync leaves the file in an unknown state: the journal refuses everything after it, and the
- *   owner must stop.
- * Not safe for concurrent calls, except `writeSnapshot` beside `append`: the caller (LogWriter) sees to it.
+ * - `append` resolves when its frame is durable (write and fdatasync). Nothing may be acknowledged before that.
+ * - `startFile` starts a new log file. `writeSnapshot` supersedes the earlier files and removes them.
+ * - `begin` resets the directory to a given member and snapshot, regardless of its previous content.
+ * - If the disk is full, no part of the frame remains in the file, and the journal stays usable.
+ * - Any other failed write or sync leaves the file in an unknown state. The journal then rejects all further calls, and
+ *   its owner must stop.
+ *
+ * Calls must not overlap, except that `writeSnapshot` may run concurrently with `append`. LogWriter ensures this.
  */
 import { type Logger, must, TesseraError } from '@tessera/base';
 import { type Disk, type DiskFile, isNoSpace, makeDurableDirectory } from '@tessera/env';
@@ -23,7 +24,9 @@ import {
 } from './journal-format.ts';
 import { type Position, type Recovered, recover } from './journal-recovery.ts';
 
-/** Pieces in which a snapshot goes to the disk: large enough for the disk, small enough to let other writes in. */
+/**
+ * Snapshots are written in chunks of this size: large enough to be efficient, small enough not to block other writes.
+ */
 const SNAPSHOT_WRITE_BYTES = 1 << 20;
 
 export class Journal {
@@ -31,7 +34,7 @@ export class Journal {
   readonly #directory: string;
   readonly #log: Logger;
   #memberId: bigint;
-  /** Undefined until `begin` in a directory without a log. */
+  /** Undefined if the directory has no log yet, until `begin` creates one. */
   #file: DiskFile | undefined;
   #fileSizeBytes: number;
   #lastIndex: number;
@@ -48,40 +51,41 @@ export class Journal {
   }
 
   /**
-   * Reads what `directory` (created when missing) holds. When `recovered.isOpen` is false, `begin` must come before
-   * anything is appended.
+   * Recovers the journal in `directory`, which is created if necessary. If `recovered.isOpen` is false, call `begin`
+   * before appending.
    */
   static async open(disk: Disk, directory: string, log: Logger): Promise<{ journal: Journal; recovered: Recovered }> {
     await makeDurableDirectory(disk, directory);
     const { position, recovered } = await recover(disk, directory, log);
     if (position.file === undefined) return { journal: new Journal(disk, directory, log, { position }), recovered };
     const file = await disk.open(join(directory, position.file), 'read-write');
-    // The torn tail must not be found again behind the frames to come.
+    // Truncate the torn tail, so that a later recovery does not find it after new frames.
     if ((await file.sizeBytes()) !== position.fileSizeBytes) await file.truncate(position.fileSizeBytes);
-    // After a kill the last frame and the file's name may be in the page cache only; from now on others are told of them.
+    // After a process crash, the last frame and the directory entry may be only in the page cache. Sync them before
+    // this member acknowledges them.
     await file.sync();
     await disk.syncDirectory(directory);
     return { journal: new Journal(disk, directory, log, { position, file }), recovered };
   }
 
-  /** Bytes of the current log file. */
+  /** The size of the current log file. */
   get fileSizeBytes(): number {
     return this.#fileSizeBytes;
   }
 
   /**
-   * From now on this is the log of `memberId` behind `snapshot`, which is durable when this resolves; without one, behind
-   * the snapshot that is there, or an empty one. Everything else is removed. False: the disk has no room; then nothing may
-   * be appended before this succeeded.
+   * Starts the log of `memberId` after `snapshot`, which is durable when this resolves. Without a snapshot argument,
+   * the log starts after the existing snapshot, or is empty. Older files are removed. Returns false if the disk is
+   * full; nothing may then be appended until a call succeeds.
    */
   async begin(memberId: bigint, hardState: HardState, snapshot?: StoredSnapshot): Promise<boolean> {
     this.#checkUsable();
     this.#memberId = memberId;
     const base = snapshot?.index ?? this.#lastIndex;
     const begun = await this.#guard(async () => {
-      // A crash after the snapshot and before the log finds the hard state in the snapshot.
+      // The snapshot includes the hard state, in case of a crash before the log file is created.
       if (snapshot !== undefined && !(await this.#hasStored(snapshot))) return false;
-      const file = await ifRoom(this.#createLogFile(base, encodeFrame(hardState, base + 1, [])));
+      const file = await unlessDiskFull(this.#createLogFile(base, encodeFrame(hardState, base + 1, [])));
       if (file === undefined) return false;
       await this.#file?.close();
       this.#file = file;
@@ -92,32 +96,32 @@ export class Journal {
     return begun;
   }
 
-  /** Makes the entries and the hard state durable as one frame. False: the disk has no room for it, and nothing of it is there. */
+  /** Persists the entries and the hard state as one frame. Returns false, with nothing written, if the disk is full. */
   async append(hardState: HardState, entries: readonly Entry[]): Promise<boolean> {
     this.#checkUsable();
     const file = must(this.#file, 'the journal was begun');
     const frame = encodeFrame(hardState, entries[0]?.index ?? this.#lastIndex + 1, entries);
-    const hasRoom = await this.#guard(async () => {
-      const isWritten = await ifRoom(file.write(frame, this.#fileSizeBytes).then(() => true));
+    const hasSpace = await this.#guard(async () => {
+      const isWritten = await unlessDiskFull(file.write(frame, this.#fileSizeBytes).then(() => true));
       if (isWritten === undefined) await file.truncate(this.#fileSizeBytes);
       await file.sync();
       return isWritten === true;
     });
-    if (!hasRoom) return false;
+    if (!hasSpace) return false;
     this.#fileSizeBytes += frame.length;
     this.#lastIndex = entries.at(-1)?.index ?? this.#lastIndex;
     return true;
   }
 
   /**
-   * Later frames go to a new file, for the snapshot at `base` that is to follow; `tail` are the entries behind it. False:
-   * the disk has no room for one, and the old one goes on.
+   * Switches to a new log file in preparation for a snapshot at `base`. `tail` holds the entries after `base`. Returns
+   * false if the disk is full, in which case the old file remains in use.
    */
   async startFile(base: number, hardState: HardState, tail: readonly Entry[]): Promise<boolean> {
     this.#checkUsable();
     const old = this.#file;
     const frame = encodeFrame(hardState, base + 1, tail);
-    const file = await this.#guard(() => ifRoom(this.#createLogFile(base, frame)));
+    const file = await this.#guard(() => unlessDiskFull(this.#createLogFile(base, frame)));
     if (file === undefined) return false;
     this.#file = file;
     await this.#guard(async () => old?.close());
@@ -125,8 +129,8 @@ export class Journal {
   }
 
   /**
-   * Stores a snapshot and removes the files that it replaces. Its index must be the base of a log file. May run beside
-   * `append`. False: the disk has no room for it, and those files stay.
+   * Stores a snapshot and removes the files that it supersedes. Its index must be the base of a log file. It may run
+   * concurrently with `append`. Returns false, and keeps the old files, if the disk is full.
    */
   async writeSnapshot(snapshot: StoredSnapshot): Promise<boolean> {
     if (!(await this.#hasStored(snapshot))) return false;
@@ -136,7 +140,7 @@ export class Journal {
   }
 
   async #hasStored(snapshot: StoredSnapshot): Promise<boolean> {
-    const isStored = (await ifRoom(this.#storeSnapshot(snapshot).then(() => true))) === true;
+    const isStored = (await unlessDiskFull(this.#storeSnapshot(snapshot).then(() => true))) === true;
     if (!isStored) await this.#removeTemporary(snapshot.index);
     return isStored;
   }
@@ -169,10 +173,10 @@ export class Journal {
     if ((await this.#disk.stat(path)) !== undefined) await this.#disk.remove(path);
   }
 
-  /** Leaves no file behind when it fails: what is in the file before it would count no more. */
+  /** Removes the new file on failure. Otherwise it would invalidate later appends to the previous file. */
   async #createLogFile(base: number, frame: Uint8Array): Promise<DiskFile> {
     const path = join(this.#directory, fileName(base, 'log'));
-    // A file of this name can only be one without frames: recovery checked.
+    // Recovery has verified that an existing file with this name has no frames.
     const file = await this.#disk.open(path, 'open-or-create');
     try {
       await file.truncate(0);
@@ -219,8 +223,8 @@ function join(directory: string, name: string): string {
   return `${directory}/${name}`;
 }
 
-/** Undefined: the disk is full. */
-async function ifRoom<T>(work: Promise<T>): Promise<T | undefined> {
+/** Resolves with undefined if the disk is full. */
+async function unlessDiskFull<T>(work: Promise<T>): Promise<T | undefined> {
   try {
     return await work;
   } catch (error) {

@@ -1,24 +1,25 @@
 /**
- * How long this member is certain to be the only leader, by its monotonic clock. A round of heartbeats that a majority
- * answers makes it certain for nearly an election timeout from when the round began, because until then none of them votes for
- * another. Whoever gives out time, answers reads or orders stores about asks here first.
+ * The period during which this member is certain to be the only leader, measured by its monotonic clock. When a
+ * majority acknowledges a round of heartbeats, the lease extends to almost an election timeout after the round started,
+ * because none of those members votes for another candidate before then. Check the lease before allocating timestamps,
+ * serving reads or sending commands to stores.
  */
 import type { Clock } from '@tessera/env';
 
-/** The clocks of two machines may run apart by so much. */
+/** The maximum assumed clock drift between two machines, as a fraction. */
 const DRIFT = 0.05;
 
 export class LeaderLease {
-  /** Monotonic; infinite for the only voter, 0 when nothing is certain. */
+  /** The monotonic expiry time: infinite for the only voter, and 0 if there is no lease. */
   untilMs = 0;
   readonly #clock: Clock;
   readonly #lengthMs: number;
-  /** Beginnings of rounds that are under way, oldest first. */
+  /** The start times of the rounds in flight, oldest first. */
   #rounds: { readonly id: number; readonly startedMs: number }[] = [];
   #nextRound = 1;
   #waiting: ((leads: boolean) => void)[] = [];
 
-  /** `promiseMs`: for at least so long nobody votes after they heard a leader. */
+  /** `promiseMs` is the minimum time for which a member grants no vote after a message from its leader. */
   constructor(clock: Clock, promiseMs: number) {
     this.#clock = clock;
     this.#lengthMs = promiseMs * (1 - DRIFT);
@@ -28,18 +29,18 @@ export class LeaderLease {
     return this.untilMs === Number.POSITIVE_INFINITY || this.#clock.monotonicMs() < this.untilMs;
   }
 
-  /** It is to be renewed, though there is time for another try if that is lost. */
+  /** Whether the lease is due for renewal. This leaves time for a second attempt if the first is lost. */
   get isAging(): boolean {
     return this.#clock.monotonicMs() > this.untilMs - this.#lengthMs / 2;
   }
 
-  /** Runs `done` at once when the lease holds, else when that is decided. */
+  /** Calls `done` immediately if the lease is valid, and otherwise when it is renewed or leadership is lost. */
   confirm(done: (leads: boolean) => void): void {
     if (this.isValid) done(true);
     else this.#waiting.push(done);
   }
 
-  /** The context of the question that a new round asks. */
+  /** Starts a round and returns the context for its read-index request. */
   startRound(): Uint8Array {
     const id = this.#nextRound++;
     this.#rounds.push({ id, startedMs: this.#clock.monotonicMs() });
@@ -48,7 +49,7 @@ export class LeaderLease {
     return context;
   }
 
-  /** A majority has answered the round. */
+  /** Extends the lease after a majority has acknowledged the round. */
   endRound(context: Uint8Array): void {
     const id = Buffer.from(context).readUIntBE(0, 6);
     const round = this.#rounds.find((one) => one.id === id);
@@ -57,7 +58,7 @@ export class LeaderLease {
     this.#holdUntil(Math.max(this.untilMs, round.startedMs + this.#lengthMs));
   }
 
-  /** Nobody else can be elected. */
+  /** Makes the lease permanent, because no other member can be elected. */
   holdForever(): void {
     this.#holdUntil(Number.POSITIVE_INFINITY);
   }
@@ -68,13 +69,16 @@ export class LeaderLease {
     for (const done of this.#waiting.splice(0)) done(true);
   }
 
-  /** Others may vote from now on, or be elected already: rounds that are under way prove nothing. */
+  /**
+   * Invalidates the lease and the rounds in flight, because other members may now vote or may already have a new
+   * leader.
+   */
   revoke(): void {
     this.untilMs = 0;
     this.#rounds = [];
   }
 
-  /** This member does not lead any more. */
+  /** Called when this member is no longer the leader. */
   end(): void {
     this.revoke();
     for (const done of this.#waiting.splice(0)) done(false);

@@ -1,6 +1,6 @@
 /**
- * The replicated log as the leader of one term uses it. What is decided on the state of that term is proposed in that term
- * only: afterwards, every proposal is refused, also when this member leads again.
+ * The replicated log, bound to the leader of one term. A decision that is based on the state of that term can be
+ * proposed only in that term. Later proposals are rejected, even if this member becomes the leader again.
  */
 import type { Command } from './commands.ts';
 import type { ApplyResult, PdState } from './pd-state.ts';
@@ -23,17 +23,17 @@ export class LeaderLog {
     return this.#log.appliedIndex;
   }
 
-  /** As of {@link ReplicatedLog.propose}. */
+  /** See {@link ReplicatedLog.propose}. */
   propose(command: Command, done: (result: ApplyResult) => void): void {
     this.#log.propose(command, done, this.term);
   }
 
-  /** The same as a promise; for cold paths. */
+  /** Like {@link propose}, but returns a promise. Intended for cold paths. */
   submit(command: Command): Promise<ApplyResult> {
     return new Promise((resolve) => this.propose(command, resolve));
   }
 
-  /** Runs `listener` after each applied batch, until this member leads no more. */
+  /** Calls `listener` after each applied batch, until this member loses leadership. */
   onApplied(listener: () => void): void {
     const end = this.#log.onApplied(listener);
     this.#ending.addEventListener('abort', end, { once: true });

@@ -1,11 +1,12 @@
 /**
- * When leases run out, by the monotonic clock of the leader. Not replicated: after a restart every lease gets its full
- * time again, so that no client loses one because PD was away.
- * One timer, for the lease that ends first; an expired lease is reported again until it is forgotten.
+ * Tracks the expiry of etcd leases by the leader's monotonic clock. The deadlines are not replicated. After a restart
+ * every lease gets its full TTL again, so that no client loses a lease because PD was down.
+ *
+ * One timer runs for the earliest deadline. An expired lease is reported repeatedly until `forget` is called.
  */
 import type { Clock, Timer } from '@tessera/env';
 
-/** An expired lease whose revocation failed is reported again after this. */
+/** The delay before an expired lease is reported again if its revocation failed. */
 const RETRY_MS = 1000;
 
 export class LeaseClock {
@@ -26,7 +27,7 @@ export class LeaseClock {
     this.#arm(expiresMs);
   }
 
-  /** Gives the lease its full time again; returns that time, undefined when it is unknown or has run out. */
+  /** Resets the lease to its full TTL and returns that TTL. Returns undefined for an unknown or expired lease. */
   renew(id: bigint): number | undefined {
     const deadline = this.#deadlines.get(id);
     const nowMs = this.#clock.monotonicMs();
@@ -35,7 +36,7 @@ export class LeaseClock {
     return deadline.ttlSeconds;
   }
 
-  /** Whole seconds left, not below 0; undefined when unknown. */
+  /** Returns the remaining whole seconds (at least 0), or undefined for an unknown lease. */
   remainingSeconds(id: bigint): number | undefined {
     const deadline = this.#deadlines.get(id);
     if (deadline === undefined) return undefined;
@@ -51,7 +52,7 @@ export class LeaseClock {
     this.#deadlines.clear();
   }
 
-  /** Renewals only move deadlines back: the timer may fire early, never late. */
+  /** Renewals only postpone deadlines, so the timer may fire early but never late. */
   #arm(atMs: number): void {
     if (atMs >= this.#timerAtMs) return;
     this.#timer?.cancel();
@@ -75,5 +76,5 @@ export class LeaseClock {
   }
 }
 
-/** The longest delay that Node's timers take; a longer lease is looked at again then. */
+/** The maximum delay of a Node.js timer. A longer lease is checked again after this time. */
 const MAX_TIMER_MS = 2 ** 31 - 1;

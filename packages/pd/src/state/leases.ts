@@ -1,11 +1,11 @@
 /**
- * The replicated half of leases: which exist, what they promise, which keys hang on them. When a lease runs out is
- * not state: the leader measures it (lease-clock.ts) and proposes the revocation.
+ * The replicated state of etcd leases: their IDs, TTLs and attached keys. Expiry is not replicated: the leader tracks
+ * it (lease-clock.ts) and proposes the revocation.
  */
 export interface Lease {
   readonly id: bigint;
   readonly ttlSeconds: number;
-  /** Keys attached, latin1. */
+  /** The attached keys, as latin1 strings. */
   readonly keys: Set<string>;
 }
 
@@ -32,14 +32,14 @@ export class Leases {
     this.#leases.set(id, { id, ttlSeconds, keys: new Set() });
   }
 
-  /** Returns the keys that must be deleted with it, sorted. */
+  /** Removes the lease and returns its keys in sorted order. The caller must delete them. */
   revoke(id: bigint): string[] {
     const keys = [...(this.#leases.get(id)?.keys ?? [])].sort((a, b) => (a < b ? -1 : 1));
     this.#leases.delete(id);
     return keys;
   }
 
-  /** A key changed from lease `from` to lease `to`; 0n is none. */
+  /** Moves a key from lease `from` to lease `to`. 0n means no lease. */
   move(key: string, from: bigint, to: bigint): void {
     if (from === to) return;
     if (from !== 0n) this.#leases.get(from)?.keys.delete(key);

@@ -1,10 +1,11 @@
 /**
- * What a member starts with: the state, the log behind it and its vote, as the journal holds them, or as they are made
+ * Determines the state, log and vote with which a member starts. They are normally recovered from the journal. The
+ * exceptions are:
  *
- * - for a new cluster: the same first snapshot on each of its members;
- * - for a member that joins: nothing, the leader sends it all;
- * - from a directory of version 0.1.0: its state becomes the first snapshot of a cluster of one member;
- * - with `forceNewCluster`: the same from a member whose cluster has lost its majority.
+ * - In a new cluster, every member creates the same initial snapshot.
+ * - A joining member starts empty and receives everything from the leader.
+ * - The state in a directory of release 0.1.0 becomes the initial snapshot of a single-member cluster.
+ * - With `forceNewCluster`, the same happens to the state of a member whose cluster has lost its quorum.
  */
 import { TesseraError } from '@tessera/base';
 import type * as pdpb from '@tessera/proto/pdpb';
@@ -21,13 +22,13 @@ import { PdState } from './pd-state.ts';
 import { readU64, u64Bytes } from './stored-values.ts';
 
 export interface Founding {
-  /** Who begins a log when there is none. */
+  /** The ID that this member uses if it has no log yet. */
   readonly memberId: bigint;
-  /** Of the new cluster, the same on each of them; none for a member that joins a cluster. */
+  /** The initial members of a new cluster, identical on all of them. Empty for a joining member. */
   readonly members: readonly pdpb.MemberInit[];
-  /** The cluster has lost its majority: this member goes on alone with what it has. */
+  /** Recover from quorum loss by continuing as a single-member cluster with the local data. */
   readonly forceNewCluster?: boolean;
-  /** Asks a cluster that is there for the id of this member. */
+  /** Obtains this member's ID from an existing cluster. */
   readonly join?: () => Promise<bigint>;
 }
 
@@ -35,11 +36,11 @@ export interface LogStart {
   readonly memberId: bigint;
   readonly state: PdState;
   readonly storage: LogStorage;
-  /** The state has all up to here, and the configuration as of here. */
+  /** The index up to which `state` and `confState` reflect the log. */
   readonly applied: number;
   readonly confState: ConfState;
   readonly hardState: HardState;
-  /** It may have made promises before it was started. */
+  /** Whether the member has run before, and so may have promised a leader not to vote. */
   readonly isRestart: boolean;
 }
 
@@ -47,10 +48,10 @@ export async function startLog(journal: Journal, recovered: Recovered, founding:
   const { snapshot, entries } = recovered;
   const isNew = snapshot === undefined && entries.length === 0 && !recovered.isOpen;
   if (isNew) return await found(journal, founding);
-  if (recovered.isV1 || founding.forceNewCluster === true) return await goOnAlone(journal, recovered, founding);
+  if (recovered.isV1 || founding.forceNewCluster === true) return await startSingleMember(journal, recovered, founding);
   const memberId = recovered.memberId ?? founding.memberId;
   const hardState = recovered.hardState ?? firstHardState(0);
-  // A crash came between the snapshot and the log behind it.
+  // The member crashed after writing the snapshot but before creating the log file.
   if (!recovered.isOpen) await begin(journal, memberId, hardState);
   const state = snapshot === undefined ? new PdState() : PdState.decode(snapshot.content);
   return started({ memberId, state, snapshot, entries, hardState, isRestart: true });
@@ -72,7 +73,7 @@ async function found(journal: Journal, founding: Founding): Promise<LogStart> {
   return await beginWith(journal, memberId, state, { index: FIRST_INDEX, term: FIRST_TERM, isRestart: false });
 }
 
-async function goOnAlone(journal: Journal, recovered: Recovered, founding: Founding): Promise<LogStart> {
+async function startSingleMember(journal: Journal, recovered: Recovered, founding: Founding): Promise<LogStart> {
   const { snapshot, entries } = recovered;
   const memberId = recovered.memberId ?? founding.memberId;
   const state = snapshot === undefined ? new PdState() : PdState.decode(snapshot.content);
@@ -82,28 +83,28 @@ async function goOnAlone(journal: Journal, recovered: Recovered, founding: Found
   const self = state.members.get(memberId);
   const [member] = founding.members;
   if (self === undefined && member === undefined) {
-    throw new TesseraError('PD:member:ErrForceNewCluster', 'this member has no state of its cluster to go on with');
+    throw new TesseraError('PD:member:ErrForceNewCluster', 'cannot force a new cluster: this member has no cluster state; use a member that has data');
   }
-  // The others must not meddle when they come back: they go on from another end of the log.
+  // Mark the other members as removed. Their logs have diverged, so they must not interfere if they come back.
   const others = state.members.all().map(idOf);
   const removed = [...state.members.removed(), ...others.filter((id) => id !== memberId)];
   state.members.restore([self ?? recordOf({ ...member, memberId })], removed);
-  if (!recovered.isV1) skipWhatOthersGave(state);
+  if (!recovered.isV1) skipAllocationWindows(state);
   const last = entries.at(-1);
   const index = Math.max(FIRST_INDEX, last?.index ?? snapshot?.index ?? 0);
   const term = Math.max(FIRST_TERM, recovered.hardState?.term ?? 0, last?.term ?? 0);
   return await beginWith(journal, memberId, state, { index, term, isRestart: true });
 }
 
-/** So many ids may have been given out since the last that this member knows of. */
+/** An upper estimate of the IDs allocated after the last window that this member knows. */
 const SKIPPED_IDS = 1_000_000;
 const SKIPPED_MS = 60_000;
 
 /**
- * The lost members may have known of later windows of ids and timestamps than this one: begins well behind those, so that none is given
- * twice.
+ * Skips far ahead in IDs and timestamps so that none is allocated twice, because the lost members may have known later
+ * allocation windows than this one.
  */
-function skipWhatOthersGave(state: PdState): void {
+function skipAllocationWindows(state: PdState): void {
   const clusterId = readU64(state.kv.get(CLUSTER_ID_KEY)?.value);
   if (clusterId === undefined) return;
   const keys = new Keys(clusterId);
@@ -138,7 +139,7 @@ async function begin(
   snapshot?: StoredSnapshot,
 ): Promise<void> {
   if (await journal.begin(memberId, hardState, snapshot)) return;
-  throw new TesseraError('PD:storage:ErrDiskFull', 'no space left on the disk to start with');
+  throw new TesseraError('PD:storage:ErrDiskFull', 'no space left on the disk to initialize the PD journal: free some disk space');
 }
 
 function recordOf(member: pdpb.MemberInit): MemberRecord {
@@ -164,7 +165,7 @@ function started(parts: {
   const confState = snapshot?.confState ?? new ConfState();
   if (snapshot !== undefined) storage.applySnapshot(headOf(snapshot));
   storage.append(entries);
-  // A torn last frame may have been the one with the end of what is committed.
+  // A torn last frame may have held the last committed entries.
   hardState.commit = Math.min(hardState.commit, storage.lastIndex());
   storage.setHardState(hardState);
   return { memberId, state, storage, applied: snapshot?.index ?? 0, confState, hardState, isRestart };

@@ -1,19 +1,19 @@
-/** The part of the log that raft may read: in memory, behind the snapshot or what all others have. */
+/** The in-memory part of the log that Raft reads. It holds the entries that have not been compacted. */
 import { assert, must } from '@tessera/base';
 import { type ConfState, type Entry, MemoryStorage, Snapshot, SnapshotMetadata } from '@tessera/raft';
 import type { StoredSnapshot } from './journal-format.ts';
 
-/** A state, and the entries behind it that are durable. */
+/** A snapshot and the durable entries after it. */
 export interface SnapshotWithTail {
   readonly snapshot: Omit<StoredSnapshot, 'hardState'>;
   readonly tail: readonly Entry[];
 }
 
 export class LogStorage extends MemoryStorage {
-  /** The state as of now. */
+  /** Returns a snapshot of the current state. */
   current: () => SnapshotWithTail | undefined = () => undefined;
 
-  /** For a member whose log ends before ours begins. */
+  /** Returns a snapshot for a member whose log ends before the first entry of this log. */
   override snapshot(_to: number): Snapshot | undefined {
     const now = this.current()?.snapshot;
     if (now === undefined) return undefined;
@@ -32,7 +32,7 @@ export class LogStorage extends MemoryStorage {
   }
 }
 
-/** Raft's view of a snapshot: what is inside is here already. */
+/** Returns a Raft snapshot with metadata only, for a state that is already loaded. */
 export function headOf({ index, term, confState }: Omit<StoredSnapshot, 'hardState' | 'content'>): Snapshot {
   const head = new Snapshot();
   head.metadata = new SnapshotMetadata();

@@ -1,9 +1,10 @@
 /**
- * Takes what raft wants on disk there, in order: all that waits becomes one frame with one sync (group commit). Snapshots
- * are taken between two frames.
+ * Persists Raft's appends in order. All queued appends become one frame with one sync (group commit). Snapshots are
+ * taken between two frames.
  *
- * On a full disk the placeholder is given up in halves. When that is not enough, `onFull` hears of it, and what waits is tried
- * again by `retry`. Any other fault of the journal ends it: the owner is told once, and nothing is written any more.
+ * If the disk is full, the writer repeatedly halves the placeholder file to free space. If that is not enough, it calls
+ * the owner's `full`, and the queued appends wait for `retry`. Any other journal error is fatal: the owner is notified
+ * once, and nothing more is written.
  */
 import { describeError, formatSize, type Logger } from '@tessera/base';
 import type { Clock, Disk, SpacePlaceholder } from '@tessera/env';
@@ -16,33 +17,33 @@ export interface LogWriterOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly directory: string;
-  /** Room for the time when the disk is full. */
+  /** Reserved disk space that is released when the disk is full. */
   readonly placeholder?: SpacePlaceholder | undefined;
-  /** A snapshot is taken when the log file grows beyond. */
+  /** A snapshot is taken when the log file exceeds this size. */
   readonly snapshotAfterBytes?: number | undefined;
-  /** Length of a write with its sync, for metrics. */
+  /** Called with the duration of each write and sync, for metrics. */
   readonly onSync?: ((durationMs: number, entries: number) => void) | undefined;
 }
 
 export interface LogWriterOwner {
   readonly memberId: bigint;
-  /** These are durable, in order. */
+  /** Called, in order, with the appends that have become durable. */
   written(appends: readonly StorageAppend[]): void;
-  /** There is no room for these entries; they wait for `retry`, and their data may be taken out. */
+  /** Called when the disk is too full for these entries. They wait for `retry`, and the owner may clear their data. */
   full(entries: readonly Entry[]): void;
-  /** The state as of now, without hard state, and the entries behind it that were written. */
+  /** Returns the current state, without the hard state, and the written entries after it. */
   snapshot(): { readonly snapshot: Omit<StoredSnapshot, 'hardState'>; readonly tail: readonly Entry[] };
-  /** The snapshot at `index` is on disk. */
+  /** Called when the snapshot at `index` is durable. */
   snapshotWritten(index: number): void;
   failed(error: Error): void;
 }
 
-/** Replays in well under a second; a smaller one would write the state out too often. */
+/** A log of this size replays in well under a second. A smaller limit would write the state too often. */
 const SNAPSHOT_AFTER_BYTES = 16 << 20;
-/** An hour of timestamps, and of the other changes that a cluster needs to go on. */
+/** Enough for an hour of timestamp windows and the other changes that keep a cluster available. */
 const PLACEHOLDER_BYTES = 256 * 1024;
-/** So many times the placeholder must be free before it is made again. */
-const PLACEHOLDER_ROOM = 16;
+/** The placeholder is recreated only if the free space is at least this multiple of its size. */
+const PLACEHOLDER_FREE_FACTOR = 16;
 const PLACEHOLDER_RETRY_MS = 60_000;
 
 export class LogWriter {
@@ -53,10 +54,10 @@ export class LogWriter {
   #queue: StorageAppend[] = [];
   #running = false;
   #stopped = false;
-  /** The last frame found no room. */
+  /** Whether the last write failed because the disk was full. */
   #full = false;
   #snapshotting: Promise<void> | undefined;
-  /** Not before, by the monotonic clock, the placeholder is made again. */
+  /** The earliest monotonic time for the next attempt to recreate the placeholder. */
   #placeholderMs = 0;
   #idle: (() => void)[] = [];
 
@@ -67,7 +68,7 @@ export class LogWriter {
     this.#owner = owner;
   }
 
-  /** What waits found no room; nothing more is written before `retry`. */
+  /** Whether the disk was full at the last write. If so, nothing is written until `retry` is called. */
   get full(): boolean {
     return this.#full;
   }
@@ -77,7 +78,7 @@ export class LogWriter {
     if (!this.#full) this.#start();
   }
 
-  /** Tries again to write what found no room. Resolves when that is decided: see `full`. */
+  /** Retries the queued appends. When it resolves, `full` has the outcome. */
   async retry(): Promise<void> {
     this.#start();
     await this.idle();
@@ -119,15 +120,15 @@ export class LogWriter {
     return this.#queue.splice(0, cut === -1 ? this.#queue.length : Math.max(1, cut));
   }
 
-  /** False: there is no room, and nothing of it is on the disk. */
+  /** Returns false, with nothing written, if the disk is full. */
   async #write(batch: readonly StorageAppend[]): Promise<boolean> {
     const entries = joined(batch);
     const hardState = batch.findLast((append) => append.hardState !== undefined)?.hardState ?? this.#hardState;
-    // A commit index alone can wait for the next frame: it is found again by the next leader.
+    // A change of only the commit index can wait for the next frame, because the next leader re-establishes it.
     const mustWrite = batch.some(({ mustSync }) => mustSync);
     const { clock, onSync } = this.#options;
     const startedMs = clock.monotonicMs();
-    const isWritten = !mustWrite || (await this.#withRoom(() => this.#store(batch, hardState, entries)));
+    const isWritten = !mustWrite || (await this.#withReservedSpace(() => this.#store(batch, hardState, entries)));
     if (!isWritten) return false;
     this.#hardState = hardState;
     if (mustWrite) onSync?.(clock.monotonicMs() - startedMs, entries.length);
@@ -145,22 +146,22 @@ export class LogWriter {
     return entries.length === 0 || (await this.#journal.append(hardState, entries));
   }
 
-  async #withRoom(store: () => Promise<boolean>): Promise<boolean> {
+  async #withReservedSpace(store: () => Promise<boolean>): Promise<boolean> {
     const { directory, log, placeholder } = this.#options;
-    let hasRoom = await store();
-    while (!hasRoom && ((await placeholder?.give()) ?? 0) > 0) {
-      log.warn?.('the disk is full: a part of what was kept for this is given up', {
+    let hasSpace = await store();
+    while (!hasSpace && ((await placeholder?.give()) ?? 0) > 0) {
+      log.warn?.('the disk is full: released part of the reserved space', {
         directory,
         left: formatSize(placeholder?.sizeBytes ?? 0),
       });
-      hasRoom = await store();
+      hasSpace = await store();
     }
-    if (this.#full === hasRoom) {
-      if (hasRoom) log.info?.('there is room on the disk again', { directory });
-      else log.error?.('no space left on the disk: all changes are refused until there is room', { directory });
+    if (this.#full === hasSpace) {
+      if (hasSpace) log.info?.('disk space is available again', { directory });
+      else log.error?.('no space left on the disk: all changes are rejected until space is freed', { directory });
     }
-    this.#full = !hasRoom;
-    return hasRoom;
+    this.#full = !hasSpace;
+    return hasSpace;
   }
 
   async #keepPlaceholder(): Promise<void> {
@@ -169,7 +170,7 @@ export class LogWriter {
     if (placeholder === undefined || placeholder.sizeBytes >= PLACEHOLDER_BYTES || nowMs < this.#placeholderMs) return;
     this.#placeholderMs = nowMs + PLACEHOLDER_RETRY_MS;
     const { freeBytes } = await disk.space(directory);
-    if (freeBytes >= PLACEHOLDER_ROOM * PLACEHOLDER_BYTES) await placeholder.settle(PLACEHOLDER_BYTES);
+    if (freeBytes >= PLACEHOLDER_FREE_FACTOR * PLACEHOLDER_BYTES) await placeholder.settle(PLACEHOLDER_BYTES);
   }
 
   #snapshotDue(): boolean {
@@ -177,7 +178,7 @@ export class LogWriter {
     return this.#snapshotting === undefined && this.#journal.fileSizeBytes > limit;
   }
 
-  /** The state is taken at once, between two frames; writing it goes on beside later frames. */
+  /** Captures the state synchronously, between two frames, and then writes it concurrently with later frames. */
   async #startSnapshot(): Promise<void> {
     const { snapshot, tail } = this.#owner.snapshot();
     const hardState = this.#hardState;
@@ -187,7 +188,7 @@ export class LogWriter {
       .writeSnapshot({ ...snapshot, hardState })
       .then((isWritten) => {
         if (isWritten) this.#owner.snapshotWritten(index);
-        else this.#options.log.warn?.('no room for a snapshot: the log grows on', { index });
+        else this.#options.log.warn?.('not enough disk space for a snapshot, so the log keeps growing', { index });
       })
       .catch((error: unknown) => this.#fail(error))
       .finally(() => {
@@ -195,7 +196,7 @@ export class LogWriter {
       });
   }
 
-  /** The first fault stops the log. */
+  /** The first error stops the log. */
   #fail(error: unknown): void {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -203,7 +204,7 @@ export class LogWriter {
     this.#owner.failed(error instanceof Error ? error : new Error(String(error)));
   }
 
-  /** Waits for what is being written, then closes the journal. */
+  /** Waits for writes in progress, then closes the journal. */
   async close(): Promise<void> {
     await this.idle();
     this.#stopped = true;
@@ -212,7 +213,7 @@ export class LogWriter {
   }
 }
 
-/** The entries of all appends, each of which replaces those at its place and behind. */
+/** Concatenates the entries of all appends. Each append replaces the entries at and after its first index. */
 function joined(batch: readonly StorageAppend[]): readonly Entry[] {
   const [first, ...others] = batch;
   if (first === undefined || others.length === 0) return first?.entries ?? [];

@@ -1,18 +1,20 @@
 /**
- * The replicated half of membership: who the members are and how they are reached. Who of them votes is raft's
- * configuration; both change with the same entry.
+ * The replicated member list, with names and URLs. The Raft configuration determines which members vote. One log entry
+ * changes both.
  */
 import { ConfChangeType, type ConfChangeV2 } from '@tessera/proto/eraftpb';
 import { MemberRecord } from '@tessera/proto/pdpeer';
 
-/** Raft counts in numbers, members are random 64-bit ids: 53 bits of them are enough to tell a handful apart. */
+/**
+ * Raft IDs are JavaScript numbers, but member IDs are 64-bit. 53 random bits are enough to distinguish a few members.
+ */
 export function raftIdOf(memberId: bigint): number {
   return Number(BigInt.asUintN(53, memberId));
 }
 
 export class Members {
   readonly #records = new Map<bigint, MemberRecord>();
-  /** They must not come back with the log they have. */
+  /** Removed members must not return with their old logs. */
   readonly #removed = new Set<bigint>();
 
   /** Sorted by id. */
@@ -49,7 +51,7 @@ export class Members {
     if (this.#records.delete(memberId)) this.#removed.add(memberId);
   }
 
-  /** The lists of a snapshot. */
+  /** Replaces both lists with those from a snapshot. */
   restore(records: readonly MemberRecord[], removed: readonly bigint[]): void {
     this.#records.clear();
     this.#removed.clear();
@@ -57,7 +59,7 @@ export class Members {
     for (const memberId of removed) this.#removed.add(memberId);
   }
 
-  /** What a change of raft's configuration means for the list. Its context is the record of a new member. */
+  /** Applies a Raft configuration change to the list. The context of the change holds the record of a new member. */
   changed(change: ConfChangeV2): void {
     for (const { changeType, nodeId } of change.changes) {
       const known = this.byRaftId(nodeId);

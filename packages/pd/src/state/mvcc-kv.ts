@@ -1,11 +1,12 @@
 /**
- * The multi-version key-value store at the heart of PD, with etcd's meaning of revisions: one global revision, raised
- * by one per transaction that writes; every key remembers its versions since the last compaction.
+ * PD's multi-version key-value store, with etcd's revision semantics. There is one global revision, which every writing
+ * transaction increments by one. Each key retains its versions since the last compaction.
  *
- * Two views of the same version objects: per key (`#keys`, for reads) and in order of revision (`#log`, for
- * watches). A key changes at most once per revision (the transaction check guarantees it). Keys are latin1 strings;
- * values and versions are owned here and never change, so readers may keep them.
- * Pure state: no clock, no disk. Errors are values.
+ * The version objects are indexed twice: by key (`#keys`, for reads) and by revision (`#log`, for watches). A key
+ * changes at most once per revision, which transaction validation guarantees. Keys are latin1 strings. The store owns
+ * values and versions and never mutates them, so readers may keep references.
+ *
+ * The store uses no clock and no disk, and returns errors as values.
  */
 import { assert, EMPTY_BYTES, must } from '@tessera/base';
 import { OrderedMap } from './ordered-map.ts';
@@ -15,9 +16,9 @@ export interface KeyVersion {
   readonly value: Uint8Array;
   readonly createRevision: number;
   readonly modRevision: number;
-  /** Changes since creation, from 1; 0 marks a deletion. */
+  /** The number of changes since creation, starting at 1. 0 marks a deletion. */
   readonly version: number;
-  /** 0n: none. */
+  /** The ID of the attached lease, or 0n. */
   readonly lease: bigint;
 }
 
@@ -25,15 +26,15 @@ export type SortTarget = 'key' | 'version' | 'create' | 'mod' | 'value';
 
 export interface RangeOptions {
   readonly from: string;
-  /** Exclusive; undefined means to the end. */
+  /** The exclusive upper bound. Undefined means no upper bound. */
   readonly to: string | undefined;
-  /** 0: now. */
+  /** The revision to read at. 0 means the latest. */
   readonly revision?: number;
-  /** 0: no limit. */
+  /** The maximum number of keys. 0 means no limit. */
   readonly limit?: number;
   readonly countOnly?: boolean;
   readonly sort?: { readonly target: SortTarget; readonly descending: boolean };
-  /** Bounds of mod and create revision, inclusive, 0: none. */
+  /** Inclusive bounds on the mod and create revisions. 0 means no bound. */
   readonly minModRevision?: number;
   readonly maxModRevision?: number;
   readonly minCreateRevision?: number;
@@ -42,14 +43,14 @@ export interface RangeOptions {
 
 export interface RangeResult {
   readonly kvs: readonly KeyVersion[];
-  /** Keys in the range, whatever the limit and the filters. */
+  /** The number of keys in the range, regardless of the limit and the filters. */
   readonly count: number;
   readonly more: boolean;
 }
 
 export type RevisionError = 'compacted' | 'future';
 
-/** What one version costs beside its key and value: objects and index slots, measured on V8. */
+/** The memory of one version in addition to its key and value (objects and index slots), measured on V8. */
 const VERSION_OVERHEAD_BYTES = 160;
 
 export class MvccKv {
@@ -66,12 +67,12 @@ export class MvccKv {
     return this.#revision;
   }
 
-  /** Reads below it are refused; 0 before the first compaction. */
+  /** Reads below this revision are rejected. It is 0 before the first compaction. */
   get compactRevision(): number {
     return this.#compactRevision;
   }
 
-  /** Rough memory of all versions. */
+  /** The approximate memory usage of all versions. */
   get sizeBytes(): number {
     return this.#sizeBytes;
   }
@@ -124,8 +125,8 @@ export class MvccKv {
   }
 
   /**
-   * Runs `body` as the next revision; the revision is taken only when something was written. `body` must not throw:
-   * whatever can be refused is checked before.
+   * Runs `body` as the next revision. The revision advances only if `body` writes. `body` must not throw, so the caller
+   * must validate the request first.
    */
   write<T>(body: () => T): T {
     assert(this.#writing === 0, 'nested write of the key-value store');
@@ -137,7 +138,7 @@ export class MvccKv {
     return result;
   }
 
-  /** Inside {@link write}: stores an owned value and returns the version replaced. */
+  /** Stores a value, taking ownership of it, and returns the replaced version. Must be called inside {@link write}. */
   put(key: string, value: Uint8Array, lease: bigint): KeyVersion | undefined {
     const previous = this.get(key);
     this.#append({
@@ -151,7 +152,7 @@ export class MvccKv {
     return previous;
   }
 
-  /** Inside {@link write}: deletes the live keys of the range and returns what they were. */
+  /** Deletes the live keys in the range and returns their last versions. Must be called inside {@link write}. */
   deleteRange(from: string, to: string | undefined): readonly KeyVersion[] {
     const doomed = [...this.#live(from, to, 0)];
     for (const { key } of doomed) {
@@ -170,13 +171,13 @@ export class MvccKv {
     this.#sizeBytes += sizeOf(version);
   }
 
-  /** Forgets versions that no read at or after `revision` can see. `revision` was checked by the caller. */
+  /** Discards the versions that no read at or after `revision` can see. The caller must have validated `revision`. */
   compact(revision: number): void {
     assert(revision > this.#compactRevision && revision <= this.#revision, 'compaction revision out of bounds');
     this.#compactRevision = revision;
     const cut = this.#logIndex(revision);
     const touched = new Set<string>();
-    // A version at `revision` itself may hide older ones and, as a deletion, may end a key.
+    // Include `revision` itself: its versions may shadow older ones, and a deletion may remove a key entirely.
     const end = this.#logIndex(revision + 1);
     for (let i = 0; i < end; i++) touched.add((this.#log[i] as KeyVersion).key);
     for (const key of touched) this.#compactKey(key, revision);
@@ -205,12 +206,12 @@ export class MvccKv {
     return low;
   }
 
-  /** Changes from `revision` on, in order; those below the compaction revision are gone. */
+  /** Yields the changes from `revision` on, in order. Changes below the compaction revision are no longer available. */
   *events(revision: number): Generator<KeyVersion, void, undefined> {
     for (let i = this.#logIndex(revision); i < this.#log.length; i++) yield this.#log[i] as KeyVersion;
   }
 
-  /** The live version of the key of `version` just before it; undefined when there was none or it is compacted. */
+  /** Returns the live version that `version` replaced, or undefined if there was none or it has been compacted. */
   previousOf(version: KeyVersion): KeyVersion | undefined {
     const versions = this.#keys.get(version.key);
     if (versions === undefined) return undefined;
@@ -218,7 +219,7 @@ export class MvccKv {
     return previous === undefined || previous.version === 0 ? undefined : previous;
   }
 
-  /** Every remembered version, in order of revision and, as far as watches can tell, of execution. */
+  /** Returns all retained versions in revision order. Versions that watches can see are also in execution order. */
   versions(): KeyVersion[] {
     const older: KeyVersion[] = [];
     for (const { value: versions } of this.#keys.entries()) {
@@ -228,7 +229,7 @@ export class MvccKv {
     return older.concat(this.#log);
   }
 
-  /** The inverse of {@link versions}; what was there before is gone. */
+  /** Replaces the content of the store with the output of {@link versions}. */
   restore(revision: number, compactRevision: number, versions: Iterable<KeyVersion>): void {
     this.#keys = new OrderedMap<KeyVersion[]>();
     this.#log = [];

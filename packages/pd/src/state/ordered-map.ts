@@ -1,13 +1,13 @@
 /**
- * An ordered map from latin1 strings (bytes, same order under `<`) to values: sorted blocks of at most
- * {@link BLOCK_MAX} keys. Lookup is two binary searches; insertion moves at most one block, so that a million
- * regions cost microseconds an insert and scans walk flat arrays.
+ * An ordered map with latin1 string keys, which sort like the bytes that they represent. It consists of sorted blocks
+ * of at most {@link BLOCK_MAX} keys. A lookup is two binary searches, and an insertion shifts at most one block. With a
+ * million regions, an insertion takes microseconds and scans iterate over flat arrays.
  *
- * Iterators must not be kept across a change of the map.
+ * Any change to the map invalidates its iterators.
  */
 import { lowerBound, must } from '@tessera/base';
 
-/** Half of it would double the number of blocks that a split must move; twice as much, the keys an insert moves. */
+/** A tradeoff: smaller blocks make a split shift more blocks, and larger blocks make an insertion shift more keys. */
 const BLOCK_MAX = 512;
 
 interface Block<V> {
@@ -44,7 +44,7 @@ export class OrderedMap<V> {
   set(key: string, value: V): void {
     const final = this.#blocks.at(-1);
     if (final !== undefined && (final.keys[final.keys.length - 1] as string) < key) {
-      // Keys that come in order need no search, and leave full blocks behind, not halves.
+      // Keys that arrive in order need no search, and they fill blocks completely instead of by half.
       if (final.keys.length >= BLOCK_MAX) {
         this.#blocks.push({ keys: [key], values: [value] });
       } else {
@@ -108,7 +108,7 @@ export class OrderedMap<V> {
     return block === undefined ? undefined : entryOf(block, lowerBound(block.keys, key) - 1);
   }
 
-  /** Entries of [from, to) in order; `to` undefined means to the end. */
+  /** Yields the entries in [from, to) in order. An undefined `to` means no upper bound. */
   *entries(from = '', to?: string): Generator<MapEntry<V>, void, undefined> {
     for (let b = Math.max(0, this.#blockOf(from)); b < this.#blocks.length; b++) {
       const block = must(this.#blocks[b], 'block in bounds');
@@ -120,13 +120,13 @@ export class OrderedMap<V> {
     }
   }
 
-  /** Keys in [from, to): O(blocks), not O(keys). */
+  /** Counts the keys in [from, to) in O(blocks) time. */
   count(from = '', to?: string): number {
     if (to !== undefined && to <= from) return 0;
     return (to === undefined ? this.#size : this.#rank(to)) - this.#rank(from);
   }
 
-  /** Keys before `key`. */
+  /** Returns the number of keys before `key`. */
   #rank(key: string): number {
     const blockIndex = this.#blockOf(key);
     if (blockIndex < 0) return 0;

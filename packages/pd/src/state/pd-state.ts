@@ -1,8 +1,9 @@
 /**
- * PD's replicated state: one deterministic state machine. The same commands in the same order give the same state
- * on every member and after every restart; it knows no clock, no disk and no network.
+ * PD's replicated state, a deterministic state machine. The same commands in the same order produce the same state on
+ * every member and after every restart. It uses no clock, disk or network.
  *
- * Content: keys with their history (PD's own state and what etcd clients store), leases, region metadata, members.
+ * The state consists of keys with their history (PD's own and those of etcd clients), leases, region metadata and
+ * members.
  */
 import { fromLatin1, latin1, TesseraError } from '@tessera/base';
 import { Reader, Writer } from '@tessera/proto';
@@ -16,13 +17,13 @@ import { type KeyVersion, MvccKv } from './mvcc-kv.ts';
 import { REFUSALS, type Refusal } from './refusal.ts';
 import { applyTxn } from './txn.ts';
 
-/** `revision` is that of the key-value store after the command. */
+/** `revision` is the revision of the key-value store after the command. */
 export type ApplyResult =
   | { readonly kind: 'txn'; readonly response: etcd.TxnResponseInit; readonly revision: number }
   | { readonly kind: 'done'; readonly revision: number }
   | Refusal;
 
-/** Nine thousand million seconds, as etcd: what an expiry time can still hold. */
+/** The maximum lease TTL, as in etcd. An expiry time can still represent it. */
 export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
 
 export class PdState {
@@ -32,7 +33,7 @@ export class PdState {
   readonly regions = new Map<number, Uint8Array>();
   readonly members = new Members();
 
-  /** Runs one encoded command; `bytes` are borrowed. Throws only when they are no command. */
+  /** Applies one encoded command, borrowing `bytes`. Throws only if the command cannot be decoded. */
   apply(bytes: Uint8Array): ApplyResult {
     return this.#run(decodeCommand(bytes));
   }
@@ -79,8 +80,8 @@ export class PdState {
   }
 
   /**
-   * The whole state in one buffer, for a snapshot file (layout in docs/internals/formats/pd-journal.md).
-   * One synchronous pass: some 10 ms per 10 MiB.
+   * Encodes the whole state for a snapshot file (see docs/internals/formats/pd-journal.md for the layout). This is one
+   * synchronous pass, which takes about 10 ms per 10 MiB.
    */
   encode(): Uint8Array {
     const writer = new Writer(1 << 16);
@@ -113,7 +114,10 @@ export class PdState {
     return state;
   }
 
-  /** Becomes what {@link encode} wrote: for a member that gets the state of its leader. Watches go on where they were. */
+  /**
+   * Replaces the state with the output of {@link encode}, when the leader sends a snapshot. Watches keep their
+   * positions.
+   */
   restore(bytes: Uint8Array): void {
     for (const { id } of this.leases.all()) this.leases.revoke(id);
     this.regions.clear();
@@ -143,7 +147,7 @@ export class PdState {
     }
   }
 
-  /** Version 0.1.0 knew none. */
+  /** Snapshots of release 0.1.0 have no member list. */
   #readMembers(reader: Reader): void {
     const members: MemberRecord[] = [];
     const removed: bigint[] = [];

@@ -1,8 +1,9 @@
 /**
- * PD's own state in the key-value store: reads are of the applied state; writes are transactions through the log.
+ * Access to PD's own state in the key-value store. Reads see the applied state, and writes are transactions that go
+ * through the log.
  *
- * Changes that depend on what they read go through `change`, one after the other, so that two of them never decide
- * on the same old state. (With several members, the leader's term will guard them as well.)
+ * A write that depends on a read must run inside `change`, which serializes such operations so that two of them never
+ * act on the same old state. `LeaderLog` also restricts the writes to the leader's term.
  */
 import { fromLatin1, utf8 } from '@tessera/base';
 import type { Clock } from '@tessera/env';
@@ -15,13 +16,15 @@ import { REFUSALS, type Refusal } from './refusal.ts';
 export { readHex, readU64, u64Bytes } from './stored-values.ts';
 
 export interface Write {
-  /** Latin1. */
+  /** The key, as a latin1 string. */
   readonly key: string;
-  /** Undefined deletes. Text is stored as UTF-8. */
+  /** Undefined deletes the key. A string is stored as UTF-8. */
   readonly value: Uint8Array | string | undefined;
 }
 
-/** A write was not accepted: PD is stopping or overloaded. Ends the call that asked for it. */
+/**
+ * A write was rejected, for example because PD is stopping or overloaded. It fails the RPC that requested the write.
+ */
 class ProposalError extends GrpcError {
   override name = 'ProposalError';
   constructor(refusal: Refusal) {
@@ -29,7 +32,7 @@ class ProposalError extends GrpcError {
   }
 }
 
-/** Hears how long writes took. */
+/** Receives the duration of each write. */
 export interface WriteObserver {
   readonly clock: Clock;
   written(durationMs: number, isOk: boolean): void;
@@ -57,7 +60,7 @@ export class PdStorage {
     return typeof result === 'string' ? [] : result.kvs.map(({ key, value }) => ({ key, value }));
   }
 
-  /** Durable when it resolves, all or nothing. Rejects with {@link ProposalError}. */
+  /** Writes atomically, and resolves when the write is durable. Rejects with {@link ProposalError}. */
   async write(writes: readonly Write[]): Promise<void> {
     const ended = this.#begin();
     const result = await this.log.submit({ kind: 'txn', request: txnOf(writes) });
@@ -65,7 +68,7 @@ export class PdStorage {
     if (result.kind === 'refused') throw new ProposalError(result);
   }
 
-  /** {@link write} without a promise. `done(false)` when it was refused. */
+  /** Like {@link write}, but with a callback. `done` receives false if the write was rejected. */
   writeThen(writes: readonly Write[], done: (written: boolean) => void): void {
     const ended = this.#begin();
     this.log.propose({ kind: 'txn', request: txnOf(writes) }, (result: ApplyResult) => {
@@ -81,7 +84,7 @@ export class PdStorage {
     return ({ kind }) => observer.written(observer.clock.monotonicMs() - beganMs, kind !== 'refused');
   }
 
-  /** Runs `body` when every earlier change is done. At most {@link MAX_QUEUED} wait. */
+  /** Runs `body` after all earlier changes have completed. At most {@link MAX_QUEUED} changes can be queued. */
   change<T>(body: () => Promise<T>): Promise<T> {
     if (this.#queued >= MAX_QUEUED) return Promise.reject(new ProposalError(REFUSALS.tooManyRequests));
     this.#queued++;
@@ -93,7 +96,7 @@ export class PdStorage {
   }
 }
 
-/** Each waits for a disk sync or two; more than this is a client gone wild. */
+/** Each change takes one or two disk syncs. A longer queue indicates a misbehaving client. */
 const MAX_QUEUED = 10_000;
 
 function txnOf(writes: readonly Write[]): etcd.TxnRequestInit {

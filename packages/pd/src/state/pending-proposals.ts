@@ -1,9 +1,9 @@
-/** Commands that were proposed and whose fate is not known yet, in the order of the log. */
+/** The proposed commands whose outcome is not yet known, in log order. */
 import type { Entry } from '@tessera/raft';
 import type { ApplyResult } from './pd-state.ts';
 import { REFUSALS, type Refusal } from './refusal.ts';
 
-/** Beyond, proposers are refused: they must slow down. */
+/** Beyond these limits, new proposals are rejected to apply backpressure. */
 export const MAX_PENDING_BYTES = 256 << 20;
 const MAX_PENDING_COMMANDS = 65_536;
 
@@ -27,7 +27,7 @@ export class PendingProposals {
     this.#sizeBytes += proposal.sizeBytes;
   }
 
-  /** `entries` were applied with these results: tells those who proposed them. */
+  /** Delivers the results of applied entries to their proposers. */
   applied(entries: readonly Entry[], results: readonly ApplyResult[]): void {
     const last = entries.at(-1)?.index ?? 0;
     const cut = this.#proposals.findIndex(({ index }) => index > last);
@@ -35,7 +35,7 @@ export class PendingProposals {
     const first = last - entries.length + 1;
     for (const { index, term, sizeBytes, done } of decided) {
       this.#sizeBytes -= sizeBytes;
-      // Another leader's entry has taken the place.
+      // The entry of another leader may have replaced the proposal at this index.
       const isOurs = entries[index - first]?.term === term;
       done(isOurs ? (results[index - first] as ApplyResult) : REFUSALS.leaderChanged);
     }

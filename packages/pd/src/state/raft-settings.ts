@@ -1,4 +1,4 @@
-/** What a replicated log is made of, and raft with the times that follow from it. */
+/** The options of the replicated log, and the Raft timing that is derived from them. */
 import type { Random, Tasks } from '@tessera/env';
 import { type Message, Raft } from '@tessera/raft';
 import type { Founding, LogStart } from './log-start.ts';
@@ -6,7 +6,7 @@ import type { LogWriterOptions } from './log-writer.ts';
 import { raftIdOf } from './members.ts';
 import { MAX_PENDING_BYTES } from './pending-proposals.ts';
 
-/** Brings messages to other members, or not: raft repeats what matters. */
+/** Delivers messages to other members on a best-effort basis. Raft retransmits lost messages. */
 export interface Transport {
   send(messages: readonly Message[]): void;
 }
@@ -15,11 +15,11 @@ export interface LogOptions extends LogWriterOptions {
   readonly tasks: Tasks;
   readonly random: Random;
   readonly founding: Founding;
-  /** Absent: nobody else can be reached. */
+  /** If omitted, no other member is reachable. */
   readonly transport?: Transport;
-  /** Between heartbeats of a leader. */
+  /** The duration of one Raft tick. */
   readonly tickMs?: number;
-  /** Silence of a leader after which its promise is over. */
+  /** The election timeout. */
   readonly electionMs?: number;
   /** Inspects what was recovered before raft acts on it. A rejection fails the open. */
   readonly verify?: (start: LogStart) => Promise<void>;
@@ -29,12 +29,13 @@ export interface LogOptions extends LogWriterOptions {
 
 const TICK_MS = 100;
 const ELECTION_MS = 1000;
-/** A leader speaks so often. */
+/** The number of ticks between two heartbeats of the leader. */
 export const HEARTBEAT_TICKS = 4;
 
 /**
- * `promiseMs`: for at least so long nobody votes for another after they heard the leader. Elections begin later than that, by up to
- * half of it, so that two rarely begin at once.
+ * Creates the Raft node. The returned `promiseMs` is the minimum time for which a member grants no vote after a message
+ * from its leader. Elections start later than that, by a random delay of up to half of it, so that two members rarely
+ * campaign at once.
  */
 export function createRaft(
   options: LogOptions,
@@ -48,7 +49,7 @@ export function createRaft(
     random: (bound) => Math.floor((options.random.u32() / 2 ** 32) * bound),
     electionTicks,
     heartbeatTicks: HEARTBEAT_TICKS,
-    // More than the promise: when the first asks for votes, the others are free to give them.
+    // Longer than `promiseMs`, so that the other members are free to vote when the first one campaigns.
     minElectionTicks: electionTicks + 1,
     maxElectionTicks: electionTicks + 1 + Math.ceil(electionTicks / 2),
     applied: start.applied,

@@ -1,4 +1,4 @@
-/** Outcomes of the etcd API that are errors: texts and codes as etcd's clients match them. Values, never thrown here. */
+/** Errors of the etcd API, with the messages and codes that etcd clients match. They are returned, not thrown. */
 import { Status } from '@tessera/grpc';
 
 export interface Refusal {
@@ -41,10 +41,10 @@ export const REFUSALS = {
   ),
   notLearner: refusal(Status.FAILED_PRECONDITION, 'can only promote a learner member'),
   notEnoughMembers: refusal(Status.FAILED_PRECONDITION, 're-configuration failed due to not enough started members'),
-  noSuccessor: refusal(Status.FAILED_PRECONDITION, 'no other member can take over the lead now'),
+  noSuccessor: refusal(Status.FAILED_PRECONDITION, 'no other member can take over leadership now'),
   noPeerUrl: refusal(
     Status.FAILED_PRECONDITION,
-    'no other member could reach this one: nothing listens at its peer-urls',
+    'cannot add a member: this member failed to listen on its peer-urls',
   ),
   unhealthy: refusal(Status.UNAVAILABLE, 'unhealthy cluster'),
 } as const;

@@ -1,11 +1,12 @@
 /**
- * The replicated log: what stands between proposers and the state machine. Raft's core decides, this class does what it
- * says: writes entries (LogWriter), sends messages (Transport), applies what is committed. A placement driver of one member is
- * the same with a quorum of one.
+ * The replicated log between proposers and the state machine. This class drives the Raft core: it persists entries
+ * (LogWriter), sends messages (Transport) and applies committed entries. A single-member PD uses the same code with a
+ * quorum of one.
  *
- * Proposals of one turn, and all that arrive while a sync is in flight, become one frame (group commit). A command is applied, and
- * its proposer told, only when a majority has it on disk, this member included; so every state that anybody can see is durable.
- * A proposer whose leader is gone hears UNAVAILABLE: the fate of the command is unknown then.
+ * The proposals of one event-loop iteration, and all that arrive while a sync is in flight, become one frame (group
+ * commit). A command is applied and acknowledged only when a majority, including this member, has it on disk, so all
+ * visible state is durable. If leadership is lost, proposers get UNAVAILABLE and the outcome of their commands is
+ * unknown.
  */
 import { assert, EMPTY_BYTES, must, TesseraError } from '@tessera/base';
 import {
@@ -33,17 +34,17 @@ import type { ApplyResult, PdState } from './pd-state.ts';
 import { PendingProposals } from './pending-proposals.ts';
 import { createRaft, HEARTBEAT_TICKS, type LogOptions } from './raft-settings.ts';
 import { REFUSALS, type Refusal } from './refusal.ts';
-import { standInTurn, successorOf } from './succession.ts';
+import { staggerElection, successorOf } from './succession.ts';
 import { Ticker } from './ticker.ts';
 
-/** A full disk is looked at again, when others go on without this member. */
-const ROOM_RETRY_MS = 1000;
+/** The delay before a member of a larger cluster retries a write on a full disk. */
+const DISK_FULL_RETRY_MS = 1000;
 
 export class ReplicatedLog implements LogWriterOwner {
   readonly memberId: bigint;
   readonly state: PdState;
   readonly lease: LeaderLease;
-  /** Raft itself, for those who change or watch the group. Call {@link wake} after it changed. */
+  /** The Raft node, for code that changes or inspects the group. Call {@link wake} after changing it. */
   readonly raft: Raft;
   readonly #options: LogOptions;
   readonly #storage: LogStorage;
@@ -55,15 +56,15 @@ export class ReplicatedLog implements LogWriterOwner {
   readonly #held: HeldProposals;
   #confState: ConfState;
   #appliedIndex: number;
-  /** Of the last entry that was applied. */
+  /** The term of the last applied entry. */
   #appliedTerm = 0;
   #role: Role = 'follower';
   #leadingTerm: number | undefined;
-  /** The known leader when listeners were told last. */
-  #toldLeader = 0;
-  #turnDeferred = false;
+  /** The leader that was last reported to the listeners. */
+  #reportedLeader = 0;
+  #isProcessScheduled = false;
   #stopped = false;
-  /** Entries up to the last snapshot but one are forgotten: others may need those behind it. */
+  /** The index of the previous snapshot. Compaction lags by one snapshot, because followers may need later entries. */
   #compactTo = 0;
 
   private constructor(options: LogOptions, journal: Journal, start: LogStart) {
@@ -91,8 +92,8 @@ export class ReplicatedLog implements LogWriterOwner {
   }
 
   /**
-   * Opens the journal and brings the state back. The only voter leads when this resolves; others need the messages of each other.
-   * Rejects when a file is corrupt.
+   * Opens the journal and recovers the state. A sole voter is the leader when this resolves; larger clusters elect one
+   * later. Rejects if a file is corrupt.
    */
   static async open(options: LogOptions): Promise<ReplicatedLog> {
     const { disk, directory, log, founding } = options;
@@ -107,7 +108,7 @@ export class ReplicatedLog implements LogWriterOwner {
     }
     const replicated = new ReplicatedLog(options, journal, start);
     replicated.#observe();
-    replicated.#turn();
+    replicated.#processReady();
     while (replicated.isOnlyVoter && replicated.leadingTerm === undefined) {
       if (replicated.#stopped || replicated.#writer.full) {
         await journal.close();
@@ -131,12 +132,12 @@ export class ReplicatedLog implements LogWriterOwner {
     return this.raft.term;
   }
 
-  /** The term in which this member leads and has applied all that came before; undefined while it does not. */
+  /** The current term if this member is the leader and has applied all earlier entries, otherwise undefined. */
   get leadingTerm(): number | undefined {
     return this.#leadingTerm;
   }
 
-  /** Undefined while nobody is known to lead. */
+  /** Undefined while there is no known leader. */
   get leaderId(): bigint | undefined {
     return this.state.members.byRaftId(this.raft.leader)?.member?.memberId;
   }
@@ -150,12 +151,14 @@ export class ReplicatedLog implements LogWriterOwner {
     return votersOutgoing.length === 0 && voters.length === 1 && voters[0] === this.raft.id;
   }
 
-  /** Nobody else has any of it. */
+  /** Whether this member has the only copy of the log. */
   get #isAlone(): boolean {
     return this.isOnlyVoter && this.#confState.learners.length === 0;
   }
 
-  /** Runs `listener` after each applied batch, before the proposers of a later batch are told. Returns its end. */
+  /**
+   * Calls `listener` after each applied batch, before a later batch is acknowledged. Returns an unsubscribe function.
+   */
   onApplied(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -167,8 +170,8 @@ export class ReplicatedLog implements LogWriterOwner {
   }
 
   /**
-   * `done` runs when the command is committed and applied, or refused; never before this returns. With `term`, only as the leader
-   * of that term: what was decided on its state must not be done on a later one.
+   * Proposes a command. `done` is called when the command is applied or rejected, and never synchronously. If `term` is
+   * given, the command is proposed only in that term, so that a decision is not applied to the state of a later term.
    */
   propose(command: Command, done: (result: ApplyResult) => void, term = this.raft.term): void {
     const refused = this.#refusal(term);
@@ -181,7 +184,7 @@ export class ReplicatedLog implements LogWriterOwner {
     else this.#take(bytes, done);
   }
 
-  /** The same as a promise; for cold paths. */
+  /** Like {@link propose}, but returns a promise. Intended for cold paths. */
   submit(command: Command, term?: number): Promise<ApplyResult> {
     return new Promise((resolve) => this.propose(command, resolve, term));
   }
@@ -202,7 +205,7 @@ export class ReplicatedLog implements LogWriterOwner {
     this.wake();
   }
 
-  /** Another configuration of the group. `done` as of {@link propose}; false: raft refuses it now. */
+  /** Proposes a configuration change. See {@link propose} for `done`. Returns false if Raft does not accept it now. */
   changeMembers(change: ConfChangeV2, done: (result: ApplyResult) => void): boolean {
     if (this.#stopped || !this.raft.isLeader || this.raft.proposeConfChange(change) !== 'ok') return false;
     this.#await(0, done);
@@ -219,7 +222,10 @@ export class ReplicatedLog implements LogWriterOwner {
     this.wake();
   }
 
-  /** Hands the lead to that member, or to the one that has most of the log. False: there is none. */
+  /**
+   * Transfers leadership to the given member, or to the most up-to-date one. Returns false if there is no such active
+   * member.
+   */
   handOver(memberId?: bigint): boolean {
     const target = memberId === undefined ? successorOf(this.raft, this.#confState) : raftIdOf(memberId);
     if (this.raft.peer(target)?.recentActive !== true || target === this.raft.id) return false;
@@ -228,16 +234,17 @@ export class ReplicatedLog implements LogWriterOwner {
     return true;
   }
 
-  // ---- the disk is full
+  // ---- Full disk
 
   /**
-   * Nobody else has entries of a member that is alone, so what they say can be taken back: their proposers hear a refusal for
-   * sure. Others go on without this member, so it hands over the lead.
+   * Handles a full disk. A single member has the only copy of the entries, so it turns them into no-ops and rejects
+   * their proposals with a definite error. A member of a larger cluster transfers leadership instead, because the
+   * others can continue without it.
    */
   full(entries: readonly Entry[]): void {
     if (!this.#isAlone) {
       this.handOver();
-      this.#options.clock.setTimer(ROOM_RETRY_MS, () => void this.#writer.retry());
+      this.#options.clock.setTimer(DISK_FULL_RETRY_MS, () => void this.#writer.retry());
       return;
     }
     for (const entry of entries) {
@@ -248,9 +255,9 @@ export class ReplicatedLog implements LogWriterOwner {
     this.#pending.refuse(REFUSALS.diskFull, ({ index }) => index <= last);
   }
 
-  // ---- the turn
+  // ---- Raft processing
 
-  /** A message of another member; its bytes belong to raft from now on. */
+  /** Handles a message from another member. Raft takes ownership of its bytes. */
   receive(message: Message): void {
     if (this.#stopped) return;
     this.raft.step(message);
@@ -258,24 +265,24 @@ export class ReplicatedLog implements LogWriterOwner {
     this.wake();
   }
 
-  /** At the end of this turn, does what raft has to do. */
+  /** Schedules the processing of Raft's pending work for the end of this event-loop iteration. */
   wake(): void {
-    if (this.#turnDeferred) return;
-    this.#turnDeferred = true;
+    if (this.#isProcessScheduled) return;
+    this.#isProcessScheduled = true;
     this.#options.tasks.defer(() => {
-      this.#turnDeferred = false;
-      this.#turn();
+      this.#isProcessScheduled = false;
+      this.#processReady();
     });
   }
 
-  #turn(): void {
+  #processReady(): void {
     const { raft } = this;
     while (!this.#stopped && (raft.hasReady() || this.#electsItself())) {
       const ready = raft.ready();
       this.#role = ready.softState?.role ?? this.#role;
-      // A leader speaks sooner than a follower looks up.
+      // Re-arm the timer after a role change, because a leader's interval is shorter than a follower's.
       if (ready.softState !== undefined) this.#ticker.disarm();
-      // The order to take over may be among the messages.
+      // Revoke the lease before sending, because the messages may include a leadership transfer.
       if (raft.leaseBroken) this.lease.revoke();
       if (ready.messages.length > 0) this.#options.transport?.send(ready.messages);
       for (const read of ready.readStates) if (raft.isLeader && !raft.leaseBroken) this.lease.endRound(read.context);
@@ -285,7 +292,7 @@ export class ReplicatedLog implements LogWriterOwner {
     }
   }
 
-  /** The only voter waits for nobody. */
+  /** A sole voter campaigns immediately instead of waiting for an election timeout. */
   #electsItself(): boolean {
     if (this.#role !== 'follower' || !this.isOnlyVoter) return false;
     this.raft.campaign();
@@ -299,31 +306,31 @@ export class ReplicatedLog implements LogWriterOwner {
     else if (this.isOnlyVoter) this.lease.holdForever();
     else if (this.lease.untilMs === Number.POSITIVE_INFINITY) this.lease.revoke();
     this.#tickLater();
-    standInTurn(this.raft, this.#confState, this.#options.random);
+    staggerElection(this.raft, this.#confState, this.#options.random);
     const leadingTerm = isLeader && this.#appliedTerm === term ? term : undefined;
-    if (leadingTerm === this.#leadingTerm && leader === this.#toldLeader) return;
-    if (leadingTerm !== undefined) this.#askForLease();
-    [this.#leadingTerm, this.#toldLeader] = [leadingTerm, leader];
+    if (leadingTerm === this.#leadingTerm && leader === this.#reportedLeader) return;
+    if (leadingTerm !== undefined) this.#renewLease();
+    [this.#leadingTerm, this.#reportedLeader] = [leadingTerm, leader];
     for (const listener of this.#leadershipListeners) listener();
   }
 
-  #askForLease(): void {
+  #renewLease(): void {
     if (!this.isOnlyVoter) this.raft.readIndex(this.lease.startRound());
   }
 
   #tickLater(): void {
     if (this.#ticker.isArmed || this.#isAlone || this.#options.transport === undefined) return;
-    // While its lease is fresh, a leader has nothing to do but to speak.
+    // While its lease is fresh, a leader needs to wake up only to send heartbeats.
     this.#ticker.arm(this.raft.isLeader && !this.raft.leaseBroken && !this.lease.isAging ? HEARTBEAT_TICKS : 1);
   }
 
   #tick(ticks: number): void {
     for (let i = 0; i < ticks; i++) this.raft.tick();
-    // Who was to take over did not: without a lease this member would lead and serve nobody.
+    // The leadership transfer failed. Start a new term, because a leader without a lease cannot serve requests.
     if (this.raft.leaseBroken && this.raft.transferee === 0) this.raft.leadAnew();
-    // Where heartbeats leave anyhow, the question costs nothing.
-    if (this.raft.isLeader && (this.raft.hasReady() || this.lease.isAging)) this.#askForLease();
-    this.#turn();
+    // Renewing the lease is free when heartbeats are being sent anyway.
+    if (this.raft.isLeader && (this.raft.hasReady() || this.lease.isAging)) this.#renewLease();
+    this.#processReady();
     this.#tickLater();
   }
 
@@ -341,14 +348,14 @@ export class ReplicatedLog implements LogWriterOwner {
     const change = decodeConfChange(entry);
     if (change === undefined && entry.data.length > 0) return this.state.apply(entry.data);
     if (change !== undefined) {
-      assert(change !== 'malformed', 'a committed change of members can be read');
+      assert(change !== 'malformed', 'a committed configuration change can be decoded');
       this.#confState = this.raft.applyConfChange(change);
       this.state.members.changed(change);
     }
     return { kind: 'done', revision: this.state.kv.revision };
   }
 
-  // ---- what the writer asks and tells
+  // ---- LogWriterOwner
 
   written(appends: readonly StorageAppend[]): void {
     for (const append of appends) {
@@ -358,7 +365,7 @@ export class ReplicatedLog implements LogWriterOwner {
       const others = append.responses.filter(({ to }) => to !== this.raft.id);
       if (others.length > 0) this.#options.transport?.send(others);
     }
-    this.#turn();
+    this.#processReady();
   }
 
   #install(snapshot: Snapshot): void {
@@ -396,9 +403,9 @@ export class ReplicatedLog implements LogWriterOwner {
     this.#held.refuse(REFUSALS.stopped);
   }
 
-  /** Writes what was proposed, then closes the journal. Later proposals are refused. */
+  /** Persists the pending proposals, then closes the journal. Later proposals are rejected. */
   async close(): Promise<void> {
-    this.#turn();
+    this.#processReady();
     await this.#writer.idle();
     this.#stop();
     await this.#writer.close();

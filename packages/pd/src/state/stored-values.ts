@@ -1,20 +1,22 @@
-/** How single values are stored under their keys, as TiKV PD does it. */
+/** Encodings of scalar values in the key-value store, as in TiKV PD. */
 import { latin1 } from '@tessera/base';
 
-/** Eight bytes, big endian: how PD stores counters. */
+/** Encodes a counter as eight big-endian bytes. */
 export function u64Bytes(value: bigint): Uint8Array {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64BE(value);
   return bytes;
 }
 
-/** Undefined when the bytes are absent or not eight. */
+/** Returns undefined unless there are exactly eight bytes. */
 export function readU64(bytes: Uint8Array | undefined): bigint | undefined {
   if (bytes === undefined || bytes.length !== 8) return undefined;
   return Buffer.from(bytes.buffer, bytes.byteOffset, 8).readBigUInt64BE();
 }
 
-/** Lower-case hex text: how PD stores timestamps and safe points. 0n when absent or malformed. */
+/**
+ * Decodes a timestamp or safe point, which PD stores as a hexadecimal string. Returns 0n if it is absent or malformed.
+ */
 export function readHex(bytes: Uint8Array | undefined): bigint {
   if (bytes === undefined) return 0n;
   const digits = latin1(bytes);

@@ -1,8 +1,8 @@
-/** Who takes over from a leader: at once when it says so, or when it has fallen silent. */
+/** Chooses the next leader, both for a leadership transfer and after a leader failure. */
 import type { Random } from '@tessera/env';
 import type { ConfState, Raft } from '@tessera/raft';
 
-/** The voter that answers and has most of the log; 0 when there is none. */
+/** Returns the active voter with the most complete log, or 0 if there is none. */
 export function successorOf(raft: Raft, { voters }: ConfState): number {
   let best = 0;
   let bestMatch = 0;
@@ -13,16 +13,16 @@ export function successorOf(raft: Raft, { voters }: ConfState): number {
   return best;
 }
 
-/** Of the randomised part, in ticks: in two of them a vote is there and back. */
-const TURN_TICKS = 2;
+/** The ticks between the election timeouts of consecutive members. Two ticks are enough for a vote's round trip. */
+const STAGGER_TICKS = 2;
 
 /**
- * Decides how long this member hears nothing of a leader before it stands for election: the next in the order of ids first, so that two
- * that stand at the same time do not take each other's votes. To be called again when the voters have changed.
+ * Sets this member's election timeout by its position after the leader in ID order, so that members campaign one after
+ * another and do not split the vote. Call it again when the voters change.
  */
-export function standInTurn(raft: Raft, { voters }: ConfState, random: Random): void {
+export function staggerElection(raft: Raft, { voters }: ConfState, random: Random): void {
   if (raft.isLeader || !voters.includes(raft.id) || !voters.includes(raft.leader)) return;
   const order = [...voters].sort((a, b) => a - b);
   const distance = (order.indexOf(raft.id) - order.indexOf(raft.leader) - 1 + 2 * order.length) % order.length;
-  raft.setElectionTimeout(raft.electionTicks + 1 + distance * TURN_TICKS + (random.u32() % TURN_TICKS));
+  raft.setElectionTimeout(raft.electionTicks + 1 + distance * STAGGER_TICKS + (random.u32() % STAGGER_TICKS));
 }

@@ -1,6 +1,7 @@
 /**
- * Raft's time in a member: wakes it once for as many ticks as nothing can become due in, because waking an idle process costs more than
- * what it then does. How many that are is said when the timer is armed, so a member that stood still takes no time for granted.
+ * The Raft clock of a member. It delivers several ticks in one wakeup when nothing can become due in between, because
+ * waking an idle process costs more than the work itself. The number of ticks is fixed when the timer is armed, so a
+ * member that was paused does not count the pause as elapsed ticks.
  */
 import type { Clock, Timer } from '@tessera/env';
 
@@ -14,7 +15,10 @@ export class Ticker {
   #dueMs = 0;
   #isStopped = false;
 
-  /** `promiseTicks`: for so long nothing follows from the silence of a leader. `due` hears how many ticks have passed, and arms this again. */
+  /**
+   * `promiseTicks` is the number of ticks for which a missing heartbeat has no effect. `due` is called with the number
+   * of elapsed ticks and must re-arm the ticker.
+   */
   constructor(clock: Clock, tickMs: number, promiseTicks: number, due: (ticks: number) => void) {
     this.#clock = clock;
     this.#tickMs = tickMs;
@@ -27,8 +31,8 @@ export class Ticker {
   }
 
   /**
-   * From now on. What has passed since it was armed before counts no more. A timer that comes before that time sleeps again: to take it
-   * back would not keep it from waking the process.
+   * Arms the ticker for `ticks` from now, discarding the time since it was last armed. An earlier pending timer is kept
+   * and sleeps again when it fires, because cancelling it would not prevent the wakeup.
    */
   arm(ticks: number): void {
     if (this.#isStopped) return;
@@ -39,7 +43,7 @@ export class Ticker {
     if (this.#timer === undefined) this.#sleep(ticks * this.#tickMs);
   }
 
-  /** By the leader: its silence begins anew. While it is heard, this member is woken by it alone. */
+  /** Restarts the timeout after a message from the leader. While messages keep arriving, no ticks become due. */
   heard(): void {
     if (this.isArmed) this.arm(this.#promiseTicks);
   }

@@ -1,9 +1,9 @@
 /**
- * Transactions of the etcd API over the key-value store: compares choose a branch, the branch is checked whole, then
- * executed whole. A single put, delete or range is a transaction of one operation.
+ * etcd transactions over the key-value store. The compares select a branch, which is validated completely and then
+ * executed completely. A single put, delete or range is a transaction with one operation.
  *
- * `checkTxn` refuses what no state can make right (at the edge, before anything is logged); `applyTxn` runs inside
- * the state machine and refuses what this state does not allow. A refused transaction changes nothing.
+ * `checkTxn` rejects requests that are invalid in any state, before they are proposed. `applyTxn` runs inside the state
+ * machine and rejects requests that the current state does not allow. A rejected transaction changes nothing.
  */
 import { copyBytes, fromLatin1, latin1 } from '@tessera/base';
 import * as etcd from '@tessera/proto/etcdserverpb';
@@ -13,10 +13,12 @@ import type { KeyVersion, MvccKv, RangeOptions, SortTarget } from './mvcc-kv.ts'
 import { REFUSALS, type Refusal } from './refusal.ts';
 import { redacted } from './secrets.ts';
 
-/** etcd's own default: TiCDC and others cut their batches by it. */
+/** etcd's default limit, by which clients size their batches. */
 const MAX_TXN_OPS = 128;
 
-/** Keys [from, to) of an etcd range: an empty end means one key, a single zero byte means to the end. */
+/**
+ * Converts an etcd range to [from, to). An empty end means a single key, and a single zero byte means no upper bound.
+ */
 export function keyRange(key: Uint8Array, rangeEnd: Uint8Array): { from: string; to: string | undefined } {
   const from = latin1(key);
   if (rangeEnd.length === 0) return { from, to: `${from}\0` };
@@ -36,7 +38,7 @@ export function toKeyValue(version: KeyVersion, keysOnly = false): mvccpb.KeyVal
   };
 }
 
-// --- What no state can make right ---
+// --- Stateless validation ---
 
 export function checkRange(request: etcd.RangeRequest): Refusal | undefined {
   if (request.key.length === 0) return REFUSALS.emptyKey;
@@ -90,7 +92,10 @@ interface Touched {
   readonly deletes: { readonly from: string; readonly to: string | undefined }[];
 }
 
-/** Keys that a branch may write; undefined when two of its operations may write one key (two deletes may). */
+/**
+ * Returns the keys that a branch may write, or undefined if two operations may write the same key. Overlapping deletes
+ * are allowed.
+ */
 function touchedKeys(ops: readonly etcd.RequestOp[]): Touched | undefined {
   const all: Touched = { puts: new Set(), deletes: [] };
   for (const op of ops) {
@@ -131,7 +136,7 @@ export interface TxnTarget {
   readonly leases: Leases;
 }
 
-/** Runs the transaction at the state's next revision (when it writes). */
+/** Runs the transaction. If it writes, it creates the next revision. */
 export function applyTxn(target: TxnTarget, request: etcd.TxnRequest): etcd.TxnResponseInit | Refusal {
   const choices: boolean[] = [];
   const refused = prepare(target, request, choices);
@@ -209,7 +214,7 @@ function rangeOptions(request: etcd.RangeRequest): RangeOptions {
   };
 }
 
-/** The revision was checked. */
+/** The caller must have validated the revision. */
 export function executeRange(kv: MvccKv, request: etcd.RangeRequest): etcd.RangeResponseInit {
   const result = kv.range(rangeOptions(request));
   if (result === 'compacted' || result === 'future') return {};

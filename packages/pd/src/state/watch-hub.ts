@@ -1,20 +1,20 @@
 /**
- * Watches over the key-value store. A watch is a cursor into the history of revisions: it never holds events, so
- * a slow consumer costs nothing but time. When its consumer has room it gets the next revisions; when compaction
- * passes its cursor it ends with the compaction revision, as in etcd.
+ * Watches on the key-value store. A watch is a cursor into the revision history and buffers no events, so a slow
+ * consumer uses no memory. The consumer gets the next revisions whenever it is writable. If compaction passes the
+ * cursor, the watch ends with the compaction revision, as in etcd.
  */
 import type { KeyVersion, MvccKv } from './mvcc-kv.ts';
 
 export interface WatchEvent {
   readonly kv: KeyVersion;
-  /** Undefined when not asked for, new, or compacted. */
+  /** Undefined if it was not requested, the key is new, or the version has been compacted. */
   readonly previous: KeyVersion | undefined;
 }
 
 export interface WatchOptions {
   readonly from: string;
   readonly to: string | undefined;
-  /** First revision of interest; 0: from now on. */
+  /** The first revision to deliver. 0 means the next one. */
   readonly startRevision: number;
   readonly withPrevious: boolean;
   readonly skipPuts?: boolean;
@@ -22,15 +22,15 @@ export interface WatchOptions {
 }
 
 export interface WatchConsumer {
-  /** False: ask again by {@link Watch.pump} when there is room. */
+  /** If false, delivery pauses. Call {@link Watch.pump} when the consumer is writable again. */
   readonly writable: boolean;
-  /** All events of whole revisions up to `revision`; never empty. */
+  /** Receives a non-empty batch with the events of complete revisions, up to `revision`. */
   events(events: readonly WatchEvent[], revision: number): void;
-  /** The watch is over: history before `compactRevision` is gone. */
+  /** Called when the watch ends because the history before `compactRevision` has been compacted. */
   compacted(compactRevision: number): void;
 }
 
-/** Events and bytes handed over at a time (whole revisions): bounds one message and lets other work in between. */
+/** Batch limits, which bound the size of a message. A batch always consists of complete revisions. */
 const BATCH_EVENTS = 1000;
 const BATCH_BYTES = 4 << 20;
 
@@ -49,12 +49,12 @@ export class Watch {
     this.#nextRevision = options.startRevision > 0 ? options.startRevision : kv.revision + 1;
   }
 
-  /** Everything up to the present was handed over (or did not match). */
+  /** Whether all matching events up to the current revision have been delivered. */
   get synced(): boolean {
     return this.#nextRevision > this.#kv.revision;
   }
 
-  /** Hands over what there is, as long as the consumer has room. */
+  /** Delivers pending events for as long as the consumer is writable. */
   pump(): void {
     while (!this.synced && this.#consumer.writable) {
       if (this.#nextRevision < this.#kv.compactRevision) {
@@ -107,14 +107,16 @@ export class WatchHub {
     return this.#watches.size;
   }
 
-  /** The watch starts at the next {@link Watch.pump}; the caller pumps when it has announced it. */
+  /**
+   * Opens a watch. Delivery starts at the next {@link Watch.pump}, which the caller invokes after announcing the watch.
+   */
   open(options: WatchOptions, consumer: WatchConsumer): Watch {
     const watch = new Watch(this.#kv, options, consumer, (ended) => this.#watches.delete(ended));
     this.#watches.add(watch);
     return watch;
   }
 
-  /** To be called when the store has changed. */
+  /** Delivers new events to all watches. Call it when the store has changed. */
   pump(): void {
     for (const watch of this.#watches) watch.pump();
   }

@@ -1,4 +1,4 @@
-/** A PD in memory with a client, for the tests of this package. */
+/** An in-memory PD with a client, for the tests of this package. */
 import assert from 'node:assert/strict';
 import { type Logger, silentLogger } from '@tessera/base';
 import { createMemoryEnv, type MemoryDisk, type MemoryEnv } from '@tessera/env/memory';
@@ -38,14 +38,14 @@ export class Fixture {
     return fixture;
   }
 
-  /** With one store and one region that covers everything, and stays whole: the split checker rests until a restart. */
+  /** Starts PD with one store and one region that covers all keys. The split checker is paused until a restart. */
   static async bootstrapped(changes: Partial<PdConfig> = {}): Promise<Fixture> {
     const fixture = await Fixture.splitting(changes);
     await fixture.http('/pd/api/v1/checker/split', 'POST', { delay: 1_000_000 });
     return fixture;
   }
 
-  /** As {@link bootstrapped}, but PD has the region split at the borders of keyspaces. */
+  /** Like {@link bootstrapped}, but PD splits the region at keyspace boundaries. */
   static async splitting(changes: Partial<PdConfig> = {}): Promise<Fixture> {
     const fixture = await Fixture.start(changes);
     const response = await fixture.call(pdpb.PD.Bootstrap, { store: STORE, region: REGION });
@@ -56,7 +56,7 @@ export class Fixture {
   async open(): Promise<void> {
     const { network, clock, tasks } = this.env;
     this.pd = await createPd(this.env, this.config);
-    // Tests move the clock in jumps, which looks like a dead server to a client that pings.
+    // Disable keepalives, because tests advance the clock in jumps, which would look like an unresponsive server.
     const address = { host: '127.0.0.1', port: 2379, keepaliveMs: 0 };
     this.client = new GrpcClient({ network, clock, tasks, log: this.#log, ...address });
   }
@@ -71,7 +71,7 @@ export class Fixture {
     await this.open();
   }
 
-  /** As {@link restart}, but the power goes instead: only what was synced is there. */
+  /** Like {@link restart}, but simulates a power loss, so only synced data survives. */
   async crash(): Promise<void> {
     const disk = this.env.disk.afterCrash();
     await this.close();
@@ -79,7 +79,7 @@ export class Fixture {
     await this.open();
   }
 
-  /** Lets time pass in steps, so that both sides of a connection hear of each other on the way. */
+  /** Advances the clock in steps, with a call after each step so that the connection stays alive. */
   async pass(durationMs: number): Promise<void> {
     for (let left = durationMs; left > 0; left -= PASS_STEP_MS) {
       this.env.clock.advance(Math.min(left, PASS_STEP_MS));
@@ -91,7 +91,7 @@ export class Fixture {
     return { clusterId: this.pd.clusterId };
   }
 
-  /** A unary call with the right header. */
+  /** Makes a unary call with the correct cluster ID in its header. */
   call<Q, QI extends { header?: unknown }, R, RI>(
     method: Method<Q, QI, R, RI>,
     request: Omit<QI, 'header'>,
@@ -100,7 +100,7 @@ export class Fixture {
     return this.client.unary(method, { header: this.header, ...request } as unknown as QI, options);
   }
 
-  /** A unary call as it is. */
+  /** Makes a unary call without adding a header. */
   raw<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI): Promise<R> {
     return this.client.unary(method, request);
   }
@@ -165,7 +165,7 @@ export class TestStream<QI, R> {
     this.#stream.resume();
   }
 
-  /** The next message; rejects when the call has ended. */
+  /** Returns the next message. Rejects if the call has ended. */
   async next(): Promise<R> {
     while (this.received.length === 0) {
       if (this.#ended) throw this.#error ?? new Error('the stream ended');
@@ -179,7 +179,7 @@ export class TestStream<QI, R> {
     return this.next();
   }
 
-  /** The error with which the call ended; undefined for OK. */
+  /** Waits for the call to end, and returns its error or undefined for OK. */
   async ended(): Promise<GrpcError | undefined> {
     while (!this.#ended) await new Promise<void>((resolve) => this.#wake.push(resolve));
     return this.#error;

@@ -1,4 +1,4 @@
-/** A placement driver in memory that is given the bytes of region heartbeats, as if they had just come from the only store: for benchmarks. */
+/** An in-memory PD for benchmarks. It accepts encoded region heartbeats as if its only store had sent them. */
 import type { Env } from '@tessera/env';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { GrpcClient } from '@tessera/grpc';
@@ -14,7 +14,7 @@ export interface HeartbeatSink {
   close(): Promise<void>;
 }
 
-/** Time and tasks are those of `env`. */
+/** Uses the clock and tasks of `env`. */
 export async function openHeartbeats(env: Env): Promise<HeartbeatSink> {
   const { disk, network } = createMemoryEnv();
   const world = { ...env, disk, network };
@@ -22,7 +22,7 @@ export async function openHeartbeats(env: Env): Promise<HeartbeatSink> {
   const client = new GrpcClient({ ...world, host: '127.0.0.1', port: 2379 });
   const header = { clusterId: pd.clusterId };
   await client.unary(pdpb.PD.Bootstrap, { header, store: STORE, region: REGION });
-  // Only a stream that was really opened has all that it needs.
+  // Capture the receiver of a real stream, because only that one is fully initialized.
   const { take } = RegionHeartbeatStream.prototype;
   const { promise, resolve } = Promise.withResolvers<RegionHeartbeatStream>();
   RegionHeartbeatStream.prototype.take = function (bytes) {

@@ -1,4 +1,4 @@
-/** For tests and simulators outside of this package. */
+/** Helpers for tests and simulators outside this package. */
 
 export { type HeartbeatSink, openHeartbeats } from './heartbeats.ts';
 export { ModelCluster } from './model-cluster.ts';

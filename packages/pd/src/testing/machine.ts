@@ -1,19 +1,19 @@
 /**
- * The world of one member in a test with several: it can be killed in the middle of anything, and cut off from the others. Clients
- * stay connected to it then.
+ * The environment of one member in a multi-member test. The member can be killed at any point, or partitioned from the
+ * other members. Clients stay connected during a partition.
  */
 import type { Clock, ConnectOptions, Env, Listener, Network, Socket, SocketEvents } from '@tessera/env';
 import { NetworkError } from '@tessera/env';
 
 export class Machine {
-  /** How far its wall clock is off. */
+  /** The offset of this machine's wall clock. */
   wallOffsetMs = 0;
   #killed = false;
   #cut = false;
   readonly #sockets = new Set<Socket>();
   readonly #listeners = new Set<Listener>();
 
-  /** What runs on it: after {@link kill} nothing of that happens any more. */
+  /** Returns the environment for the member. After {@link kill}, its timers and tasks no longer run. */
   world(env: Env): Env {
     const clock: Clock = {
       wallMs: () => env.clock.wallMs() + this.wallOffsetMs,
@@ -30,7 +30,9 @@ export class Machine {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** While cut off, bytes vanish and new connections find nobody; afterwards the old ones are gone. */
+  /**
+   * Starts or heals a partition. During it, bytes are dropped and connections time out. Healing closes all old sockets.
+   */
   cut(isCut: boolean): void {
     this.#cut = isCut;
     if (!isCut) for (const socket of this.#sockets) socket.destroy();

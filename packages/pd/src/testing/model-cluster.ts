@@ -1,6 +1,6 @@
 /**
- * A cluster of model stores for the tests of scheduling: regions whose members obey the rules of raft about majorities, new
- * peers that take time to catch up, heartbeats and orders that get lost, stores that crash. Virtual time, one seed, no bytes.
+ * A cluster of model stores for scheduling tests. Regions follow Raft's quorum rules, new peers take time to catch up,
+ * heartbeats and commands get lost, and stores crash. It runs on virtual time from one seed, without a network.
  */
 import assert from 'node:assert/strict';
 import { fromLatin1, latin1, Prng } from '@tessera/base';
@@ -36,7 +36,7 @@ export interface ModelStore {
   overheadBytes?: number;
   isStopping?: boolean;
   slowTrend?: SlowTrend;
-  /** A label says that it is to lead nothing. */
+  /** Whether a label property forbids leaders on this store. */
   isRejected?: boolean;
 }
 
@@ -44,7 +44,7 @@ interface ModelPeer {
   readonly id: number;
   readonly storeId: number;
   role: metapb.PeerRole;
-  /** When it has all data. */
+  /** The time at which the peer has caught up. */
   readyMs: number;
 }
 
@@ -53,7 +53,7 @@ export interface ModelRegion {
   readonly start: string;
   readonly end: string;
   sizeMib: number;
-  /** Prepared to become part of another region, which was like that then. */
+  /** Set while a merge is prepared. `target` is the target region as it was at that time. */
   merging: { readonly target: metapb.Region; readonly atMs: number } | undefined;
   peers: ModelPeer[];
   leader: number;
@@ -66,18 +66,18 @@ export interface ModelRegion {
 
 export interface ModelOptions {
   readonly seed: number;
-  /** Hosts; `z1.h2` is in zone z1. */
+  /** The host of each store. `z1.h2` is in zone z1. */
   readonly stores: readonly string[];
   readonly regions: number;
   readonly config?: Partial<PdConfig>;
-  /** Probability that a heartbeat or an order is lost. */
+  /** The probability that a heartbeat or a command is lost. */
   readonly loss?: number;
   readonly sizeMib?: (prng: Prng) => number;
-  /** How often the stores act. Default 200. */
+  /** The interval between simulation steps. Default 200. */
   readonly stepMs?: number;
-  /** Peers that a store may get, and lose, in a minute. */
+  /** The maximum number of peers added to, and removed from, a store per minute. */
   readonly limit?: number;
-  /** Stores that hold everything at the start. */
+  /** The stores that hold all regions at the start. */
   readonly initial?: readonly number[];
 }
 
@@ -98,12 +98,12 @@ export class ModelCluster {
   readonly log: string[] = [];
   orders = 0;
   merges = 0;
-  /** Reads of a region, a second; they are served by its leader. */
+  /** Returns the reads per second of a region, which its leader serves. */
   reads: (region: ModelRegion) => number = () => 0;
-  /** Borders of buckets; stores then tell what is read in each, which is the same in all of a region. */
+  /** Bucket boundaries. If set, stores report each region's reads divided evenly among its buckets. */
   borders: readonly string[] = [];
   readonly #hotBuckets = new HotBuckets();
-  /** Undefined: only what the settings say. */
+  /** If undefined, only the default rule from the settings applies. */
   rules: RuleSet | undefined;
   readonly #plain = new WeakMap<PdConfig, RuleSet>();
   #nextId = 10_000;
@@ -128,7 +128,7 @@ export class ModelCluster {
       this.#ports(),
       (id) => {
         const rate = options.limit ?? 1_000_000;
-        // Nothing is moved off a dead store.
+        // Removing a peer from a dead store moves no data, so it is not limited.
         return { 'add-peer': rate, 'remove-peer': this.#alive(id) ? rate : 1_000_000 };
       },
       () => {
@@ -137,7 +137,7 @@ export class ModelCluster {
     );
   }
 
-  /** The default schedulers, or others. */
+  /** Enables the named schedulers. */
   schedule(...names: string[]): void {
     for (const name of names) this.coordinator.schedulers.put(name, { config: {}, pausedUntilWallMs: 0 });
   }
@@ -153,7 +153,7 @@ export class ModelCluster {
       store: (id) => this.views().find((store) => store.id === id),
       tree: this.tree,
       isHot: () => false,
-      ...{ heat: this.heat, hotBuckets: this.#hotBuckets },
+      heat: this.heat, hotBuckets: this.#hotBuckets,
       rejectsLeaders: ({ id }) => this.store(id).isRejected === true,
       ...noRules(this.config),
       rules: () => this.rules ?? this.#plainRules(),
@@ -251,7 +251,7 @@ export class ModelCluster {
     return this.stores.get(storeId)?.alive ?? false;
   }
 
-  /** By both configurations where there are two. */
+  /** In a joint state, both configurations must have a quorum. */
   hasQuorum(region: ModelRegion): boolean {
     return [
       [Voter, IncomingVoter],
@@ -263,7 +263,7 @@ export class ModelCluster {
     });
   }
 
-  /** Cuts the region in two, as when it has grown; the new one takes the left half. */
+  /** Splits the region in two, as a size-based split does. The new region takes the left half. */
   split(region: ModelRegion, middle = `${region.start.padEnd(8, '0')}5`): void {
     if (region.merging !== undefined || this.coordinator.refusesSplit(region.id) !== undefined) return;
     if (middle <= region.start || (region.end !== '' && middle >= region.end)) return;
@@ -297,13 +297,13 @@ export class ModelCluster {
     this.#changed(region);
   }
 
-  /** Has the region not changed since? */
+  /** Returns whether the region still has this epoch. */
   #is({ id, regionEpoch }: metapb.Region): boolean {
     const now = this.regions.get(id);
     return now?.version === regionEpoch?.version && now?.confVer === regionEpoch?.confVer;
   }
 
-  /** What was prepared is committed at the target, or taken back where that changed meanwhile. */
+  /** Commits prepared merges, or rolls them back if the target has changed. */
   #finishMerges(): void {
     for (const region of [...this.regions.values()]) {
       const { merging } = region;
@@ -328,7 +328,7 @@ export class ModelCluster {
     }
   }
 
-  /** The regions in key order cover all keys without overlap, and PD knows just these. */
+  /** Asserts that the regions cover all keys without overlap, and that PD knows exactly these regions. */
   checkCovered(): void {
     const regions = [...this.regions.values()].sort((a, b) => (a.start < b.start ? -1 : 1));
     for (const [i, region] of regions.entries()) {
@@ -341,7 +341,7 @@ export class ModelCluster {
     );
   }
 
-  /** The test changed it behind everybody's back. */
+  /** Call this after a test has modified a region directly. */
   touch(region: ModelRegion): void {
     this.#changed(region);
   }
@@ -379,7 +379,7 @@ export class ModelCluster {
     }
   }
 
-  /** Each read finds one key of 100 bytes. */
+  /** Each read returns one key of 100 bytes. */
   #readStats(storeId: number, seconds: number): pdpb.StoreStats {
     const peerStats: pdpb.PeerStatInit[] = [];
     let sum = 0;
@@ -405,7 +405,7 @@ export class ModelCluster {
     this.#hotBuckets.report(metapb.Buckets.decode(metapb.Buckets.encode(report)));
   }
 
-  /** Reads of the regions that each store leads, a second. */
+  /** Returns the reads per second of the regions that each store leads. */
   readsByStore(): number[] {
     const sums = new Map([...this.stores.keys()].map((id) => [id, 0]));
     for (const region of this.regions.values()) {
@@ -419,11 +419,11 @@ export class ModelCluster {
     const due = this.#inbox.filter(({ atMs }) => atMs <= this.nowMs);
     for (const message of due) {
       this.#inbox.splice(this.#inbox.indexOf(message), 1);
-      if (this.#alive(message.storeId)) this.#obey(message.storeId, message.order);
+      if (this.#alive(message.storeId)) this.#execute(message.storeId, message.order);
     }
   }
 
-  /** Leaders that died are replaced where a majority lives; leaders report when something changed and each minute. */
+  /** Replaces dead leaders where there is a quorum. Leaders send a heartbeat after a change and once per minute. */
   #lead(): void {
     for (const region of this.regions.values()) {
       const leader = region.peers.find(({ id }) => id === region.leader);
@@ -447,7 +447,7 @@ export class ModelCluster {
     const leader = region.peers.find(({ id }) => id === region.leader);
     if (leader === undefined || !this.#alive(leader.storeId) || !this.hasQuorum(region)) return;
     if (this.prng.chance(this.#loss)) {
-      // Repeated by the store's own tick.
+      // The store's own tick sends the heartbeat again.
       region.beatMs = this.nowMs - 55_000;
       return;
     }
@@ -470,7 +470,7 @@ export class ModelCluster {
     if (info !== undefined) this.coordinator.heartbeat(result.previous, info);
   }
 
-  #obey(storeId: number, order: pdpb.RegionHeartbeatResponseInit): void {
+  #execute(storeId: number, order: pdpb.RegionHeartbeatResponseInit): void {
     const region = this.regions.get(order.regionId ?? 0);
     if (region === undefined || !this.hasQuorum(region)) return;
     const leader = region.peers.find(({ id }) => id === region.leader);
@@ -539,7 +539,7 @@ export class ModelCluster {
     }
   }
 
-  /** Peers (or leaders) of every store that is alive and not on its way out. */
+  /** Counts the peers or leaders of every store that is alive and not being removed. */
   counts(what: 'peers' | 'leaders'): number[] {
     const counts = new Map<number, number>();
     for (const store of this.stores.values()) if (store.alive && !store.offline) counts.set(store.id, 0);
@@ -553,7 +553,7 @@ export class ModelCluster {
     return [...counts.values()];
   }
 
-  /** Every region with the wanted voters, on stores that serve, each on a host of its own. */
+  /** Asserts that every region has `replicas` voters, on serving stores and on distinct hosts. */
   checkReplicated(replicas: number): void {
     for (const region of this.regions.values()) {
       const where = `region ${region.id}: ${JSON.stringify(region.peers)}`;

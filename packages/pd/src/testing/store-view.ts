@@ -1,6 +1,6 @@
 import type { StoreView } from '../schedule/model.ts';
 
-/** A store that is up and empty, but for what `given` says. */
+/** Returns an empty store that is up, with the overrides in `given`. */
 export function storeView(given: Pick<StoreView, 'id'> & Partial<StoreView>): StoreView {
   return {
     address: `s${given.id}`,

@@ -1,4 +1,4 @@
-/** Three members in memory, each with a disk of its own, on one network and one clock. */
+/** Three in-memory members that have separate disks and share a network and a clock. */
 import { type Logger, Prng, silentLogger } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import { createMemoryEnv, ManualClock, MemoryDisk, MemoryNetwork, microtasks } from '@tessera/env/memory';
@@ -11,10 +11,10 @@ import type { PdConfig } from '../config/items.ts';
 import { createPd, type Pd } from '../pd.ts';
 import { Machine } from './machine.ts';
 
-/** Of the real loop: everything in memory is done between two of them. */
+/** The tasks of the real event loop. All in-memory work completes between two of them. */
 const { tasks } = createNodeEnv({ log: silentLogger });
 const STEP_MS = 20;
-/** Work of a step: messages there and back, disks, and what follows from it. */
+/** The event-loop iterations per step: enough for message round trips, disk writes and their consequences. */
 const TURNS = 12;
 
 export class Trio {
@@ -58,7 +58,7 @@ export class Trio {
     });
   }
 
-  /** Lets time pass while everybody works. */
+  /** Advances the clock while the members run. */
   async pass(durationMs: number): Promise<void> {
     for (let passedMs = 0; passedMs < durationMs; passedMs += STEP_MS) {
       this.clock.advance(STEP_MS);
@@ -66,7 +66,7 @@ export class Trio {
     }
   }
 
-  /** Time passes until `promise` is settled. */
+  /** Advances the clock until `promise` settles. */
   async during<T>(promise: Promise<T>, limitMs = 60_000): Promise<T> {
     let settled = false;
     const end = promise.finally(() => {
@@ -93,7 +93,7 @@ export class Trio {
     if (pd !== undefined) await this.during(pd.close());
   }
 
-  /** Connects to that member again after a loss. */
+  /** Returns a client of member `i` that reconnects automatically. */
   client(i: number): GrpcClient {
     const known = this.clients.get(i);
     if (known !== undefined) return known;
@@ -104,13 +104,13 @@ export class Trio {
     return client;
   }
 
-  /** The index of the leader as member `i` names it. */
+  /** Returns the index of the leader according to member `i`. */
   async leader(i: number): Promise<number> {
     const { leader } = await this.during(this.client(i).unary(pdpb.PD.GetMembers, {}));
     return Trio.names.indexOf(leader?.name ?? '');
   }
 
-  /** A unary call of PD's own services to member `i`. */
+  /** Makes a unary call to member `i`, with the cluster ID in its header. */
   call<Q, QI extends { header?: unknown }, R, RI>(
     i: number,
     method: Method<Q, QI, R, RI>,
@@ -121,7 +121,7 @@ export class Trio {
     return this.during(this.client(i).unary(method, { header: { clusterId }, ...request } as unknown as QI, options));
   }
 
-  /** A timestamp from member `i`. */
+  /** Gets a timestamp from member `i`. */
   async timestamp(i: number): Promise<bigint> {
     const { timestamp } = await this.call(i, pdpb.PD.GetMinTS, {});
     return (BigInt(timestamp?.physical ?? 0) << 18n) + BigInt(timestamp?.logical ?? 0);
@@ -135,7 +135,7 @@ export class Trio {
     return { status: response.status, json: text === '' ? undefined : JSON.parse(text) };
   }
 
-  /** As `kill -9` and a power cut at once: nothing is said to the others, and only what was synced is there afterwards. */
+  /** Simulates a power loss: the other members are not notified, and only synced data survives. */
   kill(i: number): void {
     this.machines.get(i)?.kill();
     this.disks[i] = (this.disks[i] as MemoryDisk).afterCrash();

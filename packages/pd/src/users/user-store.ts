@@ -1,4 +1,7 @@
-/** Changes to the list of users, at the leader. Works whether users are demanded or not, so that they can be made first. */
+/**
+ * Changes the user list on the leader. This also works while `security.users` is off, so that users can be created
+ * before authentication is enabled.
+ */
 import type { Grant, User } from '@tessera/access';
 import type { Clock, Random } from '@tessera/env';
 import type { PdStorage } from '../state/pd-storage.ts';
@@ -6,7 +9,7 @@ import { USERS_KEY } from '../state/secrets.ts';
 
 export interface NewToken {
   readonly id: string;
-  /** Shown this once. */
+  /** The secret token. It is shown only once. */
   readonly token: string;
 }
 
@@ -33,14 +36,14 @@ export class UserStore {
 
   add(name: string, grants: readonly Grant[], commonNames: readonly string[]): Promise<NewToken> {
     return this.#change(async (code, users) => {
-      if (users.some((user) => user.name === name)) throw new code.UserError(`there is a user ${name} already`);
+      if (users.some((user) => user.name === name)) throw new code.UserError(`user ${name} already exists`);
       const { record, shown } = await this.#newToken(code, name);
       await this.#write(code, code.withUser(users, { name, grants, commonNames, tokens: [record] }));
       return shown;
     });
   }
 
-  /** Tokens stay as they are. Undefined changes nothing. */
+  /** Replaces the grants and common names of a user. Undefined arguments and the user's tokens remain unchanged. */
   change(name: string, grants?: readonly Grant[], commonNames?: readonly string[]): Promise<void> {
     return this.#change(async (code, users) => {
       const user = find(code, users, name);
@@ -94,6 +97,6 @@ export class UserStore {
 
 function find(code: Code, users: readonly User[], name: string): User {
   const user = users.find((one) => one.name === name);
-  if (user === undefined) throw new code.UserError(`there is no user ${name}`);
+  if (user === undefined) throw new code.UserError(`user ${name} does not exist`);
   return user;
 }

@@ -33,7 +33,7 @@ export class Users {
     this.http = http;
   }
 
-  /** To be called when something was applied. */
+  /** Reloads the users if they have changed. Call it after entries have been applied. */
   learn(kv: MvccKv): void {
     const stored = kv.get(USERS_KEY);
     const revision = stored?.modRevision ?? 0;
