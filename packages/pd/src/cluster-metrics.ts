@@ -61,19 +61,31 @@ export class ClusterMetrics {
       new Gauge({ name, help, labelNames, registers: [registry] });
     this.#metadata = gauge('pd_cluster_metadata', 'Cluster ID, in the type label', ['type']);
     this.#labels = gauge('pd_cluster_placement_status', '1 if the store has the label', ['type', 'name', 'store']);
-    this.#hot = gauge('pd_hotspot_status', 'Number of hot regions on a store, and their bytes, keys and queries per second', ['address', 'store', 'type']);
+    this.#hot = gauge(
+      'pd_hotspot_status',
+      'Number of hot regions on a store, and their bytes, keys and queries per second',
+      ['address', 'store', 'type'],
+    );
     this.#rules = gauge('pd_rule_manager_status', 'Number of placement rules and rule groups', ['type']);
-    this.#tsoGap = gauge('pd_cluster_tso_gap_millionseconds', 'Milliseconds by which the timestamp oracle is ahead of the wall clock', [
-      'groupLabel',
-    ]);
+    this.#tsoGap = gauge(
+      'pd_cluster_tso_gap_millionseconds',
+      'Milliseconds by which the timestamp oracle is ahead of the wall clock',
+      ['groupLabel'],
+    );
     this.#lastId = gauge('pd_cluster_id', 'Last ID of the persisted allocation window', ['type']);
-    this.#isolation = gauge('pd_regions_label_level', 'Number of regions by the location label that isolates all their replicas', [
-      'type',
-    ]);
+    this.#isolation = gauge(
+      'pd_regions_label_level',
+      'Number of regions by the location label that isolates all their replicas',
+      ['type'],
+    );
     this.#labelRules = gauge('pd_region_label_status', 'Number of region label rules and of their key ranges', [
       'type',
     ]);
-    this.#hotSummary = gauge('pd_scheduler_hot_peers_summary', 'Average load per store, in bytes, keys or queries per second', ['type', 'store']);
+    this.#hotSummary = gauge(
+      'pd_scheduler_hot_peers_summary',
+      'Average load per store, in bytes, keys or queries per second',
+      ['type', 'store'],
+    );
     this.#atRisk = gauge(
       'tessera_pd_regions_at_risk',
       'Number of regions with a single replica, or with a majority of voters on one host',

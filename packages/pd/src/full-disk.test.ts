@@ -23,8 +23,8 @@ function options(disk: MemoryDisk, more: Partial<LogOptions> = {}): LogOptions {
   return { ...ports, founding, directory: 'd', onFailure: (error) => assert.fail(error), ...more };
 }
 
-test('log: what a full disk refuses is nowhere, what it took is there, wherever the space ends and comes back', async () => {
-  // Snapshots and new files are begun all the time, so that the space ends in the middle of each.
+test('log: rejected writes leave no trace and accepted ones persist, wherever the disk fills up and recovers', async () => {
+  // Start snapshots and new files frequently, so that the disk fills up in the middle of each.
   for (let first = 1; ; first++) {
     let operations = 0;
     const disk = new MemoryDisk({
@@ -39,7 +39,7 @@ test('log: what a full disk refuses is nowhere, what it took is there, wherever 
     const taken: string[] = [];
     const refused: string[] = [];
     for (let i = 0; i < 12; i++) {
-      // It does not even start without room.
+      // The log cannot be opened on a full disk.
       log ??= await ReplicatedLog.open(options(disk, { snapshotAfterBytes: 300 })).catch(() => undefined);
       const result = await log?.submit(put(`k${i}`));
       if (result !== undefined) (result.kind === 'refused' ? refused : taken).push(`k${i}`);
@@ -60,7 +60,7 @@ test('log: what a full disk refuses is nowhere, what it took is there, wherever 
   }
 });
 
-test('log: the placeholder lets changes go on for a while on a full disk, and is made again when there is room', async () => {
+test('log: the placeholder allows some writes on a full disk, and is recreated when space is available', async () => {
   const quota = { totalBytes: 64 << 20 };
   const disk = new MemoryDisk({ quota });
   await disk.makeDirectory('d');
@@ -84,7 +84,7 @@ test('log: the placeholder lets changes go on for a while on a full disk, and is
   await log.close();
 });
 
-test('pd: a full disk refuses changes by name, timestamps and all reads go on meanwhile, and all goes on with room', async () => {
+test('pd: a full disk rejects changes with a clear error, keeps serving timestamps and reads, and recovers', async () => {
   const quota = { totalBytes: 64 << 20 };
   const disk = new MemoryDisk({ quota });
   const f = await Fixture.start({}, silentLogger, disk);

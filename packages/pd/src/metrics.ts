@@ -81,11 +81,27 @@ export class Metrics {
     'Time to write and sync a journal frame',
     SECONDS,
   );
-  readonly #clusterStatus = this.#gauge('pd_cluster_status', 'Number of stores by state, number of regions, and total storage capacity and usage', ['type', 'engine', 'store']);
-  readonly #tso = this.#gauge('pd_cluster_tso', 'Physical time and persisted limit of the timestamp oracle, in milliseconds', ['type', 'dc']);
-  readonly #safePoint = this.#gauge('pd_gc_gc_safepoint', 'Physical time of the GC and transaction safe points, in milliseconds', ['type']);
+  readonly #clusterStatus = this.#gauge(
+    'pd_cluster_status',
+    'Number of stores by state, number of regions, and total storage capacity and usage',
+    ['type', 'engine', 'store'],
+  );
+  readonly #tso = this.#gauge(
+    'pd_cluster_tso',
+    'Physical time and persisted limit of the timestamp oracle, in milliseconds',
+    ['type', 'dc'],
+  );
+  readonly #safePoint = this.#gauge(
+    'pd_gc_gc_safepoint',
+    'Physical time of the GC and transaction safe points, in milliseconds',
+    ['type'],
+  );
   readonly #dbSize = this.#gauge('etcd_mvcc_db_total_size_in_bytes', 'Memory used by the etcd key-value store', []);
-  readonly #etcdState = this.#gauge('pd_server_etcd_state', 'Term, committed index and applied index of the PD Raft log', ['type']);
+  readonly #etcdState = this.#gauge(
+    'pd_server_etcd_state',
+    'Term, committed index and applied index of the PD Raft log',
+    ['type'],
+  );
 
   readonly #role = this.#gauge('service_member_role', '1 if this member is the PD leader', ['service']);
 
@@ -101,7 +117,10 @@ export class Metrics {
   readonly #cluster = new ClusterMetrics(this.#registry);
 
   constructor() {
-    this.#gauge('pd_server_info', 'PD version, in the labels', ['version', 'hash']).set({ version: PD_VERSION, hash: PD_GIT_HASH }, 1);
+    this.#gauge('pd_server_info', 'PD version, in the labels', ['version', 'hash']).set(
+      { version: PD_VERSION, hash: PD_GIT_HASH },
+      1,
+    );
   }
 
   #counter(name: string, help: string, labelNames: string[]): Counter {

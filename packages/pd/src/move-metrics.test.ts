@@ -5,7 +5,7 @@ import { Registry } from 'prom-client';
 import { regionFromMeta } from './cluster/region-info.ts';
 import { isolationOf, MoveMetrics } from './move-metrics.ts';
 
-test('moves: operators that succeeded tell from where to where, by what they were for', async () => {
+test('moves: successful operators are counted by source, target and purpose', async () => {
   const registry = new Registry();
   const moves = new MoveMetrics(registry);
   const handover = { kind: 'transfer-leader', fromStore: 1, toStore: 2 };
@@ -34,7 +34,7 @@ test('moves: operators that succeeded tell from where to where, by what they wer
   assert.doesNotMatch(text, /admin-transfer-leader-scheduler/);
 });
 
-test('isolation: the first label by which all replicas differ; a store without it may be anywhere', () => {
+test('isolation: is the first label that separates all replicas; a store without the label may be anywhere', () => {
   const places: Readonly<Record<number, Readonly<Record<string, string>>>> = {
     1: { zone: 'a', host: 'x' },
     2: { zone: 'a', host: 'y' },

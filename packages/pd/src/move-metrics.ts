@@ -43,36 +43,39 @@ export class MoveMetrics {
       'type',
       'name',
     ]);
-    this.#balance = counter('pd_scheduler_balance_direction', 'Leaders and peers moved into or out of a store for balancing', [
-      'type',
-      'store',
-      'direction',
-    ]);
-    this.#hotMoves = counter('pd_scheduler_hot_region_direction', 'Hot leaders and peers moved into or out of a store', [
-      'type',
-      'rw',
-      'store',
-      'direction',
-    ]);
-    this.#hotChoices = counter('pd_scheduler_hot_region', 'Times that a store was selected as the source or target of a hot-region move', [
-      'type',
-      'store',
-    ]);
-    this.#scattered = counter('pd_schedule_scatter_distribution', 'Peers and leaders assigned to a store by region scattering', [
-      'store',
-      'is_leader',
-      'engine',
-    ]);
-    this.#influence = gauge('pd_scheduler_op_influence', 'MiB that running operators will add to or remove from a store', [
+    this.#balance = counter(
+      'pd_scheduler_balance_direction',
+      'Leaders and peers moved into or out of a store for balancing',
+      ['type', 'store', 'direction'],
+    );
+    this.#hotMoves = counter(
+      'pd_scheduler_hot_region_direction',
+      'Hot leaders and peers moved into or out of a store',
+      ['type', 'rw', 'store', 'direction'],
+    );
+    this.#hotChoices = counter(
+      'pd_scheduler_hot_region',
+      'Times that a store was selected as the source or target of a hot-region move',
+      ['type', 'store'],
+    );
+    this.#scattered = counter(
+      'pd_schedule_scatter_distribution',
+      'Peers and leaders assigned to a store by region scattering',
+      ['store', 'is_leader', 'engine'],
+    );
+    this.#influence = gauge(
+      'pd_scheduler_op_influence',
+      'MiB that running operators will add to or remove from a store',
+      ['scheduler', 'store', 'type'],
+    );
+    this.#tolerance = gauge('pd_scheduler_tolerant_resource', 'Imbalance in MiB that the scheduler tolerates', [
       'scheduler',
-      'store',
-      'type',
     ]);
-    this.#tolerance = gauge('pd_scheduler_tolerant_resource', 'Imbalance in MiB that the scheduler tolerates', ['scheduler']);
-    this.#slow = gauge('pd_scheduler_evicted_slow_store_status', '1 if leaders are evicted from the store because it is slow', [
-      'store',
-      'slow_type',
-    ]);
+    this.#slow = gauge(
+      'pd_scheduler_evicted_slow_store_status',
+      '1 if leaders are evicted from the store because it is slow',
+      ['store', 'slow_type'],
+    );
   }
 
   started(operator: OperatorFacts): void {

@@ -1,4 +1,4 @@
-/** The data directory of an earlier PD opens whole: its journal is kept here as it was written. */
+/** Data directories of earlier releases open without loss. Their journals are embedded here byte for byte. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, Prng, silentLogger } from '@tessera/base';
@@ -7,7 +7,10 @@ import { defaultPdConfig } from './config/config.ts';
 import { createPd } from './pd.ts';
 import { ReplicatedLog } from './state/replicated-log.ts';
 
-/** Of version 0.1.0: a store with a limit, a region, a keyspace with its own GC, safe points, a barrier, changed settings. */
+/**
+ * Written by release 0.1.0: a store with a limit, a region, a keyspace with its own GC, safe points, a barrier and
+ * changed settings.
+ */
 const JOURNAL = [
   'VFNQREpOTDEAAAAAAAAAAFVWZ1hGUk0xIwAAAAEAAAAAAAAAAQAAAM2OGtEfAAAAARIcEhoKDi9wZC9jbHVzdGVyX2lkEghrJdbtHPIRrUZSTT',
   'GIAAAAAgAAAAAAAAABAAAAzWQpNYQAAAABEkwSSgovL3BkLzc3MjA4MTM0NTAwNzc4MDI5MjUva2V5c3BhY2VzL21ldGEvMDAwMDAwMDASFwgA',
@@ -32,7 +35,7 @@ const JOURNAL = [
   'MjkyNS9zY2hlZHVsZS9zdG9yZV9saW1pdHMSFHsiMSI6eyJhZGQtcGVlciI6NX19',
 ];
 
-test('old data: everything that version 0.1.0 stored is there', async () => {
+test('old data: everything that release 0.1.0 stored is preserved', async () => {
   const env = createMemoryEnv();
   await env.disk.makeDirectory('pd/journal');
   const file = await env.disk.open('pd/journal/0000000000000000.log', 'create');
@@ -66,7 +69,9 @@ test('old data: everything that version 0.1.0 stored is there', async () => {
   await pd.close();
 });
 
-/** A snapshot and the log behind it, as version 0.1.0 wrote them: keys, a lease, two regions, one of them removed later. */
+/**
+ * A snapshot and the log after it, written by release 0.1.0: keys, a lease, and two regions, one of which was removed.
+ */
 const FILES = {
   '0000000000000003.log':
     'VFNQREpOTDEDAAAAAAAAADzRI4NGUk0xDwAAAAQAAAAAAAAAAQAAALQ3TGgLAAAAARIIEgYKAWESATJGUk0xFgAAAAUAAAAAAAAAAQAAADPQej0SAAAA' +
@@ -75,7 +80,7 @@ const FILES = {
     'VFNQRFNOUDEDAAAAAAAAACYAAAAAAAAA2gIc1QAAAAACAAEHAAAAAAAAAAoBAWEBMQICAQAAAAAAAAAAAgUIAhoBbQIIAw==',
 };
 
-test('old data: a directory becomes that of a first member, whole, wherever the power goes on the way', async () => {
+test('old data: a directory migrates to a single-member cluster despite a power loss at any point', async () => {
   for (let crashAt = 1; ; crashAt++) {
     let operations = Number.NEGATIVE_INFINITY;
     const disk = new MemoryDisk({
@@ -114,7 +119,7 @@ test('old data: a directory becomes that of a first member, whole, wherever the 
   }
 });
 
-/** Of a member whose regions were in the replicated state: three of them, each reported once. */
+/** The journal of a member that kept its three regions in the replicated state. Each region was reported once. */
 const WITH_REGIONS = {
   '0000000000000001.log':
     'VFNQREpOTDIBAAAAAAAAACda9bBYqardXHJp5UZSTTIYAAAAAgAAAAAAAAAAAAAAf6jj3gEAAAAAAAAAAAAAAAAAAAABAAAAAAAAAEZSTTIYAA' +
@@ -139,7 +144,7 @@ const WITH_REGIONS = {
     'EyNy4wLjAuMToyMzgwOgZ2OC41LjRCB3Rlc3NlcmEA',
 };
 
-test('old data: regions of the replicated state go to the storage of their own, and come from there later', async () => {
+test('old data: regions migrate from the replicated state to the region storage and are then loaded from it', async () => {
   const env = createMemoryEnv();
   await env.disk.makeDirectory('pd/journal');
   for (const [name, content] of Object.entries(WITH_REGIONS)) {

@@ -12,7 +12,7 @@ import { Fixture, REGION, rejectsWith, STORE } from './testing/fixture.ts';
 
 const { PD, ErrorType } = pdpb;
 
-test('pd: members and cluster info answer anybody, with the cluster id', async () => {
+test('pd: GetMembers and GetClusterInfo need no cluster ID and return it', async () => {
   const f = await Fixture.start();
   const members = await f.raw(PD.GetMembers, {});
   assert.equal(members.header?.clusterId, f.pd.clusterId);
@@ -24,7 +24,7 @@ test('pd: members and cluster info answer anybody, with the cluster id', async (
   await f.close();
 });
 
-test('pd: the cluster id is made of the time and stays over restarts', async () => {
+test('pd: the cluster ID is derived from the time and survives restarts', async () => {
   const f = await Fixture.start();
   const id = f.pd.clusterId;
   assert.equal(id >> 32n, BigInt(Math.floor(f.env.clock.wallMs() / 1000)));
@@ -33,7 +33,7 @@ test('pd: the cluster id is made of the time and stays over restarts', async () 
   await f.close();
 });
 
-test('pd: another cluster id in the header is refused, a missing one too', async () => {
+test('pd: a wrong or missing cluster ID is rejected', async () => {
   const f = await Fixture.bootstrapped();
   const message = `mismatch cluster id, need ${f.pd.clusterId} but got 7`;
   await rejectsWith(f.raw(PD.GetAllStores, { header: { clusterId: 7n } }), Status.INVALID_ARGUMENT, message);
@@ -48,7 +48,7 @@ test('pd: another cluster id in the header is refused, a missing one too', async
   await f.close();
 });
 
-test('pd: a forwarding header that names ourselves changes nothing', async () => {
+test('pd: a forwarding header that names this member has no effect', async () => {
   const f = await Fixture.start();
   const metadata = new Map([
     ['pd-forwarded-host', 'http://127.0.0.1:2379'],
@@ -59,14 +59,14 @@ test('pd: a forwarding header that names ourselves changes nothing', async () =>
   await f.close();
 });
 
-test('pd: calls nobody serves are UNIMPLEMENTED', async () => {
+test('pd: unknown methods return UNIMPLEMENTED', async () => {
   const f = await Fixture.start();
   await rejectsWith(f.raw(debugpb.Debug.Get, {}), Status.UNIMPLEMENTED, /.*/);
   await rejectsWith(f.call(PD.GetDCLocationInfo, {}), Status.UNIMPLEMENTED, /.*/);
   await f.close();
 });
 
-test('pd: before the bootstrap lookups say NOT_BOOTSTRAPPED', async () => {
+test('pd: lookups return NOT_BOOTSTRAPPED before bootstrap', async () => {
   const f = await Fixture.start();
   const errors = [
     (await f.call(PD.GetRegion, {})).header,
@@ -80,7 +80,7 @@ test('pd: before the bootstrap lookups say NOT_BOOTSTRAPPED', async () => {
   await f.close();
 });
 
-test('pd: a malformed bootstrap is refused and leaves nothing', async () => {
+test('pd: a malformed bootstrap request is rejected and changes nothing', async () => {
   const f = await Fixture.start();
   const cases: [metapb.StoreInit | undefined, metapb.RegionInit | undefined, RegExp][] = [
     [undefined, REGION, /missing store/],
@@ -99,7 +99,7 @@ test('pd: a malformed bootstrap is refused and leaves nothing', async () => {
   await f.close();
 });
 
-test('pd: a cluster is bootstrapped once and is there after a power cut', async () => {
+test('pd: a cluster is bootstrapped only once, and survives a power loss', async () => {
   const f = await Fixture.start();
   const both = await Promise.all([
     f.call(PD.Bootstrap, { store: STORE, region: REGION }),
@@ -117,7 +117,7 @@ test('pd: a cluster is bootstrapped once and is there after a power cut', async 
   await f.close();
 });
 
-test('pd: ids are unique, also over restarts and power cuts', async () => {
+test('pd: IDs are unique across restarts and power losses', async () => {
   const f = await Fixture.start();
   const seen = new Set<number>();
   let highest = 0;
@@ -146,7 +146,7 @@ test('pd: ids are unique, also over restarts and power cuts', async () => {
   await f.close();
 });
 
-test('pd: rules for stores that register', async () => {
+test('pd: store registration is validated', async () => {
   const f = await Fixture.bootstrapped();
   const put = async (store: metapb.StoreInit): Promise<string> => {
     const { header } = await f.call(PD.PutStore, { store });
@@ -169,7 +169,7 @@ test('pd: rules for stores that register', async () => {
     await put({ id: 5, address: 'c:1', version: '8.5.4', labels: [{ key: 'a b', value: 'x' }] }),
     /invalid label key/,
   );
-  // Registering again keeps labels that are not named, but for the process that the store has left.
+  // Registering again keeps the unspecified labels, except the label of the previous process.
   assert.equal(await put({ id: 4, address: 'b:2', version: '8.5.4', labels: [{ key: 'host', value: 'h1' }] }), 'ok');
   const { store } = await f.call(PD.GetStore, { storeId: 4 });
   assert.equal(store?.address, 'b:2');
@@ -180,7 +180,7 @@ test('pd: rules for stores that register', async () => {
   await f.close();
 });
 
-test('pd: stores are found by id, listed, and a missing one is named', async () => {
+test('pd: stores can be fetched by ID and listed, and a missing store is named in the error', async () => {
   const f = await Fixture.bootstrapped();
   await f.call(PD.PutStore, { store: { id: 4, address: 'b:1', version: '8.5.4' } });
   const { stores } = await f.call(PD.GetAllStores, {});
@@ -193,7 +193,7 @@ test('pd: stores are found by id, listed, and a missing one is named', async () 
   await f.close();
 });
 
-test('pd: store heartbeats tell the cluster version; strangers and empty ones are refused', async () => {
+test('pd: store heartbeats return the cluster version; unknown stores and empty heartbeats are rejected', async () => {
   const f = await Fixture.bootstrapped();
   await f.call(PD.PutStore, { store: { id: 4, address: 'b:1', version: '9.0.0' } });
   const response = await f.call(PD.StoreHeartbeat, { stats: { storeId: 1, capacity: 100, available: 60 } });
@@ -208,7 +208,7 @@ test('pd: store heartbeats tell the cluster version; strangers and empty ones ar
   await f.close();
 });
 
-test('pd: a store without regions that leaves becomes a tombstone for good', async () => {
+test('pd: a removed store without regions permanently becomes a tombstone', async () => {
   const f = await Fixture.bootstrapped();
   await f.call(PD.PutStore, { store: { id: 4, address: 'b:1', version: '8.5.4' } });
   await f.call(PD.StoreHeartbeat, { stats: { storeId: 4 } });
@@ -233,7 +233,7 @@ test('pd: a store without regions that leaves becomes a tombstone for good', asy
   await f.close();
 });
 
-test('pd: a store that may live is not given up, also by a placement driver that has just begun to lead', async () => {
+test('pd: a store that may be alive is not discarded, even by a newly elected PD leader', async () => {
   const f = await Fixture.bootstrapped();
   await f.call(PD.PutStore, { store: { id: 4, address: 'b:1', version: '8.5.4' } });
   for (const storeId of [1, 4]) await f.call(PD.StoreHeartbeat, { stats: { storeId } });
@@ -246,7 +246,7 @@ test('pd: a store that may live is not given up, also by a placement driver that
   await f.close();
 });
 
-test('pd: health says SERVING, and NOT_SERVING to watchers when PD stops', async () => {
+test('pd: health reports SERVING, and NOT_SERVING to watchers when PD stops', async () => {
   const f = await Fixture.start();
   const { SERVING, NOT_SERVING } = health.HealthCheckResponse_ServingStatus;
   assert.equal((await f.raw(health.Health.Check, {})).status, SERVING);
@@ -262,7 +262,7 @@ test('pd: health says SERVING, and NOT_SERVING to watchers when PD stops', async
   assert.equal(await f.pd.stopped, undefined);
 });
 
-test('pd: a directory in use, a port in use and a bad config are refused, and all is released', async () => {
+test('pd: startup fails on a directory or port in use or an invalid config, and releases all resources', async () => {
   const f = await Fixture.start();
   await assert.rejects(createPd(f.env, f.config), { name: 'DiskError' });
   const other = defaultPdConfig({ 'data-dir': 'other', 'client-urls': 'http://127.0.0.1:2379' });
@@ -273,7 +273,7 @@ test('pd: a directory in use, a port in use and a bad config are refused, and al
   await f.close();
 });
 
-test('pd: a disk that fails a sync stops PD and names the fault', async () => {
+test('pd: a failed sync stops PD with the error', async () => {
   const f = await Fixture.start();
   const open = f.env.disk.open.bind(f.env.disk);
   await f.close();

@@ -145,7 +145,10 @@ async function start({
 
   let leadership: Leadership | undefined;
   const port = await openClientPort({
-    env, config, ...trust, log,
+    env,
+    config,
+    ...trust,
+    log,
     route: (path) => (leadership === undefined ? STARTING : leadership.route(path)),
     http: (request) => leadership?.http(request) ?? { status: 503, body: 'starting' },
   });
@@ -158,7 +161,16 @@ async function start({
   const forwarding = new Forwarding({ group, channels, network: env.network, trust, nowMs });
   const startedMs = env.clock.wallMs();
   const parts: MemberParts = {
-    env, config, group, regions, forwarding, metrics, watches, profiles, log, startedMs,
+    env,
+    config,
+    group,
+    regions,
+    forwarding,
+    metrics,
+    watches,
+    profiles,
+    log,
+    startedMs,
     ...trust,
     observer,
   };

@@ -10,10 +10,20 @@ export function replicationMetrics(replication: Pick<ReplicationModes, 'json' | 
   const gauge = (name: string, help: string, value: unknown): string =>
     family(`pd_replication_dr_${name}`, 'gauge', help, [['', Number(value ?? 0)]]);
   return [
-    gauge('state', 'DR auto-sync state. 0: disabled, 1: sync, 2: async_wait, 3: async, 4: sync_recover', NUMBERS[state['state'] ?? '']),
+    gauge(
+      'state',
+      'DR auto-sync state. 0: disabled, 1: sync, 2: async_wait, 3: async, 4: sync_recover',
+      NUMBERS[state['state'] ?? ''],
+    ),
     gauge('state_id', 'ID of the DR auto-sync state, which increases with each transition', state['state_id']),
     gauge('recovered_region', 'Number of regions that have caught up in the DR data center', state['synced_regions']),
-    gauge('recover_progress', 'Fraction of regions that have caught up in the DR data center', state['recover_progress']),
-    family('pd_replication_dr_tick_total', 'counter', 'Periodic checks of the DR auto-sync state', [['', replication.ticks]]),
+    gauge(
+      'recover_progress',
+      'Fraction of regions that have caught up in the DR data center',
+      state['recover_progress'],
+    ),
+    family('pd_replication_dr_tick_total', 'counter', 'Periodic checks of the DR auto-sync state', [
+      ['', replication.ticks],
+    ]),
   ].join('');
 }

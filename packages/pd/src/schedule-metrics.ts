@@ -49,42 +49,82 @@ export class ScheduleMetrics {
   constructor(registry: Registry) {
     this.#registry = registry;
     this.#moves = new MoveMetrics(registry);
-    this.#operators = this.#counter('pd_schedule_operators_count', 'Operator events by operator type', ['type', 'event']);
+    this.#operators = this.#counter('pd_schedule_operators_count', 'Operator events by operator type', [
+      'type',
+      'event',
+    ]);
     this.#operatorSeconds = this.#durations(
       'pd_schedule_finish_operators_duration_seconds',
       'Duration of successful operators',
     );
-    this.#stepSeconds = this.#durations('pd_schedule_finish_operator_steps_duration_seconds', 'Duration of completed operator steps');
+    this.#stepSeconds = this.#durations(
+      'pd_schedule_finish_operator_steps_duration_seconds',
+      'Duration of completed operator steps',
+    );
     this.#storeLimited = this.#counter(
       'pd_schedule_operator_exceeded_store_limit',
       'Operators deferred by a store limit',
       ['desc'],
     );
     this.#checkers = this.#counter('pd_checker_event_count', 'Checker events by checker and outcome', ['type', 'name']);
-    this.#schedulers = this.#counter('pd_scheduler_event_count', 'Scheduler events by scheduler and outcome', ['type', 'name']);
-    this.#scatters = this.#counter('pd_schedule_scatter_operators_count', 'Attempts to scatter a region, by outcome', ['type', 'event']);
-    this.#pushes = this.#counter('pd_hbstream_region_message', 'Scheduling commands sent to stores over heartbeat streams', [
-      'address',
-      'store',
+    this.#schedulers = this.#counter('pd_scheduler_event_count', 'Scheduler events by scheduler and outcome', [
       'type',
-      'status',
+      'name',
     ]);
-    this.#regionsStatus = this.#gauge('pd_regions_status', 'Number of regions that need attention, by condition', ['type']);
-    this.#storeStatus = this.#gauge('pd_scheduler_store_status', 'Capacity, usage, region and leader counts, and scores of each store', [
-      'address',
-      'store',
+    this.#scatters = this.#counter('pd_schedule_scatter_operators_count', 'Attempts to scatter a region, by outcome', [
+      'type',
+      'event',
+    ]);
+    this.#pushes = this.#counter(
+      'pd_hbstream_region_message',
+      'Scheduling commands sent to stores over heartbeat streams',
+      ['address', 'store', 'type', 'status'],
+    );
+    this.#regionsStatus = this.#gauge('pd_regions_status', 'Number of regions that need attention, by condition', [
       'type',
     ]);
-    this.#storeLimit = this.#gauge('pd_cluster_store_limit', 'Maximum number of peers added to or removed from a store per minute', ['store', 'type']);
-    this.#schedulerStatus = this.#gauge('pd_scheduler_status', '1 if the scheduler is running, 0 if it is paused', ['kind', 'type']);
-    this.#allowance = this.#gauge('pd_scheduling_allowance_status', '1 if scheduling is allowed, 0 if it is halted', ['kind']);
-    this.#patrolTime = this.#gauge('pd_checker_patrol_regions_time', 'Duration in seconds of the last complete patrol of all regions', []);
-    this.#regionList = this.#gauge('pd_checker_region_list', 'Number of suspect regions waiting to be checked', ['type']);
+    this.#storeStatus = this.#gauge(
+      'pd_scheduler_store_status',
+      'Capacity, usage, region and leader counts, and scores of each store',
+      ['address', 'store', 'type'],
+    );
+    this.#storeLimit = this.#gauge(
+      'pd_cluster_store_limit',
+      'Maximum number of peers added to or removed from a store per minute',
+      ['store', 'type'],
+    );
+    this.#schedulerStatus = this.#gauge('pd_scheduler_status', '1 if the scheduler is running, 0 if it is paused', [
+      'kind',
+      'type',
+    ]);
+    this.#allowance = this.#gauge('pd_scheduling_allowance_status', '1 if scheduling is allowed, 0 if it is halted', [
+      'kind',
+    ]);
+    this.#patrolTime = this.#gauge(
+      'pd_checker_patrol_regions_time',
+      'Duration in seconds of the last complete patrol of all regions',
+      [],
+    );
+    this.#regionList = this.#gauge('pd_checker_region_list', 'Number of suspect regions waiting to be checked', [
+      'type',
+    ]);
     const draining = ['address', 'store', 'action'];
-    this.#progress = this.#gauge('pd_cluster_progress', 'Fraction of the data that has been moved off a store that is being removed', draining);
+    this.#progress = this.#gauge(
+      'pd_cluster_progress',
+      'Fraction of the data that has been moved off a store that is being removed',
+      draining,
+    );
     this.#speed = this.#gauge('pd_cluster_speed', 'MiB per second moved off a store that is being removed', draining);
-    this.#eta = this.#gauge('pd_cluster_eta', 'Estimated seconds until a store that is being removed is empty', draining);
-    this.#config = this.#gauge('pd_config_status', 'Current values of the numeric and boolean scheduling and replication settings', ['type']);
+    this.#eta = this.#gauge(
+      'pd_cluster_eta',
+      'Estimated seconds until a store that is being removed is empty',
+      draining,
+    );
+    this.#config = this.#gauge(
+      'pd_config_status',
+      'Current values of the numeric and boolean scheduling and replication settings',
+      ['type'],
+    );
   }
 
   #counter(name: string, help: string, labelNames: string[]): Counter {

@@ -41,7 +41,11 @@ export class TimedMetrics {
     exponentialBuckets(1e-4, 2, 20),
     ['result="success"', 'result="failed"'],
   );
-  readonly #queries = new HistogramFamily('pd_server_query_region_duration_seconds', 'Time to handle a QueryRegion request', SECONDS);
+  readonly #queries = new HistogramFamily(
+    'pd_server_query_region_duration_seconds',
+    'Time to handle a QueryRegion request',
+    SECONDS,
+  );
   readonly #queryParts = new HistogramFamily(
     'pd_core_query_region_duration_seconds',
     'Time spent on each type of lookup in a QueryRegion request',

@@ -14,7 +14,7 @@ import { createPd } from './pd.ts';
 import { rejectsWith } from './testing/fixture.ts';
 import { refuseCommonName } from './tls.ts';
 
-test('common names: any part of the list will do, an empty list lets everybody in', () => {
+test('common names: any entry of the list can match, and an empty list allows every client', () => {
   const config = defaultPdConfig({ 'security.cert-allowed-cn': ['server', 'root'] });
   assert.equal(refuseCommonName(defaultPdConfig()), undefined);
   assert.equal(refuseCommonName(config, 'tikv-server-1'), undefined);
@@ -22,7 +22,7 @@ test('common names: any part of the list will do, an empty list lets everybody i
   assert.match(refuseCommonName(config) ?? '', /is not allowed/);
 });
 
-test('mutual TLS: a list of common names holds for gRPC and for HTTP', async (t) => {
+test('mutual TLS: the list of common names applies to gRPC and HTTP', async (t) => {
   const authority = await TestAuthority.create();
   const directory = await mkdtemp(join(tmpdir(), 'tessera-pd-tls-'));
   t.after(() => rm(directory, { recursive: true, force: true }));
@@ -64,7 +64,7 @@ test('mutual TLS: a list of common names holds for gRPC and for HTTP', async (t)
   };
   assert.equal(await members(own), 1);
 
-  // PD shows its own certificate to the status ports that it asks for the console.
+  // PD presents its own certificate to the status ports that it queries for the console.
   const status = await env.network.listen({
     host: '127.0.0.1',
     port: 0,

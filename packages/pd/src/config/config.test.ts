@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigError, configJson, defaultPdConfig, inertKeys, parsePdConfig, samplePdConfig } from './config.ts';
 
-test('config: the sample is a config and says the defaults', () => {
+test('config: the sample is a valid config with the default values', () => {
   assert.deepEqual(parsePdConfig(samplePdConfig()), defaultPdConfig());
 });
 
-test('config: values of every kind, as TOML writes them', () => {
+test('config: values of every type are parsed from TOML', () => {
   const config = parsePdConfig(`
 name = "a"
 lease = 7
@@ -43,17 +43,20 @@ const wrong: [string, RegExp][] = [
   ['client-urls = "127.0.0.1:2379"', /client-urls must be http:\/\/host:port/],
   ['client-urls = "http://a:1,http://b:2"', /client-urls must have exactly one URL/],
   ['join = "a:b"', /join must be http:\/\/host:port/],
-  ['initial-cluster = "a=http://a:2380,b=http://b:2380"', /initial-cluster must name this member, pd/],
+  ['initial-cluster = "a=http://a:2380,b=http://b:2380"', /initial-cluster must include this member, pd/],
   ['initial-cluster = "http://a:2380"', /initial-cluster must be name=url,name=url/],
-  ['join = "a:1"\ninitial-cluster = "pd=http://a:2380,b=http://b:2380"', /exclude each other/],
-  ['client-urls = "https://a:1"', /client-urls is https but security has no certificates/],
-  ['[security]\ncert-path = "x"', /must be set all or none/],
+  [
+    'join = "a:1"\ninitial-cluster = "pd=http://a:2380,b=http://b:2380"',
+    /join and initial-cluster are mutually exclusive/,
+  ],
+  ['client-urls = "https://a:1"', /client-urls uses https but no certificates are configured/],
+  ['[security]\ncert-path = "x"', /must be set together or not at all/],
   ['[schedule]\nlow-space-ratio = 0.5', /low-space-ratio must not be below/],
   ['auto-compaction-retention-v2 = "often"', /auto-compaction-retention-v2 must be/],
-  ['name = [', /the config is not TOML/],
+  ['name = [', /the config is not valid TOML/],
 ];
 for (const [toml, message] of wrong) {
-  test(`config: ${JSON.stringify(toml)} is refused with its path`, () => {
+  test(`config: ${JSON.stringify(toml)} is rejected with its path`, () => {
     assert.throws(
       () => parsePdConfig(toml),
       (error) => {
@@ -75,12 +78,12 @@ test('config: shown as nested JSON with units', () => {
   ]);
 });
 
-test('config: what the command line changes is checked as well', () => {
+test('config: command-line overrides are validated too', () => {
   assert.throws(() => parsePdConfig('', { 'log.level': 'loud' }), /log.level must be one of debug/);
   assert.equal(parsePdConfig('name = "a"', { name: 'b' }).name, 'b');
 });
 
-test('config: what TiKV PD takes: empty texts, the case of levels, names of files, keys that mean nothing here', () => {
+test('config: accepts empty strings, any case of log levels, aliases and ignored keys, as TiKV PD does', () => {
   const ignored: string[] = [];
   const toml = `
     name = ""
@@ -118,7 +121,7 @@ test('config: what TiKV PD takes: empty texts, the case of levels, names of file
   );
 });
 
-test('config: a fault in a file is one line with file and line', () => {
+test('config: an error in a file is reported on one line with the file and line number', () => {
   const source = { file: 'pd.toml' };
   assert.throws(() => parsePdConfig('# a\n[log]\nlevle = "x"', {}, source), {
     message: 'pd.toml:3: unknown config key log.levle, did you mean log.level?',

@@ -100,7 +100,8 @@ export function checkPdConfig(config: PdConfig): PdConfig {
     throw new ConfigError(`initial-cluster must include this member, ${config.name}`);
   }
   checkInitialUrls(config, members);
-  if (config.join !== '' && members.length > 1) throw new ConfigError('join and initial-cluster are mutually exclusive: set only one of them');
+  if (config.join !== '' && members.length > 1)
+    throw new ConfigError('join and initial-cluster are mutually exclusive: set only one of them');
   for (const url of splitUrls(config.join)) checkUrl('join', /^https?:/.test(url) ? url : `http://${url}`);
   const security = ['security.cacert-path', 'security.cert-path', 'security.key-path'] as const;
   const given = security.filter((key) => config[key] !== '');
@@ -118,7 +119,9 @@ export function checkPdConfig(config: PdConfig): PdConfig {
   const hasNames = config['security.cluster-cn'].length > 0;
   if (hasNames && !usesTls) throw new ConfigError('security.cluster-cn has no effect without certificates');
   if (config['security.users'] && config['security.cluster-token-path'] === '' && !hasNames) {
-    throw new ConfigError('security.users needs cluster-token-path or cluster-cn, so that servers can authenticate to each other');
+    throw new ConfigError(
+      'security.users needs cluster-token-path or cluster-cn, so that servers can authenticate to each other',
+    );
   }
   if (config['schedule.low-space-ratio'] < config['schedule.high-space-ratio']) {
     throw new ConfigError('schedule.low-space-ratio must not be below schedule.high-space-ratio');
@@ -269,7 +272,9 @@ export function configJson(config: PdConfig, prefix = ''): Record<string, unknow
 /** Returns a config file with every key at its default. */
 export function samplePdConfig(): string {
   const sample = CONFIG.sample('PD configuration with the default values.', ({ about = '', inert, online }) =>
-    inert === true ? 'Accepted for compatibility; has no effect.' : `${about}${online === true ? ' Can be changed online.' : ''}`,
+    inert === true
+      ? 'Accepted for compatibility; has no effect.'
+      : `${about}${online === true ? ' Can be changed online.' : ''}`,
   );
   // Setting this key differs from leaving it at its default.
   return sample.replace(/^max-replicas =/m, '# $&');

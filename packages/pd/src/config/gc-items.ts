@@ -8,7 +8,8 @@ const ONLINE = { online: true } as const;
 
 export const GC_ITEMS = {
   'gc.enable': flag(false, {
-    about: 'Let PD run garbage collection of old MVCC versions in a cluster without TiDB. See docs/guides/transactions.md.',
+    about:
+      'Let PD run garbage collection of old MVCC versions in a cluster without TiDB. See docs/guides/transactions.md.',
     ...ONLINE,
   }),
   // The minimum is the same as TiDB's, because clients assume that more recent snapshots are always readable.
@@ -17,5 +18,9 @@ export const GC_ITEMS = {
     min: 10 * MINUTE,
     ...ONLINE,
   }),
-  'gc.run-interval': duration(10 * MINUTE, { about: 'Interval between garbage collection runs.', min: MINUTE, ...ONLINE }),
+  'gc.run-interval': duration(10 * MINUTE, {
+    about: 'Interval between garbage collection runs.',
+    min: MINUTE,
+    ...ONLINE,
+  }),
 } as const;

@@ -36,15 +36,24 @@ export const ITEMS = {
   name: text('pd', { about: 'Name of this PD member. It must be unique in the cluster.' }),
   'data-dir': text('', { about: 'Directory that holds the data of this member. If empty, default.NAME is used.' }),
   'client-urls': text('http://127.0.0.1:2379', { about: 'URL on which PD listens for clients and stores.' }),
-  'advertise-client-urls': text('', { about: 'URLs that clients and stores use to reach this member. If empty, client-urls is used.' }),
+  'advertise-client-urls': text('', {
+    about: 'URLs that clients and stores use to reach this member. If empty, client-urls is used.',
+  }),
   'peer-urls': text('http://127.0.0.1:2380', { about: 'URL on which PD listens for other PD members.' }),
-  'advertise-peer-urls': text('', { about: 'URLs that other PD members use to reach this member. If empty, peer-urls is used.' }),
-  'initial-cluster': text('', { about: 'Comma-separated name=url list of the initial members. If empty, this member starts a cluster alone.' }),
+  'advertise-peer-urls': text('', {
+    about: 'URLs that other PD members use to reach this member. If empty, peer-urls is used.',
+  }),
+  'initial-cluster': text('', {
+    about: 'Comma-separated name=url list of the initial members. If empty, this member starts a cluster alone.',
+  }),
   'initial-cluster-state': text('new', {
-    about: 'Use "new" to bootstrap a cluster, or "existing" if this member was added to the cluster in initial-cluster through the etcd API.',
+    about:
+      'Use "new" to bootstrap a cluster, or "existing" if this member was added to the cluster in initial-cluster through the etcd API.',
     oneOf: ['new', 'existing'],
   }),
-  'initial-cluster-token': text('pd-cluster', { about: 'Token that distinguishes clusters whose members have the same names.' }),
+  'initial-cluster-token': text('pd-cluster', {
+    about: 'Token that distinguishes clusters whose members have the same names.',
+  }),
   join: text('', { about: 'Client URLs of an existing PD cluster that this member joins at its first start.' }),
   'force-new-cluster': flag(false, {
     about: 'Recover from quorum loss by starting a single-member cluster from the data of this member.',
@@ -75,10 +84,14 @@ export const ITEMS = {
     oneOf: ['periodic', 'revision'],
   }),
   'auto-compaction-retention-v2': text('1h', {
-    about: 'History that automatic compaction retains, as a duration or a number of revisions. Config files may also use the name auto-compaction-retention.',
+    about:
+      'History that automatic compaction retains, as a duration or a number of revisions. Config files may also use the name auto-compaction-retention.',
   }),
   // TiKV PD uses 500ms and 3s, and takes three to ten seconds to replace a failed leader.
-  'tick-interval': duration(100, { about: 'Interval between Raft heartbeats from the PD leader to the other members.', min: 10 }),
+  'tick-interval': duration(100, {
+    about: 'Duration of one Raft tick. The PD leader sends a heartbeat every four ticks.',
+    min: 10,
+  }),
   'election-interval': duration(SECOND, {
     about: 'Time without a heartbeat from the PD leader after which the members elect a new leader.',
     min: 100,
@@ -92,7 +105,7 @@ export const ITEMS = {
     spellings: { warning: 'warn', dpanic: 'fatal', panic: 'fatal' },
   }),
   'log.format': text('text', {
-    about: "Log format: "text" (TiKV's unified log format) or "json". The value "console" is the same as text.",
+    about: 'Log format: "text" (the unified log format of TiKV) or "json". The value "console" is the same as text.',
     oneOf: ['text', 'json', 'console'],
   }),
   'log.disable-timestamp': flag(false, INERT),
@@ -106,14 +119,17 @@ export const ITEMS = {
     min: 0,
   }),
 
-  'security.cacert-path': text('', { about: 'Path of the PEM file with the CA certificate that signs client and server certificates.' }),
+  'security.cacert-path': text('', {
+    about: 'Path of the PEM file with the CA certificate that signs client and server certificates.',
+  }),
   'security.cert-path': text('', { about: 'Path of the PEM file with the TLS certificate of this member.' }),
   'security.key-path': text('', { about: 'Path of the PEM file with the TLS private key of this member.' }),
   'security.cert-allowed-cn': list([], {
     about: 'The common name of a client certificate must contain one of these strings. If empty, any name is accepted.',
   }),
   'security.users': flag(false, {
-    about: 'Require clients to authenticate with a token or a known certificate. See docs/operations/authentication.md.',
+    about:
+      'Require clients to authenticate with a token or a known certificate. See docs/operations/authentication.md.',
   }),
   'security.cluster-token-path': text('', {
     about: 'Path of the file with the token that PD members and stores use to authenticate to each other.',
@@ -163,7 +179,8 @@ export const ITEMS = {
     ...ONLINE,
   }),
   'schedule.max-merge-region-keys': integer(0, {
-    about: 'Maximum number of keys in a region that is merged into an adjacent region. 0 derives it from max-merge-region-size.',
+    about:
+      'Maximum number of keys in a region that is merged into an adjacent region. 0 derives it from max-merge-region-size.',
     ...ONLINE,
   }),
   'schedule.split-merge-interval': duration(HOUR, {
@@ -171,7 +188,10 @@ export const ITEMS = {
     ...ONLINE,
   }),
   'schedule.switch-witness-interval': duration(HOUR, PLANNED),
-  'schedule.enable-one-way-merge': flag(false, { about: 'Merge a region only into the next region, never into the previous one.', ...ONLINE }),
+  'schedule.enable-one-way-merge': flag(false, {
+    about: 'Merge a region only into the next region, never into the previous one.',
+    ...ONLINE,
+  }),
   'schedule.enable-cross-table-merge': flag(true, {
     about: 'Allow merging regions that belong to different TiDB tables.',
     ...ONLINE,
@@ -186,7 +206,10 @@ export const ITEMS = {
     ...ONLINE,
   }),
   'schedule.max-store-preparing-time': duration(48 * HOUR, PLANNED),
-  'schedule.leader-schedule-limit': integer(4, { about: 'Maximum number of concurrent leader transfers for balancing. 0 disables them.', ...ONLINE }),
+  'schedule.leader-schedule-limit': integer(4, {
+    about: 'Maximum number of concurrent leader transfers for balancing. 0 disables them.',
+    ...ONLINE,
+  }),
   'schedule.leader-schedule-policy': text('count', {
     about: 'Balance leaders by their number ("count") or by the size of their regions ("size").',
     oneOf: ['count', 'size'],
@@ -197,10 +220,22 @@ export const ITEMS = {
     ...ONLINE,
   }),
   'schedule.witness-schedule-limit': integer(4, PLANNED),
-  'schedule.replica-schedule-limit': integer(64, { about: 'Maximum number of concurrent replica repairs. 0 disables them.', ...ONLINE }),
-  'schedule.merge-schedule-limit': integer(8, { about: 'Maximum number of concurrent region merges. 0 disables them.', ...ONLINE }),
-  'schedule.hot-region-schedule-limit': integer(4, { about: 'Maximum number of concurrent moves of hot regions. 0 disables them.', ...ONLINE }),
-  'schedule.affinity-schedule-limit': integer(0, { about: 'Maximum number of concurrent region moves for affinity groups. 0 disables them.', ...ONLINE }),
+  'schedule.replica-schedule-limit': integer(64, {
+    about: 'Maximum number of concurrent replica repairs. 0 disables them.',
+    ...ONLINE,
+  }),
+  'schedule.merge-schedule-limit': integer(8, {
+    about: 'Maximum number of concurrent region merges. 0 disables them.',
+    ...ONLINE,
+  }),
+  'schedule.hot-region-schedule-limit': integer(4, {
+    about: 'Maximum number of concurrent moves of hot regions. 0 disables them.',
+    ...ONLINE,
+  }),
+  'schedule.affinity-schedule-limit': integer(0, {
+    about: 'Maximum number of concurrent region moves for affinity groups. 0 disables them.',
+    ...ONLINE,
+  }),
   'schedule.split-scatter-schedule-limit': integer(4, PLANNED),
   'schedule.hot-region-cache-hits-threshold': integer(3, {
     about: 'Number of reports in which a region must be hot before the hot-region scheduler moves it.',
@@ -217,7 +252,8 @@ export const ITEMS = {
     ...ONLINE,
   }),
   'schedule.high-space-ratio': float(0.7, {
-    about: 'With score formula v1, free space affects the score of a store whose fraction of used disk space exceeds this ratio.',
+    about:
+      'With score formula v1, free space affects the score of a store whose fraction of used disk space exceeds this ratio.',
     max: 1,
     ...ONLINE,
   }),
@@ -236,7 +272,10 @@ export const ITEMS = {
     ...ONLINE,
   }),
   'schedule.enable-make-up-replica': flag(true, { about: 'Add replicas to regions that have too few.', ...ONLINE }),
-  'schedule.enable-remove-extra-replica': flag(true, { about: 'Remove replicas from regions that have too many.', ...ONLINE }),
+  'schedule.enable-remove-extra-replica': flag(true, {
+    about: 'Remove replicas from regions that have too many.',
+    ...ONLINE,
+  }),
   'schedule.enable-location-replacement': flag(true, {
     about: 'Move replicas to stores whose location labels isolate them better.',
     ...ONLINE,
@@ -251,7 +290,10 @@ export const ITEMS = {
     min: 1000,
     ...ONLINE,
   }),
-  'schedule.hot-regions-reserved-days': integer(7, { about: 'Number of days for which the hot-region history is retained. 0 disables the history.', ...ONLINE }),
+  'schedule.hot-regions-reserved-days': integer(7, {
+    about: 'Number of days for which the hot-region history is retained. 0 disables the history.',
+    ...ONLINE,
+  }),
   'schedule.max-movable-hot-peer-size': integer(512, PLANNED),
   'schedule.enable-diagnostic': flag(true, PLANNED),
   'schedule.enable-witness': flag(false, PLANNED),
@@ -261,10 +303,19 @@ export const ITEMS = {
     ...ONLINE,
   }),
   'schedule.store-limit-version': text('v1', { oneOf: ['v1', 'v2'], ...PLANNED }),
-  'schedule.halt-scheduling': flag(false, { about: 'Halt all scheduling: no region is moved, repaired or merged.', ...ONLINE }),
+  'schedule.halt-scheduling': flag(false, {
+    about: 'Halt all scheduling: no region is moved, repaired or merged.',
+    ...ONLINE,
+  }),
   'schedule.patrol-region-worker-count': integer(1, { min: 1, max: 8, ...PLANNED }),
-  'schedule.max-affinity-merge-region-size': integer(256, { about: 'Size limit in MiB for merging regions of the same affinity group.', ...ONLINE }),
-  'schedule.default-store-limit.add-peer': float(15, { about: 'Default maximum number of replicas added to a store per minute.', ...ONLINE }),
+  'schedule.max-affinity-merge-region-size': integer(256, {
+    about: 'Size limit in MiB for merging regions of the same affinity group.',
+    ...ONLINE,
+  }),
+  'schedule.default-store-limit.add-peer': float(15, {
+    about: 'Default maximum number of replicas added to a store per minute.',
+    ...ONLINE,
+  }),
   'schedule.default-store-limit.remove-peer': float(15, {
     about: 'Default maximum number of replicas removed from a store per minute.',
     ...ONLINE,
@@ -280,7 +331,8 @@ export const ITEMS = {
   // TiKV PD has no default. Stores in one process share a host (`tessera store --threads`). The default has no effect
   // if no store has the label.
   'replication.location-labels': list(['host'], {
-    about: 'Store labels that describe failure domains, largest first. PD spreads replicas across them. TiKV PD has none by default.',
+    about:
+      'Store labels that describe failure domains, largest first. PD spreads replicas across them. TiKV PD has none by default.',
     ...ONLINE,
   }),
   'replication.strictly-match-label': flag(false, {
@@ -303,7 +355,8 @@ export const ITEMS = {
     ...ONLINE,
   }),
   'pd-server.key-type': text('table', {
-    about: 'Type of the keys in the cluster: "table" (TiDB), "raw" or "txn". It determines whether merges consider table boundaries.',
+    about:
+      'Type of the keys in the cluster: "table" (TiDB), "raw" or "txn". It determines whether merges consider table boundaries.',
     oneOf: ['table', 'raw', 'txn'],
     ...ONLINE,
   }),
@@ -323,7 +376,10 @@ export const ITEMS = {
 
   ...GC_ITEMS,
 
-  'dashboard.allow-writes': flag(false, { about: 'Allow users of the web console to change and delete keys.', ...ONLINE }),
+  'dashboard.allow-writes': flag(false, {
+    about: 'Allow users of the web console to change and delete keys.',
+    ...ONLINE,
+  }),
   'dashboard.allowed-hosts': list([], {
     about:
       'Host names under which browsers may use the console and the HTTP API without TLS, in addition to IP addresses, localhost and the names in client-urls.',
@@ -345,8 +401,15 @@ export const ITEMS = {
     about: 'Enable a new keyspace only after regions have been split at its boundaries.',
     ...ONLINE,
   }),
-  'keyspace.wait-region-split-timeout': duration(30 * SECOND, { about: 'Maximum time to wait for the region splits of a new keyspace.', ...ONLINE }),
-  'keyspace.check-region-split-interval': duration(50, { about: 'Interval at which PD checks whether the regions of a new keyspace have been split.', min: 1, ...ONLINE }),
+  'keyspace.wait-region-split-timeout': duration(30 * SECOND, {
+    about: 'Maximum time to wait for the region splits of a new keyspace.',
+    ...ONLINE,
+  }),
+  'keyspace.check-region-split-interval': duration(50, {
+    about: 'Interval at which PD checks whether the regions of a new keyspace have been split.',
+    min: 1,
+    ...ONLINE,
+  }),
 } as const satisfies Record<string, ConfigItem<unknown>>;
 
 export type ConfigKey = keyof typeof ITEMS;

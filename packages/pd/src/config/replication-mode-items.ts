@@ -3,7 +3,8 @@ import { duration, flag, integer, text } from '@tessera/base/config';
 
 export const REPLICATION_MODE_ITEMS = {
   'replication-mode.replication-mode': text('majority', {
-    about: 'Replication mode: "majority", or "dr-auto-sync" to acknowledge a write only after both of two data centers have it.',
+    about:
+      'Replication mode: "majority", or "dr-auto-sync" to acknowledge a write only after both of two data centers have it.',
     oneOf: ['majority', 'dr-auto-sync'],
     spellings: { dr_auto_sync: 'dr-auto-sync' },
     online: true,
@@ -16,7 +17,10 @@ export const REPLICATION_MODE_ITEMS = {
     about: 'Label value of the primary data center, which remains available if the other one fails.',
     online: true,
   }),
-  'replication-mode.dr-auto-sync.dr': text('', { about: 'Label value of the disaster recovery (DR) data center.', online: true }),
+  'replication-mode.dr-auto-sync.dr': text('', {
+    about: 'Label value of the disaster recovery (DR) data center.',
+    online: true,
+  }),
   'replication-mode.dr-auto-sync.primary-replicas': integer(0, { inert: true, online: true }),
   'replication-mode.dr-auto-sync.dr-replicas': integer(0, { inert: true, online: true }),
   'replication-mode.dr-auto-sync.wait-store-timeout': duration(60_000, {

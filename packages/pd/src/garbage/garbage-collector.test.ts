@@ -10,13 +10,14 @@ class Refused extends Error {
   override name = 'RefusedError';
 }
 
-/** `follows`: the resolved timestamp does the clock. */
+/** With `follows`, the resolved timestamp keeps up with the clock. */
 function fixture({ isEnabled = false, speaks = 1, hasTidb = false, follows = false } = {}) {
   const { clock, log } = createMemoryEnv();
   const calls: string[] = [];
   const state = { resolvedMs: clock.wallMs(), error: undefined as Error | undefined, hasTidb };
   const collector = new GarbageCollector({
-    clock, log,
+    clock,
+    log,
     config: () => ({ 'gc.enable': isEnabled, 'gc.life-time': 20 * MINUTE, 'gc.run-interval': 10 * MINUTE }),
     minResolvedTs: () => composeTimestamp(follows ? clock.wallMs() : state.resolvedMs, 0),
     hasTidb: () => state.hasTidb,
@@ -51,19 +52,19 @@ function fixture({ isEnabled = false, speaks = 1, hasTidb = false, follows = fal
   return { state, pass, clock, collector };
 }
 
-test('garbage collector: collects every ten minutes where it is switched on', async () => {
+test('garbage collector: runs every ten minutes when enabled', async () => {
   const { pass } = fixture({ isEnabled: true, follows: true });
   assert.deepEqual(await pass(9), []);
   assert.deepEqual(await pass(12), ['V1 gc 20', 'close', 'V1 gc 20', 'close']);
 });
 
-test('garbage collector: finds out which API the stores speak, once', async () => {
+test('garbage collector: detects the API version of the stores once', async () => {
   const { pass } = fixture({ isEnabled: true, speaks: 2, follows: true });
   assert.deepEqual(await pass(10), ['V1 gc 20', 'close', 'V2 gc 20', 'close']);
   assert.deepEqual(await pass(10), ['V2 gc 20', 'close']);
 });
 
-test('garbage collector: ends what holds the resolved timestamp back for minutes, also between collections', async () => {
+test('garbage collector: resolves locks that stall the resolved timestamp, also between collections', async () => {
   const off = fixture();
   assert.deepEqual(await off.pass(2), []);
   assert.deepEqual(await off.pass(1), ['V1 resolve', 'close']);
@@ -75,7 +76,7 @@ test('garbage collector: ends what holds the resolved timestamp back for minutes
   assert.deepEqual((await on.pass(12)).filter((call) => call === 'V1 gc 20').length, 1);
 });
 
-test('garbage collector: leaves it to TiDB, and tries again after a fault', async () => {
+test('garbage collector: defers to TiDB, and retries after an error', async () => {
   const { pass, state } = fixture({ isEnabled: true, hasTidb: true, follows: true });
   assert.deepEqual(await pass(10), []);
   state.hasTidb = false;

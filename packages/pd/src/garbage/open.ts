@@ -27,7 +27,9 @@ export function openGarbageCollector(
       // Load the client lazily, because most members never need it.
       const { connect } = await import('@tessera/client');
       return await connect({
-        env, apiVersion, name: 'gc',
+        env,
+        apiVersion,
+        name: 'gc',
         pdEndpoints: [must(group.self.clientUrls[0], 'the leader has a client URL')],
         ...(tls === undefined ? {} : { tls: tls.clientOptions }),
         ...(clusterToken === undefined ? {} : { token: clusterToken }),

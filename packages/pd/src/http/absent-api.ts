@@ -7,7 +7,8 @@ import { needCluster, V1, V2 } from './cluster-api.ts';
 import { HttpError, type Router, rawResponse } from './router.ts';
 
 const NO_METRICS = rawResponse({
-  status: 502, headers: { 'content-type': 'application/json; charset=utf-8', 'cache-control': 'no-store' },
+  status: 502,
+  headers: { 'content-type': 'application/json; charset=utf-8', 'cache-control': 'no-store' },
   body: '{"status":"error","errorType":"proxy","error":"metric query failed"}',
 });
 

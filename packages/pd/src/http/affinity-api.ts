@@ -77,8 +77,13 @@ function stateOf({ affinity, cluster }: PdContext, id: string): Record<string, u
   const placed =
     group.leaderStore === 0 ? {} : { leader_store_id: group.leaderStore, voter_store_ids: group.voterStores };
   return {
-    id, create_timestamp: affinity.createdSeconds(id), ...placed, phase,
-    range_count: ranges.length, region_count: regions, affinity_region_count: right,
+    id,
+    create_timestamp: affinity.createdSeconds(id),
+    ...placed,
+    phase,
+    range_count: ranges.length,
+    region_count: regions,
+    affinity_region_count: right,
   };
 }
 

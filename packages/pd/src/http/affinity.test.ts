@@ -7,7 +7,7 @@ const PATH = '/pd/api/v2/affinity-groups';
 const base64 = (key: string): string => Buffer.from(key).toString('base64');
 const range = (start: string, end: string): object => ({ start_key: base64(start), end_key: base64(end) });
 
-/** Where the regions of the group `shop`, from b to d, lie: their stores, the leader first. */
+/** Returns the stores of the regions in the group `shop` (keys b to d), leader first. */
 class Cluster {
   readonly f: Fixture;
   readonly stream;
@@ -37,7 +37,7 @@ class Cluster {
     }
   }
 
-  /** All regions report; those of the group lie on the given stores. */
+  /** Sends a heartbeat for every region, with the group's regions on the given stores. */
   async report(second: readonly number[], first: readonly number[] = [1, 2, 3]): Promise<void> {
     this.#confVer++;
     await this.live([1, 2, 3, 4]);
@@ -54,7 +54,7 @@ class Cluster {
       const about = { leader: peers[0], term: 6, approximateSize: 200 << 20, approximateKeys: 2_000_000 };
       this.stream.send({ header: this.f.header, region, ...about });
     }
-    // They are taken in, then there is time to act.
+    // Let PD process the heartbeats, and then give it time to act.
     await this.f.raw(pdpb.PD.GetMembers, {});
     await this.f.pass(5000);
     await this.f.pass(5000);
@@ -73,7 +73,7 @@ class Cluster {
     return [phase, leader_store_id, voter_store_ids, region_count, affinity_region_count];
   }
 
-  /** Reports the same until the group is so. */
+  /** Repeats the heartbeats until the group reaches the expected state. */
   async becomes(state: readonly unknown[], second: readonly number[], first: readonly number[]): Promise<void> {
     for (let i = 0; i < 30 && JSON.stringify(await this.state()) !== JSON.stringify(state); i++) {
       await this.report(second, first);
@@ -81,7 +81,7 @@ class Cluster {
     assert.deepEqual(await this.state(), state);
   }
 
-  /** The orders for region 30 since the last call: what they add and to whom they give the lead. */
+  /** Returns the commands for region 30 since the last call: the added peers and the leader transfers. */
   orders(): string[] {
     return this.stream.received.splice(0).flatMap(({ regionId, changePeer, changePeerV2, transferLeader }) => {
       if (regionId !== 30) return [];
@@ -95,7 +95,7 @@ class Cluster {
   }
 }
 
-test('affinity groups: their regions are brought to one leader and its followers, and stay there over a restart', async () => {
+test('affinity groups: regions move to one leader store and its followers, and stay there after a restart', async () => {
   const cluster = await Cluster.start();
   try {
     await cluster.report([2, 3, 4]);
@@ -120,7 +120,7 @@ test('affinity groups: their regions are brought to one leader and its followers
   }
 });
 
-test('affinity groups: without stores, or when one is gone for good, they take those of a region that lies well', async () => {
+test('affinity groups: a group without stores, or with a removed one, adopts those of a well-placed region', async () => {
   const cluster = await Cluster.start();
   try {
     await cluster.http(PATH, 'POST', { affinity_groups: { shop: { ranges: [range('b', 'd')] } } });
@@ -132,7 +132,7 @@ test('affinity groups: without stores, or when one is gone for good, they take t
   }
 });
 
-test('affinity groups: what cannot be is refused with the words of TiKV PD', async () => {
+test('affinity groups: invalid requests are rejected with the messages of TiKV PD', async () => {
   const cluster = await Cluster.start();
   try {
     const groups = (id: string, ...ranges: object[]): unknown => ({ affinity_groups: { [id]: { ranges } } });

@@ -15,7 +15,7 @@ async function json(f: Fixture, path: string): Promise<Json> {
   return response.json as Json;
 }
 
-test('http: before the bootstrap cluster routes say so, the others answer', async () => {
+test('http: before bootstrap, cluster routes fail and the other routes work', async () => {
   const f = await Fixture.start();
   for (const path of ['stores', 'store/1', 'regions', 'region/id/2', 'cluster']) {
     const { status, json: text } = await f.http(`${V1}/${path}`);
@@ -36,7 +36,7 @@ test('http: before the bootstrap cluster routes say so, the others answer', asyn
   await f.close();
 });
 
-test('http: what is wrong has its status', async () => {
+test('http: invalid requests get the appropriate status', async () => {
   const f = await Fixture.bootstrapped();
   const cases: [string, string, number][] = [
     ['GET', '/nowhere', 404],
@@ -57,7 +57,7 @@ test('http: what is wrong has its status', async () => {
   await f.close();
 });
 
-test('http: members carry the cluster id exactly', async () => {
+test('http: the member list has the exact 64-bit cluster ID', async () => {
   const f = await Fixture.start();
   const response = await f.env.network.request(`http://127.0.0.1:2379${V1}/members`);
   const text = Buffer.from(response.body).toString();
@@ -150,7 +150,7 @@ test('http: regions by id, by key in hex and text, by store, and their statistic
   await f.close();
 });
 
-test('http: settings change while PD runs, are checked, and win over the file after a restart', async () => {
+test('http: online changes are validated and override the file after a restart', async () => {
   const f = await Fixture.bootstrapped();
   const post = (body: unknown, path = 'config') => f.http(`${V1}/${path}`, 'POST', body);
   assert.equal((await post({ 'max-store-down-time': '1h', 'replication.max-replicas': 5 })).status, 200);
@@ -176,10 +176,10 @@ test('http: settings change while PD runs, are checked, and win over the file af
   await f.close();
 });
 
-test('http: settings for a while run out by themselves, also while PD is away', async () => {
+test('http: temporary settings expire, also while PD is down', async () => {
   const f = await Fixture.bootstrapped();
   const post = async (path: string, body: unknown) => (await f.http(`${V1}/${path}`, 'POST', body)).json;
-  // What is in force, as PD's gauges tell; the API shows what lasts.
+  // The gauges show the effective settings, whereas the API shows the persistent ones.
   const inForce = async (item: string) => {
     const { body } = await f.env.network.request('http://127.0.0.1:2379/metrics');
     return new RegExp(`^pd_config_status\\{type="${item}"\\} (.*)$`, 'm').exec(Buffer.from(body).toString())?.[1];
@@ -216,7 +216,7 @@ test('http: settings for a while run out by themselves, also while PD is away', 
   await f.close();
 });
 
-test('http: switches are text where PD has text, and booleans where it has those', async () => {
+test('http: flags are strings or booleans, as in TiKV PD', async () => {
   const f = await Fixture.bootstrapped();
   const config = (await json(f, `${V1}/config`)) as Record<string, Json>;
   assert.equal(config['schedule']?.['enable-make-up-replica'], 'true');
@@ -228,7 +228,7 @@ test('http: switches are text where PD has text, and booleans where it has those
   await f.close();
 });
 
-test('http: the minimum resolved timestamp of the stores that lead something, kept over restarts', async () => {
+test('http: the minimum resolved timestamp covers the stores with leaders and survives restarts', async () => {
   const f = await Fixture.bootstrapped();
   await f.call(PD.PutStore, { store: { id: 4, address: 'b:1', version: '8.5.4' } });
   await f.call(PD.PutStore, { store: { id: 5, address: 'c:1', version: '8.5.4' } });
@@ -246,14 +246,14 @@ test('http: the minimum resolved timestamp of the stores that lead something, ke
   };
   const report = (storeId: number, ts: bigint) => f.call(PD.ReportMinResolvedTS, { storeId, minResolvedTs: ts });
   await report(1, 500n);
-  // The region has no leader yet, as after a start of PD: its store may be behind all others.
+  // The region has no leader yet, as after a PD restart, so its store may lag behind all others.
   assert.equal((await shown())['min_resolved_ts'], 0);
   lead(2, '', 'm', 1);
   lead(6, 'm', '', 4);
   await f.raw(PD.GetMembers, {});
   assert.equal((await shown())['min_resolved_ts'], 0);
   await report(4, 300n);
-  // Store 5 leads nothing and reports nothing: nobody waits for it.
+  // Store 5 has no leaders and does not report, so it does not hold back the minimum.
   assert.deepEqual(await shown(), {
     min_resolved_ts: 300,
     is_real_time: true,
@@ -288,7 +288,7 @@ test('http: safe points are shown, gc_worker among them, and services can be rem
   ]);
   assert.equal((await f.http(`${V1}/gc/safepoint/br%2F1`, 'DELETE')).status, 200);
   assert.deepEqual(await shown(), [['gc_worker', 5]]);
-  // As PD: what is not there is not in the way. gc_worker always stays.
+  // As in TiKV PD, deleting a missing service succeeds. gc_worker cannot be deleted.
   assert.equal((await f.http(`${V1}/gc/safepoint/br%2F1`, 'DELETE')).status, 200);
   assert.deepEqual(await f.http(`${V1}/gc/safepoint/gc_worker`, 'DELETE'), {
     status: 500,
@@ -297,7 +297,7 @@ test('http: safe points are shown, gc_worker among them, and services can be rem
   await f.close();
 });
 
-test('http: metrics under the names of PD', async () => {
+test('http: metrics have the names of TiKV PD', async () => {
   const f = await Fixture.bootstrapped();
   await f.call(PD.StoreHeartbeat, { stats: { storeId: 1, capacity: 10 } });
   await f.stream(PD.Tso).ask({ header: f.header, count: 3 });
@@ -320,7 +320,7 @@ test('http: metrics under the names of PD', async () => {
   await f.close();
 });
 
-test('http: sizes and durations for people', () => {
+test('http: sizes and durations are human-readable', () => {
   assert.deepEqual([0, 1023, 1024, 1_500_000_000, 100 * 2 ** 30].map(byteSize), [
     '0B',
     '1023B',
@@ -356,7 +356,7 @@ test('http: timestamps can be moved forward, not back, not too far unless forced
   await f.close();
 });
 
-test('http: the mark of a restore is seen by stores', async () => {
+test('http: stores see the restore marker', async () => {
   const f = await Fixture.start();
   const path = `${V1}/admin/cluster/markers/snapshot-recovering`;
   await f.http(path, 'POST');

@@ -22,7 +22,11 @@ export function registerBalanceApi(router: Router, { storage }: PdContext): void
   router.on('GET', PATH, () => Object.fromEntries(all().map(({ name, json }) => [name, json])));
   router.on('POST', `${PATH}/{name}`, async ({ params, json }) => {
     const { name = '' } = params;
-    if (!NAME.test(name)) throw new HttpError(400, `invalid grant name ${JSON.stringify(name)}: use up to 64 letters, digits, "-", "_" and "."`);
+    if (!NAME.test(name))
+      throw new HttpError(
+        400,
+        `invalid grant name ${JSON.stringify(name)}: use up to 64 letters, digits, "-", "_" and "."`,
+      );
     const value = JSON.stringify(json());
     try {
       parseBalanceGrant(utf8(value));

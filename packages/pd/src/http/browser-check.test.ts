@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Trio } from '../testing/trio.ts';
 
-test('browser check: no member serves a page under a rebound name, and all serve programs under it', async (t) => {
+test('browser check: every member rejects browsers under a rebound name, and serves other clients under it', async (t) => {
   const trio = new Trio();
   t.after(() => trio.close());
   await trio.start([0, 1, 2]);

@@ -175,7 +175,8 @@ function registerKeyspaces(router: Router, pd: PdContext): void {
     const config = (request.json() as { config?: Record<string, unknown> } | null)?.config ?? {};
     const changes = new Map<string, string | undefined>();
     for (const [key, value] of Object.entries(config)) {
-      if (value !== null && typeof value !== 'string') throw new HttpError(400, `config ${key} must be a string or null`);
+      if (value !== null && typeof value !== 'string')
+        throw new HttpError(400, `config ${key} must be a string or null`);
       changes.set(key, value ?? undefined);
     }
     return keyspaceJson(orThrow(await keyspaces.setConfig(keyspaceIdOf(named(request)), changes)));

@@ -68,9 +68,13 @@ function registerBuckets(router: Router, pd: PdContext): void {
     const shown = [...hot].map(([id, buckets]) => [
       id,
       buckets.map(({ startKey, endKey, ...bucket }) => ({
-        start_key: toHex(fromLatin1(startKey)), end_key: toHex(fromLatin1(endKey)), hot_degree: bucket.degree,
-        read_bytes: bucket.readBytes, read_keys: bucket.readKeys,
-        write_bytes: bucket.writeBytes, write_keys: bucket.writeKeys,
+        start_key: toHex(fromLatin1(startKey)),
+        end_key: toHex(fromLatin1(endKey)),
+        hot_degree: bucket.degree,
+        read_bytes: bucket.readBytes,
+        read_keys: bucket.readKeys,
+        write_bytes: bucket.writeBytes,
+        write_keys: bucket.writeKeys,
       })),
     ]);
     return Object.fromEntries(shown);
@@ -96,8 +100,14 @@ function byStore(peers: readonly HotPeer[], degree: (peer: HotPeer) => number): 
     let store = stores[storeId];
     if (store === undefined) {
       store = {
-        store_bytes: 0, store_keys: 0, store_query: 0,
-        total_flow_bytes: 0, total_flow_keys: 0, total_flow_query: 0, regions_count: 0, statistics: [],
+        store_bytes: 0,
+        store_keys: 0,
+        store_query: 0,
+        total_flow_bytes: 0,
+        total_flow_keys: 0,
+        total_flow_query: 0,
+        regions_count: 0,
+        statistics: [],
       };
       stores[storeId] = store;
     }

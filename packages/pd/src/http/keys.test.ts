@@ -7,7 +7,7 @@ import { Fixture } from '../testing/fixture.ts';
 const { PD } = pdpb;
 const V1 = '/pd/api/v1';
 
-/** Regions 11, 12, ... with a border at each key. */
+/** Creates regions 11, 12, ... with a boundary at each key. */
 async function regionsAt(...borders: string[]): Promise<Fixture> {
   const f = await Fixture.bootstrapped();
   const regions = ['', ...borders].map((start, i) => ({
@@ -39,7 +39,7 @@ test('http: keys in URLs are bytes, in paths and in queries', async () => {
     ['%F5', 16],
     ['%f5%00', 16],
     ['%2F', 11],
-    // Four characters of a key, not an escape of another language.
+    // These are four literal characters of a key, not an escape sequence.
     ['%5Cxf5', 11],
     ['%F', 400],
   ];

@@ -12,7 +12,9 @@ const CONFIG = `${V1}/service-middleware/config`;
 const SECTIONS = {
   http: { name: 'rate-limit', limits: 'limiter-config', enable: 'enable-rate-limit', title: 'Rate limiter' },
   grpc: {
-    name: 'grpc-rate-limit', limits: 'grpc-limiter-config', enable: 'enable-grpc-rate-limit',
+    name: 'grpc-rate-limit',
+    limits: 'grpc-limiter-config',
+    enable: 'enable-grpc-rate-limit',
     title: 'gRPC limiter',
   },
 } as const;
@@ -30,7 +32,8 @@ export function registerMiddlewareApi(router: Router, { limits }: PdContext, grp
   };
   router.on('GET', CONFIG, () => ({
     audit: { 'enable-audit': 'false' },
-    'rate-limit': section('http'), 'grpc-rate-limit': section('grpc'),
+    'rate-limit': section('http'),
+    'grpc-rate-limit': section('grpc'),
   }));
   router.on('POST', CONFIG, async (request) => {
     for (const [name, value] of Object.entries(bodyOf(request))) {

@@ -91,7 +91,8 @@ function registerMaintenance(router: Router, { storage, keys, clock }: PdContext
   };
   const conflict = (error: string, existing: Task): unknown =>
     rawResponse({
-      status: 409, headers: { 'content-type': 'application/json' },
+      status: 409,
+      headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ error, existing_task: existing }),
     });
   const path = `${V2}/maintenance`;

@@ -1,6 +1,6 @@
 /**
- * What TiKV's pd-ctl asks for: its commands as the requests that its source makes, with the answers that it prints and what must have changed
- * afterwards. Run in order against one placement driver.
+ * Replays the requests that TiKV's pd-ctl sends for its commands, and checks the responses and their effects. The rows
+ * run in order against one PD.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -14,9 +14,9 @@ const SERVICE = `${V1}/service-middleware/config`;
 const RESOURCE = '/resource-manager/api/v1/config';
 
 interface Effect {
-  /** Asked for afterwards. */
+  /** The route to query afterwards. */
   readonly path: string;
-  /** Path of a value in the answer. */
+  /** The path of a value in the response. */
   readonly at: readonly (string | number)[];
   readonly is: unknown;
 }
@@ -28,7 +28,7 @@ interface Row {
   readonly body?: unknown;
   /** Default: 200. */
   readonly status?: number;
-  /** The whole answer, or a part of its text. */
+  /** The whole response, or a pattern for its text. */
   readonly says?: string | RegExp;
   readonly leaves?: Effect;
 }
@@ -250,11 +250,17 @@ const ROWS: readonly Row[] = [
     call: `POST ${V1}/config/placement-rule?partial=true`,
     body: [
       {
-        group_id: 'keyspace-77', group_index: 100, group_override: true,
+        group_id: 'keyspace-77',
+        group_index: 100,
+        group_override: true,
         rules: [
           {
-            group_id: 'keyspace-77', id: 'keyspace-77-rule-txn', role: 'voter', count: 3,
-            start_key: '7800004d00000000fb', end_key: '7800004e00000000fb',
+            group_id: 'keyspace-77',
+            id: 'keyspace-77-rule-txn',
+            role: 'voter',
+            count: 3,
+            start_key: '7800004d00000000fb',
+            end_key: '7800004e00000000fb',
             label_constraints: [{ key: 'disk', op: 'in', values: ['ssd'] }],
           },
         ],
@@ -372,7 +378,9 @@ const ROWS: readonly Row[] = [
     command: 'resource groups keep their runaway rules',
     call: `POST ${RESOURCE}/group`,
     body: {
-      name: 'report', mode: 'RUMode', priority: 4,
+      name: 'report',
+      mode: 'RUMode',
+      priority: 4,
       r_u_settings: { r_u: { settings: { fill_rate: 500, burst_limit: '-1' } } },
       runaway_settings: { rule: { exec_elapsed_time_ms: 60_000 }, action: 3, watch: { type: 2 } },
     },
@@ -413,7 +421,7 @@ const ROWS: readonly Row[] = [
   { command: 'plugin load x.so', call: `POST ${V1}/plugin`, body: { 'plugin-path': 'x.so' }, status: 500, says: /Go/ },
 ];
 
-test('pd-ctl: its commands are answered, and do what they say', async () => {
+test('pd-ctl: its commands succeed and have the expected effects', async () => {
   const f = await Fixture.bootstrapped({ 'keyspace.wait-region-split': false });
   try {
     for (const id of [1, 2, 3, 4]) {
@@ -453,7 +461,7 @@ interface Answer {
   readonly json: unknown;
 }
 
-/** Some answers are texts and no JSON. */
+/** Some responses are plain text instead of JSON. */
 async function ask(f: Fixture, path: string, method: string, body?: unknown): Promise<Answer> {
   const options = body === undefined ? { method } : { method, body: JSON.stringify(body) };
   const response = await f.env.network.request(`http://127.0.0.1:2379${path}`, options);

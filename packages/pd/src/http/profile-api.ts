@@ -6,7 +6,8 @@ import { HttpError, type RouteRequest, type Router, rawResponse } from './router
 export function registerProfileApi(router: Router, member: MemberContext): void {
   const show = async (path: string, { query }: RouteRequest): Promise<unknown> => {
     const response = await member.profiles.get(path, query);
-    if (response === undefined) throw new HttpError(404, `${path} is not available: Tessera does not provide Go profiles`);
+    if (response === undefined)
+      throw new HttpError(404, `${path} is not available: Tessera does not provide Go profiles`);
     return rawResponse(response);
   };
   router.on('GET', '/profiles', (request) => show('/profiles', request));

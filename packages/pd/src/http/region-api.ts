@@ -82,7 +82,11 @@ export function registerRegionApi(router: Router, pd: PdContext): void {
   });
 }
 
-function regionResponse({ replication }: PdContext, region: RegionInfo | undefined, wanted: string | undefined): unknown {
+function regionResponse(
+  { replication }: PdContext,
+  region: RegionInfo | undefined,
+  wanted: string | undefined,
+): unknown {
   if (region === undefined) throw new HttpError(404, `region ${wanted ?? ''} not found`);
   const status = replication.regionJson(region.meta.id);
   return { ...regionJson(region), ...(status && { replication_status: status }) };

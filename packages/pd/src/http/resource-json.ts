@@ -25,7 +25,9 @@ const RUNAWAY: Readonly<Record<string, Kind>> = {
 };
 const GROUP: Fields = {
   fields: {
-    name: 'text', mode: enumeration(resource.GroupMode), priority: 'number',
+    name: 'text',
+    mode: enumeration(resource.GroupMode),
+    priority: 'number',
     r_u_settings: { fields: { r_u: { fields: BUCKET } } },
     runaway_settings: { fields: RUNAWAY },
     background_settings: { fields: { job_types: 'texts', utilization_limit: 'number' } },
@@ -86,7 +88,9 @@ export function jsonOfGroup(group: resource.ResourceGroupInit): Json {
   const { fillRate = 0, burstLimit = 0 } = settings ?? {};
   const { runawaySettings, backgroundSettings, rUStats } = group;
   return {
-    name: group.name ?? '', mode: group.mode ?? 0, priority: group.priority ?? 0,
+    name: group.name ?? '',
+    mode: group.mode ?? 0,
+    priority: group.priority ?? 0,
     r_u_settings: { r_u: { settings: { fill_rate: fillRate, burst_limit: burstLimit }, state: { tokens } } },
     ...(runawaySettings && { runaway_settings: shown(runawaySettings) }),
     ...(backgroundSettings && { background_settings: shown(backgroundSettings) }),

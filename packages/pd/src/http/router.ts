@@ -121,7 +121,10 @@ export class Router {
       let value: unknown;
       try {
         value = await route.handler({
-          user: request.user, params, escapedParams, query,
+          user: request.user,
+          params,
+          escapedParams,
+          query,
           json: () => parseBody(request.body),
           text: () => fromUtf8(request.body),
         });

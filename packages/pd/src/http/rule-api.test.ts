@@ -36,7 +36,7 @@ function strip(rules: unknown): unknown {
   return (rules as Json[]).map(({ create_timestamp: _, version: __, ...rest }) => rest);
 }
 
-test('placement rules: set, shown by group, key, region and name, deleted, and there after a restart', async () => {
+test('placement rules: can be set, listed by group, key, region and name, and deleted, and survive a restart', async () => {
   const f = await start();
   assert.deepEqual(await ask(f, 'GET', `${CONFIG}/rules`), [DEFAULT]);
   assert.equal(await ask(f, 'POST', `${CONFIG}/rule`, TABLE), 'Update rule successfully.');
@@ -47,7 +47,7 @@ test('placement rules: set, shown by group, key, region and name, deleted, and t
   assert.deepEqual(strip(await ask(f, 'GET', `${CONFIG}/rules/key/6263`)), [shown, DEFAULT]);
   assert.deepEqual(strip(await ask(f, 'GET', `${CONFIG}/rules/key/61`)), [DEFAULT]);
   assert.deepEqual(strip([await ask(f, 'GET', `${CONFIG}/rule/app/west`)]), [shown]);
-  // The region lies across the borders of the rule.
+  // The region spans the boundaries of the rule.
   assert.deepEqual(await ask(f, 'GET', `${CONFIG}/rules/region/2`), []);
   assert.match(String(await ask(f, 'GET', `${CONFIG}/rules/region/9`, undefined, 404)), /region 9 not found/);
   assert.match(String(await ask(f, 'GET', `${CONFIG}/rule/app/east`, undefined, 404)), /ErrRuleNotFound/);
@@ -59,7 +59,7 @@ test('placement rules: set, shown by group, key, region and name, deleted, and t
   await f.close();
 });
 
-test('placement rules: a mistake changes nothing and is named in the words of TiKV PD', async () => {
+test('placement rules: an invalid rule changes nothing and is reported with the message of TiKV PD', async () => {
   const f = await start();
   const cases: [unknown, RegExp][] = [
     [{ ...TABLE, count: 0 }, /^\[PD:placement:ErrRuleContent\]invalid rule content, invalid count 0$/],
@@ -76,7 +76,7 @@ test('placement rules: a mistake changes nothing and is named in the words of Ti
   await f.close();
 });
 
-test('placement rules: max-replicas and the default rule change together, until the rule says something else', async () => {
+test('placement rules: max-replicas and the default rule change together until the rule is customized', async () => {
   const f = await start();
   const count = async () => ((await ask(f, 'GET', `${CONFIG}/rule/pd/default`)) as Json)['count'];
   const replicas = async () => ((await ask(f, 'GET', `${CONFIG}/replicate`)) as Json)['max-replicas'];
@@ -143,7 +143,7 @@ test('placement rules: groups, bundles and batches', async () => {
   const gone = 'Delete group and rules successfully.';
   assert.equal(await ask(f, 'DELETE', `${CONFIG}/placement-rule/${encodeURIComponent('^a')}?regexp`), gone);
   assert.deepEqual(await ask(f, 'GET', `${CONFIG}/rule_groups`), [{ id: 'pd' }]);
-  // All there are take the place of all there were.
+  // The new bundles replace all existing ones.
   const rules = [{ ...DEFAULT, id: 'own' }];
   await ask(f, 'POST', `${CONFIG}/placement-rule`, [{ group_id: 'pd', rules }]);
   assert.deepEqual(
@@ -153,7 +153,7 @@ test('placement rules: groups, bundles and batches', async () => {
   await f.close();
 });
 
-test('region labels: set, shown, patched, ended by their time, and there after a restart', async () => {
+test('region labels: can be set, listed and patched, expire, and survive a restart', async () => {
   const f = await start();
   const path = `${CONFIG}/region-label`;
   const rule = (id: string, key: string, more: Json = {}) => ({

@@ -40,7 +40,7 @@ async function post(f: Fixture, path: string, body: unknown, status = 200): Prom
   return response.json;
 }
 
-test('operators: requested by an administrator, shown, confirmed by a heartbeat, remembered', async () => {
+test('operators: a manual operator is listed, completed by a heartbeat and recorded', async () => {
   const { f, stream, beat } = await cluster();
   assert.deepEqual(await get(f, '/operators'), []);
   const order = { name: 'transfer-leader', region_id: 2, to_store_id: 3 };
@@ -60,7 +60,7 @@ test('operators: requested by an administrator, shown, confirmed by a heartbeat,
   await f.close();
 });
 
-test('operators: a peer is moved by learner, joint change, demotion and removal; cancelled when somebody says so', async () => {
+test('operators: a peer moves through a learner, a joint change, demotion and removal, and can be cancelled', async () => {
   const { f, stream } = await cluster();
   await post(f, '/operators', { name: 'transfer-peer', region_id: 2, from_store_id: 1, to_store_id: 4 });
   const [{ steps = [] } = {}] = (await get(f, '/operators?object')) as { steps?: string[] }[];
@@ -78,7 +78,7 @@ test('operators: a peer is moved by learner, joint change, demotion and removal;
   await f.close();
 });
 
-test('operators: orders that make no sense are refused with the reason', async () => {
+test('operators: invalid operators are rejected with the reason', async () => {
   const { f } = await cluster();
   const cases: [Json, RegExp][] = [
     [{}, /name is missing/],
@@ -107,7 +107,7 @@ test('operators: orders that make no sense are refused with the reason', async (
   await f.close();
 });
 
-test('regions: the checkers say in words what they would do and why they do not', async () => {
+test('regions: the checkers explain what they would do and what prevents it', async () => {
   const { f, stream } = await cluster();
   const explain = async () => ((await get(f, '/regions/explain/2')) as Json)['verdict'];
   assert.match(String(await explain()), /^the region needs no scheduling/);
@@ -141,7 +141,7 @@ test('schedulers: added, paused, configured and removed, and all of it survives 
   await post(f, '/schedulers', { ...evict, store_id: 2 });
   await post(f, '/schedulers', { ...evict, store_id: 9 }, 404);
   await post(f, '/schedulers', { name: 'random-scheduler' }, 400);
-  // As BR says five minutes.
+  // Five minutes in nanoseconds, as BR sends it.
   await post(f, '/schedulers/balance-region-scheduler', { delay: 300e9 });
   await post(f, '/schedulers/balance-region-scheduler', { delay: 3600 });
   await post(f, '/scheduler-config/balance-leader-scheduler/config', { batch: 9 });
@@ -165,7 +165,7 @@ test('schedulers: added, paused, configured and removed, and all of it survives 
   await f.close();
 });
 
-test('schedulers: evict-leader empties a store at once and says what it did', async () => {
+test('schedulers: evict-leader moves all leaders off a store immediately and reports it', async () => {
   const { f, stream, beat } = await cluster();
   await post(f, '/schedulers', { name: 'evict-leader-scheduler', store_id: 1 });
   f.env.clock.advance(100);
@@ -180,7 +180,7 @@ test('schedulers: evict-leader empties a store at once and says what it did', as
   await f.close();
 });
 
-test('stores: deleting needs room for the regions; a deleted store is drained, buried, forgotten, or comes back', async () => {
+test('stores: deletion needs other stores for the regions; a deleted store is drained and removed, or restored', async () => {
   const { f, stream } = await cluster();
   const stateOf = async (id: number) => (((await get(f, `/store/${id}`)) as Json)['store'] as Json)['state_name'];
   assert.equal((await f.http(`${V1}/store/1`, 'DELETE')).status, 200);
@@ -198,7 +198,7 @@ test('stores: deleting needs room for the regions; a deleted store is drained, b
   assert.deepEqual([added?.peer?.storeId, added?.peer?.role], [4, metapb.PeerRole.Learner]);
   assert.equal((await f.http(`${V1}/store/1/state?state=Up`, 'POST')).status, 200);
   assert.equal(await stateOf(1), 'Up');
-  // Without regions it goes at once.
+  // A store without regions is removed immediately.
   assert.equal((await f.http(`${V1}/store/4`, 'DELETE')).status, 200);
   assert.equal(await stateOf(4), 'Tombstone');
   assert.equal((await f.http(`${V1}/stores/remove-tombstone`, 'DELETE')).status, 200);
@@ -206,7 +206,7 @@ test('stores: deleting needs room for the regions; a deleted store is drained, b
   await f.close();
 });
 
-test('metrics: operators, stores, regions, limits and schedulers under the names of PD', async () => {
+test('metrics: operators, stores, regions, limits and schedulers have the names of TiKV PD', async () => {
   const { f, beat } = await cluster();
   await post(f, '/operators', { name: 'transfer-leader', region_id: 2, to_store_id: 3 });
   await beat(3);
@@ -234,14 +234,14 @@ test('metrics: operators, stores, regions, limits and schedulers under the names
   await f.close();
 });
 
-test('hot: flows of stores by their heartbeats; the rule that the settings amount to', async () => {
+test('hot: store flows come from heartbeats, and the default rule from the settings', async () => {
   const { f } = await cluster();
   const interval = { startTimestamp: 100, endTimestamp: 110 };
   await f.call(PD.StoreHeartbeat, { stats: { storeId: 2, bytesWritten: 5000, keysRead: 30, interval } });
   const flows = (await get(f, '/hotspot/stores')) as Record<string, Json>;
   assert.deepEqual([flows['bytes-write-rate'], flows['keys-read-rate']], [{ 2: 500 }, { 2: 3 }]);
   assert.deepEqual(await get(f, '/hotspot/regions/write'), { as_peer: {}, as_leader: {} });
-  // Reads by the stores that serve them, followers too.
+  // Reads are attributed to the stores that serve them, including followers.
   const peerStats = [{ regionId: 2, readBytes: 200_000, readKeys: 50, queryStats: { get: 40, put: 7 } }];
   await f.call(PD.StoreHeartbeat, { stats: { storeId: 2, peerStats, interval } });
   const hot = (await get(f, '/hotspot/regions/read')) as { as_peer: Json; as_leader: Json };
@@ -276,7 +276,7 @@ test('stores: weights and limits are kept and shown', async () => {
   await f.close();
 });
 
-test('regions: found by what is the matter with them, and by size', async () => {
+test('regions: can be listed by condition and by size', async () => {
   const { f } = await cluster();
   const count = async (path: string) => ((await get(f, `/regions/${path}`)) as Json)['count'];
   assert.deepEqual(
@@ -294,7 +294,7 @@ test('regions: found by what is the matter with them, and by size', async () => 
   await f.close();
 });
 
-test('merge: requested by an administrator as a pair, cancelled as one; small regions say why they stay; the checker is paused', async () => {
+test('merge: a manual pair is cancelled together, unmerged small regions are explained, and the checker can be paused', async () => {
   const { f, stream } = await cluster();
   await post(f, '/schedulers/all', { delay: 3600 });
   const half = (id: number, start: string, end: string, version: number) => {
@@ -353,7 +353,7 @@ test('merge: requested by an administrator as a pair, cancelled as one; small re
   await f.close();
 });
 
-test('schedulers: for hot regions and ranges, as pd-ctl asks for them', async () => {
+test('schedulers: hot-region and range schedulers accept the requests of pd-ctl', async () => {
   const { f } = await cluster();
   const grant = { name: 'grant-hot-region-scheduler', 'store-leader-id': '1', 'store-id': '2,3' };
   assert.match(String(await post(f, '/schedulers', grant, 400)), /balance-hot-region-scheduler is running/);
@@ -393,7 +393,7 @@ test('schedulers: for hot regions and ranges, as pd-ctl asks for them', async ()
   await f.close();
 });
 
-test('hot regions: what was hot is written down, found by its fields, and forgotten in time', async () => {
+test('hot regions: the history is recorded, can be filtered, and expires', async () => {
   const { f, stream } = await cluster();
   await post(f, '/config', { 'hot-regions-write-interval': '1m', 'hot-regions-reserved-days': 1 });
   const peers = [1, 2, 3].map((storeId) => ({ id: storeId + 2, storeId }));

@@ -114,7 +114,11 @@ function registerList(router: Router, pd: PdContext): void {
 }
 
 /** Returns the name and config of the requested scheduler. The body has the fields that `pd-ctl` sends. */
-function requestedScheduler(pd: PdContext, type: string, body: Body): { readonly name: string; readonly config: SchedulerConfig } {
+function requestedScheduler(
+  pd: PdContext,
+  type: string,
+  body: Body,
+): { readonly name: string; readonly config: SchedulerConfig } {
   const { schedulers } = pd.scheduling;
   switch (type) {
     case SCATTER_RANGE:

@@ -156,8 +156,10 @@ function statusJson(pd: PdContext, store: StoreInfo, view: View): Json {
       receiving_snap_count: stats?.receivingSnapCount,
       is_busy: stats?.isBusy,
       slow_trend: stats?.slowTrend && {
-        cause_value: stats.slowTrend.causeValue, cause_rate: stats.slowTrend.causeRate,
-        result_value: stats.slowTrend.resultValue, result_rate: stats.slowTrend.resultRate,
+        cause_value: stats.slowTrend.causeValue,
+        cause_rate: stats.slowTrend.causeRate,
+        result_value: stats.slowTrend.resultValue,
+        result_rate: stats.slowTrend.resultRate,
       },
     }),
     ...(startedMs === 0 ? {} : { start_ts: isoTime(startedMs), uptime: uptime(pd.clock.wallMs() - startedMs) }),

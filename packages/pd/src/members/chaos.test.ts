@@ -1,6 +1,6 @@
 /**
- * Three members under a seed: killed, cut off, their clocks stepped, the lead handed over, while clients ask for timestamps and count by
- * compare and swap. `PD_SEEDS=n PD_FROM=m` runs more.
+ * A seeded chaos test with three members. It injects kills, partitions, clock steps and leadership transfers while
+ * clients request timestamps and increment a counter with compare-and-swap. Use `PD_SEEDS=n PD_FROM=m` for more seeds.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -18,12 +18,12 @@ const STEP_MS = 20;
 const CALL = { timeoutMs: 1000 };
 const KEY = utf8('count');
 
-/** Something that only grows: an answer is larger than all that were known when its question was asked. */
+/** Checks monotonicity: a response must not be older than any value that was known when its request was sent. */
 class Growing {
   last = 0n;
   answers = 0;
 
-  /** `isNew`: two answers are never the same. */
+  /** With `isNew`, all responses must also be distinct. */
   async ask(what: string, question: () => Promise<bigint | undefined>, isNew: boolean): Promise<void> {
     const floor = this.last;
     const answer = await question().catch((error: unknown) => {
@@ -50,7 +50,7 @@ class Chaos {
     this.random = new Prng(seed);
   }
 
-  /** A client of any member, which may be the leader or not, or gone. */
+  /** Returns a client of a random member, which may be the leader, a follower, or down. */
   #start(work: Promise<void>): void {
     const done = work.catch((error: unknown) => {
       this.#failure ??= error;
@@ -71,7 +71,9 @@ class Chaos {
     }
   }
 
-  /** Reads and adds one, if nobody else did meanwhile. What it read has to be as new as all that was known before. */
+  /**
+   * Increments the counter with compare-and-swap. The value read must be at least as new as every earlier known value.
+   */
   async #increment(i: number): Promise<bigint> {
     const client = this.trio.client(i);
     const { kvs } = await client.unary(etcd.KV.Range, { key: KEY }, CALL);
@@ -92,7 +94,7 @@ class Chaos {
     return read + 1n;
   }
 
-  /** One thing that goes wrong, and when it is over. */
+  /** Injects one fault and later heals it. */
   async disturb(): Promise<void> {
     const { trio, random } = this;
     const victim = random.int(0, 3);
@@ -130,7 +132,7 @@ class Chaos {
 }
 
 for (let seed = FROM; seed < FROM + SEEDS; seed++) {
-  test(`members under seed ${seed}: time and counts only grow, whoever leads`, async () => {
+  test(`members under seed ${seed}: timestamps and counters increase across leader changes`, async () => {
     const chaos = new Chaos(seed);
     const { trio } = chaos;
     await trio.start();
@@ -138,7 +140,7 @@ for (let seed = FROM; seed < FROM + SEEDS; seed++) {
       await chaos.run(chaos.random.int(200, 1500));
       await chaos.disturb();
     }
-    // Left alone they serve again.
+    // Without further faults, the cluster becomes available again.
     const before = chaos.timestamps.answers;
     await chaos.run(4000);
     assert.ok(chaos.timestamps.answers > before + 10, 'timestamps after all is well again');

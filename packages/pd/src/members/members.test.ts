@@ -9,7 +9,7 @@ import type { Pd } from '../pd.ts';
 import { rejectsWith } from '../testing/fixture.ts';
 import { Trio } from '../testing/trio.ts';
 
-test('members: three found a cluster, and all name the same leader', async () => {
+test('members: three members bootstrap a cluster and agree on the leader', async () => {
   const trio = new Trio();
   await trio.start();
   const leaders = [await trio.leader(0), await trio.leader(1), await trio.leader(2)];
@@ -26,7 +26,7 @@ test('members: three found a cluster, and all name the same leader', async () =>
   await trio.close();
 });
 
-test('members: a killed leader is replaced within two seconds, and timestamps go on behind all that were given', async () => {
+test('members: a killed leader is replaced within two seconds, and timestamps keep increasing', async () => {
   const trio = new Trio();
   await trio.start();
   let last = 0n;
@@ -53,7 +53,7 @@ test('members: a killed leader is replaced within two seconds, and timestamps go
   await trio.close();
 });
 
-test('members: after a quiet minute, in which followers have said nothing to each other, they still replace a leader', async () => {
+test('members: followers that have not exchanged messages for a minute still replace a failed leader', async () => {
   const trio = new Trio();
   await trio.start();
   const leader = await trio.leader(0);
@@ -67,7 +67,7 @@ test('members: after a quiet minute, in which followers have said nothing to eac
   await trio.close();
 });
 
-test('members: a leader that is cut off gives no timestamp after the next one leads', async () => {
+test('members: a partitioned leader allocates no timestamp after a new leader is elected', async () => {
   const trio = new Trio();
   await trio.start();
   const old = await trio.leader(0);
@@ -96,7 +96,7 @@ test('members: a leader that is cut off gives no timestamp after the next one le
   await trio.close();
 });
 
-test('members: a leader that is cut off renews no lease of etcd after the next one leads', async () => {
+test('members: a partitioned leader renews no etcd lease after a new leader is elected', async () => {
   const trio = new Trio();
   await trio.start();
   const old = await trio.leader(0);
@@ -122,7 +122,7 @@ test('members: a leader that is cut off renews no lease of etcd after the next o
   await trio.close();
 });
 
-test('members: a leader whose successor does not hear the order goes on giving time', async () => {
+test('members: a leader keeps allocating timestamps if its leadership transfer is lost', async () => {
   const trio = new Trio();
   await trio.start();
   const leader = await trio.leader(0);
@@ -135,10 +135,10 @@ test('members: a leader whose successor does not hear the order goes on giving t
   await trio.close();
 });
 
-test('members: calls to others than the leader are refused, forwarded where clients ask for it, and etcd calls always', async () => {
+test('members: followers reject calls unless forwarding is requested, and always forward etcd calls', async () => {
   const trio = new Trio();
   await trio.start();
-  // By then everybody has heard of everybody.
+  // By then, every member has the records of all others.
   await trio.pass(1000);
   const leader = await trio.leader(0);
   const other = (leader + 1) % 3;
@@ -151,7 +151,7 @@ test('members: calls to others than the leader are refused, forwarded where clie
   const { kvs, header } = await trio.during(client.unary(etcd.KV.Range, { key }));
   assert.equal(fromUtf8(kvs[0]?.value ?? key), 'v');
   assert.equal(header?.memberId, (await trio.call(0, pdpb.PD.GetMembers, {})).leader?.memberId);
-  // HTTP goes to the leader too, and says when there is none.
+  // HTTP requests are forwarded too, and fail if there is no leader.
   assert.equal((await trio.http(other, '/config')).status, 200);
   assert.deepEqual(await trio.http(other, '/members'), await trio.http(leader, '/members'));
   const health = (await trio.http(other, '/health')).json as { health: boolean }[];
@@ -197,7 +197,7 @@ test('members: watches and leases of etcd survive a change of leader', async () 
   await trio.close();
 });
 
-test('members: others join a directory that was there, take the lead, and one leaves', async () => {
+test('members: new members join an existing cluster and take over leadership, and one is removed', async () => {
   const trio = new Trio();
   await trio.start([0], { 'initial-cluster': '' });
   const { id } = await trio.call(0, pdpb.PD.AllocID, { count: 1 });
@@ -209,7 +209,7 @@ test('members: others join a directory that was there, take the lead, and one le
   const members = async (i: number) =>
     ((await trio.http(i, '/members')).json as { members: { name: string }[] }).members;
   assert.deepEqual((await members(2)).map(({ name }) => name).sort(), ['pd1', 'pd2', 'pd3']);
-  // A second member of that name, with an empty directory, is an old one without its data.
+  // A second member with that name and an empty directory looks like an existing member that has lost its data.
   trio.kill(2);
   const kept = trio.disks[2] as MemoryDisk;
   trio.disks[2] = new MemoryDisk({ clock: trio.clock });
@@ -221,7 +221,7 @@ test('members: others join a directory that was there, take the lead, and one le
   assert.equal(await trio.leader(0), 2);
   assert.ok((await trio.call(2, pdpb.PD.AllocID, { count: 1 })).id > id);
   assert.ok((await trio.timestamp(2)) > before);
-  // The leader itself leaves, and ends by itself.
+  // The leader itself is removed, and exits.
   const { stopped } = trio.running.get(2) as Pd;
   assert.equal((await trio.http(0, '/members/name/pd3', 'DELETE')).status, 200);
   assert.match(String(await trio.during(stopped)), /removed from its cluster/);
@@ -230,7 +230,7 @@ test('members: others join a directory that was there, take the lead, and one le
   await trio.close();
 });
 
-test('members: those that joined replace the first one when it dies', async () => {
+test('members: joined members replace the first member when it fails', async () => {
   const trio = new Trio();
   await trio.start([0], { 'initial-cluster': '' });
   const before = await trio.timestamp(0);
@@ -251,7 +251,7 @@ test('members: those that joined replace the first one when it dies', async () =
   await trio.close();
 });
 
-test('members: the one with the highest priority leads', async () => {
+test('members: the member with the highest priority becomes the leader', async () => {
   const trio = new Trio();
   await trio.start();
   const other = ((await trio.leader(0)) + 1) % 3;
@@ -261,7 +261,7 @@ test('members: the one with the highest priority leads', async () => {
   await trio.close();
 });
 
-test('members: one goes on alone when the others are lost for good', async () => {
+test('members: one member forces a new cluster after the others are permanently lost', async () => {
   const trio = new Trio();
   await trio.start();
   const leader = await trio.leader(0);

@@ -39,7 +39,7 @@ async function report(trio: Trio, leader: number, ids: readonly number[], versio
 
 const all = Array.from({ length: COUNT }, (_, i) => i + 10);
 
-test('regions: every member knows them, hears only what is new after it was away, and leads with all of them', async () => {
+test('regions: followers sync all regions, catch up incrementally after downtime, and keep them as the leader', async () => {
   const said: string[] = [];
   const log: Logger = { ...silentLogger, info: (message) => said.push(message), child: () => log };
   const trio = new Trio(log);
@@ -72,16 +72,16 @@ test('regions: every member knows them, hears only what is new after it was away
   await trio.pass(100);
   assert.ok(said.includes('key: 18'));
 
-  // It was away for a while: a region has changed meanwhile, and one has taken the place of two others.
+  // While the member is down, one region changes and another replaces two others.
   await trio.stop(third);
   await report(trio, leader, [12, 13], 3);
   said.length = 0;
   await trio.start([third]);
   await trio.pass(1000);
   assert.deepEqual(await scan(third, FOLLOWER), await scan(leader));
-  assert.ok(!said.includes('the leader has told all regions'), 'not everything anew');
+  assert.ok(!said.includes('completed a full region sync from the leader'), 'not everything anew');
 
-  // The next leader has the same answers before any store has spoken to it.
+  // The new leader returns the same regions before it has received any heartbeat.
   const last = await scan(leader);
   trio.kill(leader);
   await trio.pass(3000);
@@ -93,6 +93,6 @@ test('regions: every member knows them, hears only what is new after it was away
   await trio.start([leader]);
   await trio.pass(1500);
   assert.deepEqual(await scan(leader, FOLLOWER), await scan(next));
-  assert.ok(!said.includes('the leader has told all regions'));
+  assert.ok(!said.includes('completed a full region sync from the leader'));
   await trio.close();
 });

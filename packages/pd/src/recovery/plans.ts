@@ -138,7 +138,9 @@ export function emptyRegions(
     if (id === undefined || peerId === undefined) return 'no ids yet';
     const storeId = stores.includes(hole.storeId) ? hole.storeId : (stores[i % stores.length] as number);
     const region: RegionInit = {
-      id, startKey: fromLatin1(hole.start), endKey: fromLatin1(hole.end ?? ''),
+      id,
+      startKey: fromLatin1(hole.start),
+      endKey: fromLatin1(hole.end ?? ''),
       regionEpoch: { confVer: 1, version: 1 },
       peers: [{ id: peerId, storeId, role: PeerRole.Voter }],
     };

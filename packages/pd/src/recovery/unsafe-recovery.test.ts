@@ -5,11 +5,14 @@ import { PeerRole, type RegionInit, StoreState } from '@tessera/proto/metapb';
 import { type PeerReportInit, type RecoveryPlanInit, StoreReport } from '@tessera/proto/pdpb';
 import { UnsafeRecovery } from './unsafe-recovery.ts';
 
-/** Peers of three stores, which do at once what a plan says. */
+/** Model peers on three stores, which execute plans immediately. */
 class Model {
   nowMs = 0;
   readonly stores = [1, 2, 3].map((id) => ({
-    id, state: StoreState.Up as StoreState, mayLive: id === 1, neverLeads: false,
+    id,
+    state: StoreState.Up as StoreState,
+    mayLive: id === 1,
+    neverLeads: false,
   }));
   readonly peers = new Map<number, Map<number, PeerReportInit>>([1, 2, 3].map((id) => [id, new Map()]));
   readonly created: RegionInit[] = [];
@@ -67,7 +70,7 @@ class Model {
     if (forceLeader === undefined) for (const [id, one] of peers) peers.set(id, { ...one, isForceLeader: false });
   }
 
-  /** Heartbeats of the stores that are left until it is over; what it said. */
+  /** Sends heartbeats from the surviving stores until the recovery ends, and returns its output. */
   run(): string[] {
     const owed = new Map<number, StoreReport>();
     for (let round = 0; this.recovery.isRunning; round++) {
@@ -89,7 +92,7 @@ class Model {
 
 const OPTIONS = { timeoutMs: 300_000, planTimeoutMs: 60_000, allowOverlap: false };
 
-test('unsafe recovery: a region that lost two of three goes on, one with a quorum is left alone, a hole is filled', async () => {
+test('unsafe recovery: recovers a region that lost two of three replicas, skips one with a quorum, and fills a hole', async () => {
   const model = new Model();
   model.region(1, ['', 'f'], [1, 2, 3], { 1: 9 });
   model.region(2, ['f', 'm'], [1], { 1: 9 });
@@ -109,10 +112,10 @@ test('unsafe recovery: a region that lost two of three goes on, one with a quoru
   );
 });
 
-test('unsafe recovery: the longest log leads, and a peer of a range that newer regions have ends', async () => {
+test('unsafe recovery: the peer with the longest log leads, and a superseded peer is tombstoned', async () => {
   const model = new Model();
   Object.assign(must(model.stores[2], 'store 3'), { state: StoreState.Tombstone });
-  // Five members of which two are left; store 2 knows more.
+  // Two of five peers survive, and store 2 has the longer log.
   model.region(1, ['', 'm'], [1, 2, 3, 4, 5], { 1: 9, 2: 12 }, 2);
   model.region(2, ['m', ''], [1, 2, 3, 4, 5], { 2: 12 }, 2);
   // Store 1 has not seen the split that made region 2.
@@ -130,7 +133,7 @@ test('unsafe recovery: the longest log leads, and a peer of a range that newer r
   assert.equal(region?.peers?.filter(({ role }) => role === PeerRole.Voter).length, 2);
 });
 
-test('unsafe recovery: TiFlash never leads: what only it has ends, and what it has too much of as well', async () => {
+test('unsafe recovery: TiFlash never leads, and its peers are tombstoned if they are alone or ahead', async () => {
   const model = new Model();
   Object.assign(must(model.stores[1], 'store 2'), { neverLeads: true });
   Object.assign(must(model.stores[2], 'store 3'), { state: StoreState.Tombstone });
@@ -143,7 +146,7 @@ test('unsafe recovery: TiFlash never leads: what only it has ends, and what it h
   assert.equal(model.created[0]?.peers?.[0]?.storeId, 1);
 });
 
-test('unsafe recovery: wrong stores are refused, and a store that never reports ends it by name', async () => {
+test('unsafe recovery: invalid stores are rejected, and a store that never reports is named in the failure', async () => {
   const model = new Model();
   const failures = [[], [1], [9]].map((failedStores) => model.recovery.start({ ...OPTIONS, failedStores }));
   assert.deepEqual(await Promise.all(failures), [
@@ -158,6 +161,6 @@ test('unsafe recovery: wrong stores are refused, and a store that never reports 
   model.recovery.show();
   model.nowMs += 120_001;
   const last = model.recovery.show().at(-1);
-  assert.match(last?.info ?? '', /longer than its timeout/);
+  assert.match(last?.info ?? '', /the recovery timed out/);
   assert.equal(model.recovery.isRunning, false);
 });

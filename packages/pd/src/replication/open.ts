@@ -24,7 +24,10 @@ export interface ReplicationParts {
 export function openReplication(parts: ReplicationParts, scope: Scope): ReplicationModes {
   const { storage, keys, clock, log, cluster, ids, rules, config } = parts;
   const modes = new ReplicationModes({
-    storage, clock, config, key: keys.replicationMode('dr-auto-sync'),
+    storage,
+    clock,
+    config,
+    key: keys.replicationMode('dr-auto-sync'),
     log: log.child({ name: 'replication-mode' }),
     allocateId: () => ids.allocate(1),
     stores: () => cluster.stores.views(),

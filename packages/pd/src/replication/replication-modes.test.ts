@@ -7,10 +7,10 @@ import { Fixture, REGION, STORE } from '../testing/fixture.ts';
 
 const PATH = '/pd/api/v1/config/replication-mode';
 
-/** Two stores in one data centre, one in the other; a region that is on all of them. */
+/** Two stores in the primary data center and one in the DR data center, with one region on all three. */
 class TwoCentres {
   readonly fixture: Fixture;
-  /** Those that report. */
+  /** The stores that send heartbeats. */
   readonly up = new Set([1, 2, 3]);
   order: pdpb.StoreHeartbeatResponse['replicationStatus'];
 
@@ -31,7 +31,7 @@ class TwoCentres {
     return this.order?.drAutoSync?.state;
   }
 
-  /** Stores report and obey, as often as they do. */
+  /** Sends periodic store heartbeats that confirm the current state. */
   async pass(seconds: number): Promise<void> {
     for (let i = 0; i < seconds; i += 5) {
       for (const storeId of this.up) {
@@ -44,7 +44,7 @@ class TwoCentres {
     }
   }
 
-  /** The region says that both data centres have it. */
+  /** Reports that both data centers have caught up for the region. */
   async syncRegion(): Promise<void> {
     const stream = this.fixture.stream(pdpb.PD.RegionHeartbeat);
     const stateId = this.order?.drAutoSync?.stateId;
@@ -56,7 +56,7 @@ class TwoCentres {
   }
 }
 
-test('replication modes: both data centres, one alone when all its stores know, both again when regions have caught up', async () => {
+test('replication modes: switches to async when all primary stores confirm, and back to sync when regions have caught up', async () => {
   const centres = await TwoCentres.start();
   const { fixture } = centres;
   try {
@@ -79,7 +79,7 @@ test('replication modes: both data centres, one alone when all its stores know, 
     assert.deepEqual(centres.order?.drAutoSync?.availableStores, [1, 2]);
     assert.ok((centres.order?.drAutoSync?.stateId ?? 0) > first + 1, 'the stores had to wait for each other before');
 
-    // What is left of PD after a disaster can still be read.
+    // The state file remains readable after a disaster.
     const file = JSON.parse(fromUtf8(await fixture.env.disk.readFile('pd/DR_STATE')));
     const { state: kept, state_id: id, available_stores: stores } = file;
     assert.deepEqual([kept, id, stores], ['async', centres.order?.drAutoSync?.stateId, [1, 2]]);
@@ -100,7 +100,7 @@ test('replication modes: both data centres, one alone when all its stores know, 
     const region = (await fixture.http('/pd/api/v1/region/id/2')).json as Record<string, Record<string, unknown>>;
     assert.equal(region['replication_status']?.['state_id'], centres.order?.drAutoSync?.stateId);
 
-    // Another leader of PD means the same by the same number.
+    // A new PD leader uses the same state ID for the same state.
     const before = centres.order;
     await fixture.restart();
     await centres.pass(5);

@@ -131,7 +131,9 @@ export class ReplicationModes {
       mode: DR_MODE,
       [DR_MODE]: {
         label_key: this.#ports.config()['replication-mode.dr-auto-sync.label-key'],
-        state: saved.state, state_id: saved.state_id, acid_consistent: !isRecovering,
+        state: saved.state,
+        state_id: saved.state_id,
+        acid_consistent: !isRecovering,
         ...(isRecovering && progress),
       },
     };

@@ -138,7 +138,9 @@ export class ResourceGroups {
   #default(keyspaceId: number): Group {
     const settings = { fillRate: UNLIMITED_RATE, burstLimit: UNLIMITED_BURST };
     const init = {
-      name: DEFAULT_GROUP, mode: resource.GroupMode.RUMode, priority: MIDDLE_PRIORITY,
+      name: DEFAULT_GROUP,
+      mode: resource.GroupMode.RUMode,
+      priority: MIDDLE_PRIORITY,
       rUSettings: { rU: { settings } },
     };
     return this.#take(keyOf(keyspaceId, DEFAULT_GROUP), copyOf(init));

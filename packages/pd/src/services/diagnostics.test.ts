@@ -1,4 +1,4 @@
-/** The log of a placement driver, searched by others, at every member. */
+/** Every PD member serves log searches through the diagnostics service. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger, utf8 } from '@tessera/base';
@@ -6,7 +6,7 @@ import { MemoryDisk } from '@tessera/env/memory';
 import { Diagnostics, LogLevel, ServerInfoType } from '@tessera/proto/diagnosticspb';
 import { Fixture } from '../testing/fixture.ts';
 
-test('diagnostics: the log is searched, and the machine asked', async () => {
+test('diagnostics: searches the log and queries the machine', async () => {
   const disk = new MemoryDisk();
   const file = await disk.open('pd.log', 'create');
   const lines = ['[INFO] [pd] ["PD is ready"]', '[WARN] [pd] ["timestamp oracle"] [event=slow]'];

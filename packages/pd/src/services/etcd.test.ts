@@ -58,7 +58,7 @@ test('etcd: a transaction creates a key once', async () => {
   await f.close();
 });
 
-test('etcd: refusals have the codes and texts of etcd', async () => {
+test('etcd: errors have the codes and messages of etcd', async () => {
   const f = await Fixture.start();
   await put(f, 'a', '1');
   const { header } = await put(f, 'a', '2');
@@ -74,7 +74,7 @@ test('etcd: refusals have the codes and texts of etcd', async () => {
   await f.close();
 });
 
-test('etcd: when memory is used up writes are refused, deletes and compaction free it', async () => {
+test('etcd: writes are rejected at the quota, and deletes and compaction free space', async () => {
   const f = await Fixture.start({ 'quota-backend-bytes': 1 << 20 });
   const big = 'x'.repeat(300_000);
   for (const key of ['a', 'b', 'c']) await put(f, key, big);
@@ -85,13 +85,13 @@ test('etcd: when memory is used up writes are refused, deletes and compaction fr
   await f.close();
 });
 
-test('etcd: a lease takes its keys along when it is revoked or runs out, not while it is kept alive', async () => {
+test('etcd: the keys of a lease are deleted on revocation or expiry, but not while it is kept alive', async () => {
   const f = await Fixture.start();
   const granted = await f.raw(Lease.LeaseGrant, { ttl: 10 });
   assert.equal(granted.ttl, 10);
   await put(f, 'alive', 'x', { lease: granted.id });
   const short = await f.raw(Lease.LeaseGrant, { ttl: 1, id: 77n });
-  // Shorter than an election is raised.
+  // A TTL shorter than an election is raised to the minimum.
   assert.deepEqual([short.id, short.ttl], [77n, 5]);
   await rejectsWith(f.raw(Lease.LeaseGrant, { ttl: 10, id: 77n }), Status.FAILED_PRECONDITION, /already exists/);
   await put(f, 'short', 'x', { lease: 77n });
@@ -114,7 +114,7 @@ test('etcd: a lease takes its keys along when it is revoked or runs out, not whi
   await f.close();
 });
 
-test('etcd: after a restart a lease has its full time again', async () => {
+test('etcd: a lease has its full TTL after a restart', async () => {
   const f = await Fixture.start();
   const { id } = await f.raw(Lease.LeaseGrant, { ttl: 10 });
   await put(f, 'k', 'x', { lease: id });
@@ -160,7 +160,7 @@ test('etcd watch: creation, events with previous values, cancel', async () => {
   await f.close();
 });
 
-test('etcd watch: history from a start revision, also after a restart; compacted history is refused', async () => {
+test('etcd watch: replays history from a start revision, also after a restart, and rejects a compacted revision', async () => {
   const f = await Fixture.start();
   const first = (await put(f, 'h', '1')).header?.revision ?? 0;
   await put(f, 'h', '2');
@@ -186,7 +186,7 @@ test('etcd watch: history from a start revision, also after a restart; compacted
   await f.close();
 });
 
-test('etcd watch: filters, own ids, empty ranges', async () => {
+test('etcd watch: filters, client-chosen IDs and empty ranges', async () => {
   const f = await Fixture.start();
   const stream = f.stream(Watch.Watch);
   const create = (value: etcd.WatchCreateRequestInit) => stream.ask({ requestUnion: { kind: 'createRequest', value } });
@@ -203,7 +203,7 @@ test('etcd watch: filters, own ids, empty ranges', async () => {
   await f.close();
 });
 
-test('etcd watch: a reader that stops costs no memory and gets everything when it goes on', async () => {
+test('etcd watch: a stalled reader uses no memory and receives all events when it resumes', async () => {
   const f = await Fixture.start();
   const slow = f.stream(Watch.Watch);
   await slow.ask({
@@ -213,7 +213,7 @@ test('etcd watch: a reader that stops costs no memory and gets everything when i
   const value = new Uint8Array(600_000);
   const count = 40;
   for (let i = 0; i < count; i++) await f.raw(KV.Put, { key: utf8(`s/${i}`), value });
-  // The window of 4 MiB is full, the rest waits as history, not as output.
+  // The 4 MiB window is full. The remaining events stay in the history and are not buffered.
   assert.ok(slow.received.length < count);
   slow.resume();
   const seen: string[] = [];
@@ -226,7 +226,7 @@ test('etcd watch: a reader that stops costs no memory and gets everything when i
   await f.close();
 });
 
-test('etcd: who is there and how it fares', async () => {
+test('etcd: member list and status', async () => {
   const f = await Fixture.start();
   const { members, header } = await f.raw(etcd.Cluster.MemberList, {});
   assert.deepEqual(members[0]?.clientURLs, ['http://127.0.0.1:2379']);
@@ -236,7 +236,7 @@ test('etcd: who is there and how it fares', async () => {
   await f.close();
 });
 
-test('etcd: old revisions go by themselves', async () => {
+test('etcd: old revisions are compacted automatically', async () => {
   const f = await Fixture.start({ 'auto-compaction-retention-v2': '10m' });
   const { header } = await put(f, 'a', '1');
   await put(f, 'a', '2');

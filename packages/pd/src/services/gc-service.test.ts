@@ -33,15 +33,15 @@ test('gc: the safe point only grows and survives a restart', async () => {
   await f.close();
 });
 
-test('gc: services answer with the minimum of all, not with their own', async () => {
+test('gc: updating a service safe point returns the minimum of all services', async () => {
   const f = await Fixture.start();
   assert.deepEqual(await service(f, 'br', 100n, 50n), ['gc_worker', FOREVER, 0n]);
   assert.deepEqual(await service(f, 'cdc', 200n, 80n), ['gc_worker', FOREVER, 0n]);
-  // The worker gets as far as the lowest service lets it.
+  // gc_worker advances only to the lowest service safe point.
   assert.deepEqual(await service(f, 'gc_worker', FOREVER, 70n), ['br', 100n, 50n]);
   // New ones below the minimum are not stored.
   assert.deepEqual(await service(f, 'late', 100n, 40n), ['br', 100n, 50n]);
-  // A time to live of zero removes.
+  // A TTL of zero removes the service safe point.
   assert.deepEqual(await service(f, 'br', 0n, 0n), ['gc_worker', FOREVER, 50n]);
   assert.deepEqual(await service(f, 'gc_worker', FOREVER, 70n), ['gc_worker', FOREVER, 70n]);
   assert.match(String(await service(f, 'gc_worker', 100n, 80n)), /TTL of gc_worker/);
@@ -50,7 +50,7 @@ test('gc: services answer with the minimum of all, not with their own', async ()
   await f.close();
 });
 
-test('gc: a service that does not renew is forgotten when its time is over', async () => {
+test('gc: a service safe point expires unless it is renewed', async () => {
   const f = await Fixture.start();
   await service(f, 'br', 100n, 50n);
   assert.equal(await update(f, 60n), 50n);
@@ -59,7 +59,7 @@ test('gc: a service that does not renew is forgotten when its time is over', asy
   await f.close();
 });
 
-test('gc: the state keeps gc <= txn <= barriers, whoever asks', async () => {
+test('gc: every RPC preserves gc <= txn <= barriers', async () => {
   const f = await Fixture.start();
   const state = async () => {
     const { gcState } = await f.call(PD.GetGCState, {
@@ -93,7 +93,7 @@ test('gc: the state keeps gc <= txn <= barriers, whoever asks', async () => {
   await f.close();
 });
 
-test('gc: a global barrier holds everything, and is listed', async () => {
+test('gc: a global barrier blocks all safe points, and is listed', async () => {
   const f = await Fixture.start();
   await f.call(PD.SetGlobalGCBarrier, { barrierId: 'global "x"', barrierTs: 30n, ttlSeconds: 60n });
   const moved = await f.call(PD.AdvanceTxnSafePoint, { target: 100n });
@@ -109,7 +109,7 @@ test('gc: a global barrier holds everything, and is listed', async () => {
   await f.close();
 });
 
-test('gc: a keyspace has its own state only when its config says so', async () => {
+test('gc: a keyspace has its own state only if its config enables it', async () => {
   const f = await Fixture.start();
   const scope = (id: number) => ({ keyspace: { kind: 'keyspaceId' as const, value: id } });
   await f.http('/pd/api/v2/keyspaces', 'POST', { name: 'own', config: { gc_management_type: 'keyspace_level' } });
@@ -151,7 +151,7 @@ test('gc: a keyspace with its own GC has its safe points under its own keys', as
   await f.close();
 });
 
-test('gc: the calls of TiDB 8.5 for single keyspaces: read, raised, held back by services, listed, watched', async () => {
+test('gc: V2 safe points can be read, advanced, blocked by services, listed and watched', async () => {
   const f = await Fixture.start({ 'keyspace.pre-alloc': ['one', 'two'] });
   const keyspace = { kind: 'keyspaceId' as const, value: 1 };
   const get = async (value: number) =>
@@ -206,7 +206,7 @@ test('gc: the oldest transactions that TiDB servers report hold the safe points 
   await f.close();
 });
 
-test('gc: a safe point that TiDB wrote itself is in force', async () => {
+test('gc: a safe point that TiDB wrote directly takes effect', async () => {
   const f = await Fixture.start();
   await f.raw(etcd.KV.Put, { key: utf8('/tidb/store/gcworker/saved_safe_point'), value: utf8('40') });
   const state = await f.call(PD.GetGCState, {});
@@ -216,7 +216,7 @@ test('gc: a safe point that TiDB wrote itself is in force', async () => {
   await f.close();
 });
 
-test('gc: the old calls can be switched off', async () => {
+test('gc: the legacy RPCs can be disabled', async () => {
   const f = await Fixture.start();
   await f.http('/pd/api/v1/config', 'POST', { 'pd-server.block-safe-point-v1': true });
   assert.match(String(await service(f, 'br', 10n, 5n)), /blocked/);

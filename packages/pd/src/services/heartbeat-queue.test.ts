@@ -4,7 +4,7 @@ import type { Clock } from '@tessera/env';
 import type { ServerCall } from '@tessera/grpc';
 import { HeartbeatQueue } from './heartbeat-queue.ts';
 
-test('heartbeats: a few are taken at once, a burst in slices and in order, and a stream that floods is paused', () => {
+test('heartbeats: a few are processed immediately, a burst in ordered slices, and a flooding stream is paused', () => {
   const turns: (() => void)[] = [];
   let nowMs = 0;
   const clock = {

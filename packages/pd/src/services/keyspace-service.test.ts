@@ -9,7 +9,7 @@ import { Fixture, REGION } from '../testing/fixture.ts';
 const { Keyspace, KeyspaceState } = keyspacepb;
 const { PD, ErrorType } = pdpb;
 
-test('keyspaces: DEFAULT with id 0 is always there, others are ENTRY_NOT_FOUND', async () => {
+test('keyspaces: DEFAULT with ID 0 always exists, and unknown keyspaces are ENTRY_NOT_FOUND', async () => {
   const f = await Fixture.start();
   const { keyspace } = await f.call(Keyspace.LoadKeyspace, { name: 'DEFAULT' });
   assert.deepEqual([keyspace?.keyspace, keyspace?.state], [{ kind: 'id', value: 0 }, KeyspaceState.ENABLED]);
@@ -50,7 +50,7 @@ test('keyspaces: created over HTTP, pre-allocated, listed, watched, kept', async
   await f.close();
 });
 
-/** A store that leads all regions and splits them as it is told; answers the keys of each order. */
+/** Simulates a store that leads all regions and executes split commands. Returns the keys of each command. */
 function splitter(f: Fixture) {
   const beats = f.stream(PD.RegionHeartbeat);
   const peer = { id: 3, storeId: 1 };
@@ -77,7 +77,7 @@ function splitter(f: Fixture) {
   };
 }
 
-test('keyspaces: regions are split at their borders, first at those of DEFAULT', async () => {
+test('keyspaces: regions are split at keyspace boundaries, starting with those of DEFAULT', async () => {
   const f = await Fixture.splitting();
   await f.call(PD.StoreHeartbeat, { stats: { storeId: 1 } });
   const store = splitter(f);
@@ -92,7 +92,7 @@ test('keyspaces: regions are split at their borders, first at those of DEFAULT',
     done = true;
   });
   await f.raw(PD.GetMembers, {});
-  // Nobody may use it before no region reaches beyond it.
+  // The keyspace must not be usable while a region crosses its boundaries.
   const state = async () => (await f.call(Keyspace.LoadKeyspace, { name: 'one' })).keyspace?.state;
   while ((await state()) === undefined);
   assert.equal(await state(), KeyspaceState.DISABLED);
@@ -105,7 +105,7 @@ test('keyspaces: regions are split at their borders, first at those of DEFAULT',
   const made = await create;
   assert.deepEqual([made.status, (made.json as { state: string }).state], [200, 'ENABLED']);
 
-  // Stores that do not split: the keyspace is not made, and its name is free again.
+  // If the stores do not split, the keyspace is not created and its name is free again.
   const late = f.http('/pd/api/v2/keyspaces', 'POST', { name: 'two' });
   while ((await f.call(Keyspace.LoadKeyspace, { name: 'two' })).keyspace === undefined);
   for (let i = 0; i < 700; i++) {

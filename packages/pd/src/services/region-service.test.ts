@@ -34,13 +34,13 @@ function openStream(f: Fixture) {
   return f.stream(PD.RegionHeartbeat);
 }
 
-/** A heartbeat that is answered (with an error) shows that those before it were handled. */
+/** An error response to an invalid heartbeat proves that all earlier heartbeats were handled. */
 async function sync(f: Fixture, stream: ReturnType<typeof openStream>): Promise<void> {
   const response = await stream.ask({ header: f.header, leader: { id: 1, storeId: 1 } });
   assert.match(response.header?.error?.message ?? '', /region is missing/);
 }
 
-test('regions: by key, before a key, by id; unknown is an answer without a region', async () => {
+test('regions: lookups by key, previous key and ID; an unknown region gives an empty response', async () => {
   const { f } = await threeRegions();
   const key = async (text: string) => (await f.call(PD.GetRegion, { regionKey: fromLatin1(text) })).region?.id;
   const previous = async (text: string) => (await f.call(PD.GetPrevRegion, { regionKey: fromLatin1(text) })).region?.id;
@@ -54,7 +54,7 @@ test('regions: by key, before a key, by id; unknown is an answer without a regio
   await f.close();
 });
 
-test('regions: scans with limits and ends, legacy lists filled alike', async () => {
+test('regions: scans respect limits and end keys, and fill the legacy lists', async () => {
   const { f } = await threeRegions();
   const scan = async (startKey: string, endKey = '', limit = 0) => {
     const response = await f.call(PD.ScanRegions, {
@@ -78,7 +78,7 @@ test('regions: scans with limits and ends, legacy lists filled alike', async () 
   await f.close();
 });
 
-test('regions: batch scans join ranges, name holes and refuse disorder', async () => {
+test('regions: batch scans join ranges, report holes and reject unordered ranges', async () => {
   const { f, stream } = await threeRegions();
   const scan = async (ranges: [string, string][], containAllKeyRange = false, limit = 0) => {
     const wanted = ranges.map(([start, end]) => ({ startKey: fromLatin1(start), endKey: fromLatin1(end) }));
@@ -113,7 +113,7 @@ test('regions: batch scans join ranges, name holes and refuse disorder', async (
   await f.close();
 });
 
-test('regions: one query stream answers keys, previous keys and ids', async () => {
+test('regions: one query stream looks up keys, previous keys and IDs', async () => {
   const { f } = await threeRegions();
   const stream = f.stream(PD.QueryRegion);
   const response = await stream.ask({
@@ -133,7 +133,7 @@ test('regions: one query stream answers keys, previous keys and ids', async () =
   await f.close();
 });
 
-test('heartbeats: wrong ones are answered with an error and ignored, a stranger ends the stream', async () => {
+test('heartbeats: invalid ones get an error and are ignored, and an unknown store closes the stream', async () => {
   const { f, stream } = await threeRegions();
   const refused = async (request: pdpb.RegionHeartbeatRequestInit, message: RegExp) => {
     const response = await stream.ask(request);
@@ -152,7 +152,7 @@ test('heartbeats: wrong ones are answered with an error and ignored, a stranger 
   await f.close();
 });
 
-test('heartbeats: what they say of a region is shown, down and pending peers too', async () => {
+test('heartbeats: the reported region state is visible, including down and pending peers', async () => {
   const { f, stream } = await threeRegions();
   const meta = {
     ...region(4, 'g', 'p', 2),
@@ -179,7 +179,7 @@ test('heartbeats: what they say of a region is shown, down and pending peers too
   await f.close();
 });
 
-test('heartbeats: regions and who led them are there after a restart and a power cut', async () => {
+test('heartbeats: regions and their leaders survive a restart and a power loss', async () => {
   const { f } = await threeRegions();
   // Regions are stored after a second.
   await f.pass(1000);
@@ -234,7 +234,7 @@ test('splits: ids for every part, checked against the epoch', async () => {
   await f.close();
 });
 
-test('splits: a report makes the parts known at once, and a late one takes nothing back', async () => {
+test('splits: a report registers the new regions immediately, and a late report reverts nothing', async () => {
   const { f, stream } = await threeRegions();
   const parts = [region(8, 'g', 'k', 3), region(4, 'k', 'p', 3)];
   const report = await f.call(PD.ReportBatchSplit, { regions: parts });
@@ -248,7 +248,7 @@ test('splits: a report makes the parts known at once, and a late one takes nothi
   await f.close();
 });
 
-test('splits: asked for by a client, done by the leader, counted by boundaries', async () => {
+test('splits: a client request is executed by the region leader, and progress counts boundaries', async () => {
   const { f, stream } = await threeRegions();
   const asked = f.call(PD.SplitRegions, { splitKeys: ['c', 'h'].map(fromLatin1), retryLimit: 1 });
   const orders = [await stream.next(), await stream.next()];
@@ -259,7 +259,7 @@ test('splits: asked for by a client, done by the leader, counted by boundaries',
       [4, pdpb.CheckPolicy.USEKEY, 40],
     ],
   );
-  // Only one leader obeys.
+  // Only one leader executes the split.
   stream.send(beat(f, region(8, '', 'c', 3)));
   stream.send(beat(f, region(2, 'c', 'g', 3)));
   await sync(f, stream);
@@ -276,7 +276,7 @@ test('splits: asked for by a client, done by the leader, counted by boundaries',
   await f.close();
 });
 
-test('scatter: on one store every region lies well; unknown ones fail; a region without a full set of replicas waits', async () => {
+test('scatter: succeeds on one store, fails for unknown regions, and waits for under-replicated regions', async () => {
   const { f } = await threeRegions();
   assert.equal((await f.call(PD.GetOperator, { regionId: 2 })).header?.error?.type, ErrorType.REGION_NOT_FOUND);
   await f.call(PD.StoreHeartbeat, { stats: { storeId: 1 } });
@@ -291,7 +291,7 @@ test('scatter: on one store every region lies well; unknown ones fail; a region 
   await f.close();
 });
 
-test('buckets: reported by stream, shown when asked for', async () => {
+test('buckets: are reported over a stream and returned on request', async () => {
   const { f } = await threeRegions();
   const stream = f.stream(PD.ReportBuckets);
   stream.send({ header: f.header, buckets: { regionId: 4, version: 2, keys: ['g', 'i', 'p'].map(fromLatin1) } });
@@ -304,13 +304,13 @@ test('buckets: reported by stream, shown when asked for', async () => {
   await f.close();
 });
 
-test('regions: a merged region takes the place of both; what its parts still say is stale; a restart knows it', async () => {
+test('regions: a merged region replaces both sources, makes their heartbeats stale, and survives a restart', async () => {
   const { f, stream } = await threeRegions();
   const source = (version: number, confVer: number) => ({
     ...region(4, 'g', 'p', version),
     regionEpoch: { version, confVer },
   });
-  // Prepared, taken back, prepared again.
+  // The merge is prepared, rolled back, and prepared again.
   stream.send(beat(f, source(3, 2)));
   stream.send(beat(f, source(4, 2)));
   stream.send(beat(f, source(5, 3)));
@@ -339,7 +339,7 @@ test('regions: a merged region takes the place of both; what its parts still say
   await f.close();
 });
 
-test('regions: a leader that has not measured its region leaves its size as it was', async () => {
+test('regions: a heartbeat without a size keeps the previous size', async () => {
   const { f, stream } = await threeRegions();
   const size = async (id: number) => {
     const { approximate_size: mib, approximate_keys: keys } = (await f.http(`/pd/api/v1/region/id/${id}`)).json as {

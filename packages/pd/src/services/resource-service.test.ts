@@ -6,11 +6,13 @@ import { Fixture } from '../testing/fixture.ts';
 const { ResourceManager } = resource;
 const RATE = { fillRate: 100, burstLimit: 500 };
 const BATCH: resource.ResourceGroupInit = {
-  name: 'batch', mode: resource.GroupMode.RUMode, priority: 4,
+  name: 'batch',
+  mode: resource.GroupMode.RUMode,
+  priority: 4,
   rUSettings: { rU: { settings: RATE } },
 };
 
-test('resource groups: made, changed, listed with the default one, kept over a restart, removed', async () => {
+test('resource groups: can be created, changed, listed with the default group and removed, and survive a restart', async () => {
   const f = await Fixture.bootstrapped();
   const names = async () => (await f.raw(ResourceManager.ListResourceGroups, {})).groups.map(({ name }) => name);
   assert.deepEqual(await names(), ['default']);
@@ -28,10 +30,12 @@ test('resource groups: made, changed, listed with the default one, kept over a r
   await f.close();
 });
 
-test('resource groups: clients fetch units, and what they used is counted; the same over HTTP', async () => {
+test('resource groups: clients acquire request units and their consumption is counted, also over HTTP', async () => {
   const f = await Fixture.bootstrapped();
   const { status } = await f.http('/resource-manager/api/v1/config/group', 'POST', {
-    name: 'batch', mode: 1, priority: 4,
+    name: 'batch',
+    mode: 1,
+    priority: 4,
     r_u_settings: { r_u: { settings: { fill_rate: 100, burst_limit: 500 } } },
   });
   assert.equal(status, 200);
@@ -42,7 +46,8 @@ test('resource groups: clients fetch units, and what they used is counted; the s
   const used = { rRU: 7, readBytes: 4096 };
   const stream = f.stream(ResourceManager.AcquireTokenBuckets);
   const { responses } = await stream.ask({
-    targetRequestPeriodMs: 5000, clientUniqueId: 1n,
+    targetRequestPeriodMs: 5000,
+    clientUniqueId: 1n,
     requests: [
       { resourceGroupName: 'batch', request, consumptionSinceLastRequest: used },
       { resourceGroupName: 'none', request },

@@ -13,7 +13,7 @@ async function join(f: Fixture, id: number): Promise<void> {
   await f.call(PD.StoreHeartbeat, { stats: { storeId: id, capacity: 2 ** 40, available: 2 ** 39 } });
 }
 
-test('scheduling: the first region gets its second and third replica by orders on the heartbeat stream', async () => {
+test('scheduling: the first region gets its second and third replica through the heartbeat stream', async () => {
   const f = await Fixture.bootstrapped();
   await f.call(PD.StoreHeartbeat, { stats: { storeId: 1, capacity: 2 ** 40, available: 2 ** 39 } });
   await join(f, 2);
@@ -74,7 +74,7 @@ test('scheduling: the first region gets its second and third replica by orders o
   await f.close();
 });
 
-test('scheduling: a store that joins gets its replica at once, not when all stores are looked at again', async () => {
+test('scheduling: a new store gets its replica immediately, without waiting for the next check of all stores', async () => {
   const f = await Fixture.bootstrapped();
   await f.call(PD.StoreHeartbeat, { stats: { storeId: 1, capacity: 2 ** 40, available: 2 ** 39 } });
   await f.call(PD.AllocID, {});
@@ -83,7 +83,7 @@ test('scheduling: a store that joins gets its replica at once, not when all stor
   const region = { ...REGION, regionEpoch: { version: 1, confVer: 1 }, peers: [leader] };
   stream.send({ header: f.header, region, leader, term: 6, approximateSize: 1 });
   const orders = () => stream.received.filter(({ regionId }) => regionId !== 0);
-  // The states were looked at a moment ago.
+  // The store states have just been checked.
   for (let i = 0; i < 105; i++) await f.pass(10);
   assert.deepEqual(orders(), []);
   await join(f, 2);
@@ -95,7 +95,7 @@ test('scheduling: a store that joins gets its replica at once, not when all stor
   await f.close();
 });
 
-test('scheduling: small neighbours are merged by order, but not while they may be split, and not soon after', async () => {
+test('scheduling: small adjacent regions are merged, but not during or soon after a split', async () => {
   const f = await Fixture.bootstrapped({
     'schedule.merge-schedule-limit': 8,
     'schedule.split-merge-interval': 60_000,
@@ -125,11 +125,11 @@ test('scheduling: small neighbours are merged by order, but not while they may b
   // Keep-alives name no region.
   const orders = () => stream.received.filter(({ regionId }) => regionId !== 0);
   assert.deepEqual(orders(), [], 'PD has just started');
-  // Marks both the region and what it gives away.
+  // This marks both the region and the new region that is split from it.
   const ids = await f.call(PD.AskBatchSplit, { region: first, splitCount: 1 });
   assert.equal(ids.ids.length, 1);
   await live(40_000);
-  // Region 2 is left alone, so region 4 goes to the large one.
+  // Region 2 is excluded, so region 4 is merged into the large region.
   const [order] = orders();
   assert.deepEqual([order?.regionId, order?.merge?.target?.id, order?.regionEpoch?.version], [4, 5, 2]);
   assert.ok(second !== undefined && third !== undefined);

@@ -7,7 +7,7 @@ import { composeTs } from './tso-service.ts';
 
 const { PD } = pdpb;
 
-test('tso service: answers in order, the logical part is the last of the batch', async () => {
+test('tso service: responds in order with the last logical value of each batch', async () => {
   const f = await Fixture.start();
   const stream = f.stream(PD.Tso);
   for (const count of [1, 100, 1]) stream.send({ header: f.header, count });
@@ -27,7 +27,7 @@ test('tso service: answers in order, the logical part is the last of the batch',
   await f.close();
 });
 
-test('tso service: a stream for one request, closed at once, gets its answer', async () => {
+test('tso service: a stream that is half-closed after one request gets its response', async () => {
   const f = await Fixture.start();
   const stream = f.stream(PD.Tso);
   stream.send({ header: f.header, count: 1, dcLocation: 'global' });
@@ -37,7 +37,7 @@ test('tso service: a stream for one request, closed at once, gets its answer', a
   await f.close();
 });
 
-test('tso service: strictly increasing over restarts, power cuts and a clock that steps back', async () => {
+test('tso service: timestamps strictly increase across restarts, power losses and backward clock steps', async () => {
   const f = await Fixture.start();
   let last = 0n;
   const take = async (): Promise<void> => {
@@ -58,7 +58,7 @@ test('tso service: strictly increasing over restarts, power cuts and a clock tha
   await f.close();
 });
 
-test('tso service: no timestamps for a count of zero or an unknown place', async () => {
+test('tso service: rejects a count of zero and an unknown dc_location', async () => {
   const f = await Fixture.start();
   for (const [request, message] of [
     [{ count: 0 }, /count should be positive/],
@@ -74,7 +74,7 @@ test('tso service: no timestamps for a count of zero or an unknown place', async
   await f.close();
 });
 
-test('tso service: external timestamps only grow and stay behind the present', async () => {
+test('tso service: external timestamps only increase and never pass the current timestamp', async () => {
   const f = await Fixture.start();
   const set = async (timestamp: bigint) =>
     (await f.call(PD.SetExternalTimestamp, { timestamp })).header?.error?.message;

@@ -16,7 +16,7 @@ import {
   storedEntry,
 } from './journal-format.ts';
 
-/** Makes the checksum of the frame at `offset` right again, when its length is one. */
+/** Recomputes the checksum of the frame at `offset`, if its length is valid. */
 function seal(bytes: Buffer, offset: number): void {
   const end = offset + FRAME_HEADER_BYTES + bytes.readUInt32LE(offset + 4);
   if (end > bytes.length) return;
@@ -24,7 +24,7 @@ function seal(bytes: Buffer, offset: number): void {
   bytes.writeUInt32LE(crc32c(bytes, offset + FRAME_HEADER_BYTES, end, body), offset + 20);
 }
 
-test('journal format: hostile bytes behind right checksums give no frame, or entries that lie within it', () => {
+test('journal format: malformed bytes with valid checksums yield no frame, or entries within its bounds', () => {
   const random = new Prng(4);
   const hardState = new HardState();
   for (let round = 0; round < 3000; round++) {
@@ -52,7 +52,7 @@ test('journal format: hostile bytes behind right checksums give no frame, or ent
   }
 });
 
-test('journal format: a snapshot with a flipped bit, cut or random is refused by its name', () => {
+test('journal format: a bit-flipped, truncated or random snapshot is rejected with its file name', () => {
   const random = new Prng(9);
   const content = random.fill(new Uint8Array(100));
   const confState = new ConfState();

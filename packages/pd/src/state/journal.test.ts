@@ -7,7 +7,7 @@ import { Journal } from './journal.ts';
 import { FRAME_HEADER_BYTES, JournalCorruptError, LOG_HEADER_BYTES, storedEntry } from './journal-format.ts';
 
 const LOG_FILE = 'd/0000000000000000.log';
-/** Header and first frame, which say whose log it is and how it voted. */
+/** The header and the first frame, which record the owner of the log and its vote. */
 const BEGUN_BYTES = LOG_HEADER_BYTES + FRAME_HEADER_BYTES + 24;
 const text = ({ data }: { readonly data: Uint8Array }): string => Buffer.from(data).toString();
 
@@ -57,7 +57,7 @@ async function openTexts(disk: MemoryDisk): Promise<string[]> {
   return recovered.entries.map(text);
 }
 
-/** A disk whose `d` holds one log file of these bytes. */
+/** Returns a disk whose directory `d` holds one log file with these bytes. */
 async function diskWith(bytes: Uint8Array): Promise<MemoryDisk> {
   const disk = new MemoryDisk();
   await disk.makeDirectory('d');
@@ -67,7 +67,7 @@ async function diskWith(bytes: Uint8Array): Promise<MemoryDisk> {
   return disk;
 }
 
-/** A log of three frames: its bytes, and after which length how many commands are acknowledged. */
+/** Returns a log with three frames, and the number of acknowledged commands at each frame boundary. */
 async function sample(): Promise<{ bytes: Uint8Array; acknowledged: [length: number, commands: string[]][] }> {
   const disk = new MemoryDisk();
   const writer = await Writer.open(disk);
@@ -82,7 +82,7 @@ async function sample(): Promise<{ bytes: Uint8Array; acknowledged: [length: num
   return { bytes: await disk.readFile(LOG_FILE), acknowledged };
 }
 
-test('journal: what a start found in the page cache after a kill survives the power cut that follows', async () => {
+test('journal: data recovered from the page cache after a kill survives a later power loss', async () => {
   const { bytes, acknowledged } = await sample();
   // Nothing in the directory is synced: neither the frames nor the name.
   const disk = await diskWith(bytes);
@@ -92,13 +92,13 @@ test('journal: what a start found in the page cache after a kill survives the po
   assert.deepEqual(await openTexts(disk.afterCrash()), found);
 });
 
-test('journal: cut at any byte, every acknowledged command is back and no half one', async () => {
+test('journal: truncation at any byte recovers every acknowledged command and no partial one', async () => {
   const { bytes, acknowledged } = await sample();
   for (let length = 0; length <= bytes.length; length++) {
     const wanted = acknowledged.findLast(([end]) => end <= length)?.[1] ?? [];
     const disk = await diskWith(bytes.subarray(0, length));
     assert.deepEqual(await openTexts(disk), wanted, `cut at ${length}`);
-    // And the journal goes on from there.
+    // The journal accepts further appends.
     const writer = await Writer.open(disk);
     await writer.append(['after']);
     await writer.journal.close();
@@ -151,12 +151,12 @@ test('journal: a snapshot replaces the files before it', async () => {
   );
 });
 
-test('journal: later entries replace those at their place, also in the file before', async () => {
+test('journal: later entries replace those at the same index, also in the previous file', async () => {
   const disk = new MemoryDisk();
   const { journal } = await Writer.open(disk);
   const entry = (index: number, term: number) => storedEntry(index, term, 0, utf8(`${index} of ${term}`));
   await journal.append(hardState(1), [entry(1, 1), entry(2, 1), entry(3, 1)]);
-  // A snapshot at 1 is about to be written; the file for what follows it begins with the entries behind.
+  // A snapshot at index 1 is about to be written. The new log file starts with the entries after it.
   await journal.startFile(1, hardState(1), [entry(2, 1), entry(3, 1)]);
   await journal.append(hardState(2), [entry(2, 2)]);
   await journal.append(hardState(3), []);
@@ -166,7 +166,7 @@ test('journal: later entries replace those at their place, also in the file befo
   assert.equal(recovered.hardState?.term, 3);
 });
 
-test('journal: a member that gets the state of its leader keeps its vote, wherever the power goes', async () => {
+test('journal: installing a snapshot preserves the vote despite a power loss at any point', async () => {
   for (let crashAt = 1; ; crashAt++) {
     let operations = Number.NEGATIVE_INFINITY;
     const disk = new MemoryDisk({
@@ -188,7 +188,7 @@ test('journal: a member that gets the state of its leader keeps its vote, wherev
   }
 });
 
-test('journal: a damaged snapshot or a missing file in between stops PD', async () => {
+test('journal: a corrupt snapshot or a missing log file stops PD', async () => {
   const build = async (): Promise<MemoryDisk> => {
     const disk = new MemoryDisk();
     const writer = await Writer.open(disk);

@@ -83,7 +83,10 @@ async function startSingleMember(journal: Journal, recovered: Recovered, foundin
   const self = state.members.get(memberId);
   const [member] = founding.members;
   if (self === undefined && member === undefined) {
-    throw new TesseraError('PD:member:ErrForceNewCluster', 'cannot force a new cluster: this member has no cluster state; use a member that has data');
+    throw new TesseraError(
+      'PD:member:ErrForceNewCluster',
+      'cannot force a new cluster: this member has no cluster state; use a member that has data',
+    );
   }
   // Mark the other members as removed. Their logs have diverged, so they must not interfere if they come back.
   const others = state.members.all().map(idOf);
@@ -139,7 +142,10 @@ async function begin(
   snapshot?: StoredSnapshot,
 ): Promise<void> {
   if (await journal.begin(memberId, hardState, snapshot)) return;
-  throw new TesseraError('PD:storage:ErrDiskFull', 'no space left on the disk to initialize the PD journal: free some disk space');
+  throw new TesseraError(
+    'PD:storage:ErrDiskFull',
+    'no space left on the disk to initialize the PD journal: free some disk space',
+  );
 }
 
 function recordOf(member: pdpb.MemberInit): MemberRecord {

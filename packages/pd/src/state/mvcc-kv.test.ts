@@ -75,7 +75,7 @@ function compactAt(kv: MvccKv, model: Model, at: number): void {
   model.compactRevision = revision;
 }
 
-test('mvcc: every readable revision reads as the model, through compactions and a restore', () => {
+test('mvcc: every readable revision matches the model, across compactions and a restore', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), key, key, (steps, from, to) => {
       const kv = new MvccKv();
@@ -110,7 +110,7 @@ test('mvcc: every readable revision reads as the model, through compactions and 
   );
 });
 
-test('mvcc: events replayed from any kept revision rebuild the present', () => {
+test('mvcc: replaying events from any retained revision rebuilds the current state', () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 40 }), (steps) => {
       const kv = new MvccKv();
@@ -127,7 +127,7 @@ test('mvcc: events replayed from any kept revision rebuild the present', () => {
         const state = new Map(model.snapshots[start]);
         for (const event of kv.events(start + 1)) {
           const before = state.get(event.key);
-          // Compaction may have dropped what was there before, never invented it.
+          // Compaction may drop a previous version, but must never produce a wrong one.
           const previous = kv.previousOf(event);
           if (previous !== undefined) assert.deepEqual(previous, before);
           if (event.version === 0) state.delete(event.key);

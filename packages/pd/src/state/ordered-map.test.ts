@@ -9,7 +9,7 @@ const operation = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('delete' as const), key, value: fc.constant(0) }) },
 );
 
-test('ordered map: answers as a sorted list does, after any changes', () => {
+test('ordered map: behaves like a sorted list after any sequence of changes', () => {
   fc.assert(
     fc.property(fc.array(operation, { maxLength: 2500, size: 'max' }), key, key, (operations, a, b) => {
       const map = new OrderedMap<number>();

@@ -31,7 +31,7 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   }),
 );
 
-test('state: a snapshot at any point and the commands after it give the same state and the same answers', () => {
+test('state: a snapshot at any point plus the later commands gives the same state and results', () => {
   fc.assert(
     fc.property(fc.array(command, { maxLength: 40 }), fc.nat(40), (commands, at) => {
       const straight = new PdState();
@@ -48,7 +48,7 @@ test('state: a snapshot at any point and the commands after it give the same sta
   );
 });
 
-test('state: bytes that are no command or no snapshot are refused, never a crash', () => {
+test('state: invalid commands and snapshots are rejected without a crash', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       for (const decode of [() => PdState.decode(bytes), () => new PdState().apply(bytes)]) {
@@ -63,7 +63,7 @@ test('state: bytes that are no command or no snapshot are refused, never a crash
   );
 });
 
-test('state: real commands and snapshots with some bytes changed, behind checksums that are right, are refused or applied', () => {
+test('state: mutated commands and snapshots with valid checksums are either rejected or applied', () => {
   const [samples] = fc.sample(fc.array(command, { minLength: 60, maxLength: 60 }), { numRuns: 1, seed: 1 });
   const commands = (samples ?? assert.fail()).map(encodeCommand);
   const random = new Prng(1);

@@ -42,9 +42,6 @@ export const REFUSALS = {
   notLearner: refusal(Status.FAILED_PRECONDITION, 'can only promote a learner member'),
   notEnoughMembers: refusal(Status.FAILED_PRECONDITION, 're-configuration failed due to not enough started members'),
   noSuccessor: refusal(Status.FAILED_PRECONDITION, 'no other member can take over leadership now'),
-  noPeerUrl: refusal(
-    Status.FAILED_PRECONDITION,
-    'cannot add a member: this member failed to listen on its peer-urls',
-  ),
+  noPeerUrl: refusal(Status.FAILED_PRECONDITION, 'cannot add a member: this member failed to listen on its peer-urls'),
   unhealthy: refusal(Status.UNAVAILABLE, 'unhealthy cluster'),
 } as const;

@@ -62,7 +62,7 @@ test('log: a restart gives the same state, from the journal and from a snapshot'
 });
 
 test('log: a crash at any disk operation loses nothing acknowledged', async () => {
-  // What the state is after so many commands.
+  // The expected state after each number of commands.
   const states: string[] = [];
   const reference = await ReplicatedLog.open(options(new MemoryDisk()));
   const encoded = (log: ReplicatedLog): string => Buffer.from(log.state.encode()).toString('hex');
@@ -96,7 +96,7 @@ test('log: a crash at any disk operation loses nothing acknowledged', async () =
   }
 });
 
-test('log: proposals of one turn share a sync and are answered in order', async () => {
+test('log: proposals of one event-loop iteration share a sync and complete in order', async () => {
   let syncs = 0;
   const log = await ReplicatedLog.open(options(new MemoryDisk(), { onSync: () => syncs++ }));
   syncs = 0;
@@ -135,7 +135,7 @@ test('log: nothing is visible before it is durable', async () => {
   assert.notEqual(log.state.kv.get('k'), undefined);
 });
 
-test('log: a failed sync refuses what waits and all that follows, and tells the owner once', async () => {
+test('log: a failed sync rejects pending and later proposals, and notifies the owner once', async () => {
   let failing = false;
   const disk = new MemoryDisk({
     before: (operation) => {
@@ -155,7 +155,7 @@ test('log: a failed sync refuses what waits and all that follows, and tells the 
   await log.close();
 });
 
-test('log: refused commands leave the same state on replay', async () => {
+test('log: rejected commands leave the same state on replay', async () => {
   const disk = new MemoryDisk();
   const log = await ReplicatedLog.open(options(disk));
   assert.equal(await log.submit(put('a', '1', 99n)), REFUSALS.leaseNotFound);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ManualClock } from '@tessera/env/memory';
 import { Ticker } from './ticker.ts';
 
-test('ticker: who is heard again and again is waited for anew, in whole', () => {
+test('ticker: each message from the leader restarts the full timeout', () => {
   const clock = new ManualClock();
   const due: string[] = [];
   const ticker = new Ticker(clock, 100, 9, (ticks) => due.push(`${ticks} at ${clock.monotonicMs()}`));
@@ -17,7 +17,7 @@ test('ticker: who is heard again and again is waited for anew, in whole', () => 
   assert.deepEqual(due, ['9 at 2500']);
 });
 
-test('ticker: what is due sooner comes sooner, and nothing after the end', () => {
+test('ticker: an earlier deadline fires earlier, and nothing fires after stop', () => {
   const clock = new ManualClock();
   const due: number[] = [];
   const ticker = new Ticker(clock, 100, 9, (ticks) => due.push(ticks));

@@ -126,7 +126,7 @@ test('txn: reads see the writes before them in the same transaction, compares do
   assert.notEqual(state.kv.get('saw-old'), undefined);
 });
 
-test('txn: a refused operation leaves nothing of its transaction behind', () => {
+test('txn: a rejected operation leaves no effects of its transaction', () => {
   const state = stateWith();
   assert.equal(applyTxn(state, txn({ success: [put('a'), put('b', 'v', { lease: 7n })] })), REFUSALS.leaseNotFound);
   assert.equal(
@@ -156,7 +156,7 @@ const refused: [string, etcd.TxnRequestInit, unknown][] = [
   ['129 operations', { success: Array.from({ length: 129 }, (_, i) => put(`k${i}`)) }, REFUSALS.tooManyOps],
 ];
 for (const [name, request, wanted] of refused) {
-  test(`txn: ${name} is ${wanted === undefined ? 'accepted' : 'refused'}`, () => {
+  test(`txn: ${name} is ${wanted === undefined ? 'accepted' : 'rejected'}`, () => {
     assert.equal(checkTxn(txn(request)), wanted);
   });
 }

@@ -1,4 +1,4 @@
-/** Users at each of three members, whoever leads. */
+/** Authentication works on each of three members, leader or follower. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger, utf8 } from '@tessera/base';
@@ -13,7 +13,7 @@ import { Trio } from '../testing/trio.ts';
 const CLUSTER_TOKEN = 'c'.repeat(40);
 const V1 = '/pd/api/v1';
 
-test('users: every member lets in whom the others do, and passes on who asks', async (t) => {
+test('users: every member authenticates the same users and forwards the identity of the caller', async (t) => {
   const trio = new Trio();
   t.after(() => trio.close());
   for (const i of [0, 1, 2]) {
@@ -76,7 +76,7 @@ test('users: every member lets in whom the others do, and passes on who asks', a
     const header = { clusterId };
     assert.equal(await failure(client(i, reader).unary(pdpb.PD.GetMinTS, { header }, forwarded)), Status.OK);
     assert.equal(await failure(client(i, root).unary(UserList.Get, { header }, forwarded)), Status.PERMISSION_DENIED);
-    // Only a member of the cluster may speak for somebody else.
+    // Only a cluster member may act on behalf of another user.
     const asRoot = { metadata: new Map([['tessera-user', 'root']]) };
     assert.equal(await failure(client(i, reader).unary(KV.Range, { key }, asRoot)), Status.PERMISSION_DENIED);
   }

@@ -1,4 +1,4 @@
-/** Nothing that PD serves is without a rule. */
+/** Every RPC and route that PD serves has an authorization rule. */
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { PD_ROUTES, PD_RULES } from '@tessera/access';
