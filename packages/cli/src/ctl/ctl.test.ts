@@ -144,7 +144,7 @@ test('ctl operator: add, show, remove and history', async () => {
   );
   await fails(1, /already has an operator/, 'operator', 'add', 'add-learner', '2', '4');
   assert.match(await ok('operator', 'remove', '2'), /canceled/);
-  assert.match(await ok('operator', 'history', '--limit', '1'), /CANCEL.*cancelled by hand\n1 found/);
+  assert.match(await ok('operator', 'history', '--limit', '1'), /CANCEL.*cancelled manually\n1 found/);
   await fails(2, /specify either a region ID or --all/, 'operator', 'remove');
   await fails(1, /regions 2 and 2 are not adjacent/, 'operator', 'add', 'merge-region', '2', '2');
   await fails(1, /region 9 not found/, 'operator', 'add', 'merge-region', '2', '9');
@@ -172,7 +172,7 @@ test('ctl balance: grant, show and revoke', async () => {
   assert.match(await ok('balance', 'show'), /\norders +7480 +\(last\) +6 +600 s/);
   await fails(1, /moves_per_minute is not a number up to 600/, 'balance', 'grant', 'x', '--moves-per-minute', '601');
   assert.match(await ok('balance', 'revoke', 'orders'), /revoked/);
-  await fails(1, /no grant orders/, 'balance', 'revoke', 'orders');
+  await fails(1, /grant orders does not exist/, 'balance', 'revoke', 'orders');
 });
 
 test('ctl replication-mode: set and shown in words', async () => {

@@ -44,7 +44,7 @@ export function registerBalanceApi(router: Router, { storage }: PdContext): void
   router.on('DELETE', `${PATH}/{name}`, ({ params }) =>
     storage.change(async () => {
       const key = BALANCE_GRANTS + (params['name'] ?? '');
-      if (storage.get(key) === undefined) throw new HttpError(404, `there is no grant ${params['name']}`);
+      if (storage.get(key) === undefined) throw new HttpError(404, `grant ${params['name']} does not exist`);
       await storage.write([{ key, value: undefined }]);
       return 'revoked';
     }),

@@ -65,7 +65,7 @@ export function registerOperatorApi(router: Router, pd: PdContext): void {
   });
   router.on('DELETE', path, () => {
     needCluster(pd);
-    for (const { regionId } of operators.running()) operators.cancel(regionId, 'cancelled by hand');
+    for (const { regionId } of operators.running()) operators.cancel(regionId, 'cancelled manually');
     return 'All pending operators are canceled.';
   });
   router.on('GET', `${path}/records`, ({ query }) => {
@@ -85,7 +85,7 @@ export function registerOperatorApi(router: Router, pd: PdContext): void {
   router.on('DELETE', `${path}/{id}`, (request) => {
     needCluster(pd);
     const id = idParam(request);
-    if (!operators.cancel(id, 'cancelled by hand')) throw new HttpError(404, `operator of region ${id} not found`);
+    if (!operators.cancel(id, 'cancelled manually')) throw new HttpError(404, `operator of region ${id} not found`);
     return 'The pending operator is canceled.';
   });
   // A Tessera extension that explains the checkers' assessment of a region.
