@@ -225,7 +225,7 @@ export const MUTANTS: readonly Mutant[] = [
       onPeers((_, { merging, peers }) => {
         merging.sourceOf = (_target, { source }) => {
           const peer = must(peers.get(source?.id ?? 0), 'a source');
-          peer.region = source ?? peer.region;
+          peer.setRegion(source ?? peer.region);
           return peer;
         };
       }),
@@ -250,7 +250,7 @@ export const MUTANTS: readonly Mutant[] = [
         const check = merging.check.bind(merging);
         const seen = new WeakSet<object>();
         merging.check = (source) => {
-          if (seen.has(source)) source.mergeFailed = true;
+          if (seen.has(source) && source.merge !== undefined) source.failMerge();
           seen.add(source);
           check(source);
         };

@@ -198,15 +198,14 @@ export class RaftStore {
   // ---- the ready loop
 
   markDirty(peer: Peer): void {
-    if (peer.dirty || peer.destroyed) return;
-    peer.dirty = true;
+    if (!peer.enqueue()) return;
     this.#dirty.push(peer);
     this.schedule();
   }
 
   /** Wakes the peer for a new request and schedules it for the next iteration. */
   activate(peer: Peer, isRead = false): void {
-    peer.idleTicks = 0;
+    peer.resetIdleTicks();
     if (isRead) this.hibernation.wakeToRead(peer);
     else this.hibernation.wake(peer);
     this.markDirty(peer);
@@ -224,7 +223,7 @@ export class RaftStore {
     const appends: PendingAppend[] = [];
     const nowMs = this.nowMs();
     for (const peer of dirty) {
-      peer.dirty = false;
+      peer.dequeue();
       if (!peer.destroyed && !peer.installing) this.#runPeer(peer, nowMs, appends);
     }
     this.outbox.flush();
@@ -281,8 +280,8 @@ export class RaftStore {
 
   #append(peer: Peer, append: StorageAppend, appends: PendingAppend[]): void {
     peer.storage.append(append);
-    if (append.mustSync || peer.appendsUnderWay > 0) {
-      peer.appendsUnderWay++;
+    if (append.mustSync || peer.appending) {
+      peer.beginAppend();
       appends.push({ peer, append });
     } else this.#finishAppend(peer, append);
   }
@@ -294,7 +293,7 @@ export class RaftStore {
       return;
     }
     for (const { peer, append } of appends) {
-      peer.appendsUnderWay--;
+      peer.finishAppend();
       if (!peer.destroyed) this.#finishAppend(peer, append);
     }
     this.schedule();

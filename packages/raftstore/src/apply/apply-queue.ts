@@ -91,7 +91,7 @@ export class ApplyQueue {
       store.gc.onWritten(peer, sequence);
       for (const proposal of peer.proposals.applied(nowMs)) store.observer.proposalApplied?.(proposal);
       peer.writers.applied(nowMs, peer.waitingWrites);
-      if (peer.waitsForWriters || peer.raft.hasReady()) store.markDirty(peer);
+      if (peer.batching.waitsForWriters || peer.raft.hasReady()) store.markDirty(peer);
     }
   }
 

@@ -103,8 +103,7 @@ export function applyEntries(peer: Peer, { entries }: StorageApply, from: number
     assert(entry.index === peer.applied + 1, 'entries are applied in the order of the log, each once');
     const error = applyOrHalt(peer, entry, target);
     if (error === 'wait' || error === 'halted') break;
-    peer.apply = { ...peer.apply, applied: entry.index };
-    peer.appliedTerm = entry.term;
+    peer.advanceApplied(entry.index, entry.term);
     target.onEntry(peer.region.id, entry);
     peer.onEntryApplied(entry.index, entry.term, error, target.answers);
     if (peer.destroyed) return at + 1;
@@ -198,8 +197,7 @@ function applyAdmin(
         compactIndex > peer.apply.truncatedIndex &&
         compactIndex <= peer.apply.applied
       ) {
-        peer.apply = { ...peer.apply, truncatedIndex: compactIndex, truncatedTerm: compactTerm };
-        peer.storage.truncate(compactIndex, compactTerm);
+        peer.truncateLog(compactIndex, compactTerm);
       }
       return undefined;
     }
@@ -298,7 +296,7 @@ function applyPrepareMerge(
   merge.minIndex = minIndex;
   merge.target = required(into, 'target');
   merge.commit = index;
-  peer.merge = merge;
+  peer.prepareMerge(merge);
   setRegion(peer, prepareMerge(peer.region), target);
   // The store that leads the target must learn that the merge is prepared.
   peer.raft.announceCommit();
@@ -332,7 +330,7 @@ function applyCommitMerge(
 function applyRollbackMerge(peer: Peer, sent: Region['regionEpoch'], target: ApplyTarget): RegionError | undefined {
   const { region, merge } = peer;
   if (merge === undefined || !sameEpoch(sent, region.regionEpoch)) return epochNotMatch(sent, region, [region]);
-  peer.merge = undefined;
+  peer.rollBackMerge();
   setRegion(peer, rollbackMerge(region), target);
   target.onRolledBack(peer);
   return undefined;
@@ -378,8 +376,7 @@ function changesOf(
 
 function setRegion(peer: Peer, region: Region, target: ApplyTarget): void {
   const before = peer.region;
-  peer.region = region;
-  if (before.regionEpoch?.version !== region.regionEpoch?.version) peer.buckets = undefined;
+  peer.setRegion(region);
   const state = peer.merge === undefined ? PeerState.Normal : PeerState.Merging;
   putRegionState(target.batch, region, state, peer.logEpoch, peer.merge);
   target.onRegion(peer, before);

@@ -6,7 +6,8 @@
 import type { ChangeListener } from '../ports.ts';
 
 interface Followed {
-  changes: ChangeListener | undefined;
+  readonly changes: ChangeListener | undefined;
+  setChangeListener(listener: ChangeListener | undefined): void;
 }
 
 class Listeners implements ChangeListener {
@@ -37,7 +38,7 @@ function listenersOf({ changes }: Followed): readonly ChangeListener[] {
 }
 
 function setListeners(peer: Followed, all: readonly ChangeListener[]): void {
-  peer.changes = all.length === 0 ? undefined : new Listeners(peer, all);
+  peer.setChangeListener(all.length === 0 ? undefined : new Listeners(peer, all));
 }
 
 /** The listener receives every entry from the next one on, until `stopListening`. */

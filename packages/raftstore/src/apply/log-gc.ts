@@ -46,7 +46,7 @@ export class LogGc {
 
   /** Called when the peer's batch, which may contain a truncation, has been written to the engine at `sequence`. */
   onWritten(peer: Peer, sequence: number): void {
-    if (this.#truncated.delete(peer)) peer.cuts.push({ sequence, index: peer.apply.truncatedIndex });
+    if (this.#truncated.delete(peer)) peer.compactLogAfter(sequence);
     this.#store.raftLog.release(peer.region.id, peer.isLeader ? neededByNobody(peer) : peer.applied);
   }
 
@@ -56,9 +56,7 @@ export class LogGc {
     const mayCut = !pause.active;
     for (const peer of peers.values()) {
       if (peer.installing) continue;
-      while (peer.cuts[0] !== undefined && peer.cuts[0].sequence <= engine.persistedSequence) {
-        peer.storage.dropCompacted((peer.cuts.shift() as Peer['cuts'][number]).index);
-      }
+      peer.compactLog(engine.persistedSequence);
       const isFree = peer.isLeader && !peer.merging && !peer.region.isInFlashback;
       if (mayCut && isFree && !this.#cutting.has(peer)) this.#propose(peer);
     }

@@ -8,7 +8,6 @@ import { DiskUsage } from '@tessera/proto/disk_usage';
 import type { Peer as MetaPeer } from '@tessera/proto/metapb';
 import { ExtraMessageType, type RaftMessage, RaftSnapshotData } from '@tessera/proto/raft_serverpb';
 import { type Message, MessageType } from '@tessera/raft';
-import { rests } from '../peer/hibernation.ts';
 import { EMPTY_APPLY_STATE } from '../peer/local-state.ts';
 import type { Peer } from '../peer/peer.ts';
 import { stepTransferHandshake } from '../propose/leader-transfer.ts';
@@ -98,7 +97,7 @@ function step(store: RaftStore, peer: Peer, envelope: RaftMessage): void {
     } else if (type === ExtraMessageType.MsgRefreshBuckets) {
       const { version = 0, keys = [] } = extraMsg.refreshBuckets ?? {};
       // Copy the keys, which are views into the message.
-      if (!peer.isLeader) peer.buckets = { version, keys: keys.map(copyBytes) };
+      if (!peer.isLeader) peer.setBuckets({ version, keys: keys.map(copyBytes) });
     } else store.hibernation.onExtra(peer, fromPeer, extraMsg, termOf(envelope));
     return;
   }
@@ -116,8 +115,8 @@ function step(store: RaftStore, peer: Peer, envelope: RaftMessage): void {
     return;
   }
   if (!isMember) remember(peer, fromPeer);
-  peer.silentTicks = 0;
-  if (rests(peer) && !letsSleep(peer, message)) store.hibernation.wake(peer, message.from === peer.raft.leader);
+  peer.onMessage();
+  if (peer.resting && !letsSleep(peer, message)) store.hibernation.wake(peer, message.from === peer.raft.leader);
   if (!peer.initialized && peer.storage.awaited.keeps(envelope, (key) => store.regions.find(key))) return;
   if (stepTransferHandshake(store, peer, message)) return;
   if (message.msgType === MessageType.MsgReadIndex && !checkLocks(store, peer, message)) return;
@@ -220,9 +219,7 @@ function offer(store: RaftStore, head: RaftMessage, receiver: SnapshotReceiver):
   if (verdict.kind !== 'step' || isBusy(store, verdict.peer) || verdict.peer.incoming !== undefined) return false;
   const replaces = store.merging.replacedBy(verdict.peer, receiver.region);
   if (replaces === undefined) return false;
-  for (const source of replaces) source.installing = true;
-  verdict.peer.replaces = replaces;
-  verdict.peer.incoming = receiver.region;
+  verdict.peer.offerSnapshot(receiver.region, replaces);
   store.regions.expect(receiver.region);
   store.snapshots.offer(receiver);
   step(store, verdict.peer, head);

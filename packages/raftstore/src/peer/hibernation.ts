@@ -128,7 +128,7 @@ export class Hibernation {
 
   #tickPeer(peer: Peer): void {
     const { config, outbox } = this.#store;
-    if (peer.dozesAt === peer.raft.lastIndex && this.#mayLeaderSleep(peer)) {
+    if (peer.onlyReading && this.#mayLeaderSleep(peer)) {
       this.#sleep(peer);
       return;
     }
@@ -142,10 +142,10 @@ export class Hibernation {
     const hasReady = peer.raft.hasReady();
     if (hasReady) this.#store.markDirty(peer);
     if (config.hibernateTicks === 0 || !peer.isLeader) return;
-    peer.idleTicks++;
+    const idleTicks = peer.countIdleTick();
     // A heartbeat in an earlier tick gave the followers the commit index, and they have applied up to it.
-    const isHurried = this.awake.size > config.awakePeersMax && peer.idleTicks >= config.heartbeatTicks && !hasReady;
-    if (isHurried || peer.idleTicks >= config.hibernateTicks) this.#ask(peer);
+    const isHurried = this.awake.size > config.awakePeersMax && idleTicks >= config.heartbeatTicks && !hasReady;
+    if (isHurried || idleTicks >= config.hibernateTicks) this.#ask(peer);
   }
 
   /**
@@ -224,7 +224,7 @@ export class Hibernation {
 
   #ask(peer: Peer): void {
     // If the region cannot hibernate now, retry after another idle period.
-    peer.idleTicks = 0;
+    peer.resetIdleTicks();
     if (!this.#mayLeaderSleep(peer)) return;
     const { term } = peer;
     const index = peer.raft.lastIndex;
@@ -245,8 +245,7 @@ export class Hibernation {
   #sleep(peer: Peer): void {
     this.#questions.delete(peer);
     this.awake.delete(peer);
-    peer.asleep = true;
-    peer.dozesAt = 0;
+    peer.hibernate();
     this.sleeps++;
   }
 
@@ -259,8 +258,10 @@ export class Hibernation {
 
   /** Wakes a region that has work to do. `byLeader` means that its leader is known to be awake. */
   wake(peer: Peer, byLeader = false): void {
-    peer.dozesAt = 0;
-    if (!peer.asleep) return;
+    if (!peer.asleep) {
+      peer.wake();
+      return;
+    }
     const overdue = this.#isOverdue(peer);
     this.#rouse(peer, overdue);
     const { leader } = peer;
@@ -274,15 +275,15 @@ export class Hibernation {
    * hibernate again without a new request.
    */
   wakeToRead(peer: Peer): void {
-    const dozes = peer.isLeader && (peer.asleep ? !this.#queue.has(peer) : peer.dozesAt === peer.raft.lastIndex);
-    if (dozes && !peer.asleep) return;
+    const onlyReads = peer.isLeader && (peer.asleep ? !this.#queue.has(peer) : peer.onlyReading);
+    if (onlyReads && !peer.asleep) return;
     this.wake(peer);
-    if (dozes) peer.dozesAt = peer.raft.lastIndex;
+    if (onlyReads) peer.limitToReads();
   }
 
   #rouse(peer: Peer, overdue: boolean): void {
-    peer.asleep = false;
-    peer.idleTicks = 0;
+    peer.wake();
+    peer.resetIdleTicks();
     this.#queue.delete(peer);
     this.#leaderless.delete(peer);
     this.awake.add(peer);
@@ -353,7 +354,7 @@ export class Hibernation {
   /** Wakes the leaders whose members on the returning store have missed entries. */
   #onBack(storeId: number): void {
     for (const peer of this.#store.regions.peers) {
-      if (!rests(peer) || !peer.isLeader) continue;
+      if (!peer.resting || !peer.isLeader) continue;
       const member = peer.region.peers.find((one) => one.storeId === storeId);
       if (member !== undefined && !peer.raft.caughtUp(member.id)) this.#queue.add(peer);
     }
@@ -363,14 +364,9 @@ export class Hibernation {
   #onRestarted(storeId: number): void {
     for (const peer of this.#store.regions.peers) {
       if (peer.asleep && !peer.isLeader && peer.leader?.storeId === storeId) this.#leaderless.set(peer, peer.term);
-      else if (rests(peer) && peer.isLeader && has(peer.region, storeId)) this.#queue.add(peer);
+      else if (peer.resting && peer.isLeader && has(peer.region, storeId)) this.#queue.add(peer);
     }
   }
-}
-
-/** Whether the peer is hibernated, or awake only for reads. It replicates nothing until it is woken. */
-export function rests(peer: Peer): boolean {
-  return peer.asleep || peer.dozesAt !== 0;
 }
 
 function has(region: Region, storeId: number): boolean {

@@ -105,7 +105,7 @@ export class PeerLifecycle implements ApplyTarget {
   }
 
   onSplit(peer: Peer, created: readonly Region[]): void {
-    peer.siblings = created.map(({ id }) => id);
+    peer.setSiblings(created.map(({ id }) => id));
     const children: Peer[] = [];
     for (const region of created) {
       const self = must(
@@ -131,10 +131,10 @@ export class PeerLifecycle implements ApplyTarget {
       putRegionState(this.batch, region, PeerState.Normal, region.regionEpoch);
       putApplyState(this.batch, region.id, INITIAL_APPLY_STATE);
       const child = this.#store.createPeer(self.id, region, INITIAL_APPLY_STATE, early !== undefined);
-      child.siblings = [peer.region.id];
+      child.setSiblings([peer.region.id]);
       // The child must not write to its log before the split is durable. If a crash undid the split, no peer would
       // honor the votes and acknowledgements in that log.
-      child.installing = true;
+      child.awaitSplit();
       // Entries that were sent to an older peer of the region do not apply to this one.
       const append = early?.peerId === self.id ? early.storage.awaited.append : undefined;
       if (append !== undefined) child.raft.step(append);
@@ -151,7 +151,7 @@ export class PeerLifecycle implements ApplyTarget {
   /** Starts the new regions once the split is durable. */
   #begin(children: readonly Peer[], leads: boolean): void {
     for (const child of children) {
-      child.installing = false;
+      child.onSplitDurable();
       if (child.destroyed) continue;
       // When a split is replayed after a crash, the parent has no leader yet. A sole member can campaign regardless.
       if (leads || child.region.peers.length === 1) child.raft.campaign();
@@ -238,8 +238,8 @@ export class PeerLifecycle implements ApplyTarget {
   }
 
   forgetIncoming(peer: Peer): void {
-    peer.incoming = undefined;
     this.#thaw(peer);
+    peer.discardSnapshot();
     this.#store.regions.unexpect(peer.region.id);
     this.#store.snapshots.drop(peer.region.id);
   }
@@ -247,10 +247,9 @@ export class PeerLifecycle implements ApplyTarget {
   /** Unfreezes the sources that a discarded snapshot would have replaced. */
   #thaw(peer: Peer): void {
     for (const source of peer.replaces) {
-      source.installing = false;
+      source.unfreeze();
       this.#store.markDirty(source);
     }
-    peer.replaces = [];
   }
 
   // ---- destruction
@@ -290,7 +289,7 @@ export class PeerLifecycle implements ApplyTarget {
     this.#store.ending.add(id);
     putTombstone(this.batch, tombstone);
     if (peer.initialized && keepsData !== true) deleteData(this.batch, peer.region);
-    peer.destroyed = true;
+    peer.markDestroyed();
     this.answers.push(() => {
       peer.end(error ?? regionNotFound(id));
       this.#store.flushEngine(() => {

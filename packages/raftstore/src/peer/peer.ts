@@ -9,6 +9,9 @@
  *
  * The lease is not renewed while a split is in flight. The new regions may elect leaders on other stores before the
  * split is applied here, but not before an election timeout has passed.
+ *
+ * The peer owns its state. Other files read it through getters and change it through named transitions, which assert
+ * the state that they start from. "Peer states" in DESIGN.md draws the state machines.
  */
 import { assert } from '@tessera/base';
 import { RAFT_INIT_LOG_INDEX } from '@tessera/codec';
@@ -29,6 +32,7 @@ import { peerHalted, proposalRefused, raftstoreIsBusy, undetermined } from '../e
 import type { OtherStores } from '../messages/other-stores.ts';
 import type { ChangeListener } from '../ports.ts';
 import { CommandBuilder } from '../propose/command.ts';
+import type { BatchingState } from '../propose/proposal-batcher.ts';
 import { Proposal, Proposals } from '../propose/proposals.ts';
 import { WriterCount } from '../propose/writer-count.ts';
 import { isInitialized, peerById } from '../region/region.ts';
@@ -37,76 +41,77 @@ import { type Answer, PeerReads } from './peer-reads.ts';
 import { PeerStats } from './peer-stats.ts';
 import type { PeerStorage } from './peer-storage.ts';
 
+type Lifecycle =
+  | { readonly kind: 'running' }
+  /** Created by a split that is not durable yet. */
+  | { readonly kind: 'awaiting-split' }
+  /** A snapshot of `region` was offered to raft. Installing it will destroy the merge sources in `replaces`. */
+  | { readonly kind: 'snapshot-offered'; readonly region: Region; readonly replaces: readonly Peer[] }
+  /** Its data is being replaced by a snapshot. */
+  | { readonly kind: 'installing' }
+  /** A merge source that another peer's offered snapshot will replace. */
+  | { readonly kind: 'frozen' }
+  | { readonly kind: 'destroyed' };
+
+/** The peer's role as a merge source (`merging.ts`). */
+type MergePhase =
+  | { readonly kind: 'none' }
+  /** `doubts` holds, on a leader, the members whose stores have not merged the region and never will. */
+  | { readonly kind: 'prepared'; readonly state: MergeState; readonly doubts: Set<number> }
+  /** The merge is known to have failed, but RollbackMerge has not been applied yet. */
+  | { readonly kind: 'failed'; readonly state: MergeState };
+
+/** Whether the peer is ticked (`hibernation.ts`). */
+type Activity =
+  | { readonly kind: 'awake' }
+  | { readonly kind: 'hibernated' }
+  /** A leader that hibernated with its log at `lastIndex`, and is awake only for reads. */
+  | { readonly kind: 'reading'; readonly lastIndex: number };
+
+const RUNNING: Lifecycle = { kind: 'running' };
+const NO_MERGE: MergePhase = { kind: 'none' };
+const AWAKE: Activity = { kind: 'awake' };
+const HIBERNATED: Activity = { kind: 'hibernated' };
+
 export class Peer implements PeerState {
   readonly peerId: number;
   readonly storage: PeerStorage;
   readonly raft: Raft;
   readonly reads: PeerReads;
   readonly stats = new PeerStats();
-  readonly #config: RaftstoreConfig;
-  region: Region;
-  apply: ApplyState;
-  /** The term of the last applied entry. */
-  appliedTerm = 0;
-  /** Whether the peer is queued for the next iteration of the ready loop. */
-  dirty = false;
-  /** Whether its batched writes are waiting for a sync to finish, or for more writers (`proposal-batcher.ts`). */
-  waitsForSync = false;
-  waitsForWriters = false;
-  /** The arrival time of the oldest write that has not been proposed. */
-  unproposedSinceMs = 0;
   readonly writers = new WriterCount();
-  /** The number of appends that the raft log has not acknowledged yet. */
-  appendsUnderWay = 0;
-  /** Whether the peer is waiting for its initial data (a snapshot, or its part of a split) to become durable. */
-  installing = false;
-  destroyed = false;
-  /**
-   * Whether unsafe recovery forces this peer to lead without its failed members (`recovery.ts`). It serves no requests
-   * until the remaining members form a quorum.
-   */
-  forced = false;
-  /**
-   * Set when the peer cannot apply the entry at `index` (`UnknownEntryError`), and therefore no later entry. It still
-   * votes and stores the log, but never leads or serves reads. It resumes after a snapshot that covers the entry, or
-   * after a restart with a version that can apply it.
-   */
-  halted: { readonly index: number; readonly reason: string } | undefined;
-  /** The region's epoch at the start of this peer's log. */
-  logEpoch: RegionEpoch | undefined;
-  /** Set while the region is being merged into another (`merging.ts`). The peer accepts no commands meanwhile. */
-  merge: MergeState | undefined;
-  /** The merge target as it was before the merge, once another store or the target's log has confirmed the merge. */
-  mergedInto: Region | undefined;
-  /** Whether the prepared merge is known to have failed. */
-  mergeFailed = false;
-  /** On a leader: the members whose stores have not merged the region and never will. */
-  readonly mergeDoubts = new Set<number>();
-  /** The index of the last snapshot sent in the current term. That snapshot may still be in flight. */
-  sentSnapshotIndex = 0;
-  /** The merge sources that the accepted snapshot replaces. They are frozen until it is installed. */
-  replaces: readonly Peer[] = [];
-  /** Whether the peer is hibernated and therefore not ticked (`hibernation.ts`). */
-  asleep = false;
-  /** On a leader: the number of ticks since the last request. */
-  idleTicks = 0;
-  /** The last index at which this leader hibernated, while only reads keep it awake. Otherwise 0. */
-  dozesAt = 0;
-  /** The region of a snapshot that has been accepted but not installed. */
-  incoming: Region | undefined;
-  leaderReported = 0;
-  /** The number of ticks since the last message from another peer. Always 0 on a leader. */
-  silentTicks = 0;
-  /** Receives the writes applied to the region. See `listenTo`. */
-  changes: ChangeListener | undefined;
-  /** The region's buckets (sub-ranges for parallel reads), if any. A follower receives them from the leader. */
-  buckets: BucketMetaInit | undefined;
-  /** The ids of the regions related to this one by the last split. EpochNotMatch errors include them. */
-  siblings: readonly number[] = [];
+  /** The proposal batcher's state for this peer. */
+  readonly batching: BatchingState = { waitsForSync: false, waitsForWriters: false };
   /** Senders that are not members yet because this peer has not applied the change that added them, by peer id. */
   readonly known = new Map<number, MetaPeer>();
+  readonly #config: RaftstoreConfig;
+
+  #lifecycle: Lifecycle = RUNNING;
+  #merge: MergePhase = NO_MERGE;
+  #activity: Activity = AWAKE;
+  // These three are independent of the states above. DESIGN.md explains why.
+  #halted: { readonly index: number; readonly reason: string } | undefined;
+  #forced = false;
+  #mergedInto: Region | undefined;
+
+  #region: Region;
+  #apply: ApplyState;
+  #appliedTerm = 0;
+  #logEpoch: RegionEpoch | undefined;
+  #siblings: readonly number[] = [];
+  #buckets: BucketMetaInit | undefined;
+  #changes: ChangeListener | undefined;
   /** Log compactions that wait until the engine has persisted `sequence`. */
-  cuts: { readonly sequence: number; readonly index: number }[] = [];
+  #compactions: { readonly sequence: number; readonly index: number }[] = [];
+
+  /** Whether the peer is queued for the next iteration of the ready loop. */
+  #dirty = false;
+  #appendsInFlight = 0;
+  #sentSnapshotIndex = 0;
+  #idleTicks = 0;
+  #silentTicks = 0;
+
+  #unproposedSinceMs = 0;
   readonly #builder = new CommandBuilder();
   #building: WriteListener[] = [];
   /** The epoch in which the batch in `#builder` was started. */
@@ -135,9 +140,9 @@ export class Peer implements PeerState {
     random: RaftConfig['random'],
   ) {
     this.peerId = options.peerId;
-    this.region = options.region;
-    this.logEpoch = options.region.regionEpoch;
-    this.apply = options.apply;
+    this.#region = options.region;
+    this.#logEpoch = options.region.regionEpoch;
+    this.#apply = options.apply;
     this.storage = options.storage;
     this.#config = config;
     this.#leaseMs = config.leaseMs;
@@ -161,10 +166,14 @@ export class Peer implements PeerState {
       maxPendingReads: config.pendingMax,
     });
     this.reads = new PeerReads(options, this.raft, config.pendingMax);
-    if (options.apply.applied === RAFT_INIT_LOG_INDEX) this.appliedTerm = options.apply.truncatedTerm;
+    if (options.apply.applied === RAFT_INIT_LOG_INDEX) this.#appliedTerm = options.apply.truncatedTerm;
   }
 
   // ---- state for request checks
+
+  get region(): Region {
+    return this.#region;
+  }
 
   get term(): number {
     return this.raft.term;
@@ -175,15 +184,15 @@ export class Peer implements PeerState {
   }
 
   get leader(): MetaPeer | undefined {
-    return peerById(this.region, this.raft.leader);
+    return peerById(this.#region, this.raft.leader);
   }
 
   get initialized(): boolean {
-    return isInitialized(this.region);
+    return isInitialized(this.#region);
   }
 
   get applied(): number {
-    return this.apply.applied;
+    return this.#apply.applied;
   }
 
   /** Whether the region has no request, entry or snapshot in flight. */
@@ -193,7 +202,7 @@ export class Peer implements PeerState {
       this.proposals.count === 0 &&
       this.#builder.empty &&
       this.reads.idle &&
-      this.appendsUnderWay === 0 &&
+      this.#appendsInFlight === 0 &&
       !this.installing &&
       this.incoming === undefined &&
       this.merge === undefined &&
@@ -213,7 +222,7 @@ export class Peer implements PeerState {
     return (
       nowMs < this.#leaseUntilMs &&
       raft.isLeader &&
-      this.appliedTerm === raft.term &&
+      this.#appliedTerm === raft.term &&
       raft.transferee === 0 &&
       !raft.leaseBroken
     );
@@ -229,15 +238,357 @@ export class Peer implements PeerState {
   keepTime(others: OtherStores): void {
     const { ticks, min, max } = electionTicksOf(
       this.#config,
-      others.electionMs(this.region, electionMsOf(this.#config)),
+      others.electionMs(this.#region, electionMsOf(this.#config)),
     );
     this.raft.setElectionTicks(ticks, min, max);
-    this.raft.setPatience(Math.ceil(others.patienceMs(this.region) / this.#config.tickMs));
-    this.#leaseMs = others.leaseMs(this.region, this.#config.leaseMs);
+    this.raft.setPatience(Math.ceil(others.patienceMs(this.#region) / this.#config.tickMs));
+    this.#leaseMs = others.leaseMs(this.#region, this.#config.leaseMs);
     this.reads.asksRelease1 = this.leader !== undefined && others.kindOf(this.leader.storeId) === 'release1';
   }
 
+  // ---- lifecycle
+
+  /**
+   * Whether the peer is paused until a snapshot or a split replaces or persists its data. It is neither ticked nor run
+   * by the ready loop, and serves no requests.
+   */
+  get installing(): boolean {
+    const { kind } = this.#lifecycle;
+    return kind === 'awaiting-split' || kind === 'installing' || kind === 'frozen';
+  }
+
+  get destroyed(): boolean {
+    return this.#lifecycle.kind === 'destroyed';
+  }
+
+  /** The region of a snapshot that has been offered to raft but not installed. */
+  get incoming(): Region | undefined {
+    return this.#lifecycle.kind === 'snapshot-offered' ? this.#lifecycle.region : undefined;
+  }
+
+  /** The merge sources that the offered snapshot replaces. They are frozen until it is installed or discarded. */
+  get replaces(): readonly Peer[] {
+    return this.#lifecycle.kind === 'snapshot-offered' ? this.#lifecycle.replaces : [];
+  }
+
+  /** A destroyed peer ignores transitions, because disk operations can finish after the store has closed it. */
+  #transition(from: Lifecycle['kind'], to: Lifecycle): void {
+    const { kind } = this.#lifecycle;
+    if (kind === 'destroyed') return;
+    assert(kind === from, `peer ${this.peerId} of region ${this.#region.id} cannot go from ${kind} to ${to.kind}`);
+    this.#lifecycle = to;
+  }
+
+  /** Pauses a new region of a split until the split is durable. */
+  awaitSplit(): void {
+    this.#transition('running', { kind: 'awaiting-split' });
+  }
+
+  onSplitDurable(): void {
+    this.#transition('awaiting-split', RUNNING);
+  }
+
+  /** Records a snapshot that is about to be offered to raft, and freezes the merge sources that it replaces. */
+  offerSnapshot(region: Region, replaces: readonly Peer[]): void {
+    this.#transition('running', { kind: 'snapshot-offered', region, replaces });
+    for (const source of replaces) source.#transition('running', { kind: 'frozen' });
+  }
+
+  /** Forgets the offered snapshot. The caller must first unfreeze the sources in `replaces`. */
+  discardSnapshot(): void {
+    this.#transition('snapshot-offered', RUNNING);
+  }
+
+  /** Resumes a merge source whose replacing snapshot was discarded. */
+  unfreeze(): void {
+    this.#transition('frozen', RUNNING);
+  }
+
+  /** Starts to install the offered snapshot. Returns the merge sources that the caller must destroy. */
+  beginInstall(): readonly Peer[] {
+    const { replaces } = this;
+    this.#transition('snapshot-offered', { kind: 'installing' });
+    return replaces;
+  }
+
+  /** At startup, continues an installation that a crash or a shutdown interrupted. */
+  resumeInstall(): void {
+    this.#transition('running', { kind: 'installing' });
+  }
+
+  /** Replaces the region and the apply state with those of the snapshot being installed, and resumes a halted peer. */
+  resetToSnapshot(region: Region, index: number, term: number): void {
+    assert(this.#lifecycle.kind === 'installing', 'a peer is reset only while it installs a snapshot');
+    this.#region = region;
+    this.#apply = { applied: index, truncatedIndex: index, truncatedTerm: term };
+    this.#appliedTerm = term;
+    this.#compactions = [];
+    this.#logEpoch = region.regionEpoch;
+    if (this.#halted === undefined) return;
+    this.#halted = undefined;
+    this.raft.resume();
+  }
+
+  finishInstall(): void {
+    this.#transition('installing', RUNNING);
+  }
+
+  /** Takes the peer out of service, from any state. `end` must follow, to fail its pending requests. */
+  markDestroyed(): void {
+    this.#lifecycle = { kind: 'destroyed' };
+  }
+
+  /**
+   * Set when the peer cannot apply the entry at `index` (`UnknownEntryError`), and therefore no later entry. It still
+   * votes and stores the log, but never leads or serves reads. It resumes after a snapshot that covers the entry, or
+   * after a restart with a version that can apply it.
+   */
+  get halted(): { readonly index: number; readonly reason: string } | undefined {
+    return this.#halted;
+  }
+
+  /**
+   * Whether unsafe recovery forces this peer to lead without its failed members (`recovery.ts`). It serves no requests
+   * until the remaining members form a quorum.
+   */
+  get forced(): boolean {
+    return this.#forced;
+  }
+
+  enterForceLeader(failedPeerIds: readonly number[]): void {
+    this.#forced = true;
+    this.raft.surviveWithout(failedPeerIds);
+  }
+
+  exitForceLeader(): void {
+    this.#forced = false;
+    if (!this.destroyed) this.raft.surviveWithout([]);
+  }
+
+  // ---- merge
+
+  /** Set from PrepareMerge until the merge is rolled back. The peer accepts no commands meanwhile. */
+  get merge(): MergeState | undefined {
+    return this.#merge.kind === 'none' ? undefined : this.#merge.state;
+  }
+
+  /** Whether the prepared merge is known to have failed. */
+  get mergeFailed(): boolean {
+    return this.#merge.kind === 'failed';
+  }
+
+  /** The merge target as it was before the merge, once another store or the target's log has confirmed the merge. */
+  get mergedInto(): Region | undefined {
+    return this.#mergedInto;
+  }
+
+  /** Called when PrepareMerge is applied, and at startup for a region that is stored as Merging. */
+  prepareMerge(state: MergeState): void {
+    assert(this.#merge.kind === 'none', 'a region is the source of one merge at a time');
+    this.#merge = { kind: 'prepared', state, doubts: new Set() };
+  }
+
+  /** Records a proof that the prepared merge has failed. A repeated proof changes nothing. */
+  failMerge(): void {
+    assert(this.#merge.kind !== 'none', 'only a prepared merge can fail');
+    this.#merge = { kind: 'failed', state: this.#merge.state };
+  }
+
+  /**
+   * Records that member `peerId` was not merged and never will be. The merge fails once this holds for all members.
+   * Returns true if this call made it fail.
+   */
+  doubtMerge(peerId: number): boolean {
+    if (this.#merge.kind !== 'prepared') return false;
+    const { doubts } = this.#merge;
+    doubts.add(peerId);
+    if (!this.#region.peers.every(({ id }) => doubts.has(id))) return false;
+    this.failMerge();
+    return true;
+  }
+
+  /** Called when RollbackMerge is applied, or when a snapshot of this region shows that it was. */
+  rollBackMerge(): void {
+    assert(this.#merge.kind !== 'none', 'only a prepared merge can be rolled back');
+    this.#merge = NO_MERGE;
+  }
+
+  /** Records that the region was merged into `target`. The first confirmation is kept. */
+  confirmMerge(target: Region): void {
+    this.#mergedInto ??= target;
+  }
+
+  // ---- hibernation
+
+  /** Whether the peer is hibernated and therefore not ticked. */
+  get asleep(): boolean {
+    return this.#activity.kind === 'hibernated';
+  }
+
+  /** Whether the peer is hibernated, or awake only for reads. It replicates nothing until it is woken. */
+  get resting(): boolean {
+    return this.#activity.kind !== 'awake';
+  }
+
+  /** Whether the peer was woken only for reads, and its log has not grown since. */
+  get onlyReading(): boolean {
+    return this.#activity.kind === 'reading' && this.#activity.lastIndex === this.raft.lastIndex;
+  }
+
+  hibernate(): void {
+    assert(!this.asleep, 'a hibernated peer cannot hibernate again');
+    this.#activity = HIBERNATED;
+  }
+
+  /** Makes the peer fully awake, from any state. */
+  wake(): void {
+    this.#activity = AWAKE;
+  }
+
+  /** Marks a leader that was just woken for reads, so that it can hibernate again without asking its followers. */
+  limitToReads(): void {
+    assert(this.#activity.kind === 'awake', 'a peer is woken before it is limited to reads');
+    this.#activity = { kind: 'reading', lastIndex: this.raft.lastIndex };
+  }
+
+  /** On a leader: counts a tick without a request, and returns the number of such ticks in a row. */
+  countIdleTick(): number {
+    return ++this.#idleTicks;
+  }
+
+  resetIdleTicks(): void {
+    this.#idleTicks = 0;
+  }
+
+  /** The number of ticks since the last message from another peer. Always 0 on a leader. */
+  get silentTicks(): number {
+    return this.#silentTicks;
+  }
+
+  onMessage(): void {
+    this.#silentTicks = 0;
+  }
+
+  // ---- the ready loop
+
+  /** Marks the peer as queued for the next iteration. Returns false if it is already queued, or destroyed. */
+  enqueue(): boolean {
+    if (this.#dirty || this.destroyed) return false;
+    this.#dirty = true;
+    return true;
+  }
+
+  dequeue(): void {
+    this.#dirty = false;
+  }
+
+  /** Whether the raft log has appends of this peer that it has not acknowledged yet. */
+  get appending(): boolean {
+    return this.#appendsInFlight > 0;
+  }
+
+  beginAppend(): void {
+    this.#appendsInFlight++;
+  }
+
+  finishAppend(): void {
+    this.#appendsInFlight--;
+  }
+
+  /** The index of the last snapshot sent in the current term. That snapshot may still be in flight. */
+  get sentSnapshotIndex(): number {
+    return this.#sentSnapshotIndex;
+  }
+
+  onSnapshotSent(index: number): void {
+    this.#sentSnapshotIndex = Math.max(this.#sentSnapshotIndex, index);
+  }
+
+  // ---- applied state
+
+  get apply(): ApplyState {
+    return this.#apply;
+  }
+
+  /** The term of the last applied entry. */
+  get appliedTerm(): number {
+    return this.#appliedTerm;
+  }
+
+  advanceApplied(index: number, term: number): void {
+    this.#apply = { ...this.#apply, applied: index };
+    this.#appliedTerm = term;
+  }
+
+  /** Applies a change of the region. Buckets are valid for one version only. */
+  setRegion(region: Region): void {
+    if (this.#region.regionEpoch?.version !== region.regionEpoch?.version) this.#buckets = undefined;
+    this.#region = region;
+  }
+
+  /** The region's epoch at the start of this peer's log. */
+  get logEpoch(): RegionEpoch | undefined {
+    return this.#logEpoch;
+  }
+
+  /** At startup, restores the stored `logEpoch`. */
+  restoreLogEpoch(epoch: RegionEpoch | undefined): void {
+    this.#logEpoch = epoch;
+  }
+
+  /** Applies CompactLog. The entries stay in the raft log until the engine has persisted their effects. */
+  truncateLog(index: number, term: number): void {
+    this.#apply = { ...this.#apply, truncatedIndex: index, truncatedTerm: term };
+    this.storage.truncate(index, term);
+  }
+
+  /** Schedules the truncated entries to be dropped once the engine has persisted `sequence`. */
+  compactLogAfter(sequence: number): void {
+    this.#compactions.push({ sequence, index: this.#apply.truncatedIndex });
+  }
+
+  /** Runs the scheduled log compactions that the engine's `persistedSequence` allows. */
+  compactLog(persistedSequence: number): void {
+    for (let next = this.#compactions[0]; next !== undefined; next = this.#compactions[0]) {
+      if (next.sequence > persistedSequence) return;
+      this.#compactions.shift();
+      this.storage.dropCompacted(next.index);
+    }
+  }
+
+  /** The ids of the regions related to this one by the last split. EpochNotMatch errors include them. */
+  get siblings(): readonly number[] {
+    return this.#siblings;
+  }
+
+  setSiblings(regionIds: readonly number[]): void {
+    this.#siblings = regionIds;
+  }
+
+  /** The region's buckets (sub-ranges for parallel reads), if any. A follower receives them from the leader. */
+  get buckets(): BucketMetaInit | undefined {
+    return this.#buckets;
+  }
+
+  setBuckets(buckets: BucketMetaInit | undefined): void {
+    this.#buckets = buckets;
+  }
+
+  /** Receives the writes applied to the region. Attach listeners with `listenTo`. */
+  get changes(): ChangeListener | undefined {
+    return this.#changes;
+  }
+
+  setChangeListener(listener: ChangeListener | undefined): void {
+    this.#changes = listener;
+  }
+
   // ---- writes
+
+  /** The arrival time of the oldest write that has not been proposed. */
+  get unproposedSinceMs(): number {
+    return this.#unproposedSinceMs;
+  }
 
   /** Whether a split, or a merge into this region, has been proposed and not yet applied. */
   get changingRange(): boolean {
@@ -274,10 +625,10 @@ export class Peer implements PeerState {
       return;
     }
     if (this.merging) {
-      listener.written(proposalInMergingMode(this.region.id));
+      listener.written(proposalInMergingMode(this.#region.id));
       return;
     }
-    const hasMoved = this.#buildingEpoch !== this.region.regionEpoch || this.#buildingTerm !== this.raft.term;
+    const hasMoved = this.#buildingEpoch !== this.#region.regionEpoch || this.#buildingTerm !== this.raft.term;
     // A range deletion gets its own entry. TiKV executes it immediately and writes the rest of the entry later,
     // regardless of their order in the entry.
     const { deletesRange } = batch;
@@ -285,12 +636,12 @@ export class Peer implements PeerState {
     const isFull = this.#builder.sizeBytes + batch.sizeBytes + 24 * batch.count > entryBytesMax;
     if (!this.#builder.empty && (hasMoved || isFull || deletesRange)) this.flush(nowMs);
     if (this.#builder.empty) {
-      this.#buildingEpoch = this.region.regionEpoch;
+      this.#buildingEpoch = this.#region.regionEpoch;
       this.#buildingTerm = this.raft.term;
-      this.unproposedSinceMs = nowMs;
+      this.#unproposedSinceMs = nowMs;
     }
     this.writers.arrived(nowMs);
-    this.#builder.add(this.region, batch);
+    this.#builder.add(this.#region, batch);
     this.#building.push(listener);
     if (deletesRange) this.flush(nowMs);
   }
@@ -360,7 +711,7 @@ export class Peer implements PeerState {
 
   /** Stops applying at `index`. After the engine batch is written, call `tellHalted` to fail the pending requests. */
   halt(index: number, reason: string): void {
-    this.halted = { index, reason };
+    this.#halted = { index, reason };
     this.raft.retire();
   }
 
@@ -373,15 +724,15 @@ export class Peer implements PeerState {
   tick(): void {
     this.storage.tick();
     this.raft.tick();
-    if (this.halted !== undefined) this.raft.requestSnapshot(this.leader !== undefined && !this.reads.asksRelease1);
-    this.silentTicks = this.raft.isLeader ? 0 : this.silentTicks + 1;
+    if (this.#halted !== undefined) this.raft.requestSnapshot(this.leader !== undefined && !this.reads.asksRelease1);
+    this.#silentTicks = this.raft.isLeader ? 0 : this.#silentTicks + 1;
     // A former leader that receives no messages cannot learn the outcome of its proposals. Their clients should retry
     // at the new leader instead of waiting for their deadlines.
-    if (this.silentTicks > 2 * this.#config.heartbeatTicks) {
+    if (this.#silentTicks > 2 * this.#config.heartbeatTicks) {
       this.abandon(Number.POSITIVE_INFINITY, 'the leader stepped down and cannot reach the other peers');
     }
     const timeoutTicks = 2 * this.raft.electionTicks;
-    if (this.reads.tick(this.silentTicks, timeoutTicks)) this.reads.fail(notLeader(this.region.id, this.leader));
+    if (this.reads.tick(this.#silentTicks, timeoutTicks)) this.reads.fail(notLeader(this.#region.id, this.leader));
   }
 
   onReadState(state: ReadState): void {
@@ -394,8 +745,8 @@ export class Peer implements PeerState {
     this.#leaseUntilMs = Number.NEGATIVE_INFINITY;
     this.#rangeIndex = 0;
     this.#prepareIndex = 0;
-    this.sentSnapshotIndex = 0;
-    if (!this.raft.isLeader) this.reads.fail(notLeader(this.region.id, this.leader));
+    this.#sentSnapshotIndex = 0;
+    if (!this.raft.isLeader) this.reads.fail(notLeader(this.#region.id, this.leader));
   }
 
   /** Fails the proposals up to `index` as undetermined, because this store cannot learn whether they took effect. */
@@ -407,7 +758,7 @@ export class Peer implements PeerState {
 
   /** Destroys the peer and fails all pending requests with `error`. */
   end(error: RegionError): void {
-    this.destroyed = true;
+    this.markDestroyed();
     this.abandon(Number.POSITIVE_INFINITY, error.message ?? 'the peer was destroyed');
     const building = this.#building;
     this.#building = [];

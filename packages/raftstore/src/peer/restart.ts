@@ -38,14 +38,14 @@ export async function restart(store: StartingStore): Promise<void> {
     }
     const self = must(peerOnStore(region, store.storeId), 'a region of this store has a peer on it');
     const peer = store.createPeer(self.id, region, apply);
-    peer.logEpoch = logEpoch;
+    peer.restoreLogEpoch(logEpoch);
     store.hibernation.defer(peer);
     if (state === PeerState.Merging) {
-      peer.merge = must(mergeState, 'a merging region has a merge state');
+      peer.prepareMerge(must(mergeState, 'a merging region has a merge state'));
       store.merging.prepared(peer);
     }
     if (state === PeerState.Applying) {
-      peer.installing = true;
+      peer.resumeInstall();
       resumeInstall(store, peer, must(found.get(region.id), 'an interrupted installation has its snapshot files'));
     } else campaignAlone(peer);
   }

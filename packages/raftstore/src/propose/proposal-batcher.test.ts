@@ -22,8 +22,7 @@ beforeEach(() => {
     unproposedWrites: 1,
     unproposedBytes: 100,
     hasProposals: false,
-    waitsForSync: false,
-    waitsForWriters: false,
+    batching: { waitsForSync: false, waitsForWriters: false },
     unproposedSinceMs: clock.monotonicMs(),
     writers: { concurrent: 0, present: 0, appliedAtMs: clock.monotonicMs(), returnMs: 1 },
   };
@@ -47,7 +46,7 @@ it('proposal batcher: with many writers, writes wait until nearly all have arriv
   assert.equal(isDue(), false);
   peer.unproposedWrites = 56;
   assert.equal(isDue(), true);
-  assert.equal(peer.waitsForWriters, false);
+  assert.equal(peer.batching.waitsForWriters, false);
   clock.advance(100);
   assert.deepEqual(dirty, []);
 });

@@ -26,6 +26,12 @@ const BATCH_BYTES_MAX = 256 * 1024;
  */
 const WAIT_MAX_MS = 8;
 
+/** What a peer's batched writes are waiting for. Only the batcher changes it. */
+export interface BatchingState {
+  waitsForSync: boolean;
+  waitsForWriters: boolean;
+}
+
 /** The parts of a peer that the batcher uses. */
 export interface BatchingPeer {
   /** The number and size of the writes that are not proposed yet, and the arrival time of the first. */
@@ -35,8 +41,7 @@ export interface BatchingPeer {
   readonly writers: Pick<WriterCount, 'concurrent' | 'present' | 'appliedAtMs' | 'returnMs'>;
   /** Whether the peer has proposals in flight. */
   readonly hasProposals: boolean;
-  waitsForSync: boolean;
-  waitsForWriters: boolean;
+  readonly batching: BatchingState;
 }
 
 interface Owner<P> {
@@ -57,7 +62,7 @@ export class ProposalBatcher<P extends BatchingPeer> {
     const waiting = this.#waitForWriters;
     this.#waitForWriters = [];
     for (const peer of waiting) {
-      peer.waitsForWriters = false;
+      peer.batching.waitsForWriters = false;
       this.#owner.markDirty(peer);
     }
   };
@@ -73,16 +78,16 @@ export class ProposalBatcher<P extends BatchingPeer> {
     const isDue =
       peer.unproposedBytes > BATCH_BYTES_MAX ||
       (hasFewWriters ? !this.#isHeldForSync(peer, isSyncing) : !this.#isHeldForWriters(peer, nowMs));
-    if (isDue && peer.waitsForWriters) this.#stopWaiting(peer);
+    if (isDue && peer.batching.waitsForWriters) this.#stopWaiting(peer);
     return isDue;
   }
 
   #isHeldForSync(peer: P, isSyncing: boolean): boolean {
-    if (!isSyncing || peer.waitsForSync) {
-      peer.waitsForSync = false;
+    if (!isSyncing || peer.batching.waitsForSync) {
+      peer.batching.waitsForSync = false;
       return false;
     }
-    peer.waitsForSync = true;
+    peer.batching.waitsForSync = true;
     this.#waitForSync.push(peer);
     return true;
   }
@@ -96,8 +101,8 @@ export class ProposalBatcher<P extends BatchingPeer> {
     // An entry in flight marks the peer dirty again when it is applied.
     const untilMs = peer.hasProposals ? lastMs : Math.min(lastMs, returnedMs);
     if (nowMs >= untilMs) return false;
-    if (!peer.waitsForWriters) {
-      peer.waitsForWriters = true;
+    if (!peer.batching.waitsForWriters) {
+      peer.batching.waitsForWriters = true;
       this.#waitForWriters.push(peer);
     }
     this.#arm(untilMs, nowMs);
@@ -112,7 +117,7 @@ export class ProposalBatcher<P extends BatchingPeer> {
   }
 
   #stopWaiting(peer: P): void {
-    peer.waitsForWriters = false;
+    peer.batching.waitsForWriters = false;
     this.#waitForWriters.splice(this.#waitForWriters.indexOf(peer), 1);
     if (this.#waitForWriters.length === 0) this.close();
   }

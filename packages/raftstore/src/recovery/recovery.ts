@@ -116,10 +116,8 @@ export class Recovery {
   /** Releases the force leaders. They need a quorum of all members again. */
   #release(): void {
     for (const peer of this.#forced) {
-      peer.forced = false;
-      if (peer.destroyed) continue;
-      peer.raft.surviveWithout([]);
-      this.#store.activate(peer);
+      peer.exitForceLeader();
+      if (!peer.destroyed) this.#store.activate(peer);
     }
     this.#forced.clear();
   }
@@ -141,9 +139,8 @@ export class Recovery {
         peer: peer.peerId,
         lost: lost.map(({ id }) => id),
       });
-      peer.forced = true;
       this.#forced.add(peer);
-      peer.raft.surviveWithout(lost.map(({ id }) => id));
+      peer.enterForceLeader(lost.map(({ id }) => id));
       this.#store.activate(peer);
       return false;
     };

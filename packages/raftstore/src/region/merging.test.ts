@@ -200,7 +200,7 @@ test('merge: is rejected while a snapshot in flight could leave a member without
   const lone = [1, 2, 3].find((id) => id !== stores.nodeOf(source).store.storeId) ?? 0;
   stores.cut.add(lone);
   await stores.put(source, [[utf8('000000'), utf8('x')]]);
-  source.sentSnapshotIndex = source.applied;
+  source.onSnapshotSent(source.applied);
   assert.match((await merge(stores, source))?.message ?? '', /lags behind by 1 entries/);
   stores.cut.clear();
   await stores.until(() => stores.node(lone).store.peers.get(1)?.applied === source.applied);
@@ -336,7 +336,7 @@ async function passBySnapshot(stores: TestStores, id: number, change: () => Prom
 test('merge: is rolled back if all targets passed the epoch by snapshot', async () => {
   const stores = await open(CUT_SOON);
   const { source, target } = await leaders(stores);
-  const goOn = hold(stores);
+  hold(stores);
   assert.equal(await merge(stores, source), undefined);
   await stores.until(() => everywhere(stores, (peers) => peers.get(1)?.merge !== undefined));
   const leads = stores.nodeOf(target).store.storeId;
@@ -347,9 +347,9 @@ test('merge: is rolled back if all targets passed the epoch by snapshot', async 
   });
   await passBySnapshot(stores, second, async () => {});
   await passBySnapshot(stores, leads, async () => {});
-  // The proof of failure was only in memory.
-  for (const { store } of stores.nodes.values()) must(store.peers.get(1), 'a source').mergeFailed = false;
-  goOn();
+  // The proof of failure was only in memory, so a restart loses it.
+  for (const id of [1, 2, 3]) await stores.restart(id);
+  assert.ok(everywhere(stores, (peers) => peers.get(1)?.merge !== undefined && peers.get(1)?.mergeFailed === false));
   await stores.until(() => everywhere(stores, (peers) => peers.get(1)?.merge === undefined));
   await stores.until(() => stores.leader(1) !== undefined);
   assert.equal(await stores.put(must(stores.leader(1), 'a leader'), [[utf8('000000'), utf8('x')]]), undefined);

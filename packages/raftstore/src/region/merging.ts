@@ -71,8 +71,6 @@ export class Merging {
   }
 
   rolledBack(source: Peer): void {
-    source.mergeFailed = false;
-    source.mergeDoubts.clear();
     this.#proposed.delete(source);
     if (source.mergedInto === undefined) this.#sources.delete(source);
   }
@@ -97,7 +95,7 @@ export class Merging {
 
   /** Returns true if the merge is known to have failed. */
   #learn(source: Peer): boolean {
-    if (!source.mergeFailed && this.#fate(source) === 'failed') source.mergeFailed = true;
+    if (!source.mergeFailed && this.#fate(source) === 'failed') source.failMerge();
     return source.mergeFailed;
   }
 
@@ -142,11 +140,8 @@ export class Merging {
    * never report this.
    */
   onDoubt(source: Peer, peerId: number, commit: number): void {
-    const { merge, region, mergeDoubts } = source;
-    if (!source.isLeader || merge?.commit !== commit || source.mergedInto !== undefined) return;
-    mergeDoubts.add(peerId);
-    if (source.mergeFailed || !region.peers.every(({ id }) => mergeDoubts.has(id))) return;
-    source.mergeFailed = true;
+    if (!source.isLeader || source.merge?.commit !== commit || source.mergedInto !== undefined) return;
+    if (!source.doubtMerge(peerId)) return;
     this.#store.lifecycle.answers.push(() => this.check(source));
     this.#store.schedule();
   }
@@ -175,7 +170,7 @@ export class Merging {
   /** Called when another store has proof that the merge prepared at `commit` failed. */
   onWantRollback(source: Peer, commit: number): void {
     if (source.merge?.commit !== commit) return;
-    source.mergeFailed = true;
+    source.failMerge();
     if (source.isLeader) this.check(source);
   }
 
@@ -213,7 +208,7 @@ export class Merging {
       this.#waiting.delete(target);
       return source;
     }
-    source.mergedInto ??= target.region;
+    source.confirmMerge(target.region);
     this.#sources.add(source);
     this.#waiting.set(target, request);
     this.#catchUp(source, request);
@@ -239,8 +234,9 @@ export class Merging {
   /** Handles the notification that another store has merged the region. */
   onMerged({ regionId, toPeer, mergeTarget }: RaftMessage): void {
     const source = this.#store.peers.get(regionId);
-    if (source === undefined || source.peerId !== toPeer?.id || (mergeTarget?.id ?? 0) === 0) return;
-    source.mergedInto ??= mergeTarget;
+    if (source === undefined || source.peerId !== toPeer?.id) return;
+    if (mergeTarget === undefined || mergeTarget.id === 0) return;
+    source.confirmMerge(mergeTarget);
     this.#sources.add(source);
     this.check(source);
   }

@@ -60,30 +60,20 @@ export function installSnapshot(store: InstallingStore, peer: Peer, append: Stor
   const { index, term, region, data } = receiver;
   const { batch } = store.lifecycle;
   store.regions.unexpect(region.id);
-  peer.installing = true;
+  const sources = peer.beginInstall();
   store.applies.drop(peer);
   assert(batch.count === 0, 'nothing else is being applied');
   // Destroy the sources in this write. If a crash loses it, they remain for the next snapshot or for CommitMerge.
-  for (const source of peer.replaces) store.lifecycle.replace(source);
-  peer.replaces = [];
+  for (const source of sources) store.lifecycle.replace(source);
   assert(store.regions.obstacles(region).length === 0, 'a snapshot overlaps another region');
   if (peer.initialized) deleteData(batch, peer.region);
   deleteData(batch, region);
   if (data !== undefined) batch.append(data);
   const before = peer.region;
-  peer.region = region;
-  peer.apply = { applied: index, truncatedIndex: index, truncatedTerm: term };
-  peer.appliedTerm = term;
-  peer.incoming = undefined;
-  peer.cuts = [];
-  peer.logEpoch = region.regionEpoch;
-  if (peer.halted !== undefined) {
-    peer.halted = undefined;
-    peer.raft.resume();
-  }
+  peer.resetToSnapshot(region, index, term);
   // The snapshot shows that the prepared merge was rolled back.
   if (peer.merge !== undefined) {
-    peer.merge = undefined;
+    peer.rollBackMerge();
     store.merging.rolledBack(peer);
   }
   putRegionState(batch, region, data === undefined ? PeerState.Applying : PeerState.Normal, peer.logEpoch);
@@ -103,7 +93,7 @@ export function installSnapshot(store: InstallingStore, peer: Peer, append: Stor
 /** Resumes an interrupted installation at startup. The peer must be in the installing state. */
 export function resumeInstall(store: InstallingStore, peer: Peer, found: FoundSnapshot): void {
   run(store, peer, found, () => {
-    peer.installing = false;
+    peer.finishInstall();
     store.markDirty(peer);
   });
 }
@@ -172,8 +162,8 @@ function beginLog(store: InstallingStore, peer: Peer, append: StorageAppend): vo
   peer.storage.reset(truncatedIndex, truncatedTerm);
   peer.storage.append(append);
   store.raftLog.flush((error) => {
-    peer.installing = false;
+    peer.finishInstall();
     store.onAppended(error, [{ peer, append }]);
   });
-  peer.appendsUnderWay++;
+  peer.beginAppend();
 }

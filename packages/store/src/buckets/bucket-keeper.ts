@@ -170,7 +170,7 @@ export class BucketKeeper implements Observer {
     const { peer, buckets } = led;
     const { keys } = buckets;
     led.version = Math.max(peer.term * VERSIONS_OF_TERM, led.version + 1);
-    peer.buckets = { version: led.version, keys };
+    peer.setBuckets({ version: led.version, keys });
     store.outbox.tellBuckets(peer);
     store.schedule();
     log.debug?.('region buckets changed', { region: peer.region.id, keys: keys.map(toHex).join(', ') });
@@ -195,6 +195,6 @@ export class BucketKeeper implements Observer {
     whole.version = led.version;
     this.#renew(whole);
     this.#report(whole, periodInMs);
-    peer.buckets = undefined;
+    peer.setBuckets(undefined);
   }
 }
