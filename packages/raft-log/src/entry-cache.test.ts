@@ -5,7 +5,7 @@ import { RaftLog } from './raft-log.ts';
 
 const BYTES = 1000;
 
-test('entry cache: stays within its budget, oldest out first; what left it is read from disk', async () => {
+test('entry cache: stays within its budget, evicts the oldest first, and evicted entries are read from disk', async () => {
   const cacheBytes = 10 * BYTES;
   const log = await RaftLog.open(createMemoryEnv({ seed: 1 }), {
     directory: '/log',
@@ -14,7 +14,7 @@ test('entry cache: stays within its budget, oldest out first; what left it is re
   });
   for (let index = 1; index <= 50; index++) {
     log.append(1 + (index % 2), [{ index: Math.ceil(index / 2), term: 1, data: new Uint8Array(BYTES).fill(index) }]);
-    // What is not on disk cannot leave.
+    // Entries that are not on disk cannot be evicted.
     assert.ok(log.cache.bytes <= cacheBytes + BYTES, `${log.cache.bytes}`);
     await log.flushed();
     assert.ok(log.cache.bytes <= cacheBytes, `${log.cache.bytes}`);
@@ -28,7 +28,7 @@ test('entry cache: stays within its budget, oldest out first; what left it is re
   await log.close();
 });
 
-test('entry cache: emptied for want of memory, but for what is not on disk yet', async () => {
+test('entry cache: memory pressure evicts everything except entries that are not on disk yet', async () => {
   const log = await RaftLog.open(createMemoryEnv({ seed: 1 }), { directory: '/log', segmentBytes: 1 << 16 });
   const append = (index: number) => log.append(1, [{ index, term: 1, data: new Uint8Array(BYTES).fill(index) }]);
   append(1);
@@ -45,7 +45,7 @@ test('entry cache: emptied for want of memory, but for what is not on disk yet',
   await log.close();
 });
 
-test('entry cache: large entries leave when their owner is done with them, but not before they are on disk', async () => {
+test('entry cache: large entries are evicted when released, but not before they are on disk', async () => {
   const log = await RaftLog.open(createMemoryEnv({ seed: 1 }), { directory: '/log', segmentBytes: 1 << 20 });
   const append = (index: number, bytes: number) =>
     log.append(1, [{ index, term: 1, data: new Uint8Array(bytes).fill(index) }]);
@@ -66,7 +66,7 @@ test('entry cache: large entries leave when their owner is done with them, but n
   await log.close();
 });
 
-test('entry cache: an old entry is still found and evicted after thousands behind it were released', async () => {
+test('entry cache: an old entry is still found and evicted after thousands of later ones were released', async () => {
   const log = await RaftLog.open(createMemoryEnv({ seed: 1 }), { directory: '/log', segmentBytes: 1 << 24 });
   log.append(2, [{ index: 1, term: 1, data: new Uint8Array(BYTES) }]);
   const data = new Uint8Array(5 * BYTES);

@@ -6,13 +6,13 @@ import { RaftLog } from './raft-log.ts';
 const SEGMENT = 1 << 18;
 const BYTES = 4000;
 
-test('raft log: on a full disk it goes on with short segments, then waits for room; what it acknowledged is there', async () => {
+test('raft log: on a full disk it uses small segments, then waits for free space, and keeps acknowledged entries', async () => {
   const quota = { totalBytes: 4.5 * SEGMENT };
   const clock = new ManualClock();
   const env = createMemoryEnv({ seed: 1, clock, disk: new MemoryDisk({ quota }) });
   const options = { directory: '/log', segmentBytes: SEGMENT };
   let log = await RaftLog.open(env, options);
-  /** Of the last entry that is durable. */
+  /** The index of the last durable entry. */
   let last = 0;
   let appended = 0;
   let failure: Error | undefined;
@@ -51,7 +51,7 @@ test('raft log: on a full disk it goes on with short segments, then waits for ro
   await log.close();
 });
 
-test('raft log: a segment that could not be prepared is begun when there is room again', async () => {
+test('raft log: a segment that could not be preallocated is created when space is available again', async () => {
   const quota = { totalBytes: SEGMENT };
   const env = createMemoryEnv({ seed: 1, disk: new MemoryDisk({ quota }) });
   const log = await RaftLog.open(env, { directory: '/log', segmentBytes: SEGMENT });
@@ -63,7 +63,7 @@ test('raft log: a segment that could not be prepared is begun when there is room
   };
   const before = log.totalBytes;
   quota.totalBytes = before;
-  // More than half of the only segment: the next one was tried.
+  // Fill more than half of the only segment, which triggers preallocation of the next.
   await write(1, Math.ceil((0.6 * before) / BYTES));
   assert.equal(log.totalBytes, before);
   quota.totalBytes = 4 * SEGMENT;
@@ -74,7 +74,7 @@ test('raft log: a segment that could not be prepared is begun when there is room
   await log.close();
 });
 
-test('raft log: a batch that is longer than a file has one of its own, also when a shorter one was prepared', async () => {
+test('raft log: a batch larger than a segment gets its own file, even if a smaller one was preallocated', async () => {
   const env = createMemoryEnv({ seed: 1 });
   const options = { directory: '/log', segmentBytes: SEGMENT };
   const log = await RaftLog.open(env, options);

@@ -1,6 +1,6 @@
 import { test } from 'node:test';
 import { fuzz } from './decoders.fuzz.ts';
 
-test('fuzz: hostile segments, the same ones in each run', async () => {
+test('fuzz: corrupt segments, with a fixed seed', async () => {
   await fuzz(1, 300);
 });

@@ -5,7 +5,7 @@ import { RaftLog } from './raft-log.ts';
 
 const KIB = 1 << 10;
 
-test('raft log: files begin small and double up to their full size, also after a restart', async () => {
+test('raft log: segments start small and double up to their full size, also after a restart', async () => {
   const env = createMemoryEnv({ seed: 1 });
   const options = { directory: '/log', segmentBytes: 2048 * KIB };
   const sizes = async (): Promise<number[]> => {

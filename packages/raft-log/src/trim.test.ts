@@ -6,11 +6,11 @@ import { RaftLog } from './raft-log.ts';
 const SEGMENT = 1 << 16;
 const BYTES = 1000;
 
-test('raft log: a trim frees segments that hold little, writes that little again, and stops at one that holds more', async () => {
+test('raft log: a trim rewrites and frees mostly dead segments, and stops at one with more live data', async () => {
   const env = createMemoryEnv({ seed: 1 });
   const options = { directory: '/log', segmentBytes: SEGMENT };
   let log = await RaftLog.open(env, options);
-  // A quiet region, whose state and entry stand in the first segment; a busy one that is cut behind.
+  // An idle region with its state and entry in the first segment, and a busy region whose log is compacted.
   log.putState(1, new Uint8Array(10).fill(7));
   log.append(1, [{ index: 1, term: 1, data: new Uint8Array(BYTES).fill(1) }]);
   const write = async (from: number, to: number): Promise<void> => {

@@ -1,6 +1,6 @@
 /**
- * Random runs of a whole group. A failure prints its seed: RAFT_SEED=<seed> runs that one alone, RAFT_SEEDS=<count>
- * runs more, from RAFT_FROM on.
+ * Randomized simulations of a whole group. A failure prints its seed. RAFT_SEED=<seed> replays one run, and
+ * RAFT_SEEDS=<count> runs more seeds, starting at RAFT_FROM.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -28,7 +28,7 @@ test(`cluster: safety and liveness under faults, ${count} seeds from ${from}`, (
     const { counts } = run(seed);
     for (const key of Object.keys(total) as (keyof typeof total)[]) total[key] += counts[key];
   }
-  // The runs must have met what they are meant to test.
+  // Check that the runs exercised the events that they are meant to test.
   if (count >= 100)
     for (const [what, times] of Object.entries(total)) assert.ok(times > count / 2, `few ${what}: ${times}`);
   if (process.env['RAFT_SEEDS'] !== undefined) console.log(JSON.stringify(total));

@@ -34,7 +34,7 @@ const change = fc
 
 const start: Configuration = { ...EMPTY_CONFIGURATION, voters: [1, 2, 3] };
 
-/** Every set that can decide alone: a majority of the voters and of the outgoing voters. */
+/** Returns every quorum: each set with a majority of both the voters and the outgoing voters. */
 function quorums(configuration: Configuration): number[] {
   const { voters, outgoing } = configuration;
   const found: number[] = [];
@@ -46,7 +46,7 @@ function quorums(configuration: Configuration): number[] {
   return found;
 }
 
-test('confchange: any chain of changes keeps the configuration sound', () => {
+test('confchange: any sequence of changes keeps the configuration valid', () => {
   fc.assert(
     fc.property(fc.array(change, { maxLength: 20 }), (chain) => {
       let configuration = start;
@@ -72,7 +72,7 @@ test('confchange: any chain of changes keeps the configuration sound', () => {
   );
 });
 
-test('confchange: any two quorums of neighbouring configurations share a node', () => {
+test('confchange: any two quorums of consecutive configurations intersect', () => {
   fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 8 }), (chain) => {
       let configuration = start;
@@ -111,7 +111,7 @@ test('confchange: entering and leaving a joint configuration gives the changed v
   );
 });
 
-test('confchange: a configuration survives its ConfState, an unsound one is told apart', () => {
+test('confchange: a configuration round-trips through ConfState, and an invalid one is detected', () => {
   fc.assert(
     fc.property(fc.array(change, { maxLength: 8 }), (chain) => {
       let configuration = start;

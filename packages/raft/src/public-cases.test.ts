@@ -102,7 +102,7 @@ checkAll('confchange/testdata', () => {
     }
     lastIndex++;
     if (result.kind === 'refused') return REASONS[result.reason];
-    // Activity is not shown in these files.
+    // These files do not show whether a peer is active.
     const peers = tracker.peers.map((progress) => describePeer({ ...peerStatus(progress), recentActive: true }));
     return [describeConfiguration(configuration), ...peers].join('\n');
   };
@@ -124,12 +124,12 @@ checkAll('quorum/testdata', () => (step) => {
   const indexes = new Map(known.map(([id, answer]) => [id, Number(answer)]));
   const acked = { ackedIndex: (id: number) => indexes.get(id) };
   const result = joint ? jointCommittedIndex(voters, outgoing, acked) : committedIndex(voters, acked);
-  // The picture above the result is etcd's.
+  // The diagram above the result is in etcd's format.
   const text = result === Number.POSITIVE_INFINITY ? '∞' : String(result);
   return `${picture(all, indexes)}${text}`;
 });
 
-/** The bars that those files print beside each voter: as long as the voters it is ahead of. */
+/** Draws the bar next to each voter in those files. Its length is the number of voters that this one is ahead of. */
 function picture(ids: readonly number[], indexes: ReadonlyMap<number, number>): string {
   if (ids.length === 0) return '<empty majority quorum>';
   const value = (id: number) => indexes.get(id) ?? 0;

@@ -7,7 +7,7 @@ const indexOf = (acked: readonly number[], groups: readonly number[]): number =>
   return spannedIndex(ids, { ackedIndex: (id) => acked[id - 1] }, new Map(groups.map((group, i) => [i + 1, group])));
 };
 
-test('groups: what voters of two groups have, in any order', () => {
+test('groups: the index that voters of two groups have does not depend on their order', () => {
   assert.equal(indexOf([10, 8, 5], [1, 1, 2]), 5);
   assert.equal(indexOf([5, 8, 10], [2, 1, 1]), 5);
   assert.equal(indexOf([10, 8, 5], [1, 2, 2]), 8);
@@ -15,7 +15,7 @@ test('groups: what voters of two groups have, in any order', () => {
   assert.equal(indexOf([10, 8, 0], [1, 1, 2]), 0);
 });
 
-test('groups: one group alone sets no bound, voters of unknown groups make all count', () => {
+test('groups: a single group imposes no bound, and a voter of an unknown group requires all voters', () => {
   assert.equal(indexOf([10, 8, 5], [1, 1, 1]), Number.POSITIVE_INFINITY);
   assert.equal(indexOf([], []), Number.POSITIVE_INFINITY);
   assert.equal(indexOf([10, 8, 5], [1, 1, 0]), 5);

@@ -48,7 +48,7 @@ function slowVote(sets: readonly (readonly number[])[], cast: Record<string, boo
   return won === 0 ? 'lost' : 'pending';
 }
 
-test('quorum: a vote is decided when no missing answer can change it', () => {
+test('quorum: a vote is decided when no missing response can change it', () => {
   const few = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { maxLength: 5 });
   fc.assert(
     fc.property(few, few, votes, (incoming, outgoing, cast) => {
@@ -56,7 +56,8 @@ test('quorum: a vote is decided when no missing answer can change it', () => {
       assert.equal(voteResult(incoming, map), slowVote([incoming], cast));
       const joint = jointVoteResult(incoming, outgoing, map);
       const exact = slowVote([incoming, outgoing], cast);
-      // One set may be lost for sure only when seen together with the other; then the answer may come late, never wrong.
+      // A loss may be certain only when both sets are considered together. The result may then be late, but never
+      // wrong.
       if (joint !== 'pending') assert.equal(joint, exact);
       else assert.notEqual(exact, 'won');
     }),

@@ -1,4 +1,4 @@
-/** Single nodes with messages made by hand: what scenario files cannot say. */
+/** Tests of single nodes with handcrafted messages, for cases that scenario files cannot express. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TesseraError, utf8 } from '@tessera/base';
@@ -54,7 +54,7 @@ function write(storage: MemoryStorage, work: StorageAppend | undefined): void {
   storage.append(work?.entries ?? []);
 }
 
-/** Does everything that is due until nothing is; the messages that left. */
+/** Processes `Ready`s until there are none, and returns the messages that were sent. */
 function run(raft: Raft, storage: MemoryStorage): Message[] {
   const sent: Message[] = [];
   while (raft.hasReady()) {
@@ -94,7 +94,7 @@ test('raft: an acknowledgement of an older term does not make overwritten entrie
   const storage = new MemoryStorage(voters(1, 2, 3));
   const raft = new Raft(config(storage));
   const readies: Ready[] = [];
-  // Entry 1 of term 1, replaced by one of term 2, replaced by that of term 1 again: all three are under way at once.
+  // Entry 1 of term 1 is replaced by one of term 2, and then by that of term 1 again. All three appends are in flight.
   for (const message of [
     append(2, 1, [0, 0], entry(1, 1, 'a')),
     append(3, 2, [0, 0], entry(2, 1, 'b')),
@@ -120,7 +120,7 @@ test('raft: an acknowledgement of an older term does not make overwritten entrie
   );
 });
 
-test('raft: malformed messages are refused and change nothing', () => {
+test('raft: malformed messages are rejected and change nothing', () => {
   const { raft, storage } = leader();
   const hole = append(2, 9, [1, 1], entry(1, 3));
   const backwards = append(2, 9, [2, 1], entry(1, 2));
@@ -137,7 +137,7 @@ test('raft: malformed messages are refused and change nothing', () => {
   }
   assert.equal(raft.step(newMessage(MessageType.MsgHup, 2, 1, raft.term)), 'local-message');
   assert.equal(raft.step(newMessage(MessageType.MsgHeartbeatResponse, 7, 1, raft.term)), 'peer-not-found');
-  // Acknowledges what was never sent, echoes a round that never was.
+  // Acknowledge entries that were never sent, and echo a round that never started.
   acknowledge(raft, 2, 1000);
   const echo = newMessage(MessageType.MsgHeartbeatResponse, 2, 1, raft.term);
   echo.context = new Uint8Array(8).fill(255);
@@ -166,7 +166,7 @@ test('raft: after a heartbeat that commits beyond its log, a node neither votes 
   assert.equal(isRejected(4), false);
 });
 
-test('raft: forwarded proposals are taken without changing the message', () => {
+test('raft: forwarded proposals are accepted without modifying the message', () => {
   const { raft, storage } = leader();
   const message = newMessage(MessageType.MsgPropose, 2, 1, 0);
   message.entries = [newEntry(EntryType.EntryNormal, utf8('x'), utf8('flags'))];
@@ -185,7 +185,7 @@ test('raft: forwarded proposals are taken without changing the message', () => {
   );
 });
 
-test('raft: forwarding is off unless asked for', () => {
+test('raft: proposal forwarding is disabled by default', () => {
   for (const disableProposalForwarding of [true, false]) {
     const storage = new MemoryStorage(voters(1, 2, 3));
     const raft = new Raft(config(storage, { disableProposalForwarding }));
@@ -197,7 +197,7 @@ test('raft: forwarding is off unless asked for', () => {
   }
 });
 
-test('raft: a restart continues behind what was applied, even if the commit index was not synced', () => {
+test('raft: a restart resumes after the applied index, even if the commit index was not synced', () => {
   const storage = new MemoryStorage(voters(1, 2, 3));
   storage.append([entry(1, 1), entry(1, 2), entry(2, 3)]);
   const hardState = new HardState();
@@ -211,7 +211,7 @@ test('raft: a restart continues behind what was applied, even if the commit inde
   assert.throws(() => new Raft(config(storage, { applied: 4 })), /entries were lost/);
 });
 
-test('raft: nobody campaigns over a committed configuration change that is not applied', () => {
+test('raft: a node does not campaign while a committed configuration change is unapplied', () => {
   const storage = new MemoryStorage(voters(1, 2));
   const raft = new Raft(config(storage, { preVote: true }));
   const change = entry(1, 1);
@@ -224,7 +224,7 @@ test('raft: nobody campaigns over a committed configuration change that is not a
   raft.onAppended(first as StorageAppend);
   const { apply } = raft.ready();
   assert.equal(apply?.entries.length, 2);
-  // Handed out is not applied: the order of the leader and the own timeout both have to wait.
+  // The change is returned but not applied yet, so both MsgTimeoutNow and the election timeout must wait.
   raft.step(newMessage(MessageType.MsgTimeoutNow, 2, 1, 1));
   raft.campaign();
   assert.equal(raft.status().role, 'follower');
@@ -241,12 +241,12 @@ class SlowStorage extends MemoryStorage {
   }
 }
 
-test('raft: entries that have to be read from disk are sent and applied when they are there', () => {
+test('raft: entries that must be fetched from disk are sent and applied once they are available', () => {
   const storage = new SlowStorage(voters(1, 2, 3));
   const { raft } = leader({}, storage);
   for (const text of ['a', 'b']) assert.equal(raft.propose(utf8(text)), 'ok');
   run(raft, storage);
-  // Node 3 has nothing; what it lacks is only in the storage by now.
+  // Node 3 has no entries, and the ones that it needs are now only in the storage.
   storage.slow = true;
   const refusal = newMessage(MessageType.MsgAppendResponse, 3, 1, raft.term);
   refusal.reject = true;
@@ -270,7 +270,7 @@ test('raft: entries that have to be read from disk are sent and applied when the
   assert.equal(raft.applied, 3);
 });
 
-test('raft: followers in step and the log share one list of entries', () => {
+test('raft: up-to-date followers and the local append share one array of entries', () => {
   const { raft } = leader();
   acknowledge(raft, 3, 1);
   raft.ready();
@@ -282,7 +282,7 @@ test('raft: followers in step and the log share one list of entries', () => {
   assert.equal(ready.append?.entries.length, 64);
 });
 
-test('raft: a bad configuration names its field', () => {
+test('raft: the error for an invalid config names the field', () => {
   const storage = new MemoryStorage(voters(1));
   const bad: Partial<RaftConfig>[] = [
     { id: 0 },
@@ -303,15 +303,15 @@ test('raft: a bad configuration names its field', () => {
   }
 });
 
-test('raft: a stored configuration that is unsound stops the start', () => {
+test('raft: an invalid stored configuration prevents the start', () => {
   const state = voters(1, 2);
   state.learners = [2];
   assert.throws(() => new Raft(config(new MemoryStorage(state))), /both a learner and a voter/);
 });
 
-test('raft: entries known to be committed replace what contradicts them, whoever this node believes in', () => {
+test('raft: entries known to be committed replace conflicting ones, regardless of the current leader', () => {
   const { raft, storage } = leader();
-  // A leader whose second entry nobody has; the others have elected another and committed two entries.
+  // This leader's second entry was never replicated. The other nodes elected a new leader and committed two entries.
   raft.propose(utf8('lost'));
   run(raft, storage);
   const committed = [entry(1, 1), entry(2, 2), entry(2, 3, 'kept')];
@@ -327,13 +327,13 @@ test('raft: entries known to be committed replace what contradicts them, whoever
     ],
   );
   assert.equal(raft.applied, 3);
-  // Once more, and older ones: nothing happens.
+  // Repeating the call with older entries has no effect.
   assert.equal(raft.takeCommitted(committed.slice(0, 2)), true);
   assert.equal(raft.takeCommitted(committed), true);
   assert.deepEqual([raft.committed, raft.lastIndex], [3, 3]);
 });
 
-test('raft: a leader of the same term commits what it has, and stays one', () => {
+test('raft: a leader of the same term commits the entries that it has and remains leader', () => {
   const { raft, storage } = leader();
   raft.propose(utf8('x'));
   run(raft, storage);
@@ -343,13 +343,13 @@ test('raft: a leader of the same term commits what it has, and stays one', () =>
   assert.throws(() => raft.takeCommitted([entry(1, 9)]));
 });
 
-test('raft: entries that the owner asks for are all there, or asked for again', () => {
+test('raft: entries() returns the whole range or asks the caller to retry', () => {
   const { raft, storage } = leader();
   raft.propose(utf8('x'));
   raft.propose(utf8('y'));
   run(raft, storage);
   const read = storage.entries.bind(storage);
-  // What was read for an earlier question, which wanted one.
+  // Return the result of an earlier fetch for one entry.
   storage.entries = (low) => read(low, low + 1, Number.POSITIVE_INFINITY);
   assert.equal(raft.entries(1, 4), 'fetching');
   assert.equal(raft.entries(1, 2).length, 1);
@@ -358,7 +358,7 @@ test('raft: entries that the owner asks for are all there, or asked for again', 
   assert.equal(raft.entries(4, 4).length, 0);
 });
 
-test('raft: a follower that wants a snapshot asks as raft-rs does, takes no entries, and takes none that would lose some', () => {
+test('raft: a follower requests a snapshot as raft-rs does, accepts no entries, and rejects a snapshot that would lose some', () => {
   const storage = new MemoryStorage(voters(1, 2, 3));
   const raft = new Raft(config(storage));
   raft.step(append(2, 1, [0, 0], entry(1, 1), entry(1, 2)));
@@ -386,12 +386,12 @@ test('raft: a follower that wants a snapshot asks as raft-rs does, takes no entr
   };
   offer(1);
   assert.equal(raft.ready().append?.snapshot, undefined);
-  // It has the entry, and takes the state all the same.
+  // The follower has the entry, but accepts the snapshot anyway.
   offer(2);
   assert.equal(raft.ready().append?.snapshot?.metadata?.index, 2);
 });
 
-test('raft: a leader sends the snapshot that a follower asks for, once, when it has applied as much', () => {
+test('raft: a leader sends a requested snapshot once, after it has applied the requested index', () => {
   const { raft, storage } = leader();
   raft.propose(utf8('x'));
   run(raft, storage);
@@ -415,7 +415,7 @@ test('raft: a leader sends the snapshot that a follower asks for, once, when it 
   assert.deepEqual(ask(), []);
 });
 
-test('raft: who refuses a vote says what is committed, in the field of raft-rs, and is understood there and here', () => {
+test('raft: a vote rejection carries the commit index in the field that raft-rs uses, and both formats are understood', () => {
   const storage = new MemoryStorage(voters(1, 2, 3));
   const raft = new Raft(config(storage));
   raft.step(append(2, 1, [0, 0], entry(1, 1), entry(1, 2)));
@@ -434,7 +434,7 @@ test('raft: who refuses a vote says what is committed, in the field of raft-rs, 
   assert.deepEqual([answer?.reject, answer?.commit, answer?.commitTerm], [true, 2, 1]);
 });
 
-test('raft: the last of three leads and commits without the lost ones, and not when that ends without them being removed', () => {
+test('raft: the last of three nodes leads and commits without the lost ones, and stops if recovery ends before they are removed', () => {
   const storage = new MemoryStorage(voters(1, 2, 3));
   const raft = new Raft(config(storage));
   raft.campaign();
@@ -451,7 +451,7 @@ test('raft: the last of three leads and commits without the lost ones, and not w
   assert.equal(raft.isLeader, false);
 });
 
-test('raft: survivors of five need each other, and one who still hears its leader is not asked again', () => {
+test('raft: survivors of five nodes need each other, and one that still has a leader is not asked again', () => {
   const storage = new MemoryStorage(voters(1, 2, 3, 4, 5));
   const raft = new Raft(config(storage));
   raft.surviveWithout([3, 4, 5]);

@@ -1,4 +1,4 @@
-/** Our scenario files: what happens, step by step, in situations that the public files leave out. */
+/** Runs our step-by-step scenario files, which cover situations that the public files omit. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';

@@ -40,7 +40,7 @@ test('latches: jobs that share a key never overlap, run in order of arrival, and
   );
 });
 
-test('latches: a hot key whose jobs end at once does not eat the stack', () => {
+test('latches: a hot key whose jobs complete synchronously does not overflow the stack', () => {
   const latches = new Latches(100_000);
   let ran = 0;
   const holder: LatchJob = { latched: undefined, run: () => {} };
@@ -59,7 +59,7 @@ test('latches: a hot key whose jobs end at once does not eat the stack', () => {
   assert.equal(ran, 50_000);
 });
 
-test('latches: keys with the same hash take turns, and one job may have both', () => {
+test('latches: keys with the same hash are serialized, and one job may latch both', () => {
   const [one, other] = [utf8('costarring'), utf8('liquid')];
   const latches = new Latches(10);
   const ran: number[] = [];

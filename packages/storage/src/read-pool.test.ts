@@ -37,7 +37,7 @@ class Rig {
 
 const patient = (busyThresholdMs: number): kvrpcpb.Context => Object.assign(new kvrpcpb.Context(), { busyThresholdMs });
 
-test('read pool: too many reads are refused with the time that those under way need; places come free again', () => {
+test('read pool: rejects excess reads with the estimated wait time, and admits reads again later', () => {
   const rig = new Rig({ tasksMax: 40 });
   for (let i = 0; i < 40; i++) rig.read('x', 2);
   const refused = rig.pool.refusal(undefined);
@@ -48,13 +48,13 @@ test('read pool: too many reads are refused with the time that those under way n
   assert.deepEqual([rig.pool.running, rig.pool.refusal(undefined)], [0, undefined]);
 });
 
-test('read pool: a client that does not want to wait so long is told how long it would be', () => {
+test('read pool: rejects a read whose busy threshold is below the estimated wait time', () => {
   const rig = new Rig({ tasksMax: 1000 });
   for (let i = 0; i < 40; i++) rig.read('x', 2);
   rig.drain();
   assert.equal(rig.pool.refusal(patient(1)), undefined);
   for (let i = 0; i < 100; i++) rig.read('y', 2);
-  // Steps took 6 ms each, of which the mean knows three tenths after the first look.
+  // Steps took 6 ms each. After the first sample, the moving average is three tenths of that.
   const { estimatedWaitMs } = rig.pool;
   assert.ok(estimatedWaitMs >= 180 && estimatedWaitMs <= 600, String(estimatedWaitMs));
   assert.equal(rig.pool.refusal(patient(estimatedWaitMs)), undefined);
@@ -65,7 +65,7 @@ test('read pool: a client that does not want to wait so long is told how long it
   assert.equal(rig.pool.refusal(undefined), undefined);
 });
 
-test('read pool: of heavy plans only some go on at a time, others wait for their end', () => {
+test('read pool: limits the number of concurrent heavy coprocessor tasks and queues the rest', () => {
   const rig = new Rig({ heavyMax: 2 });
   for (const name of 'abcd') rig.read(name, 3, { isLimited: true });
   const order = rig.drain();
@@ -81,7 +81,7 @@ test('read pool: of heavy plans only some go on at a time, others wait for their
   assert.equal(most, 2, order);
 });
 
-test('read pool: pieces of one query sink together, those of another do not', () => {
+test('read pool: the requests of one query are demoted together, independently of other queries', () => {
   const rig = new Rig();
   for (let i = 0; i < 3; i++) rig.read('a', 10, { startTs: 7n });
   rig.drain();

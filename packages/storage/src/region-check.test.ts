@@ -31,13 +31,13 @@ function kindOf(error: errorpb.ErrorInit | undefined): string | undefined {
   return Object.entries(decoded).find(([name, value]) => name !== 'message' && value !== undefined)?.[0];
 }
 
-test('region check: a request that fits passes, with any conf version and any recent term', () => {
+test('region check: a valid request passes, with any conf version and any recent term', () => {
   for (const changes of [{}, { regionEpoch: epoch(99, 4) }, { term: 9 }, { term: 10 }, { term: 11 }]) {
     assert.equal(checkContext(context(changes), STORE, leader(), false), undefined);
   }
 });
 
-test('region check: the first of several mistakes decides', () => {
+test('region check: the first of several errors is returned', () => {
   const follower = leader({ isLeader: false, leader: peerOf(6, 7) });
   const wrong = { peer: peerOf(99, 98), regionEpoch: epoch(3, 1), term: 2 };
   const steps: [string, PeerState | undefined, Partial<kvrpcpb.Context>][] = [
@@ -55,7 +55,7 @@ test('region check: the first of several mistakes decides', () => {
   assert.equal(kindOf(checkContext(context(wrong), STORE, undefined, false)), 'regionNotFound', 'a raw write');
 });
 
-test('region check: contents and texts of the errors', () => {
+test('region check: fields and messages of the errors', () => {
   const check = (peer: PeerState | undefined, changes: Partial<kvrpcpb.Context>) =>
     checkContext(context(changes), STORE, peer, false);
   assert.deepEqual(check(undefined, {}), { message: 'region 2 not found', regionNotFound: { regionId: 2 } });

@@ -37,7 +37,7 @@ class Rig {
     this.queue.start(this.#one(name, stepMs));
   }
 
-  /** Its last step, whose data has come. */
+  /** Resumes a read for its last step, after its data has been loaded. */
   resume(name: string, stepMs: number): void {
     this.queue.resume(this.#one(name, stepMs));
   }
@@ -46,14 +46,14 @@ class Rig {
     this.turns.shift()?.();
   }
 
-  /** Runs everything; the order as text. */
+  /** Runs everything and returns the order of the steps as a string. */
   drain(): string {
     while (this.turns.length > 0) this.turn();
     return this.ran.join('');
   }
 }
 
-test('a slice ends after an eighth of a millisecond of steps, or a few where time stands still; the next one follows', () => {
+test('a slice ends after an eighth of a millisecond, or after a few steps if the clock does not advance, and the next follows', () => {
   for (const [stepMs, steps] of [
     [0, 8],
     [0.1, 2],
@@ -86,7 +86,7 @@ test('first steps run at once until long reads have had their slice', () => {
   assert.equal(rig.ran.join(''), 'abcde');
 });
 
-test('between two looks at the sockets lies one slice, whatever comes in and comes from the disk', () => {
+test('only one slice runs between two socket polls, however many reads arrive or resume', () => {
   const stepMs = 0.05;
   fc.assert(
     fc.property(fc.array(fc.nat({ max: 12 }), { minLength: 5, maxLength: 40 }), fc.nat({ max: 20 }), (coming, old) => {
@@ -98,7 +98,7 @@ test('between two looks at the sockets lies one slice, whatever comes in and com
           if (i % 3 === 0) rig.resume('d', stepMs);
           else rig.start('s', stepMs);
         }
-        // What was deferred in this turn of the loop runs in the next one.
+        // Tasks deferred in this event-loop iteration run in the next one.
         for (const turn of rig.turns.splice(0)) turn();
         const tookMs = rig.clock.monotonicMs() - beganMs;
         assert.ok(tookMs <= 0.125 + 2 * stepMs + 1e-9, `${tookMs} ms`);
@@ -108,7 +108,7 @@ test('between two looks at the sockets lies one slice, whatever comes in and com
   );
 });
 
-test('new reads that fill every slice do not stop those that go on', () => {
+test('new reads that fill every slice do not starve queued reads', () => {
   const rig = new Rig();
   rig.read('l', Normal, 10, 0.05);
   for (let i = 0; i < 20; i++) {
@@ -118,7 +118,7 @@ test('new reads that fill every slice do not stop those that go on', () => {
   assert.equal(rig.ran.filter((name) => name === 'l').length, 10);
 });
 
-test('reads of one level take turns', () => {
+test('reads on one level run round-robin', () => {
   const rig = new Rig();
   rig.read('a', Normal, 3);
   rig.read('b', Normal, 3);
@@ -134,7 +134,7 @@ test('a short read overtakes one that has used its time', () => {
   assert.deepEqual([rig.ran[8], rig.ran[9]], ['s', 's']);
 });
 
-test('high before normal before low, and nobody starves', () => {
+test('high priority runs before normal and normal before low, without starvation', () => {
   const rig = new Rig();
   rig.read('l', Low, 10);
   rig.read('n', Normal, 20, 10);

@@ -4,7 +4,7 @@
  *   election safety      at most one leader a term; a node votes for at most one candidate a term
  *   log matching         (index, term) decides an entry's data and the term of the entry before it
  *   leader completeness  a new leader's log holds every committed entry
- *   state machine safety nobody applies different entries, or reaches different states, at one index
+ *   state machine safety all nodes apply the same entry, and reach the same state, at each index
  *   durability           what a leader commits is durable on a quorum of its configuration
  *   linearizable reads   a read's index is at least what was committed when the read began
  */
@@ -29,7 +29,7 @@ export class Checkers {
   /** Highest index that any node knew to be committed. */
   maxCommitted = 0;
 
-  /** After anything was done to `raft`. `durable(id, index)` is the term of an entry on the disk of a node. */
+  /** Call after every operation on `raft`. `durable(id, index)` returns the term of an entry on a node's disk. */
   onStep(raft: Raft, configuration: () => Configuration, durable: (id: number, index: number) => number | undefined) {
     if (raft.isLeader && this.#leaders.get(raft.term) !== raft.id) this.#onLeader(raft);
     const before = this.#commitIndexes.get(raft) ?? 0;
@@ -111,7 +111,7 @@ export class Checkers {
     assert.ok(index >= committedWhenAsked, `a read at ${index} misses entry ${committedWhenAsked}`);
   }
 
-  /** A node was started again: it may know less than before. */
+  /** Call after a node has restarted, since it may have lost unsynced state. */
   onRestart(raft: Raft): void {
     this.#commitIndexes.delete(raft);
   }

@@ -1,7 +1,7 @@
 /**
- * A group of nodes under a seed: a network that loses, repeats, reorders and cuts, disks that lose what was not synced,
- * state machines that are flushed now and then, crashes, configuration changes, transfers, reads. Everything any node
- * does goes through `Checkers`. The same seed gives the same run.
+ * A deterministic simulation of a Raft group. The network loses, duplicates and reorders messages and is partitioned.
+ * Disks lose unsynced writes, and state machines are flushed periodically. It also generates crashes, configuration
+ * changes, leader transfers and reads. `Checkers` verifies everything that a node does.
  */
 import assert from 'node:assert/strict';
 import { concatBytes, crc32c, must, Prng, utf8 } from '@tessera/base';
@@ -43,14 +43,14 @@ export class Cluster {
   readonly #nodes = new Map<number, SimNode>();
   readonly #settings: Omit<RaftConfig, 'id' | 'storage' | 'random'>;
   #network: Message[] = [];
-  /** Pairs that cannot talk: bit `from * 16 + to`. */
+  /** The partitioned pairs of nodes, as `from * 16 + to`. */
   readonly #cut = new Set<number>();
   readonly #reads = new Map<string, number>();
   #proposals = 0;
   #readCount = 0;
   #nextId: number;
   faults: Faults;
-  /** For a test to see that the run did something. */
+  /** Lets a test check that the run exercised each kind of event. */
   readonly counts = { elections: 0, committed: 0, snapshots: 0, reads: 0, crashes: 0, confChanges: 0 };
 
   constructor(seed: number) {
@@ -102,7 +102,7 @@ export class Cluster {
     return this.#live().filter((node) => node.raft?.isLeader);
   }
 
-  // ---- life of a node
+  // ---- node life cycle
 
   #start(node: SimNode): void {
     const { disk } = node;
@@ -127,7 +127,7 @@ export class Cluster {
     this.counts.crashes++;
   }
 
-  /** The log on the disk becomes what the storage shows. */
+  /** Makes the log on disk match the storage. */
   #sync(node: SimNode): void {
     const { disk, storage } = node;
     const first = storage.firstIndex();
@@ -171,7 +171,7 @@ export class Cluster {
     if (ready.append?.snapshot !== undefined) node.applies = [];
     if (ready.apply !== undefined) node.applies.push(ready.apply);
     if (this.#settings.asyncStorageWrites) return;
-    // Everything is done before the node goes on: written first, then applied, then acknowledged.
+    // Synchronous mode: write, apply and acknowledge everything before the node continues.
     if (ready.append !== undefined) this.#write(node, ready.append);
     if (ready.apply !== undefined) this.#applyEntries(node, ready.apply.entries);
     node.appends = [];
@@ -208,7 +208,7 @@ export class Cluster {
     const append = node.raft === undefined ? undefined : node.appends.shift();
     if (append === undefined) return;
     this.#write(node, append);
-    // Power may fail between the sync and the word of it.
+    // Power may fail between the sync and its acknowledgement.
     if (this.random.chance(this.faults.crash)) this.#crash(node);
     else this.#do(node, (raft) => raft.onAppended(append));
   }
@@ -233,7 +233,8 @@ export class Cluster {
         confState = raft.applyConfChange(change);
         this.counts.confChanges++;
         this.#after(node);
-        // A removed voter has to answer until the others know that the change is committed (DESIGN.md, "owners").
+        // A removed voter must keep responding until the other nodes know that the change is committed (see
+        // "Responsibilities of the owner" in DESIGN.md).
         const member = [...confState.voters, ...confState.votersOutgoing, ...confState.learners].includes(node.id);
         if (wasLearner && !member) node.gone = true;
       }
@@ -244,7 +245,7 @@ export class Cluster {
     this.counts.committed = Math.max(this.counts.committed, storage.state.index);
   }
 
-  /** The state reaches the disk; the log before it may go. */
+  /** Flushes the state machine to disk, after which the log before it can be compacted. */
   #flush(node: SimNode, compact: boolean): void {
     if (node.raft === undefined) return;
     const { storage, disk } = node;
@@ -282,7 +283,7 @@ export class Cluster {
       if (!this.random.chance(this.faults.duplication)) this.#network.splice(at, 1);
       this.#deliver(message);
     }
-    // A network holds so much.
+    // The network has a limited capacity.
     while (this.#network.length > 400) {
       const message = must(this.#network.shift(), 'not empty');
       if (message.msgType === MessageType.MsgSnapshot) this.#reportSnapshot(message, false);
@@ -299,13 +300,13 @@ export class Cluster {
       if (lost) return;
     }
     if (!this.#nodes.has(message.to)) this.#createMember(message.to);
-    // Now and then as bytes, as on a real network.
+    // Occasionally encode and decode the message, as a real network would.
     const received = this.random.chance(0.1) ? Message.decode(Message.encode(message)) : message;
     this.#do(this.#node(message.to), (raft) => {
       const result = raft.step(received);
       assert.notEqual(result, 'malformed', `a node sent a malformed message of type ${message.msgType}`);
     });
-    // The sender of a snapshot always hears how it went, as it holds a stream open for it.
+    // The sender of a snapshot always learns the outcome, because it keeps a stream open for it.
     if (message.msgType === MessageType.MsgSnapshot) this.#reportSnapshot(message, true);
   }
 
@@ -315,16 +316,16 @@ export class Cluster {
     });
   }
 
-  /** A new member begins with nothing, at the first message for it. */
+  /** Creates a new member with empty state when the first message for it arrives. */
   #createMember(id: number): void {
     const node = new SimNode(id, { index: 0, term: 0, digest: 0, confState: new ConfState() });
     this.#nodes.set(id, node);
     this.#start(node);
   }
 
-  // ---- what happens
+  // ---- events
 
-  /** One tick of all clocks, and what happens within it. */
+  /** Advances all clocks by one tick and runs the events within it. */
   round(): void {
     const { random } = this;
     for (const node of shuffled(this.#live(), random)) this.#do(node, (raft) => raft.tick());
@@ -349,7 +350,7 @@ export class Cluster {
     }
   }
 
-  /** Destroyed for good; messages to it go nowhere. */
+  /** Destroys a node permanently. Messages to it are dropped. */
   #remove(node: SimNode): void {
     node.raft = undefined;
   }
@@ -473,7 +474,7 @@ export class Cluster {
     assert.fail(`no agreement after ${maxRounds} quiet rounds: ${this.describe()}`);
   }
 
-  /** The leader, once the group is out of any joint configuration and strangers are shut down. */
+  /** Returns the leader once the group has left any joint configuration and all non-members are shut down. */
   #settledLeader(): SimNode | undefined {
     const leader = [...this.#leaders()].sort((a, b) => (b.raft?.term ?? 0) - (a.raft?.term ?? 0))[0];
     if (leader?.raft === undefined || !leader.raft.committedInTerm) return undefined;

@@ -113,7 +113,7 @@ export function indent(text: string): string {
 /** Contexts are only shown when `contexts` is set: etcd's form leaves them out. */
 export function describeMessage(message: Message, contexts = false): string {
   const { from, to, msgType, term, logTerm, index, commit, entries, snapshot } = message;
-  // What a refused vote tells of the commit index is ours alone.
+  // The commit index in a vote rejection is not part of etcd's format.
   const refusedVote =
     !contexts && (msgType === MessageType.MsgRequestVoteResponse || msgType === MessageType.MsgRequestPreVoteResponse);
   const round = message.context.length === 8 ? `round-${message.context[0]}` : fromUtf8(message.context);
@@ -132,7 +132,7 @@ export function describeMessage(message: Message, contexts = false): string {
   });
 }
 
-/** The acknowledgement that `onAppended` stands for; undefined when it says nothing. */
+/** Describes the acknowledgement that `onAppended` represents. Undefined if it is empty. */
 export function describeAppendDone(id: number, append: StorageAppend): string | undefined {
   if (append.lastIndex === 0 && append.snapshot === undefined) return undefined;
   return describeLine({
@@ -186,7 +186,7 @@ export function describeApply(id: number, apply: StorageApply, withResponses: bo
   });
 }
 
-/** What a node is told to do, as one block. `async`: appends and applies are shown as messages to threads. */
+/** Describes a `Ready` as one block. With `async`, appends and applies are shown as messages to threads. */
 export function describeReady(id: number, ready: Ready, async: boolean, contexts = false): string {
   const { append, apply } = ready;
   const out: string[] = [];

@@ -66,10 +66,10 @@ interface Node {
   applies: StorageApply[];
 }
 
-/** Something on its way to node `to`. */
+/** A message in flight to node `to`. */
 interface Parcel {
   readonly to: number;
-  /** Of a node to itself: not subject to the network. */
+  /** A message from a node to itself, which network faults do not affect. */
   readonly local: boolean;
   readonly msgType: number;
   readonly lines: readonly string[];
@@ -104,7 +104,7 @@ export class Scenario {
     this.#out = outer;
   }
 
-  /** What went wrong, in the words of the file format. */
+  /** Runs a command and returns its error, if any, in the wording of the file format. */
   #command(step: Step): string | undefined {
     const ids = step.words.map(Number).filter((id) => Number.isSafeInteger(id));
     const node = () => this.#node(ids[0] ?? 0);
@@ -247,7 +247,7 @@ export class Scenario {
     this.#nodes.push({ id, raft: new Raft(config), config, storage, appends: [], applies: [] });
   }
 
-  /** Work that its threads have not done is lost; what the storage has stays. The node starts again at once. */
+  /** Crashes and immediately restarts a node. Unfinished append and apply work is lost, and the storage is kept. */
   #crash(node: Node): void {
     node.appends = [];
     node.applies = [];
@@ -287,7 +287,7 @@ export class Scenario {
     node.raft.advance(ready);
   }
 
-  /** A snapshot that the leader did not decide to send: owners may take them from elsewhere. */
+  /** Sends a snapshot that the leader did not request, as an owner may do. */
   #sendSnapshot(node: Node, to: number): void {
     const message = newMessage(MessageType.MsgSnapshot, node.id, to, node.raft.term);
     message.snapshot = node.storage.state;
@@ -359,7 +359,7 @@ export class Scenario {
     if (count === 0) this.#print('no messages');
   }
 
-  /** Hands node `to` everything that is for it by now; with `drop`, loses it. */
+  /** Delivers all pending messages for node `to`, or discards them if `drop` is set. */
   #deliver(to: number, drop: boolean, msgType?: number): number {
     const picked = (parcel: Parcel) =>
       parcel.to === to && !(drop && parcel.local) && (msgType === undefined || parcel.msgType === msgType);
@@ -468,7 +468,10 @@ const CHANGE_TYPES: Readonly<Record<string, number>> = {
   r: ConfChangeType.RemoveNode,
 };
 
-/** `v1 l2 r3`: make 1 a voter, 2 a learner, remove 3. `u4` (update) is not part of eraftpb and becomes a crossed-out change. */
+/**
+ * `v1 l2 r3` makes 1 a voter and 2 a learner, and removes 3. `u4` (update) is not in eraftpb and becomes a canceled
+ * change.
+ */
 export function parseChanges(text: string): readonly ConfChangeSingle[] {
   return (text.match(/\S+/g) ?? []).map((token) => {
     const single = new ConfChangeSingle();
@@ -485,7 +488,10 @@ const TRANSITIONS: Readonly<Record<string, number>> = {
   explicit: ConfChangeTransition.Explicit,
 };
 
-/** As a message, as from a follower: a change that does not fit then becomes an empty entry. With `direct`, as a call. */
+/**
+ * Proposes with a message, as a follower would, so an invalid change becomes an empty entry. With `direct`, uses a
+ * call.
+ */
 function proposeConfChange(node: Node, step: Step): string | undefined {
   const changes = parseChanges(step.input);
   let change: AnyConfChange;

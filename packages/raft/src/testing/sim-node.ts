@@ -1,4 +1,4 @@
-/** One node of a test cluster: what it holds in memory, and what is left of it after the power failed. */
+/** One node of a test cluster: its in-memory state, and the state that survives a power loss. */
 import { must, utf8 } from '@tessera/base';
 import {
   type ConfState,
@@ -37,7 +37,7 @@ export class SimStorage extends MemoryStorage {
     this.state = state;
   }
 
-  /** The state machine as it is: that is what TiKV sends, too. */
+  /** Returns the current state of the state machine, as TiKV does. */
   override snapshot(): Snapshot | undefined {
     return this.state.index >= this.firstIndex() - 1 ? toSnapshot(this.state) : undefined;
   }

@@ -8,7 +8,7 @@ import { CausalTs, defaultCausalTsConfig } from './causal-ts.ts';
 interface Rig {
   readonly clock: ManualClock;
   readonly causal: CausalTs;
-  /** Questions to the oracle that wait for their answer. */
+  /** The pending TSO requests. */
   readonly asked: { readonly count: number; answer(first: bigint): void; fail(): void }[];
 }
 
@@ -30,7 +30,7 @@ function take(causal: CausalTs): bigint | undefined {
   return stamp === undefined ? undefined : readU64Desc(stamp, 0);
 }
 
-/** Stocks it from `first` on. */
+/** Fills the cache with timestamps starting at `first`. */
 async function stock({ causal, asked }: Rig, first: bigint): Promise<void> {
   causal.wait(() => {});
   asked.at(-1)?.answer(first);
@@ -46,12 +46,12 @@ test('causal ts: in order, in batches, with a carry into the upper half', async 
   r.causal.close();
 });
 
-test('causal ts: stock grows with use, and an idle store asks nobody', async () => {
+test('causal ts: the cache grows with use, and an idle store sends no requests', async () => {
   const r = rig();
   await stock(r, 1000n);
   for (let i = 0; i < 50; i++) take(r.causal);
   r.clock.advance(100);
-  // 50 in an interval: 30 intervals ahead, less what is there.
+  // 50 were used in one interval, so request 30 intervals' worth minus those that are cached.
   assert.equal(r.asked[1]?.count, 50 * 30 - 50);
   r.asked[1]?.answer(5000n);
   await settle();
@@ -68,7 +68,7 @@ test('causal ts: stock grows with use, and an idle store asks nobody', async () 
   r.causal.close();
 });
 
-test('causal ts: after a flush nothing of before it is handed out, also when a renewal was under way', async () => {
+test('causal ts: no earlier timestamp is handed out after a flush, even if a renewal was in flight', async () => {
   const r = rig();
   await stock(r, 1000n);
   take(r.causal);
@@ -80,7 +80,7 @@ test('causal ts: after a flush nothing of before it is handed out, also when a r
   });
   r.asked[1]?.answer(2000n);
   await settle();
-  // That one was asked for before the flush.
+  // That renewal was requested before the flush.
   assert.deepEqual([flushed, r.asked.length, take(r.causal)], [undefined, 3, 1001n]);
   r.asked[2]?.answer(3000n);
   await settle();
@@ -88,7 +88,7 @@ test('causal ts: after a flush nothing of before it is handed out, also when a r
   r.causal.close();
 });
 
-test('causal ts: while the oracle is away old stock serves, a flush fails, and waiters hear it', async () => {
+test('causal ts: while the TSO is unreachable, stale timestamps are used, a flush fails, and waiters get the error', async () => {
   const r = rig();
   await stock(r, 1000n);
   r.clock.advance(10_000);
@@ -112,7 +112,7 @@ test('causal ts: while the oracle is away old stock serves, a flush fails, and w
   empty.causal.close();
 });
 
-test('causal ts: more waiters than a batch are served by the next ones; too many are refused; the end is told', async () => {
+test('causal ts: excess waiters are served by later batches, too many are rejected, and closing fails the rest', async () => {
   const r = rig();
   let served = 0;
   const waiter = (failure: string | undefined): void => {
@@ -127,7 +127,7 @@ test('causal ts: more waiters than a batch are served by the next ones; too many
     await settle();
   }
   assert.equal(served, 4096);
-  // The first was asked for by the first waiter, alone.
+  // The first batch was requested for the first waiter alone.
   assert.deepEqual(
     r.asked.slice(0, 2).map(({ count }) => count),
     [100, 3996],

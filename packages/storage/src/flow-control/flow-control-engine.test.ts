@@ -1,4 +1,4 @@
-/** Flow control before the engine that it watches: writers faster than its flushes. */
+/** Flow control in front of a real engine, with writers that are faster than its flushes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromLatin1 } from '@tessera/base';
@@ -13,7 +13,7 @@ const KIB = 1024;
 const THRESHOLD = 3;
 const MEMTABLE_BYTES = 512 * KIB;
 
-test('flow control: writers slow down, then hear ServerIsBusy; the engine refuses nothing, reads go on; with flushes again all is as before', async () => {
+test('flow control: writers are throttled, then get ServerIsBusy; the engine rejects nothing, reads continue, and flushes restore normal operation', async () => {
   const clock = new ManualClock();
   const inline = new InlineHelpers(microtasks);
   const gate = Promise.withResolvers<void>();
@@ -78,7 +78,7 @@ test('flow control: writers slow down, then hear ServerIsBusy; the engine refuse
   await run(60_000);
   assert.ok(kv.controller.delayed > 20, `${kv.controller.delayed} writes waited`);
   assert.ok(counts.busy > 10_000, `${counts.busy} were refused`);
-  // What waits already when all else is refused is written all the same.
+  // Writes that are already queued when rejections begin are still written.
   const bound = 2 * THRESHOLD + Math.ceil(mostWaiting / MEMTABLE_BYTES);
   assert.ok(worst > THRESHOLD && worst <= bound, `${worst} memtables waited at worst, ${bound} may`);
   assert.equal(engine.stats().writesRefused, 0);

@@ -1,6 +1,7 @@
 /**
- * Flow control over minutes of a disk that does not keep up: a model of an engine whose flushes and compactions share what the disk writes, and of
- * writers that always want more. No second may pass without a write, and what waits stays bounded.
+ * Simulates minutes of flow control on a disk that is too slow. In the model, flushes and compactions share the disk's
+ * write bandwidth, and writers always demand more. Writes must progress every second, and the backlog must stay
+ * bounded.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -39,7 +40,7 @@ class SlowEngine {
     this.#newest = 0;
   }
 
-  /** The disk takes so much more. */
+  /** Lets the disk write `bytes` more. */
   advance(bytes: number): void {
     const [oldest] = this.#full;
     if (oldest !== undefined) {
@@ -77,10 +78,10 @@ for (const [diskMib, wantedMib, valueBytes] of [
   [2, 12, 4096],
   [1, 40, 4096],
 ] as const) {
-  test(`flow control: no second without a write: the disk takes ${diskMib} MiB/s, writers want ${wantedMib}, values of ${valueBytes} bytes`, () => {
+  test(`flow control: writes progress every second: disk ${diskMib} MiB/s, demand ${wantedMib} MiB/s, values of ${valueBytes} bytes`, () => {
     const controller = new FlowController(CONFIG);
     const engine = new SlowEngine();
-    /** When each writer may go on, and when its write is made, while one waits. */
+    /** When each writer may continue, and when its delayed write is due. */
     const readyMs = new Float64Array(WRITERS);
     const dueMs = new Float64Array(WRITERS).fill(-1);
     const puts: number[] = [];
@@ -106,7 +107,7 @@ for (const [diskMib, wantedMib, valueBytes] of [
         if ((dueMs[i] as number) >= 0 || (readyMs[i] as number) > ms || wanted < valueBytes) continue;
         wanted -= valueBytes;
         const waitMs = controller.admit(valueBytes, ms);
-        // As clients do that hear ServerIsBusy.
+        // Back off, as clients do after ServerIsBusy.
         if (waitMs === REFUSED) readyMs[i] = ms + 2000;
         else dueMs[i] = ms + waitMs;
       }

@@ -33,7 +33,7 @@ function busy(config = CONFIG): FlowController {
   return controller;
 }
 
-test('flow controller: at the thresholds nothing waits, above them the rate falls with each step; twice as many memtables refuse all, tables of level 0 leave a tenth', () => {
+test('flow controller: the rate falls above the thresholds; at twice the threshold, memtables reject all writes and L0 files allow a tenth', () => {
   for (const what of ['memtables', 'files'] as const) {
     const threshold = what === 'memtables' ? 5 : 20;
     const controller = busy();
@@ -57,7 +57,7 @@ test('flow controller: at the thresholds nothing waits, above them the rate fall
   }
 });
 
-test('flow controller: a limited rate is kept, whatever the sizes of writes', () => {
+test('flow controller: the rate limit is enforced for any write size', () => {
   const controller = busy();
   controller.observe(signals({ files: 30 }), 5000);
   const rate = controller.rate;
@@ -72,7 +72,7 @@ test('flow controller: a limited rate is kept, whatever the sizes of writes', ()
   assert.ok(Math.abs(bytes / 10 - rate) < rate * 0.02, `${bytes / 10} bytes a second at a limit of ${rate}`);
 });
 
-test('flow controller: who would wait for more than ten seconds is refused', () => {
+test('flow controller: a write that would wait more than ten seconds is rejected', () => {
   const controller = busy();
   controller.observe(signals({ files: 39 }), 5000);
   let wait = 0;
@@ -81,7 +81,7 @@ test('flow controller: who would wait for more than ten seconds is refused', () 
   assert.ok(controller.delayed > 0 && controller.refused === 1);
 });
 
-test('flow controller: pending compaction bytes refuse a growing share, at the hard limit all', () => {
+test('flow controller: pending compaction bytes reject a growing fraction of writes, and all at the hard limit', () => {
   const controller = new FlowController(CONFIG);
   const shareAt = (pending: number): number => {
     for (let i = 0; i < 20; i++) controller.observe(signals({ pending }), i);
@@ -96,7 +96,7 @@ test('flow controller: pending compaction bytes refuse a growing share, at the h
   assert.equal(shareAt(999 * MIB), 0);
 });
 
-test('flow controller: switched off it only measures', () => {
+test('flow controller: when disabled, it only measures', () => {
   const controller = busy();
   controller.observe(signals({ files: 40, pending: 5000 * MIB }), 5000);
   assert.equal(controller.admit(1, 5000), REFUSED);
@@ -149,7 +149,7 @@ function world(): World {
   return made;
 }
 
-test('flow-controlled kv: waiting writes are made in order at the limited rate; the batch was only borrowed', () => {
+test('flow-controlled kv: queued writes are copied and proposed in order at the limited rate', () => {
   const made = world();
   made.write(1);
   made.now = signals({ files: 30 });
@@ -164,7 +164,7 @@ test('flow-controlled kv: waiting writes are made in order at the limited rate; 
   assert.ok(made.answers.every((answer) => answer === undefined));
 });
 
-test('flow-controlled kv: writes that wait go sooner when the limit rises, and at once when it ends', () => {
+test('flow-controlled kv: queued writes proceed sooner when the limit rises, and immediately when it is lifted', () => {
   const made = world();
   made.now = signals({ files: 39 });
   for (let i = 0; i < 100; i++) made.write(10 * 1024);
@@ -182,7 +182,7 @@ test('flow-controlled kv: writes that wait go sooner when the limit rises, and a
   assert.equal(made.written.length, 100);
 });
 
-test('flow-controlled kv: refusals say ServerIsBusy with TiKV’s reason; direct writes pass', () => {
+test('flow-controlled kv: rejections are ServerIsBusy with TiKV’s reason, and direct writes pass', () => {
   const made = world();
   made.now = signals({ memtables: 10 });
   made.write(10);
@@ -192,7 +192,7 @@ test('flow-controlled kv: refusals say ServerIsBusy with TiKV’s reason; direct
   assert.deepEqual([made.answers.length, made.answers[1]], [2, undefined]);
 });
 
-test('flow-controlled kv: a write whose time is up is not made; a close answers all that wait', () => {
+test('flow-controlled kv: a write past its deadline is dropped, and closing fails all queued writes', () => {
   const made = world();
   made.now = signals({ files: 38 });
   made.write(100 * 1024);

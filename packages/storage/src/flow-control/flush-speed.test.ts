@@ -16,19 +16,19 @@ function speedAfter(...states: [seconds: number, waiting: number, mib: number, i
   return Math.round(speed.bytesPerSec / MIB);
 }
 
-test('flush speed: is what a flush freed in the time that it took', () => {
+test('flush speed: is the bytes that a flush freed divided by its duration', () => {
   assert.equal(speedAfter([1, 0, 60], [8, 1, 128], [1, 0, 64]), 8);
 });
 
-test('flush speed: the flush of a nearly empty memtable, as at a start or a split, tells nothing', () => {
+test('flush speed: ignores the flush of a nearly empty memtable, as after a start or a split', () => {
   assert.equal(speedAfter([1, 0, 0], [0.2, 1, 0.002], [1, 0, 0.001], [8, 1, 128], [1, 0, 64]), 8);
   assert.equal(speedAfter([1, 0, 60], [8, 1, 128], [1, 0, 64], [1, 0, 0], [0.2, 1, 0.002], [1, 0, 0.001]), 8);
 });
 
-test('flush speed: a flush that ended while nobody wrote did not take all that time', () => {
+test('flush speed: ignores the duration of a flush that ended while there were no writes', () => {
   assert.equal(speedAfter([1, 0, 60], [8, 1, 128], [1, 0, 64], [1, 1, 128], [600, 0, 64, false], [1, 0, 64]), 8);
 });
 
-test('flush speed: a flush is seen to end when another memtable became full at that moment', () => {
+test('flush speed: detects the end of a flush when another memtable fills up at the same time', () => {
   assert.equal(speedAfter([1, 0, 60], [8, 2, 192], [1, 2, 128]), 8);
 });

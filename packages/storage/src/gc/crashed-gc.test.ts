@@ -1,4 +1,4 @@
-/** Garbage collection by compaction and a crash: the write family has forgotten its old versions, their values must go too. */
+/** Compaction GC with a crash: once old versions are dropped from the write CF, their values must be deleted too. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeWriteRecord, txnDataKey, versionedKey, WRITE_DEFAULTS } from '@tessera/codec';
@@ -31,7 +31,7 @@ async function valuesIn(engine: LsmEngine): Promise<number> {
   });
 }
 
-/** Versions of every key, all in tables. */
+/** Writes versions of every key and flushes them to SST files. */
 async function filled(disk: MemoryDisk): Promise<void> {
   const engine = await openOn(disk, 0n);
   const batch = new WriteBatch();
@@ -65,7 +65,7 @@ test('gc: a crash right after the compaction that collected old versions does no
   await after.close();
 });
 
-test('gc: values of collected versions give their space back without a write or a flush by anybody else', async () => {
+test('gc: the space of collected values is reclaimed without any other write or flush', async () => {
   const disk = new MemoryDisk();
   await filled(disk);
   const engine = await openOn(disk, 100n);

@@ -41,7 +41,7 @@ function rows(r: TxnRig, cf: 0 | 1 | 2): number {
   return count;
 }
 
-test('gc: what no read at the safe point sees goes, with its values; the rest stays', async () => {
+test('gc: deletes the versions and values that no read at the safe point sees, and keeps the rest', async () => {
   const r = await world();
   const long = 'x'.repeat(300);
   for (let i = 1n; i <= 5n; i++) r.write(i * 10n, i * 10n + 1n, { a: long, b: `${i}`, gone: i < 4n ? 'x' : undefined });
@@ -79,7 +79,7 @@ test('gc: many keys and many versions, step by step', async () => {
   assert.equal(r.read('k1499', 100_000n), '3');
 });
 
-test('gc: follows the safe point of PD, which may be away', async () => {
+test('gc: follows the safe point of PD, which may be unreachable', async () => {
   const r = await world();
   r.write(10n, 11n, { a: '1' });
   r.write(20n, 21n, { a: '2' });
@@ -99,7 +99,7 @@ test('gc: follows the safe point of PD, which may be away', async () => {
   r.storage.close();
 });
 
-test('gc: a region that is led elsewhere is left alone', async () => {
+test('gc: skips a region that another store leads', async () => {
   const r = await world(new TestRegion(utf8(''), encodeBytes(utf8('m'))));
   r.write(10n, 11n, { a: '1' });
   r.write(20n, 21n, { a: '2' });
@@ -109,7 +109,7 @@ test('gc: a region that is led elsewhere is left alone', async () => {
   assert.deepEqual([rows(r, CF.write), r.storage.gc?.stats.failedRegions], [2, 1]);
 });
 
-test('unsafe destroy range: of all families, without asking a region', async () => {
+test('unsafe destroy range: deletes from all column families, regardless of regions', async () => {
   const r = await world();
   r.write(10n, 20n, { a: '1', b: 'x'.repeat(300), c: '3' });
   const destroy = (startKey: string, endKey: string) => {

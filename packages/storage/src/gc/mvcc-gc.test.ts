@@ -1,4 +1,7 @@
-/** Garbage collection by compaction, on the LSM engine: over random transactional histories, reads at or above the safe point stay, garbage goes. */
+/**
+ * Compaction GC on the LSM engine, with random transactional histories. Reads at or above the safe point must not
+ * change, and garbage must be removed.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
@@ -55,7 +58,7 @@ class Gc {
   }
 
   async compactAll(): Promise<void> {
-    // Deletions of values come after the write family: its own family must be compacted later.
+    // Values are deleted by the compaction of the write CF, so the default CF must be compacted afterwards.
     for (let i = 0; i < 2; i++) for (const cf of [CF.write, CF.default] as const) await this.engine.compactRange(cf);
   }
 
@@ -106,7 +109,7 @@ test('mvcc filter: keeps what is above the safe point and the newest put below i
   gc.put(9n, key('b'), record('delete', 8n));
   gc.put(4n, key('c'), record('put', 3n, short));
   gc.put(30n, key('c'), record('delete', 29n));
-  // To the tick.
+  // Exactly at the boundary.
   gc.put(9n, key('d'), record('put', 8n, short));
   gc.put(10n, key('d'), record('put', 9n, short));
   gc.put(11n, key('d'), record('put', 10n, short));
@@ -119,7 +122,7 @@ test('mvcc filter: keeps what is above the safe point and the newest put below i
   await gc.engine.close();
 });
 
-test('mvcc filter: values in blob files: what it removes is garbage of their files, which are emptied and go', async () => {
+test('mvcc filter: removed values count as garbage in their blob files, which are emptied and deleted', async () => {
   const blobs = { mode: 'normal', minBytes: 200, compression: 'none', discardableRatio: 0.4 } as const;
   const gc = await Gc.open({ blobs, automaticCompaction: true, level0CompactionTrigger: 100 });
   const textOf = (i: number, startTs: bigint): Uint8Array => Buffer.from(`${i}@${startTs}`.padEnd(300, '.'));
@@ -151,7 +154,7 @@ test('mvcc filter: values in blob files: what it removes is garbage of their fil
   await gc.engine.close();
 });
 
-test('mvcc filter: a delete stays while something under it is in a table elsewhere, or a snapshot is live', async () => {
+test('mvcc filter: a delete is kept while another SST file has an older version, or a snapshot is live', async () => {
   const gc = await Gc.open();
   gc.put(3n, key('k'), record('put', 2n, short));
   await gc.engine.compactRange(CF.write);
@@ -168,7 +171,7 @@ test('mvcc filter: a delete stays while something under it is in a table elsewhe
   await gc.engine.close();
 });
 
-test('mvcc filter: a record behind its fence hides what is under it, as a delete does', async () => {
+test('mvcc filter: a record invalidated by its GC fence hides older versions, as a delete does', async () => {
   const gc = await Gc.open();
   gc.put(3n, key('k'), record('put', 2n, short));
   gc.put(5n, key('k'), record('put', 4n, { ...short, gcFence: 7n, hasOverlappedRollback: true }));
@@ -179,7 +182,7 @@ test('mvcc filter: a record behind its fence hides what is under it, as a delete
   await gc.engine.close();
 });
 
-test('mvcc filter: keys and records that are none of ours are left alone', async () => {
+test('mvcc filter: keeps keys and records that it does not recognize', async () => {
   const gc = await Gc.open();
   const batch = new WriteBatch();
   batch.put(CF.write, Buffer.from('short'), Buffer.from('x'));
@@ -195,7 +198,7 @@ test('mvcc filter: keys and records that are none of ours are left alone', async
   await gc.engine.close();
 });
 
-test('mvcc properties: say what a table holds; garbage alone makes the engine compact', async () => {
+test('mvcc properties: describe the contents of an SST file, and garbage alone triggers a compaction', async () => {
   const gc = await Gc.open({
     automaticCompaction: true,
     garbage: { tombstonesMin: 1e9, tombstonesPercent: 100, redundantMin: 100, redundantPercent: 20 },
@@ -250,7 +253,10 @@ async function readAt(engine: LsmEngine, snapshot: EngineSnapshot, keys: readonl
   });
 }
 
-/** A history's records, oldest first, into tables cut at random; then garbage collection in random pieces, with and without a snapshot. */
+/**
+ * Writes a history's records, oldest first, to randomly split SST files, and then compacts random ranges, with and
+ * without a snapshot.
+ */
 async function collectHistory(seed: number): Promise<number> {
   const random = new Prng(seed);
   const { store } = play(seed, MODES, true);

@@ -1,4 +1,4 @@
-/** Garbage collection of raw pairs by compaction: old versions of API V2, expired pairs of V1TTL. */
+/** Compaction GC for raw keys: old API V2 versions and expired V1TTL keys. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, Prng } from '@tessera/base';
@@ -87,7 +87,7 @@ test('raw filter: below the safe point the newest version stays, unless it is de
   await gc.engine.close();
 });
 
-test('raw filter: values of transactions, and what it cannot read, are left alone', async () => {
+test('raw filter: keeps transactional values and values that it cannot parse', async () => {
   const gc = await Gc.open('V2');
   for (const text of ['x\0\0\0k', 't1']) {
     for (const ts of [1n, 2n]) gc.write(versionedKey(txnDataKey(Buffer.from(text)), ts), Buffer.from('value'));
@@ -108,7 +108,7 @@ test('raw filter: values of transactions, and what it cannot read, are left alon
   await gc.engine.close();
 });
 
-test('raw filter: a delete stays while a version under it is in a table elsewhere, or a snapshot is live', async () => {
+test('raw filter: a delete is kept while another SST file has an older version, or a snapshot is live', async () => {
   const gc = await Gc.open('V2');
   gc.put('k', 3n, 'v');
   await gc.engine.compactRange(CF.default);
@@ -162,7 +162,7 @@ test('raw filter: what readers see never changes over random writes, compactions
   }
 });
 
-test('raw properties: tables full of old versions are rewritten for their sake', async () => {
+test('raw properties: old versions alone trigger the compaction of an SST file', async () => {
   const garbage = { tombstonesMin: 1e9, tombstonesPercent: 100, redundantMin: 100, redundantPercent: 20 };
   const gc = await Gc.open('V2', { automaticCompaction: true, garbage });
   for (let ts = 1n; ts <= 300n; ts++) gc.put(`k${ts % 3n}`, ts, ts > 290n ? undefined : 'v');
@@ -180,7 +180,7 @@ test('raw properties: tables full of old versions are rewritten for their sake',
   await gc.engine.close();
 });
 
-test('ttl filter: expired pairs go, also when they are alone worth a rewrite; what they replaced does not come back', async () => {
+test('ttl filter: expired keys are dropped and can trigger a compaction, and the values that they replaced do not reappear', async () => {
   const garbage = { tombstonesMin: 1e9, tombstonesPercent: 100, redundantMin: 100, redundantPercent: 20 };
   const gc = await Gc.open('V1ttl', { automaticCompaction: true, garbage });
   const put = (text: string, expiry: number): void =>

@@ -1,4 +1,7 @@
-/** Garbage that no single table shows: versions of a key in different tables, and few versions of large values. */
+/**
+ * Garbage that the properties of a single SST file do not reveal: versions of a key in different files, and a few
+ * versions with large values.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
@@ -28,7 +31,7 @@ class Fixture {
     return fixture;
   }
 
-  /** One version of each key, in tables of their own. */
+  /** Writes one version of each key to new SST files. */
   async commit(keys: readonly number[], commitTs: bigint, valueBytes = 300): Promise<void> {
     const batch = new WriteBatch();
     const startTs = commitTs - 1n;
@@ -42,7 +45,7 @@ class Fixture {
     await this.engine.flush();
   }
 
-  /** The same for raw pairs of API V2. */
+  /** Like `commit`, for API V2 raw keys. */
   async putRaw(keys: readonly number[], ts: bigint): Promise<void> {
     const batch = new WriteBatch();
     for (const i of keys) {
@@ -53,7 +56,7 @@ class Fixture {
     await this.engine.flush();
   }
 
-  /** Entries in the tables of the write and the default family afterwards. */
+  /** Runs GC and returns the remaining entries in the SST files of the write and default CFs. */
   async collect(safePoint: bigint): Promise<number[]> {
     this.safePoint = safePoint;
     await this.engine.collectGarbage();
@@ -73,7 +76,7 @@ class Fixture {
 }
 
 for (const where of ['beside', 'below']) {
-  test(`gc: versions that a table hides in one ${where} it are collected, once the safe point has passed it`, async () => {
+  test(`gc: versions that an SST file hides in one ${where} it are collected once the safe point has passed it`, async () => {
     const fixture = await Fixture.open();
     await fixture.commit(all, 10n);
     if (where === 'below') await fixture.engine.compactRange(CF.write);
@@ -86,7 +89,7 @@ for (const where of ['beside', 'below']) {
   });
 }
 
-test('gc: tables whose keys only lie between those of others, or that hide little of them, are not rewritten', async () => {
+test('gc: SST files whose keys only interleave with those of other files, or hide few of them, are not rewritten', async () => {
   const fixture = await Fixture.open();
   await fixture.commit(
     all.filter((i) => i % 2 === 0),
@@ -118,7 +121,7 @@ test('gc: few old versions are collected when their values are large, and left w
   }
 });
 
-test('gc: raw versions that a table hides in another are collected; tables of other keys are not rewritten', async () => {
+test('gc: raw versions that one SST file hides in another are collected, and unrelated files are not rewritten', async () => {
   const fixture = await Fixture.open('V2');
   for (const rest of [0, 1])
     await fixture.putRaw(

@@ -16,7 +16,7 @@ function edge(txn: number, waitForTxn: number, key = `${txn}-${waitForTxn}`): de
 const chainOf = (chain: readonly deadlock.WaitForEntryInit[]): string =>
   chain.map(({ txn, waitForTxn }) => `${txn}>${waitForTxn}`).join(' ');
 
-test('graph: the one who closes a cycle is the victim, and learns the way round it', () => {
+test('graph: the transaction that closes a cycle is the victim and receives the wait chain', () => {
   const graph = new WaitForGraph(1000);
   for (const [from, to] of [
     [1, 2],
@@ -34,7 +34,7 @@ test('graph: the one who closes a cycle is the victim, and learns the way round 
   assert.equal(graph.detect(edge(4, 1), 0), undefined);
 });
 
-test('graph: nobody waits for himself; the same edge may have several keys', () => {
+test('graph: a transaction does not deadlock with itself, and an edge may have several keys', () => {
   const graph = new WaitForGraph(1000);
   assert.equal(graph.detect(edge(1, 1), 0), undefined);
   graph.clear();
@@ -47,7 +47,7 @@ test('graph: nobody waits for himself; the same edge may have several keys', () 
   assert.equal(graph.detect(edge(2, 1), 0), undefined);
 });
 
-test('graph: edges that are not heard of again die, those that are live on', () => {
+test('graph: edges expire unless they are refreshed', () => {
   const graph = new WaitForGraph(1000);
   graph.detect(edge(1, 2), 0);
   graph.detect(edge(1, 2), 900);
@@ -56,7 +56,7 @@ test('graph: edges that are not heard of again die, those that are live on', () 
   assert.equal(graph.size, 1);
 });
 
-test('graph: agrees with a search over all edges, over random waits and ends', () => {
+test('graph: agrees with an exhaustive search over random waits and cleanups', () => {
   for (let seed = 1; seed <= 200; seed++) {
     const prng = new Prng(seed);
     const graph = new WaitForGraph(1e9);

@@ -66,7 +66,7 @@ async function history(seed: number): Promise<void> {
     const kind = isLong ? 'delete' : random.pick(['put', 'delete', 'rollback'] as const);
     change(from, Math.min(KEYS, from + (isLong ? 500 : random.int(1, 5))), kind);
     if (random.chance(0.1)) await lsm.flush();
-    // Readers of now, and of a while ago.
+    // Read at the current timestamp and at an earlier one.
     for (const at of [ts, ts - BigInt(random.int(0, Math.min(200, Number(ts))))]) {
       const [most, backward] = [random.pick([3, KEYS]), random.chance(0.3)];
       const [expected, found] = [
@@ -79,6 +79,6 @@ async function history(seed: number): Promise<void> {
   await lsm.close();
 }
 
-test('dead rows: a scan passes them once; later ones leap, and see what was written since', async () => {
+test('deleted keys: one scan iterates over them, and later scans skip them but see newer writes', async () => {
   for (let seed = 1; seed <= SEEDS; seed++) await history(seed);
 });

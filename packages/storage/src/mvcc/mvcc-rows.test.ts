@@ -35,7 +35,7 @@ function persistently<T>(call: () => T): T {
   }
 }
 
-test('rows: walks and single reads see each row once, whatever misses and wherever they pause', () => {
+test('rows: scans and point reads see each row once, despite block misses and pauses', () => {
   fc.assert(
     fc.property(
       fc.array(changes, { maxLength: 8 }),
@@ -87,7 +87,7 @@ test('rows: walks and single reads see each row once, whatever misses and wherev
   );
 });
 
-test('rows: they hold for later reads unless a key that was passed has changed since', () => {
+test('rows: results hold for later reads unless a scanned key has changed since', () => {
   const one = fc.record({ ts: fc.nat({ max: 18 }), backward: fc.boolean(), single: fc.boolean(), seed: fc.nat() });
   fc.assert(
     fc.property(fc.array(changes, { maxLength: 8 }), one, (all, { ts, backward, single, seed }) => {

@@ -42,7 +42,7 @@ test('get: the newest version at or below the timestamp', () => {
   }
 });
 
-test('get: which locks stand in the way', () => {
+test('get: which locks block a read', () => {
   const primary = utf8('a');
   for (const [name, prepare, ts, view, expected] of [
     ['a lock from before', (s) => s.prewrite(5n, 'p', { a: '2' }), 6n, {}, 'KeyIsLocked'],
@@ -80,7 +80,7 @@ test('get: which locks stand in the way', () => {
   }
 });
 
-test('get: a lock in memory stops a read as one on disk does; of 1PC even the latest', () => {
+test('get: an in-memory lock blocks a read like a stored one, and a 1PC lock blocks even a read of the latest version', () => {
   const store = new TxnFixture();
   store.put(1n, 2n, { a: '1' });
   store.prewrite(5n, 'a', { a: '2' });
@@ -101,7 +101,7 @@ test('get: a lock in memory stops a read as one on disk does; of 1PC even the la
   assert.equal(concurrency.checkRange(undefined, key('a'), view), undefined);
 });
 
-test('get: asked for the commit ts it finds it, and does not take a value from a lock', () => {
+test('get: returns the commit ts on request, and then does not read a value from a lock', () => {
   const store = new TxnFixture();
   store.put(1n, 2n, { a: '1' });
   const read = (ts: bigint, committedLocks: bigint[]) =>
@@ -113,7 +113,7 @@ test('get: asked for the commit ts it finds it, and does not take a value from a
   assert.equal(kindOf(read(4n, [3n])), 'KeyIsLocked');
 });
 
-test('get: a record whose value is gone is a fault, reported as such', () => {
+test('get: a record whose value is missing is reported as an error', () => {
   const store = new TxnFixture();
   const batch = new WriteBatch();
   const write = { ...WRITE_DEFAULTS, kind: 'put' as const, startTs: 1n };
@@ -137,13 +137,13 @@ test('get: a record whose value is gone is a fault, reported as such', () => {
   assert.equal(failureOfFault(new Error('else')), undefined);
 });
 
-test('reads: a version whose fence is passed is gone, though its record is still there', () => {
+test('reads: a version invalidated by its GC fence is invisible, although its record exists', () => {
   const store = new TxnFixture();
   store.put(5n, 10n, { a: '1' });
   store.put(12n, 15n, { a: undefined });
   store.cleanup(10n, 'a');
   assert.deepEqual(store.writes('a'), ['D12@15', 'P5@10of15']);
-  // GC by key range that took the deletion and not what it hides: how the record above can be missing.
+  // Simulate a range-based GC that removed the delete record but not the versions that it hides.
   const batch = new WriteBatch();
   batch.delete(CF.write, versionedKey(key('a'), 15n));
   store.engine.write(batch);
@@ -178,7 +178,7 @@ test('scan: limits, directions, keys only, bounds', () => {
   assert.deepEqual(store.scan(5n, { keyOnly: true, upper: key('c') }), [['a', '']]);
 });
 
-test('scan: a blocked key is a row and the scan goes on, both ways', () => {
+test('scan: a blocked key yields a row and the scan continues, in both directions', () => {
   const store = new TxnFixture();
   store.put(1n, 2n, { a: '1', b: '2', d: '4' });
   store.prewrite(3n, 'b', { b: '22', c: '3', e: '5' });
@@ -198,7 +198,7 @@ test('scan: a blocked key is a row and the scan goes on, both ways', () => {
   );
 });
 
-test('scan: keys that are prefixes of others and of any bytes come whole and in order', () => {
+test('scan: keys with arbitrary bytes, including prefixes of other keys, are returned intact and in order', () => {
   const store = new TxnFixture();
   const keys = ['', 'a', 'a\0', 'aaaaaaaa', 'aaaaaaaa\0', 'aaaaaaaaa', 'b'];
   store.put(1n, 2n, Object.fromEntries(keys.map((name) => [name, 'v'])));
@@ -287,7 +287,7 @@ test('reader: seeks forwards again after it stepped, on the same and on other ke
   });
 });
 
-test('lock scan: locks in memory and on disk come merged, each key once', () => {
+test('lock scan: in-memory and stored locks are merged, and each key appears once', () => {
   const store = new TxnFixture();
   store.prewrite(5n, 'a', { a: '1', c: '1', e: '1' });
   const lock = store.lockOf('a');
@@ -338,7 +338,7 @@ test('mvcc info: everything about a key, and a key by its transaction', () => {
   });
 });
 
-test('errors: texts are the debug form clients search', () => {
+test('errors: messages have the debug form that clients match on', () => {
   assert.equal(
     debugText({ kind: 'PessimisticLockNotFound', startTs: 7n, key: utf8('k'), reason: 'LockMissingAmendFail' }),
     'Error(Txn(Error(Mvcc(Error(PessimisticLockNotFound { start_ts: TimeStamp(7), key: [107], reason: LockMissingAmendFail })))))',

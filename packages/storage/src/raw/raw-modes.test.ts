@@ -1,4 +1,4 @@
-/** Raw commands in all three modes of a store: one history of calls must look the same, and agree with a map. */
+/** Runs the same raw commands in all three API modes. The results must be identical and agree with a map. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, fromUtf8, Prng, silentLogger, utf8 } from '@tessera/base';
@@ -27,7 +27,7 @@ class Mode {
   synced = true;
   nextTs = 1000n;
   allocations = 0;
-  /** Keeps the oracle from answering. */
+  /** Delays the TSO's responses. */
   gate: Promise<void> = Promise.resolve();
 
   constructor(api: StorageApi, engine: KvEngine = new MemoryEngine(), bounds = ['', '']) {
@@ -238,7 +238,7 @@ async function looksAlike(
   const limit = 1 + prng.int(0, 4);
   const from = all.filter((pair) => pair.slice(0, pair.indexOf('=')) >= key);
   assert.deepEqual(await mode.scan(key, '', { limit }), from.slice(0, limit), `${where} scan from ${key}`);
-  // Backwards the upper bound of V1 is never open.
+  // In V1, the upper bound of a reverse scan cannot be open.
   const high = mode.api === 'V2' ? '' : 'zz';
   assert.deepEqual(await mode.scan(high, '', { reverse: true, limit }), all.toReversed().slice(0, limit), where);
   const batch = make(kvrpcpb.RawBatchGetRequest, { context: mode.context, keys: keys.map((k) => mode.key(k)) });
@@ -287,7 +287,7 @@ test('raw V2: time to live counts down, deleted keys have none', async () => {
   assert.deepEqual([await ttl('k'), await ttl('for ever')], [undefined, undefined]);
 });
 
-test('raw V2: keyspaces and regions keep to themselves', async () => {
+test('raw V2: keyspaces and regions are isolated', async () => {
   const mode = new Mode('V2', new MemoryEngine(), ['b', 'd']);
   for (const key of ['b', 'c']) await mode.put(key, '1');
   const { regionError } = await mode.put('d', '1');
@@ -297,7 +297,7 @@ test('raw V2: keyspaces and regions keep to themselves', async () => {
   assert.deepEqual(await mode.scan('d', 'b', { reverse: true, startKey: mode.key('d') }), ['c=1', 'b=1']);
 });
 
-test('raw modes: versions of requests, modes of keys and families are refused with the texts of TiKV', async () => {
+test('raw modes: wrong API versions, key modes and column families are rejected with TiKV’s messages', async () => {
   const versions = (cmd: string, storage: string, request: string): string =>
     `Api version in request does not match with TiKV storage, cmd: ${cmd}, storage: ${storage}, request: ${request}`;
   const other = { context: make(kvrpcpb.Context, { apiVersion: 2 }) };
@@ -331,7 +331,7 @@ test('raw modes: versions of requests, modes of keys and families are refused wi
   assert.match(error, /^Key mode mismatched.*cmd: raw_delete_range/);
 });
 
-test('raw V2: a leader whose timestamps may lie below those of another writes nothing', async () => {
+test('raw V2: a leader writes nothing while its timestamps may be below those of an earlier leader', async () => {
   const mode = new Mode('V2');
   await mode.put('k', 'v');
   mode.synced = false;
@@ -348,12 +348,12 @@ test('raw V2: a leader whose timestamps may lie below those of another writes no
     );
   }
   assert.equal(await mode.read('k'), 'v');
-  // Who does not lead says so.
+  // A peer that is not the leader returns NotLeader instead.
   mode.region.refusal = { message: 'not leader', notLeader: {} };
   assert.ok((await mode.put('k', 'w')).regionError?.notLeader);
 });
 
-test('raw V2: writes wait for timestamps in order, and are told when there are none', async () => {
+test('raw V2: writes wait for timestamps in order, and fail if none are available', async () => {
   const mode = new Mode('V2');
   const { promise, resolve } = Promise.withResolvers<void>();
   mode.gate = promise;
@@ -371,7 +371,7 @@ test('raw V2: writes wait for timestamps in order, and are told when there are n
   mode.clock.advance(60_000);
   mode.gate = Promise.reject(new Error('no oracle'));
   mode.gate.catch(() => {});
-  // Of the old ones some are left.
+  // Some old timestamps are still cached.
   assert.equal((await mode.put('k', '4')).error, '');
   assert.equal(await mode.read('k'), '4');
   const poor = new Mode('V2');

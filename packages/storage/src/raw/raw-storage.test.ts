@@ -99,7 +99,7 @@ test('raw batches: put, get only what is there, delete, delete what is not there
   assert.deepEqual([deleted.now.error, once.now.error, read(r, 'a'), read(r, 'b')], ['', '', undefined, undefined]);
 });
 
-test('raw batches: of nothing', () => {
+test('raw batches: empty batches', () => {
   const r = rig();
   const written = new Answer(kvrpcpb.RawBatchPutResponse);
   r.storage.batchPut(new kvrpcpb.RawBatchPutRequest(), written);
@@ -146,7 +146,7 @@ test('raw scan: bounds, limits, direction, keys alone', () => {
   }
 });
 
-test('raw scan: stays in its region and says where it may not start', () => {
+test('raw scan: stays within its region and rejects a start key outside it', () => {
   const r = rig('V1', new TestRegion(key('b'), key('d')));
   for (const k of ['b', 'c']) put(r, k, '1');
   assert.deepEqual(texts(scan(r, { startKey: key('b') }).kvs), ['b=1', 'c=1']);
@@ -179,7 +179,7 @@ test('raw scan: agrees with a sorted map for any range, limit and direction', ()
   );
 });
 
-test('raw scan: a long one lets others run between its steps and still sees one moment', () => {
+test('raw scan: a long scan yields between its steps and still sees one snapshot', () => {
   const r = rig();
   for (let i = 0; i < 3000; i++) put(r, `k${String(i).padStart(4, '0')}`, '1');
   const answer = new Answer(kvrpcpb.RawScanResponse);
@@ -193,7 +193,7 @@ test('raw scan: a long one lets others run between its steps and still sees one 
   assert.equal(r.region.retained, 0);
 });
 
-test('raw batch scan: each range for itself, an empty end stands for the next start', () => {
+test('raw batch scan: ranges are scanned separately, and an empty end means the next start', () => {
   const r = rig();
   for (const k of ['a', 'b', 'c', 'd', 'e']) put(r, k, '');
   const run = (ranges: kvrpcpb.KeyRange[], extra: Partial<kvrpcpb.RawBatchScanRequest> = {}) => {
@@ -210,7 +210,7 @@ test('raw batch scan: each range for itself, an empty end stands for the next st
   }
 });
 
-test('raw delete range: half open, open at the end, refused when empty', () => {
+test('raw delete range: is half-open, accepts an open end, and rejects an empty range', () => {
   const r = rig();
   for (const k of ['a', 'b', 'c', 'd']) put(r, k, '');
   const run = (start: string, end: string, extra: Partial<kvrpcpb.RawDeleteRangeRequest> = {}) => {
@@ -260,7 +260,7 @@ test('raw compare and swap: every combination of expectation and content', () =>
   }
 });
 
-test('raw compare and swap: waits for the writer before it, however late that one commits', () => {
+test('raw compare and swap: waits for the previous writer, however late it commits', () => {
   const r = rig();
   r.region.heldWrites = [];
   const first = cas(r, { previousNotExist: true, value: key('1') });
@@ -278,7 +278,7 @@ test('raw compare and swap: waits for the writer before it, however late that on
   assert.equal(read(r, 'k'), '3');
 });
 
-test('raw compare and swap: what it read in one term is no ground for a write in another', async () => {
+test('raw compare and swap: does not write in a different term than it read in', async () => {
   for (const elections of [0, 1]) {
     const r = rig('V1', new TestRegion(key(''), key(''), new ColdEngine()));
     const answer = cas(r, { previousNotExist: true, value: key('mine') });
@@ -290,7 +290,7 @@ test('raw compare and swap: what it read in one term is no ground for a write in
   }
 });
 
-test('raw compare and swap: too many waiters are told the scheduler is busy', () => {
+test('raw compare and swap: too many waiters get ServerIsBusy', () => {
   const r = rig();
   r.region.heldWrites = [];
   const answers = Array.from({ length: 4097 }, () => cas(r, { previousNotExist: true, value: key('1') }));
@@ -324,7 +324,7 @@ test('raw checksum: as the client would compute it over user keys and values', (
   assert.equal(unknown.now.error, 'unknown checksum algorithm 7');
 });
 
-test('ttl: values live until their second and are then seen by nobody', () => {
+test('ttl: values are visible until their expiry second and invisible afterwards', () => {
   const r = rig('V1ttl');
   put(r, 'k', 'v', { ttl: 10 });
   put(r, 'l', 'w');
@@ -363,7 +363,7 @@ test('ttl: a batch takes none, one for all, or one each', () => {
   assert.deepEqual([read(r, 'a'), read(r, 'b')], ['1', undefined]);
 });
 
-test('ttl: refused where it is not enabled', () => {
+test('ttl: is rejected where it is not enabled', () => {
   const r = rig();
   const text = 'ttl is not enabled, but get put request with ttl';
   assert.equal(put(r, 'k', 'v', { ttl: 1 }).error, text);
@@ -376,7 +376,7 @@ test('ttl: refused where it is not enabled', () => {
   assert.match(ttl.now.error, /^ttl is not enabled/);
 });
 
-test('refusals: family, key size and API version, with the texts of TiKV', () => {
+test('rejections: column family, key size and API version, with TiKV’s messages', () => {
   const r = rig('V1ttl');
   const long = 'x'.repeat(9);
   const tooLong = 'max key size exceeded, size: 9, limit: 8';
@@ -441,7 +441,7 @@ test('deadline: a request that waited too long is not run', () => {
   assert.equal(waiting.now.regionError?.message, 'Deadline is exceeded');
 });
 
-test('leadership: reads wait for it, and are refused when it is lost meanwhile', () => {
+test('leadership: reads wait for confirmation, and are rejected if it is lost meanwhile', () => {
   const r = rig();
   put(r, 'k', 'v');
   r.region.heldReads = [];
@@ -459,7 +459,7 @@ test('leadership: reads wait for it, and are refused when it is lost meanwhile',
   assert.equal(third.now.regionError?.notLeader?.regionId, 2);
 });
 
-test('data that is not in memory: loaded, then answered as if it had been', async () => {
+test('data that is not in memory: is loaded, and the response is the same', async () => {
   const engine = new ColdEngine();
   const r = rig('V1', new TestRegion(key(''), key(''), engine));
   for (const k of ['a', 'b', 'c']) put(r, k, k.toUpperCase());
@@ -480,7 +480,7 @@ test('data that is not in memory: loaded, then answered as if it had been', asyn
   assert.ok(engine.loads >= 3);
 });
 
-test('data that cannot be loaded: the request fails with the reason, the storage goes on', async () => {
+test('data that cannot be loaded: the request fails with the cause, and the storage keeps working', async () => {
   const engine = new ColdEngine();
   const r = rig('V1', new TestRegion(key(''), key(''), engine));
   put(r, 'a', 'A');

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { metapb } from '../messages.ts';
 import { SafeTsTable } from './safe-ts-table.ts';
 
-test('safe ts: counts when its index is applied, never goes back, and is forgotten when the range grows', () => {
+test('safe ts: takes effect when its index is applied, never decreases, and is reset when the range grows', () => {
   const table = new SafeTsTable();
   assert.equal(table.safeTs(1, 1, 100), 0n);
   table.learn(1, 1, 50n, 10);
@@ -19,7 +19,7 @@ test('safe ts: counts when its index is applied, never goes back, and is forgott
   assert.deepEqual([table.safeTs(1, 2, 30), table.safeTs(1, 1, 30)], [80n, 0n]);
 });
 
-test('safe ts: the parts of a region know what it knew; a replica far behind keeps the older words', () => {
+test('safe ts: is inherited in a split, and a lagging replica keeps the older updates', () => {
   const table = new SafeTsTable();
   const region = (id: number, version: number): metapb.Region =>
     Object.assign(new metapb.Region(), { id, regionEpoch: Object.assign(new metapb.RegionEpoch(), { version }) });
@@ -33,7 +33,7 @@ test('safe ts: the parts of a region know what it knew; a replica far behind kee
   assert.equal(table.safeTs(1, 2, 999), 0n);
 });
 
-test('safe ts: what was merged knows the lesser of both', () => {
+test('safe ts: a merged region gets the minimum of both', () => {
   const table = new SafeTsTable();
   const merged = Object.assign(new metapb.Region(), {
     id: 1,

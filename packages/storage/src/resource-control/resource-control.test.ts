@@ -47,7 +47,7 @@ class Rig {
 
 const count = (ran: readonly string[], name: string): number => ran.filter((one) => one === name).length;
 
-test('resource control: a group beyond its rate holds up nobody who is within theirs', () => {
+test('resource control: a group above its rate does not delay groups that are within theirs', () => {
   const rig = new Rig(group('greedy', 100), group('steady', 1000));
   rig.send('greedy', 10_000, 0.125);
   assert.equal(rig.ran.length, 8);
@@ -58,7 +58,7 @@ test('resource control: a group beyond its rate holds up nobody who is within th
   }
 });
 
-test('resource control: groups that both want more than there is get time by their rates', () => {
+test('resource control: competing groups get time in proportion to their rates', () => {
   const rig = new Rig(group('small', 1000), group('large', 3000));
   rig.send('small', 5000);
   rig.send('large', 5000);
@@ -68,7 +68,7 @@ test('resource control: groups that both want more than there is get time by the
   assert.ok(share > 0.73 && share < 0.77, `${share}`);
 });
 
-test('resource control: a group that was idle has no claim on the time that it did not use', () => {
+test('resource control: an idle group does not accumulate credit', () => {
   const rig = new Rig(group('a', 1000), group('b', 1000));
   for (let turn = 0; turn < 1000; turn++) {
     rig.send('a', 5);
@@ -81,7 +81,7 @@ test('resource control: a group that was idle has no claim on the time that it d
   assert.ok(Math.abs(count(ran, 'a') - count(ran, 'b')) <= 12, `${count(ran, 'a')} and ${count(ran, 'b')}`);
 });
 
-test('resource control: a higher priority comes first, of the group or of the request, and starves nobody', () => {
+test('resource control: a higher group or request priority runs first, without starving lower ones', () => {
   const rig = new Rig(group('low', 1000, { priority: 1 }), group('high', 1000, { priority: 16 }));
   rig.send('low', 500);
   rig.send('high', 500);
@@ -93,7 +93,7 @@ test('resource control: a higher priority comes first, of the group or of the re
   assert.ok(count(rig.turn(), 'low') >= 4, 'as high as the others, and less used');
 });
 
-test('resource control: background work gets what requests leave, a tenth at least, and no more than its group allows', () => {
+test('resource control: background work gets the idle time, at least a tenth, and no more than its group allows', () => {
   const jobs = { backgroundJobs: ['br'], backgroundPercent: 50 };
   const rig = new Rig(group('default', 1000, jobs));
   const used = (seconds: number, requestsMs: number): number => {
@@ -115,7 +115,7 @@ test('resource control: background work gets what requests leave, a tenth at lea
   near(used(2, 0.8), 0.2);
 });
 
-test('resource control: without groups requests pass by; where time stands still a turn ends all the same', () => {
+test('resource control: without groups requests bypass admission, and an iteration ends even if the clock does not advance', () => {
   const rig = new Rig();
   assert.equal(rig.control.laneOf(undefined), undefined);
   rig.control.configure([group('a', 10)]);
@@ -127,7 +127,7 @@ test('resource control: without groups requests pass by; where time stands still
   assert.equal(rig.control.waiting, 0);
 });
 
-test('resource control: a backup of a group whose background work is limited rests between its pages', async () => {
+test('resource control: a backup in a group with limited background work pauses between pages', async () => {
   const rig = new Rig(group('default', 1000, { backgroundJobs: ['br'], backgroundPercent: 10 }));
   const lane = rig.control.laneOf({ requestSource: 'br', resourceControlContext: undefined });
   assert.ok(lane?.isBackground);

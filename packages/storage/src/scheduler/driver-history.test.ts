@@ -17,10 +17,8 @@ async function judgeSeeds(seeds: number, modes: readonly Mode[], faults: boolean
   assert.ok(committed > seeds, `${committed} transactions committed`);
 }
 
-test('driver histories: commands under way at once, waits, late writes', () => judgeSeeds(15, MODES, false));
+test('driver histories: concurrent commands, lock waits and delayed writes', () => judgeSeeds(15, MODES, false));
 
-test('driver histories: and leaders that change, clients that die, messages that come twice', () =>
-  judgeSeeds(40, MODES, true));
+test('driver histories: leader changes, client crashes and duplicate messages', () => judgeSeeds(40, MODES, true));
 
-test('driver histories: with commands that let others run between any two of their keys', () =>
-  judgeSeeds(40, MODES, true, true));
+test('driver histories: commands that yield between any two of their keys', () => judgeSeeds(40, MODES, true, true));

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KnownCommitted } from './known-committed.ts';
 
-/** Timestamps of the oracle, some milliseconds apart. */
+/** TSO timestamps that are a few milliseconds apart. */
 const tsOf = (i: number): bigint => (1_700_000_000_000n + BigInt(i * 3)) << 18n;
 
-test('known committed: the last ones are known, older ones forgotten, in the order of commit', () => {
+test('known committed: keeps the latest transactions and evicts older ones in commit order', () => {
   const known = new KnownCommitted(2048);
   assert.equal(known.has(tsOf(0)), false);
   for (let i = 0; i < 10_000; i++) {
@@ -20,7 +20,7 @@ test('known committed: the last ones are known, older ones forgotten, in the ord
   for (let i = 0; i < 10_000; i++) assert.equal(known.has(tsOf(i)), i >= 10_000 - 2048, `${i}`);
 });
 
-test('known committed: one that comes again keeps its place', () => {
+test('known committed: a duplicate keeps its position', () => {
   const known = new KnownCommitted(1024);
   for (let i = 0; i < 1024; i++) known.add(tsOf(i));
   known.add(tsOf(0));
@@ -46,7 +46,7 @@ test('known committed: random small numbers against a model', () => {
   assert.equal(known.size, 1024);
 });
 
-test('known committed: a transaction that began in the same millisecond as a committed one is not taken for it', () => {
+test('known committed: a transaction that started in the same millisecond as a committed one is not mistaken for it', () => {
   const known = new KnownCommitted(1024);
   for (let logical = 0n; logical < 200n; logical += 2n) known.add(tsOf(5) + logical);
   for (let logical = 0n; logical < 200n; logical++) assert.equal(known.has(tsOf(5) + logical), logical % 2n === 0n);

@@ -38,7 +38,7 @@ function stateOf(answer: LockAnswer): string {
   return error.deadlock === undefined ? error.abort : 'deadlock';
 }
 
-test('waiting: no longer than asked, and never longer than the limit', async () => {
+test('waiting: lasts no longer than requested, and never longer than the limit', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   assert.equal(stateOf(r.lock(11n, 11n, ['a'], { waitTimeout: -1 })), 'locked by 10');
@@ -56,7 +56,7 @@ test('waiting: no longer than asked, and never longer than the limit', async () 
   assert.equal(r.storage.waits.queues, 0);
 });
 
-test('waiting: who times out hears how long ago somebody took the lock, if it was during the wait', async () => {
+test('waiting: a timeout reports how long ago the lock was acquired, if that was during the wait', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   const late = r.lock(12n, 12n, ['a'], { waitTimeout: 500 });
@@ -74,7 +74,7 @@ test('waiting: who times out hears how long ago somebody took the lock, if it wa
   assert.ok(durationToLastUpdateMs >= 300 && durationToLastUpdateMs <= 310, String(durationToLastUpdateMs));
 });
 
-test('waiting: the oldest is woken with the conflict and comes back to a key that is kept for it', async () => {
+test('waiting: the oldest waiter is woken with a conflict, and the key is reserved for its retry', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   const [young, old, middle] = [13n, 11n, 12n].map((ts) => r.lock(ts, ts, ['a'], waits)) as [
@@ -99,7 +99,7 @@ test('waiting: the oldest is woken with the conflict and comes back to a key tha
   assert.equal(middle.now.errors[0]?.conflict?.reason, kvrpcpb.WriteConflict_Reason.PessimisticRetry);
 });
 
-test('waiting: when the one that was woken does not come, the next one is, and a newcomer gets what it asked for', async () => {
+test('waiting: if the woken transaction does not retry, the next is woken, and a new request gets its lock', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   const [first, second] = [11n, 12n].map((ts) => r.lock(ts, ts, ['a'], waits)) as [LockAnswer, LockAnswer];
@@ -115,7 +115,7 @@ test('waiting: when the one that was woken does not come, the next one is, and a
   assert.equal(r.storage.waits.queues, 0);
 });
 
-test('waiting: who does not wait takes a key that is kept for another, and so does whose time is over', async () => {
+test('waiting: a request that does not wait, or whose deadline has passed, takes a reserved key', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   const first = r.lock(11n, 11n, ['a'], waits);
@@ -128,7 +128,7 @@ test('waiting: who does not wait takes a key that is kept for another, and so do
   assert.deepEqual([second, r.lock(14n, 14n, ['a'], { waitTimeout: -1 })].map(stateOf), ['conflict 12@0', 'ok']);
 });
 
-test('waiting: who comes back to a key that an optimistic transaction has locked meanwhile waits for that', async () => {
+test('waiting: a retry waits for an optimistic transaction that has locked the key in the meantime', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   r.lock(11n, 11n, ['a'], waits);
@@ -141,7 +141,7 @@ test('waiting: who comes back to a key that an optimistic transaction has locked
   assert.equal(stateOf(again), 'conflict 20@30');
 });
 
-test('waiting: a hundred writers of one key take turns, whichever way they ask', async () => {
+test('waiting: a hundred writers of one key are served fairly in either wake-up mode', async () => {
   for (const more of [waits, { ...waits, ...FAIR }]) {
     const r = await rig();
     let ts = 100n;
@@ -152,7 +152,7 @@ test('waiting: a hundred writers of one key take turns, whichever way they ask',
       r.prewrite(holder.startTs, 'a', { a: '1' }, { forUpdateTs: ts, pessimisticActions: [1] });
       r.commit(holder.startTs, ++ts, ['a']);
       holder.commits++;
-      // It begins again before the one that was woken can come back.
+      // The holder starts a new transaction before the woken one can retry.
       holder.startTs = ++ts;
       holder.answer = ask(ts);
       for (const writer of writers) {
@@ -164,7 +164,7 @@ test('waiting: a hundred writers of one key take turns, whichever way they ask',
   }
 });
 
-test('fair locking: who waits takes the lock where it stands, one after another', async () => {
+test('fair locking: waiters acquire the lock directly, one after another', async () => {
   const r = await rig();
   r.write(1n, 2n, { a: '0' });
   r.lock(10n, 10n, ['a']);
@@ -185,7 +185,7 @@ test('fair locking: who waits takes the lock where it stands, one after another'
   assert.equal(r.storage.waits.waiting, 0);
 });
 
-test('fair locking: a transaction that gives up its locks does not get one that it still waits for', async () => {
+test('fair locking: a transaction that abandons its locks does not acquire one that it is still waiting for', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   const [gone, next] = [11n, 12n].map((ts) => r.lock(ts, ts, ['a'], { ...waits, ...FAIR })) as [LockAnswer, LockAnswer];
@@ -207,7 +207,7 @@ test('fair locking: a resumed request that fails leaves the key to the next', as
   assert.equal(stateOf(second), 'ok');
 });
 
-test('deadlock: of two and of three, the newest wait is the victim and learns the chain', async () => {
+test('deadlock: with two or three transactions, the newest wait is the victim and receives the chain', async () => {
   const r = await rig();
   for (const [ts, key] of [
     [10n, 'a'],
@@ -235,7 +235,7 @@ test('deadlock: of two and of three, the newest wait is the victim and learns th
   assert.equal(r.storage.detector.size, 1, 'only the first still waits');
 });
 
-test('deadlock: found when a lock changes hands under those who wait', async () => {
+test('deadlock: is detected when a lock changes holders during a wait', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   r.lock(12n, 12n, ['b']);
@@ -248,7 +248,7 @@ test('deadlock: found when a lock changes hands under those who wait', async () 
   assert.equal(stateOf(waiter), 'conflict 11@0');
 });
 
-test('lock wait info: who waits for whom, where, and how long', async () => {
+test('lock wait info: lists the waiter, the holder, the key and the wait time', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   r.lock(11n, 11n, ['a'], waits);
@@ -258,7 +258,7 @@ test('lock wait info: who waits for whom, where, and how long', async () => {
   assert.equal(entry?.keyHash, fingerprint64(utf8('a')));
 });
 
-test('region events: waiters of a region that is led elsewhere are told', async () => {
+test('region events: waiters are rejected when the leader of their region changes', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   const context = { regionId: 2 };
@@ -273,7 +273,7 @@ test('region events: waiters of a region that is led elsewhere are told', async 
   assert.equal(waiter.now.regionError?.notLeader?.regionId, 2);
 });
 
-test('locks in memory: nothing is written, everybody sees them, a prewrite takes their place', async () => {
+test('locks in memory: are not written, are visible to all commands, and are replaced by a prewrite', async () => {
   const r = await rig();
   r.region.heldWrites = [];
   assert.equal(stateOf(r.lock(10n, 10n, ['a', 'b'])), 'ok');
@@ -294,7 +294,7 @@ test('locks in memory: nothing is written, everybody sees them, a prewrite takes
   assert.equal(r.storage.memoryLockBytes, 0);
 });
 
-test('locks in memory: those of a failed proposal stay', async () => {
+test('locks in memory: are kept when a proposal fails', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   r.region.heldWrites = [];
@@ -307,7 +307,7 @@ test('locks in memory: those of a failed proposal stay', async () => {
   assert.equal(r.storage.observer.beforeTransfer(2)?.count, 1);
 });
 
-test('locks in memory: what was proposed to an older version of the region will not replace them', async () => {
+test('locks in memory: are not replaced by a proposal for an older region epoch', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   r.region.heldWrites = [];
@@ -320,7 +320,7 @@ test('locks in memory: what was proposed to an older version of the region will 
   r.region.heldWrites.shift()?.();
 });
 
-test('locks in memory: those of a write that flow control holds back are not replaced yet', async () => {
+test('locks in memory: are not replaced while flow control delays the write', async () => {
   const clock = new ManualClock(1_700_000_000_000);
   const region = new TestRegion(utf8(''), utf8(''));
   const signals = (): EngineSignals => ({
@@ -350,7 +350,7 @@ test('locks in memory: those of a write that flow control holds back are not rep
   kv.close();
 });
 
-test('locks in memory: through raft when memory is full, while leadership moves, or when switched off', async () => {
+test('locks in memory: go through Raft when memory is full, during a leader transfer, or when disabled', async () => {
   const pessimistic = {
     waitForLockTimeoutMs: 1000,
     wakeUpDelayMs: 20,
@@ -403,7 +403,7 @@ test('locks in memory: through raft when memory is full, while leadership moves,
   );
 });
 
-test('locks in memory: a split takes them along to the region that is led here', async () => {
+test('locks in memory: move to the new region in a split if this store leads it', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   r.lock(11n, 11n, ['m']);
@@ -422,7 +422,7 @@ test('locks in memory: a split takes them along to the region that is led here',
   r.turns();
   const before = r.storage.memoryLockBytes;
   assert.ok(before > 0);
-  // It campaigns: nobody leads it yet.
+  // The new region is campaigning and has no leader yet.
   r.storage.observer.leaderChanged(right, 9, 0, 6);
   r.storage.observer.leaderChanged(right, 9, 9, 6);
   assert.equal(r.storage.memoryLockBytes, before);
@@ -434,7 +434,7 @@ test('locks in memory: a split takes them along to the region that is led here',
   await settle();
 });
 
-test('merge: locks in memory are handed out once and none is kept after that, until the merge is over', async () => {
+test('merge: in-memory locks are persisted once, and no new ones are kept in memory until the merge ends', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   const { observer } = r.storage;
@@ -445,7 +445,7 @@ test('merge: locks in memory are handed out once and none is kept after that, un
   observer.mergeOver(2);
   r.lock(12n, 12n, ['c']);
   assert.ok(r.storage.memoryLockBytes > kept);
-  // What became larger does not know at which timestamps the rest was read.
+  // The merged region does not know the timestamps at which the source was read.
   const { region } = r.region;
   await settle();
   assert.ok(r.storage.syncedTerm(2) > 0);
@@ -455,7 +455,7 @@ test('merge: locks in memory are handed out once and none is kept after that, un
   assert.ok(r.storage.syncedTerm(2) > 0);
 });
 
-test('read index: raises maxTs and tells of prewrites in flight', async () => {
+test('read index: raises maxTs and reports prewrites in flight', async () => {
   const r = await rig();
   r.region.heldWrites = [];
   r.prewrite(10n, 'b', { b: '1' }, { useAsyncCommit: true, minCommitTs: 11n });
@@ -475,7 +475,7 @@ test('read index: raises maxTs and tells of prewrites in flight', async () => {
   assert.equal(r.storage.concurrency.maxTs, 50n);
 });
 
-test('close: everybody who waits is answered', async () => {
+test('close: all waiters get a response', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   const waiter = r.lock(11n, 11n, ['a'], waits);

@@ -9,7 +9,7 @@ const KEYS = 2000;
 const keys = Array.from({ length: KEYS }, (_, i) => `key-${String(i).padStart(5, '0')}`);
 const changes = (value: string) => Object.fromEntries(keys.map((key) => [key, value]));
 
-test('a command of thousands of keys: others are served between its steps, who want its keys wait', async () => {
+test('a command of thousands of keys: other requests run between its steps, and those for its keys wait', async () => {
   const r = await new TxnRig(new TestRegion(utf8(''), utf8(''))).lead();
   r.turns();
   r.write(5n, 6n, { other: '0' });
@@ -33,7 +33,7 @@ test('a command of thousands of keys: others are served between its steps, who w
   assert.deepEqual([r.read(keys[0] as string, 40n), r.read(keys[KEYS - 1] as string, 40n)], ['1', '1']);
 });
 
-test('a command of thousands of keys: one that fails half way writes nothing', async () => {
+test('a command of thousands of keys: writes nothing if it fails halfway', async () => {
   const r = await new TxnRig(new TestRegion(utf8(''), utf8(''))).lead();
   r.turns();
   r.write(50n, 60n, { [keys[1500] as string]: 'newer' });
@@ -43,7 +43,7 @@ test('a command of thousands of keys: one that fails half way writes nothing', a
   assert.deepEqual(r.scanLock(100n).now.locks, []);
 });
 
-test('resolve lock of a region: thousands of locks of others are passed, in several turns', async () => {
+test('resolve lock of a region: skips thousands of unrelated locks over several event-loop iterations', async () => {
   const r = await new TxnRig(new TestRegion(utf8(''), utf8(''))).lead();
   r.turns();
   for (let at = 0; at < 5000; at += 500) {

@@ -30,7 +30,7 @@ function rollBack(r: TxnRig, startVersion: bigint, keys: readonly string[]): voi
   assert.deepEqual(r.send(Q, R, (s, q, a) => s.pessimisticRollback(q, a), init).now.errors, []);
 }
 
-/** Keeps others out of keys that are shared, as whoever wants one alone does first. */
+/** Marks shared locks as shrink-only, as a request for an exclusive lock does first. */
 function close(r: TxnRig, ...keys: readonly string[]): void {
   for (const key of keys) assert.match(stateOf(r.lock(999n, 999n, [key], waits)), /^locked by/);
 }
@@ -59,7 +59,7 @@ test('waiting for a shared lock: until its last holder is gone', async () => {
   assert.deepEqual([waiter, patient].map(stateOf), ['-', '-']);
   r.clock.advance(80);
   assert.equal(stateOf(waiter), 'locked by 11 12');
-  // Nobody took the lock while it waited: the client looks whether its holders are alive.
+  // The lock was not acquired during the wait, so the client checks whether its holders are alive.
   assert.equal(waiter.now.errors[0]?.locked?.sharedLockInfos[0]?.durationToLastUpdateMs, 0);
   rollBack(r, 11n, ['a']);
   assert.equal(stateOf(patient), '-');
@@ -69,7 +69,7 @@ test('waiting for a shared lock: until its last holder is gone', async () => {
   assert.equal(r.storage.detector.size, 0);
 });
 
-test('waiting to share: those who stand together are woken together', async () => {
+test('waiting to share: adjacent shared waiters are woken together', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   const shared = [11n, 12n].map((ts) => share(r, ts, ['a'], waits));
@@ -83,11 +83,11 @@ test('waiting to share: those who stand together are woken together', async () =
   assert.equal(stateOf(last), 'conflict 10');
 });
 
-test('fair locking: a woken request that finds the key shared again is told by whom, and the others wait on', async () => {
+test('fair locking: a woken request that finds the key shared again receives its holders, and the other waiters keep waiting', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   const [first, second] = [r.lock(11n, 11n, ['a'], fair), r.lock(12n, 12n, ['a'], fair)];
-  // The release and the newcomer come in one turn: its latch stands before that of the woken one.
+  // The release and the new request arrive in one iteration, so the new request is ahead of the woken one at the latch.
   r.region.heldWrites = [];
   const init = { startVersion: 10n, forUpdateTs: 10n, keys: [utf8('a')] };
   const [Q, R] = [kvrpcpb.PessimisticRollbackRequest, kvrpcpb.PessimisticRollbackResponse];
@@ -101,7 +101,7 @@ test('fair locking: a woken request that finds the key shared again is told by w
   assert.equal(stateOf(second), 'ok');
 });
 
-test('deadlock: a wait for a shared lock is one for each of its holders', async () => {
+test('deadlock: a wait for a shared lock adds an edge for each holder', async () => {
   for (const closing of [10n, 11n]) {
     const r = await rig();
     for (const ts of [10n, 11n]) share(r, ts, ['a']);
@@ -121,7 +121,7 @@ test('deadlock: a wait for a shared lock is one for each of its holders', async 
   }
 });
 
-test('deadlock: two holders that both want the key for themselves', async () => {
+test('deadlock: two holders that both request an exclusive lock', async () => {
   const r = await rig();
   for (const ts of [10n, 11n]) share(r, ts, ['a']);
   close(r, 'a');
@@ -131,7 +131,7 @@ test('deadlock: two holders that both want the key for themselves', async () => 
   assert.equal(stateOf(first), 'locked by 10 11', 'a lock is not upgraded');
 });
 
-test('deadlock: found when a shared lock changes hands under those who wait', async () => {
+test('deadlock: is detected when a shared lock changes holders during a wait', async () => {
   const r = await rig();
   for (const ts of [10n, 11n]) share(r, ts, ['a']);
   close(r, 'a');
@@ -149,7 +149,7 @@ test('deadlock: found when a shared lock changes hands under those who wait', as
   assert.equal(stateOf(r.lock(30n, 30n, ['b'], waits)), 'deadlock with 40');
 });
 
-test('shared locks: go through raft, are answered before that, and outlive the leader', async () => {
+test('shared locks: go through Raft, are acknowledged before they are applied, and survive a leader change', async () => {
   const r = await rig();
   r.region.heldWrites = [];
   const pipelined = share(r, 10n, ['a']);
@@ -172,7 +172,7 @@ test('shared locks: go through raft, are answered before that, and outlive the l
   );
 });
 
-test('shared locks: stay where they are when their region is split or merged, and hold back no stale read', async () => {
+test('shared locks: survive a split or merge, and do not delay stale reads', async () => {
   const r = await rig();
   share(r, 10n, ['a', 'm']);
   const { observer } = r.storage;

@@ -16,7 +16,7 @@ async function rig(region?: TestRegion): Promise<TxnRig> {
   return new TxnRig(region).lead();
 }
 
-test('two phases, then reads at every time', async () => {
+test('two-phase commit, then reads at every timestamp', async () => {
   const r = await rig();
   r.write(10n, 20n, { a: '1', b: '2' });
   r.write(30n, 40n, { a: undefined, b: '22' });
@@ -36,7 +36,7 @@ test('two phases, then reads at every time', async () => {
   assert.equal(scan({ version: 25n, limit: 0 }), '');
 });
 
-test('reads are counted once each in their region, also when they share the snapshot of a turn', async () => {
+test('each read is counted once in its region, even if reads share a snapshot', async () => {
   const r = await rig();
   r.write(10n, 20n, { a: '1', b: '2' });
   r.region.shared = r.region.engine.snapshot();
@@ -45,7 +45,7 @@ test('reads are counted once each in their region, also when they share the snap
   assert.equal(r.region.flow.keysRead - before, 3);
 });
 
-test('commands that share the snapshot of a turn find their own keys and locks, each with the cursor where the last one left it', async () => {
+test('commands that share a snapshot and an iterator find their own keys and locks', async () => {
   const r = await rig();
   r.write(10n, 20n, { a: '1', c: '3' });
   r.write(11n, 21n, { b: '2' });
@@ -58,11 +58,11 @@ test('commands that share the snapshot of a turn find their own keys and locks, 
   assert.equal(conflict.value, undefined, 'b is latched');
   assert.equal(r.prewrite(41n, 'd', { d: 'x' }).now.errors[0]?.locked?.lockVersion, 30n);
   for (const apply of r.region.heldWrites.splice(0)) apply();
-  // On what is shared nothing of the turn is seen: the older write conflicts with the version of 21.
+  // The shared snapshot does not include this iteration's writes. The older write conflicts with version 21.
   assert.equal(conflict.now.errors[0]?.conflict?.conflictCommitTs, 21n);
 });
 
-test('a command that fails writes nothing and lets the next one go', async () => {
+test('a failed command writes nothing and unblocks the next one', async () => {
   const r = await rig();
   r.write(10n, 20n, { a: '1' });
   const late = r.prewrite(15n, 'a', { a: '2', b: '2' }).now;
@@ -85,7 +85,7 @@ test('writers of a key run one after another, however late the first one is appl
   assert.equal(second.now.errors[0]?.locked?.lockVersion, 10n);
 });
 
-test('async commit and 1PC: refused until maxTs is known, above every read afterwards', async () => {
+test('async commit and 1PC: are rejected until maxTs is synced, and then commit above every read', async () => {
   const r = new TxnRig();
   const more = { tryOnePc: true, minCommitTs: 11n };
   assert.ok(r.prewrite(10n, 'a', { a: '1' }, more).now.regionError?.maxTimestampNotSynced);
@@ -104,7 +104,7 @@ test('async commit and 1PC: refused until maxTs is known, above every read after
   assert.ok(r.prewrite(80n, 'c', { c: '1' }, more).now.regionError?.maxTimestampNotSynced);
 });
 
-test('a 1PC on its way through raft stops reads above it, and is seen when it has arrived', async () => {
+test('a 1PC in flight blocks reads above it, and is visible once applied', async () => {
   const r = await rig();
   r.region.heldWrites = [];
   const write = r.prewrite(10n, 'a', { a: '1' }, { tryOnePc: true, minCommitTs: 11n });
@@ -116,7 +116,7 @@ test('a 1PC on its way through raft stops reads above it, and is seen when it ha
   assert.equal(r.storage.concurrency.lockCount, 0);
 });
 
-test('a proposal that is refused answers with the region error and leaves nothing in memory', async () => {
+test('a rejected proposal returns the region error and leaves nothing in memory', async () => {
   const r = await rig();
   r.region.heldWrites = [];
   const write = r.prewrite(10n, 'a', { a: '1' }, { tryOnePc: true, minCommitTs: 11n });
@@ -126,7 +126,7 @@ test('a proposal that is refused answers with the region error and leaves nothin
   assert.equal(r.storage.concurrency.lockCount, 0);
 });
 
-test('a write is not made in another term than its snapshot', async () => {
+test('a write is rejected if the term has changed since its snapshot', async () => {
   const r = await rig(new TestRegion(utf8(''), utf8(''), new ColdEngine()));
   const write = r.prewrite(10n, 'a', { a: '1' });
   r.region.term++;
@@ -134,7 +134,7 @@ test('a write is not made in another term than its snapshot', async () => {
   assert.ok(write.now.regionError?.staleCommand);
 });
 
-test('leadership: reads and writes wait for it, and are refused when it is lost meanwhile', async () => {
+test('leadership: reads and writes wait for confirmation, and are rejected if it is lost meanwhile', async () => {
   const r = await rig();
   r.region.heldReads = [];
   const [get, write, scan] = [r.get('a', 5n), r.prewrite(10n, 'a', { a: '1' }), r.scanLock(5n)];
@@ -147,7 +147,7 @@ test('leadership: reads and writes wait for it, and are refused when it is lost 
   for (const answer of [get2, write2, scan2]) assert.ok(answer.now.regionError?.notLeader);
 });
 
-test('stale reads: too early for a follower, answered as a common read by the leader', async () => {
+test('stale reads: above the safe timestamp, a follower rejects them and the leader serves them as normal reads', async () => {
   const r = await rig();
   r.write(10n, 20n, { a: '1' });
   const stale = { staleRead: true, regionId: r.region.region.id, peer: { id: 5 } };
@@ -170,7 +170,7 @@ test('stale reads: too early for a follower, answered as a common read by the le
   assert.equal(r.storage.concurrency.maxTs, 99n, 'nobody is told of what is settled');
 });
 
-test('what is settled: below prewrites in flight and below locks that will write, and no later commit is', async () => {
+test('resolved ts: is below in-flight prewrites and locks that write data, and all later commits are above it', async () => {
   const r = await rig();
   const { region } = r.region;
   const resolved = async (bound: bigint): Promise<bigint | undefined> => {
@@ -193,7 +193,7 @@ test('what is settled: below prewrites in flight and below locks that will write
   assert.equal(await resolved(50n), 50n);
 });
 
-test('replica reads: the leader is told of them, and the lock that only it knows is the answer', async () => {
+test('replica reads: are reported to the leader, which returns its in-memory lock', async () => {
   const r = await rig();
   const asked = () => r.region.lockCheck;
   r.get('a', 15n);
@@ -298,7 +298,7 @@ test('pessimistic rollback without keys: all of the region', async () => {
   );
 });
 
-test('data that is not in memory: loaded, then answered as if it had been', async () => {
+test('data that is not in memory: is loaded, and the response is the same', async () => {
   const engine = new ColdEngine();
   const r = await rig(new TestRegion(utf8(''), utf8(''), engine));
   const write = r.prewrite(10n, 'a', { a: 'x'.repeat(300), b: '2' });
@@ -336,7 +336,7 @@ test('deadline: a request that waited too long is not run', async () => {
   assert.equal(late.now.regionError?.serverIsBusy?.reason, 'deadline is exceeded');
 });
 
-test('busy: too many commands at one key are told so', async () => {
+test('busy: too many commands on one key get ServerIsBusy', async () => {
   const r = await rig();
   r.region.heldWrites = [];
   const answers = Array.from({ length: 8193 }, (_, i) => r.prewrite(BigInt(i + 10), 'a', { a: '1' }));
@@ -345,7 +345,7 @@ test('busy: too many commands at one key are told so', async () => {
   assert.ok(answers.every(({ value }) => value !== undefined));
 });
 
-test('a batch get that waits for the disk sees the lock of its moment, though that is gone and a younger one is in memory', async () => {
+test('a batch get that waits for the disk sees the lock in its snapshot, although a newer in-memory lock has replaced it', async () => {
   const engine = new ColdEngine();
   const r = await rig(new TestRegion(utf8(''), utf8(''), engine));
   const done = async <R>(answer: Answer<R>): Promise<R> => {
@@ -368,7 +368,7 @@ test('a batch get that waits for the disk sees the lock of its moment, though th
   assert.equal(pairs[0]?.error?.locked?.lockVersion, 10n);
 });
 
-test('a prewrite that waits for the disk while the lead goes does not say that its lock is missing: that went with the lead', async () => {
+test('a prewrite that waits for the disk during a leader change does not report its in-memory lock as missing', async () => {
   const engine = new ColdEngine();
   const r = await rig(new TestRegion(utf8(''), utf8(''), engine));
   const locked = r.lock(10n, 10n, ['a']);
@@ -386,7 +386,7 @@ test('a prewrite that waits for the disk while the lead goes does not say that i
   assert.ok(prewrite.now.regionError?.staleCommand, JSON.stringify(prewrite.now.errors.map(({ abort }) => abort)));
 });
 
-test('priorities: high ones go around flow control, low reads wait for their turn', async () => {
+test('priorities: high priority bypasses flow control, and low-priority reads are queued', async () => {
   const region = new TestRegion(utf8(''), utf8(''));
   let around = 0;
   const direct: RaftKv = {
@@ -415,7 +415,7 @@ test('priorities: high ones go around flow control, low reads wait for their tur
   assert.equal(answers, 1);
 });
 
-test('refusals: API version and key size, with the texts of TiKV', async () => {
+test('rejections: API version and key size, with TiKV’s messages', async () => {
   const r = await rig();
   const apiVersion = kvrpcpb.APIVersion.V2;
   assert.equal(
@@ -469,7 +469,7 @@ test('mvcc: by key and by start timestamp', async () => {
   assert.deepEqual([none.key.length, none.info?.writes], [0, []], 'TiKV gives an empty one');
 });
 
-test('flow control: commands that end transactions, and heartbeats, are not held up by it', async () => {
+test('flow control: does not delay heartbeats or commands that finish transactions', async () => {
   const region = new TestRegion(utf8(''), utf8(''));
   const busy = { message: 'busy', serverIsBusy: { reason: 'scheduler is busy' } };
   let open = true;
@@ -530,7 +530,7 @@ test('flow control: commands that end transactions, and heartbeats, are not held
   assert.deepEqual([r.read('a', 40n), r.read('b', 40n), r.read('c', 40n)], ['1', undefined, '1']);
 });
 
-test('scan: an end beyond the region is refused, for a short answer would look like the whole', async () => {
+test('scan: an end key beyond the region is rejected, because a partial result would look complete', async () => {
   const r = await rig(new TestRegion(encodeBytes(utf8('b')), encodeBytes(utf8('m'))));
   r.write(10n, 20n, { c: '1' });
   const scan = (startKey: string, endKey: string, reverse: boolean) => {
@@ -556,7 +556,7 @@ test('scan: an end beyond the region is refused, for a short answer would look l
   }
 });
 
-test('resolve lock without keys: leaves pessimistic locks that only memory knows', async () => {
+test('resolve lock without keys: ignores in-memory pessimistic locks', async () => {
   const r = await rig();
   r.lock(10n, 10n, ['a']);
   assert.ok(r.storage.memoryLockBytes > 0);

@@ -1,4 +1,6 @@
-/** A reply that decodes what it gets, so that both ways of answering look alike; complains when answered twice. */
+/**
+ * A reply that decodes its response, so that `done` and `doneEncoded` give the same result. Fails on a second response.
+ */
 import assert from 'node:assert/strict';
 import { concatBytes } from '@tessera/base';
 import type { Reply } from '../reply.ts';

@@ -1,6 +1,6 @@
 /**
- * A region for tests: one replica over a MemoryEngine, applied at once, with switches for what real replication does: answers
- * later, data that is not in memory, lost leadership.
+ * A test region: one replica on a MemoryEngine that applies writes immediately. Switches simulate delayed responses,
+ * data that is not in memory and lost leadership.
  */
 import {
   WriteBatch as Batch,
@@ -29,12 +29,12 @@ export class TestRegion implements RaftKv {
   heldWrites: (() => void)[] | undefined;
   retained = 0;
   readonly #lent: Uint8Array[] = [];
-  /** What the last read wanted its leader to look at, and the lock that the leader then knows. */
+  /** The ranges that the last read asked the leader to check, and the lock that the leader reports. */
   lockCheck: ReadIndexRequestInit | undefined;
   leaderLock: kvrpcpb.LockInfo | undefined;
   term = 6;
   readonly flow = { keysRead: 0, bytesRead: 0 };
-  /** Granted to all reads, as to those of one turn; unset: a new one each. */
+  /** If set, all reads share this snapshot, as within one event-loop iteration. Otherwise each gets a new one. */
   shared: EngineSnapshot | undefined;
 
   constructor(startKey: Uint8Array, endKey: Uint8Array, engine: KvEngine = new MemoryEngine()) {
@@ -70,7 +70,7 @@ export class TestRegion implements RaftKv {
     listener.written(this.refusal);
   }
 
-  /** Bytes of a snapshot that is not retained are good until the next write, as over an engine that writes again where they lie. */
+  /** Invalidates the bytes of an unretained snapshot at the next write, like an engine that reuses its buffers. */
   #lend(snapshot: EngineSnapshot): EngineSnapshot {
     const lent = (bytes: Uint8Array | undefined): Uint8Array | undefined => {
       if (bytes === undefined) return undefined;
@@ -126,7 +126,7 @@ export class ColdEngine implements KvEngine {
   readonly #loaded = new Set<string>();
   failLoads = false;
   loads = 0;
-  /** What a load that begins now waits for. */
+  /** A promise that delays any load that starts now. */
   holdLoads: Promise<void> | undefined;
   readonly write = (batch: WriteBatch): number => this.#inner.write(batch);
   readonly approximateStats = this.#inner.approximateStats.bind(this.#inner);

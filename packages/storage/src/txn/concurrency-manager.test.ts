@@ -4,7 +4,7 @@ import { utf8 } from '@tessera/base';
 import { LOCK_DEFAULTS } from '@tessera/codec';
 import { ConcurrencyManager, type MemoryLock } from './concurrency-manager.ts';
 
-test('concurrency manager: the oldest lock of each range, asked in a row and after changes', () => {
+test('concurrency manager: finds the oldest lock of each range, in consecutive calls and after changes', () => {
   const manager = new ConcurrencyManager();
   const lockOf = (key: string, startTs: bigint): MemoryLock => {
     const lock = { ...LOCK_DEFAULTS, kind: 'put', primary: utf8(key), startTs, ttlMs: 1 } as const;

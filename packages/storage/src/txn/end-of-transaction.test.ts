@@ -7,7 +7,7 @@ import { at, decoded, errorNames, readBuffer, TxnFixture } from './testing/txn-f
 
 const { Op, CommitRole } = kvrpcpb;
 
-test('commit: again is fine, and tells the waiters once', () => {
+test('commit: is idempotent and notifies the waiters once', () => {
   const store = new TxnFixture();
   store.prewrite(5n, 'a', { a: '1', b: undefined });
   assert.deepEqual(store.commit(5n, 8n, ['a', 'b']), { commitVersion: 8n });
@@ -23,7 +23,7 @@ test('commit: again is fine, and tells the waiters once', () => {
   assert.deepEqual([store.writes('a'), store.writes('b')], [['P5@8'], ['D5@8']]);
 });
 
-test('commit: timestamps that are no commit of this start', () => {
+test('commit: rejects invalid commit timestamps', () => {
   const store = new TxnFixture();
   store.prewrite(5n, 'a', { a: '1' });
   for (const commitTs of [0n, 4n, 5n]) {
@@ -34,7 +34,7 @@ test('commit: timestamps that are no commit of this start', () => {
   }
 });
 
-test('commit: without a lock it fails, and a secondary tells what it found', () => {
+test('commit: fails without a lock, and a secondary includes its MVCC details', () => {
   const store = new TxnFixture();
   assert.deepEqual(errorNames([store.commit(5n, 8n, ['a']).error ?? {}]), ['retryable+txnLockNotFound']);
   store.rollback(5n, ['a']);
@@ -75,7 +75,7 @@ test('commit: a protected rollback noted in the lock goes into the record', () =
   assert.equal(store.prewrite(20n, 'a', { a: '2' }).errors?.[0]?.conflict?.reason, 3);
 });
 
-test('commit: an unprotected or impossible rollback leaves the lock of another alone', () => {
+test('commit: an unprotected or impossible rollback does not modify another transaction’s lock', () => {
   const store = new TxnFixture();
   store.prewrite(5n, 'a', { a: '1' }, { useAsyncCommit: true });
   store.rollback(20n, ['a']);
@@ -93,7 +93,7 @@ test('rollback: of a primary is protected, of a secondary not, and unprotected o
   assert.deepEqual([store.writes('a'), store.writes('b')], [['R7@7', 'R5@5p'], ['R7@7']]);
 });
 
-test('rollback: of what is committed is refused', () => {
+test('rollback: of a committed transaction is rejected', () => {
   const store = new TxnFixture();
   store.put(5n, 8n, { a: '1' });
   const { error } = store.rollback(5n, ['b', 'a']);
@@ -101,7 +101,7 @@ test('rollback: of what is committed is refused', () => {
   assert.deepEqual(store.writes('b'), [], 'nothing half done');
 });
 
-test('rollback: at the commit ts of another it becomes a flag with a fence at the next newer data', () => {
+test('rollback: at another transaction’s commit ts it becomes a flag, with a GC fence at the next newer version', () => {
   const store = new TxnFixture();
   store.put(5n, 10n, { a: '1' });
   store.put(12n, 15n, { a: '2' });
@@ -111,13 +111,13 @@ test('rollback: at the commit ts of another it becomes a flag with a fence at th
   assert.deepEqual(store.writes('a'), ['P12@15', 'P5@10of15']);
   assert.deepEqual([store.get('a', 12n), store.get('a', 20n)], ['1', '2']);
   store.gc('a', 0n);
-  // GC that removed the newer version without knowing of the older one: the fence hides what should be gone.
+  // Simulate a GC that removed the newer version but missed the older one. The fence must hide the older one.
   store.prewrite(30n, 'a', { a: undefined });
   store.commit(30n, 31n, ['a']);
   assert.equal(store.get('a', 40n), undefined);
 });
 
-test('rollback: a lock put beside its own commit by a client that skips checks does no harm', () => {
+test('rollback: is harmless for a lock that coexists with its own commit record', () => {
   const store = new TxnFixture();
   store.put(5n, 8n, { a: '1' });
   store.prewrite(5n, 'a', { a: '2' }, { skipConstraintCheck: true });
@@ -125,7 +125,7 @@ test('rollback: a lock put beside its own commit by a client that skips checks d
   assert.equal(store.get('a', 9n, { resolvedLocks: [5n] }), '1');
 });
 
-test('cleanup: respects the ttl, then rolls back protected; of what is committed it says when', () => {
+test('cleanup: respects the TTL, writes a protected rollback, and returns the commit ts of a committed transaction', () => {
   const store = new TxnFixture();
   store.prewrite(at(1000), 'p', { a: '1' });
   assert.deepEqual(errorNames([store.cleanup(at(1000), 'a', at(4000)).error ?? {}]), ['locked']);
@@ -167,7 +167,7 @@ test('resolve lock: commits or rolls back a whole region, in steps', () => {
   assert.deepEqual([store.locks(), store.writes('x')], [{}, ['R6@6p']]);
 });
 
-test('resolve lock: the batch form settles many transactions', () => {
+test('resolve lock: the batch form resolves many transactions', () => {
   const store = new TxnFixture();
   store.prewrite(5n, 'a', { a: '1' });
   store.prewrite(6n, 'b', { b: '1' });
@@ -183,7 +183,7 @@ test('resolve lock: the batch form settles many transactions', () => {
   assert.deepEqual(Object.keys(store.locks()), ['d']);
 });
 
-test('resolve lock: who names one transaction means that one alone', () => {
+test('resolve lock: a request that names one transaction resolves only that one', () => {
   const store = new TxnFixture();
   store.prewrite(5n, 'a', { a: '1' });
   store.prewrite(6n, 'b', { b: '1' });
@@ -200,7 +200,7 @@ test('resolve lock: the form with keys touches these keys only', () => {
   assert.ok(!(missing instanceof MvccFailure) && missing.error?.txnLockNotFound !== undefined);
 });
 
-test('resolve lock: a commit ts below what the lock allows is refused, in every form', () => {
+test('resolve lock: a commit ts below the lock’s minimum is rejected in every form', () => {
   const store = new TxnFixture();
   const primary = { useAsyncCommit: true, secondaries: [utf8('b')], minCommitTs: 9n };
   store.prewrite(5n, 'a', { a: '1' }, primary);
@@ -216,7 +216,7 @@ test('resolve lock: a commit ts below what the lock allows is refused, in every 
   assert.deepEqual(Object.keys(store.locks()), ['a']);
 });
 
-test('resolve lock: a commit ts that is none is refused', () => {
+test('resolve lock: an invalid commit ts is rejected', () => {
   const store = new TxnFixture();
   const full = store.resolve({ startVersion: 5n, commitVersion: 5n });
   assert.ok(full instanceof MvccFailure && full.is('InvalidTxnTso'));
@@ -224,7 +224,7 @@ test('resolve lock: a commit ts that is none is refused', () => {
   assert.ok(!(lite instanceof MvccFailure) && /InvalidTxnTso/.test(lite.error?.abort ?? ''));
 });
 
-test('scan lock: one lock behind hundreds that nobody asked for is found, in more than one step', () => {
+test('scan lock: finds one lock after hundreds that do not match, over several steps', () => {
   const store = new TxnFixture();
   const names = Array.from({ length: 700 }, (_, i) => `k${String(i).padStart(3, '0')}`);
   store.prewrite(10n, 'k000', Object.fromEntries(names.map((name) => [name, '1'])));
@@ -281,7 +281,7 @@ test('gc: a commit at the safe point is below it, one a tick later is not', () =
   assert.equal(store.gc('a', 11n), 1);
 });
 
-test('gc: a deletion goes with all it hides', () => {
+test('gc: a delete is collected with all the versions that it hides', () => {
   const store = new TxnFixture();
   store.put(1n, 2n, { a: '1' });
   store.put(3n, 4n, { a: undefined });
@@ -290,7 +290,7 @@ test('gc: a deletion goes with all it hides', () => {
   assert.deepEqual(store.writes('a'), ['P9@10']);
 });
 
-test('gc: many versions go in several writes', () => {
+test('gc: many versions are collected in several writes', () => {
   const store = new TxnFixture();
   for (let i = 1n; i <= 2500n; i++) store.put(i * 2n, i * 2n + 1n, { key: 'v' });
   let runs = 0;
@@ -326,7 +326,7 @@ test('flush: what is read back has a limit', () => {
   assert.deepEqual([pairs, error?.abort], [undefined, 'the response exceeds 8999 bytes: ask for fewer keys at a time']);
 });
 
-test('flush: an insert meets what an earlier flush wrote; conflicts and locks as in prewrite', () => {
+test('flush: an insert sees the value of an earlier flush, and conflicts and locks behave as in prewrite', () => {
   const store = new TxnFixture();
   store.flush(10n, 1, 'a', { a: '1' });
   const mutations = [{ op: Op.Insert, key: utf8('a'), value: utf8('2') }];
@@ -338,7 +338,7 @@ test('flush: an insert meets what an earlier flush wrote; conflicts and locks as
   assert.deepEqual(errorNames(store.flush(10n, 2, 'a', { a: '1' }).errors), ['conflict+retryable']);
 });
 
-test('flush: a secondary’s rollback is protected, so that a later flush meets it', () => {
+test('flush: a secondary’s rollback is protected, so that a later flush sees it', () => {
   const store = new TxnFixture();
   store.flush(10n, 1, 'a', { b: '1' });
   store.rollback(10n, ['b']);

@@ -22,7 +22,7 @@ for (const mode of MODES) {
   test(`histories: ${mode} transactions of all kinds of commit, no faults`, () => judgeSeeds(15, [mode], false));
 }
 
-test('histories: all kinds mixed, clients die, time jumps, messages come twice and late, locks get lost', () => {
+test('histories: all modes mixed, with client crashes, clock jumps, duplicate and delayed messages, and lost locks', () => {
   judgeSeeds(80, MODES, true);
 });
 

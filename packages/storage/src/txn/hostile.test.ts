@@ -1,4 +1,4 @@
-/** Requests that make no sense, in any order: each gets an answer, and what is stored stays readable. */
+/** Sends invalid requests in random order. Each must get a response, and the stored data must stay readable. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
@@ -120,7 +120,7 @@ const others: fc.Arbitrary<Command> = fc.oneof(
   ),
 );
 
-test('hostile requests: every one is answered, and no stored value goes missing', () => {
+test('hostile requests: each gets a response, and no stored value is lost', () => {
   fc.assert(
     fc.property(fc.array(fc.oneof(prewrite, lock, others), { maxLength: 30 }), (commands) => {
       const store = new TxnFixture();

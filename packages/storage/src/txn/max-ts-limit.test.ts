@@ -25,7 +25,7 @@ class Oracle {
   });
 }
 
-test('max ts limit: the word of the oracle, what has passed since, and the drift', async () => {
+test('max ts limit: is the last TSO timestamp plus the elapsed time and the drift', async () => {
   const oracle = new Oracle();
   const { limit, clock } = oracle;
   assert.equal(limit.doubts(1n << 62n), false, 'nothing is known yet');
@@ -38,7 +38,7 @@ test('max ts limit: the word of the oracle, what has passed since, and the drift
   assert.equal(message, `invalid max_ts update: ${1060n * SECOND + 1n} exceeds the limit ${1060n * SECOND}`);
   clock.advance(5000);
   assert.equal(limit.limit, 1065n * SECOND);
-  // The oracle goes away: time passes all the same.
+  // The TSO becomes unreachable, but time still passes.
   const now = oracle.now;
   oracle.now = undefined;
   clock.advance(100_000);
@@ -51,7 +51,7 @@ test('max ts limit: the word of the oracle, what has passed since, and the drift
   limit.close();
 });
 
-test('max ts limit: who was right gets through at once, and all who wait share one question', async () => {
+test('max ts limit: a valid timestamp passes immediately, and all waiting requests share one TSO query', async () => {
   const oracle = new Oracle();
   const r = await new TxnRig().lead();
   r.storage.concurrency.limit = oracle.limit;
@@ -72,7 +72,7 @@ test('max ts limit: who was right gets through at once, and all who wait share o
   oracle.limit.close();
 });
 
-test('max ts limit: an oracle that does not answer refuses nobody', async () => {
+test('max ts limit: no request is rejected while the TSO is unreachable', async () => {
   const oracle = new Oracle();
   const r = await new TxnRig().lead();
   r.storage.concurrency.limit = oracle.limit;
@@ -86,7 +86,7 @@ test('max ts limit: an oracle that does not answer refuses nobody', async () => 
   oracle.limit.close();
 });
 
-test('max ts limit: what raises maxTs is refused, from every command, and nothing is done', async () => {
+test('max ts limit: every command that would raise maxTs too far is rejected without effect', async () => {
   const oracle = new Oracle();
   const r = await new TxnRig().lead();
   r.storage.concurrency.limit = oracle.limit;
@@ -156,7 +156,7 @@ test('max ts limit: what raises maxTs is refused, from every command, and nothin
   assert.ok(r.storage.concurrency.maxTs < bad);
   const stale = r.get('k', bad, { staleRead: true }).now;
   assert.ok(stale.regionError?.dataIsNotReady);
-  // A prewrite that reads nothing may do as it likes.
+  // A prewrite that reads nothing does not raise maxTs, so it is not checked.
   assert.deepEqual(r.prewrite(bad, 'p', { p: '1' }).now.errors, []);
   oracle.limit.close();
 });

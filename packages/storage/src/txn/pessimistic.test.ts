@@ -17,7 +17,7 @@ const mustNotExist = (key: string) => ({
   mutations: [{ op: Op.PessimisticLock, key: utf8(key), assertion: Assertion.NotExist }],
 });
 
-test('pessimistic lock: returns values and existence as asked, and counts as a read then', () => {
+test('pessimistic lock: returns values and existence on request, which counts as a read', () => {
   const store = new TxnFixture();
   store.put(1n, 2n, { a: 'A' });
   for (const [more, values, notFounds, maxTs] of [
@@ -35,7 +35,7 @@ test('pessimistic lock: returns values and existence as asked, and counts as a r
   }
 });
 
-test('pessimistic lock: values beyond what an answer may hold are an error, and nothing is locked', () => {
+test('pessimistic lock: values that exceed the response size limit are an error, and nothing is locked', () => {
   const store = new TxnFixture();
   store.put(1n, 2n, { a: 'x'.repeat(1024 * 1024) });
   const keys = Array.from({ length: 257 }, () => 'a');
@@ -56,7 +56,7 @@ test('pessimistic lock: reads through lock records and rollbacks', () => {
   assert.deepEqual(store.lockOf('a')?.lastChange, { ts: 2n, versions: 3 });
 });
 
-test('pessimistic lock: a commit after the for-update ts is a conflict, even a rollback of another', () => {
+test('pessimistic lock: a commit after the for-update ts is a conflict, and so is another transaction’s rollback', () => {
   const store = new TxnFixture();
   store.put(21n, 22n, { a: 'A' });
   const { errors } = response(store.lock(10n, 20n, 'p', ['b', 'a']));
@@ -73,7 +73,7 @@ test('pessimistic lock: a commit after the for-update ts is a conflict, even a r
   assert.deepEqual(errorNames(response(store.lock(10n, 20n, 'p', ['c'])).errors), ['conflict+retryable']);
 });
 
-test('pessimistic lock: waits for the lock of another, or says at once that it will not', () => {
+test('pessimistic lock: waits for another transaction’s lock, or fails immediately in no-wait mode', () => {
   const store = new TxnFixture();
   store.prewrite(5n, 'b', { b: '1' });
   const outcome = store.lock(10n, 20n, 'a', ['a', 'b']);
@@ -86,7 +86,7 @@ test('pessimistic lock: waits for the lock of another, or says at once that it w
   assert.deepEqual([errorNames(forced.errors), forced.results], [['locked'], [{ type: Result.LockResultFailed }]]);
 });
 
-test('pessimistic lock: again changes nothing, a larger for-update ts moves it', () => {
+test('pessimistic lock: is idempotent, and a larger for-update ts updates the lock', () => {
   const store = new TxnFixture();
   store.lock(10n, 20n, 'a', ['a']);
   assert.equal(store.last.newLocks.length, 1);
@@ -97,7 +97,7 @@ test('pessimistic lock: again changes nothing, a larger for-update ts moves it',
   assert.equal(store.last.newLocks.length, 0);
 });
 
-test('pessimistic lock: over its own prewrite it is a mistake', () => {
+test('pessimistic lock: fails on a key that the transaction has already prewritten', () => {
   const store = new TxnFixture();
   store.prewrite(10n, 'a', { a: '1' });
   assert.match(
@@ -106,7 +106,7 @@ test('pessimistic lock: over its own prewrite it is a mistake', () => {
   );
 });
 
-test('pessimistic lock: after its own rollback it is refused, wherever the rollback is noted', () => {
+test('pessimistic lock: is rejected after its own rollback, wherever that is recorded', () => {
   const own = new TxnFixture();
   own.rollback(10n, ['a']);
   assert.match(response(own.lock(10n, 20n, 'a', ['a'])).errors?.[0]?.abort ?? '', /PessimisticLockRolledBack/);
@@ -146,7 +146,7 @@ test('pessimistic lock: only if it exists', () => {
   assert.match(wrong.errors?.[0]?.abort ?? '', /LockIfExistsFailed/);
 });
 
-test('fair locking: locks in spite of a conflict, at the newer commit, and returns what is there', () => {
+test('fair locking: locks despite a conflict, at the newer commit ts, and returns the current value', () => {
   const store = new TxnFixture();
   store.put(21n, 22n, { a: 'A' });
   const got = response(store.lock(10n, 20n, 'a', ['a'], force));
@@ -162,7 +162,7 @@ test('fair locking: locks in spite of a conflict, at the newer commit, and retur
   assert.equal(again.results?.[0]?.lockedWithConflictTs, 22n, 'a retry hears the same');
 });
 
-test('fair locking: without a conflict it answers as asked', () => {
+test('fair locking: returns a normal result if there is no conflict', () => {
   const store = new TxnFixture();
   store.put(1n, 2n, { a: 'A' });
   for (const [more, expected] of [
@@ -173,7 +173,7 @@ test('fair locking: without a conflict it answers as asked', () => {
   }
 });
 
-test('fair locking: one key a request; constraints judged on newer data are conflicts', () => {
+test('fair locking: allows one key per request, and reports a constraint violation on newer data as a conflict', () => {
   const store = new TxnFixture();
   assert.match(response(store.lock(10n, 20n, 'a', ['a', 'b'], force)).errors?.[0]?.abort ?? '', /multiple keys/);
   store.put(21n, 22n, { a: 'A', d: undefined });
@@ -184,7 +184,7 @@ test('fair locking: one key a request; constraints judged on newer data are conf
   assert.deepEqual(store.locks(), {});
 });
 
-test('pessimistic lock: operations that are none are refused', () => {
+test('pessimistic lock: unknown operations are rejected', () => {
   const store = new TxnFixture();
   const mutations = [{ op: Op.Put, key: utf8('a') }];
   assert.deepEqual(errorNames(response(store.lock(10n, 20n, 'a', [], { mutations })).errors), ['abort']);

@@ -23,7 +23,7 @@ test('prewrite: the bytes it writes are TiKV’s', () => {
   assert.equal(toHex(write ?? new Uint8Array()), '5005760176');
 });
 
-test('prewrite: values up to 255 bytes are in the record, longer ones in the default family until rolled back', () => {
+test('prewrite: values up to 255 bytes are stored in the record, and longer ones in the default CF until rolled back', () => {
   const store = new TxnFixture();
   store.put(5n, 6n, { a: 'x'.repeat(255), b: 'y'.repeat(256) });
   assert.equal(Object.keys(store.dump()[0] ?? {}).length, 1);
@@ -34,7 +34,7 @@ test('prewrite: values up to 255 bytes are in the record, longer ones in the def
   assert.equal(Object.keys(store.dump()[0] ?? {}).length, 1);
 });
 
-test('prewrite: locks of others are all reported, and nothing is written', () => {
+test('prewrite: reports the locks of all other transactions and writes nothing', () => {
   const store = new TxnFixture();
   store.prewrite(5n, 'a', { a: '1', c: '1' });
   const before = store.dump();
@@ -45,7 +45,7 @@ test('prewrite: locks of others are all reported, and nothing is written', () =>
   assert.deepEqual(store.dump(), before);
 });
 
-test('prewrite: of many locks that list much it reports what fits', () => {
+test('prewrite: reports only as many large locks as fit in the response', () => {
   const store = new TxnFixture();
   const secondaries = Array.from({ length: 1024 }, () => utf8('s'.repeat(1024)));
   store.prewrite(5n, 'a', { a: '1' }, { useAsyncCommit: true, secondaries });
@@ -74,14 +74,14 @@ test('prewrite: a newer commit is a conflict with the winner’s timestamps', ()
   assert.equal(store.prewrite(12n, 'a', { a: '2' }).errors, undefined, 'a commit at our start is older data');
 });
 
-test('prewrite: after a rollback it is refused', () => {
+test('prewrite: is rejected after a rollback', () => {
   const store = new TxnFixture();
   store.rollback(10n, ['a']);
   assert.equal(store.prewrite(10n, 'a', { a: '1' }).errors?.[0]?.conflict?.reason, Reason.SelfRolledBack);
   assert.deepEqual(store.locks(), {});
 });
 
-test('prewrite: a rollback noted in another’s commit record refuses it too', () => {
+test('prewrite: is also rejected after a rollback that is flagged in another transaction’s commit record', () => {
   const store = new TxnFixture();
   store.put(5n, 10n, { a: '1' });
   store.cleanup(10n, 'a');
@@ -103,7 +103,7 @@ test('prewrite: insert and check-not-exists fail on a value, not on a deletion, 
   }
 });
 
-test('prewrite: insert looks through lock records and stops at one that says nothing is below', () => {
+test('prewrite: insert skips lock records and stops at one whose last-change hint shows no older value', () => {
   const store = new TxnFixture();
   store.put(5n, 6n, { a: '1' });
   const lockOnly = { mutations: [{ op: Op.Lock, key: utf8('a') }] };
@@ -134,7 +134,7 @@ test('prewrite: lock-only leaves the value alone and remembers the last change',
   assert.equal(versions, 2, 'the jump costs one lookup');
 });
 
-test('prewrite: operations that are none are refused', () => {
+test('prewrite: unknown operations are rejected', () => {
   for (const op of [Op.Rollback, Op.PessimisticLock, 99]) {
     const store = new TxnFixture();
     const mutations = [{ op, key: utf8('a') }];
@@ -146,7 +146,7 @@ test('prewrite: operations that are none are refused', () => {
   assert.match(store.prewrite(5n, 'a', {}, { mutations, forUpdateTs: 6n }).errors?.[0]?.abort ?? '', /checkNotExists/);
 });
 
-test('prewrite: the greatest timestamp is nobody’s start', () => {
+test('prewrite: the maximum timestamp is not a valid start ts', () => {
   const store = new TxnFixture();
   const response = store.prewrite(2n ** 64n - 1n, 'a', { a: '1' }, { useAsyncCommit: true });
   assert.match(response.errors?.[0]?.abort ?? '', /InvalidTxnTso/);
@@ -182,7 +182,7 @@ test('prewrite: an assertion without the constraint check is made at the strict 
   }
 });
 
-test('prewrite: a conflict says more than a failed assertion', () => {
+test('prewrite: a conflict takes precedence over a failed assertion', () => {
   const store = new TxnFixture();
   store.put(15n, 16n, { b: '1' });
   const mutations = [
@@ -194,7 +194,7 @@ test('prewrite: a conflict says more than a failed assertion', () => {
   assert.equal(errors?.[0]?.conflict?.conflictCommitTs, 16n);
 });
 
-test('prewrite: coming again after the commit succeeds with the commit ts', () => {
+test('prewrite: a retry after the commit succeeds with the commit ts', () => {
   const store = new TxnFixture();
   const async = { useAsyncCommit: true };
   store.prewrite(10n, 'a', { a: '1' }, async);
@@ -218,7 +218,7 @@ test('async commit: the commit ts is above every read, and only the primary list
   assert.ok(store.tryGet('a', 51n) instanceof MvccFailure);
 });
 
-test('async commit: beyond the greatest commit ts allowed it becomes two-phase commit', () => {
+test('async commit: falls back to two-phase commit beyond the maximum commit ts', () => {
   const store = new TxnFixture();
   store.tryGet('a', 50n);
   const more = { useAsyncCommit: true, maxCommitTs: 40n, secondaries: [utf8('b')] };
@@ -234,7 +234,7 @@ test('async commit: beyond the greatest commit ts allowed it becomes two-phase c
   );
 });
 
-test('1PC: commits at once, no lock remains, in memory it was locked', () => {
+test('1PC: commits immediately, with only an in-memory lock, and leaves no lock', () => {
   const store = new TxnFixture();
   store.tryGet('a', 30n);
   const response = store.prewrite(10n, 'a', { a: '1', b: undefined }, { tryOnePc: true });
@@ -261,7 +261,7 @@ test('1PC: falls back to locks when its timestamp is too large', () => {
   assert.equal(store.get('b', 60n), '2');
 });
 
-test('async commit and 1PC: a key that was prewritten without makes all fall back, and nothing stays in memory', () => {
+test('async commit and 1PC: a key that was prewritten for two-phase commit makes all keys fall back, and nothing stays in memory', () => {
   for (const more of [{ useAsyncCommit: true, secondaries: [utf8('b')] }, { tryOnePc: true }]) {
     const store = new TxnFixture();
     store.prewrite(10n, 'a', { b: '2' });
@@ -273,7 +273,7 @@ test('async commit and 1PC: a key that was prewritten without makes all fall bac
   }
 });
 
-test('async commit and 1PC: refused until the store knows the oracle’s time', () => {
+test('async commit and 1PC: are rejected until maxTs is synced', () => {
   for (const more of [{ useAsyncCommit: true }, { tryOnePc: true }]) {
     const store = new TxnFixture();
     store.env.maxTsSynced = false;
@@ -315,13 +315,13 @@ test('pessimistic prewrite: a missing lock is amended when nothing was committed
     late.prewrite(10n, 'a', { a: '1' }, more).errors?.[0]?.abort ?? '',
     /PessimisticLockNotFound.*LockMissingAmendFail/,
   );
-  // Its own rollback lies at its start: what was given up is not brought back to life.
+  // The transaction's own rollback is at its start ts, so the lock must not be amended.
   const ended = new TxnFixture();
   ended.rollback(10n, ['a']);
   assert.match(ended.prewrite(10n, 'a', { a: '1' }, more).errors?.[0]?.abort ?? '', /LockMissingAmendFail/);
 });
 
-test('pessimistic prewrite: what stands in the way of a pessimistic lock', () => {
+test('pessimistic prewrite: conflicts on a key that should have a pessimistic lock', () => {
   const more = { forUpdateTs: 15n, pessimisticActions: [Pess.DO_PESSIMISTIC_CHECK] };
   const store = new TxnFixture();
   store.prewrite(12n, 'a', { a: '0' });
@@ -335,7 +335,7 @@ test('pessimistic prewrite: what stands in the way of a pessimistic lock', () =>
   assert.equal(other.prewrite(10n, 'a', { a: '1' }, right).errors, undefined);
 });
 
-test('pessimistic prewrite: a constraint of a key that is not there is a mistake', () => {
+test('pessimistic prewrite: a constraint for a nonexistent mutation is an error', () => {
   const store = new TxnFixture();
   const more = { forUpdateTs: 5n, forUpdateTsConstraints: [{ index: 1, expectedForUpdateTs: 5n }] };
   const { errors = [] } = store.prewrite(5n, 'a', { a: '1' }, more);
@@ -357,7 +357,7 @@ test('pessimistic prewrite: keys without locks are checked lazily or on retry', 
   assert.equal(store.prewrite(10n, 'u', { u: '1' }, skip).errors, undefined, 'first time: trusted');
 });
 
-test('pessimistic prewrite: the lock of another on a key without lock may be resolved at once', () => {
+test('pessimistic prewrite: another transaction’s lock on an unlocked key may be resolved immediately', () => {
   const store = new TxnFixture();
   store.prewrite(5n, 'i', { i: '0' });
   const { errors } = store.prewrite(10n, 'i', { i: '1' }, { forUpdateTs: 12n, pessimisticActions: [0] });

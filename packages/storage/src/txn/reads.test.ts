@@ -17,7 +17,7 @@ interface PairsRead {
   step(work?: number): boolean;
 }
 
-/** Runs a read of pairs on one snapshot, as of a region. */
+/** Runs a multi-key read on one snapshot, as a region would. */
 function pairsOf(
   store: TxnFixture,
   open: (data: EngineSnapshot, out: PairWriter) => PairsRead,
@@ -92,7 +92,7 @@ test('batch get: in the order of the request, absent keys left out, locks by key
   assert.equal(text(pairsOf(store, (data, out) => new KvBatchGet(request, data, out))), 'd=4 !locked a=1');
 });
 
-test('batch get: one key asked for too often is an error, and so is one lock', () => {
+test('batch get: repeating a key or a lock beyond the response size limit is an error', () => {
   const store = filled();
   store.put(3n, 4n, { big: 'x'.repeat(1000) });
   store.prewrite(10n, 'p', { b: '22' }, { useAsyncCommit: true, secondaries: [utf8('s'.repeat(1000))] });
@@ -108,7 +108,7 @@ test('batch get: one key asked for too often is an error, and so is one lock', (
   }
 });
 
-test('reads: are announced before they begin, unless stale or of the latest', () => {
+test('reads: raise maxTs before they start, unless they are stale or read the latest version', () => {
   const store = filled();
   const { concurrency } = store.env;
   prepareGet(utf8('a'), 30n, undefined, store.env);
@@ -121,7 +121,7 @@ test('reads: are announced before they begin, unless stale or of the latest', ()
   assert.equal(concurrency.maxTs, 40n);
 });
 
-test('reads: a lock in flight is an error before the snapshot is taken; read committed does not look', () => {
+test('reads: an in-flight lock is an error before the snapshot is taken, except under read committed', () => {
   const store = filled();
   store.holdBack = true;
   store.prewrite(50n, 'b', { b: '22' }, { tryOnePc: true });
@@ -155,7 +155,7 @@ test('scan: bounds, limits, samples and locked keys', () => {
   assert.equal(text(scanned(store, { version: 9n })), 'a=1 b=2 c=3 d=4 e=5');
 });
 
-test('scan: a conflict of a checked timestamp ends it with an error', () => {
+test('scan: an RCCheckTS conflict ends it with an error', () => {
   const store = filled();
   store.put(110n, 120n, { c: '33' });
   const { error, pairs } = scanned(store, { context: { isolationLevel: kvrpcpb.IsolationLevel.RCCheckTS } });
@@ -163,7 +163,7 @@ test('scan: a conflict of a checked timestamp ends it with an error', () => {
   assert.equal(pairs?.length, 1);
 });
 
-test('scan: in small steps, over misses, gives what one step gives', () => {
+test('scan: small steps with block misses give the same result as one step', () => {
   const store = new TxnFixture();
   for (let i = 1n; i <= 20n; i++) {
     store.put(i * 4n, i * 4n + 1n, {
@@ -184,7 +184,7 @@ test('scan: in small steps, over misses, gives what one step gives', () => {
   }
 });
 
-test('scan: a page passes the deleted locks among its own rows, not those behind them, both ways', async () => {
+test('scan: a page iterates only over the lock tombstones among its own rows, in both directions', async () => {
   const engine = await LsmEngine.open({ directory: '/db', disk: new MemoryDisk(), tasks: microtasks });
   const store = new TxnFixture(engine);
   const KEYS = 5000;

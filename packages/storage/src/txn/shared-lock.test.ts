@@ -10,7 +10,7 @@ const { Op, PrewriteRequest_PessimisticAction: Action } = kvrpcpb;
 
 const mutations = (op: kvrpcpb.Op, keys: readonly string[]) => keys.map((key) => ({ op, key: utf8(key) }));
 
-/** Errors of the answer; `wait` when the request would wait. */
+/** Returns the response's errors, or `wait` if the request would wait. */
 function share(
   store: TxnFixture,
   startTs: bigint,
@@ -46,7 +46,7 @@ function prewriteShared(
 const holders = (store: TxnFixture, key: string): string =>
   (store.sharedLockOf(key)?.locks() ?? []).map(({ startTs, kind }) => `${startTs}${kind[0]}`).join(' ');
 
-test('shared locks: many transactions hold a key, and the first who wants it alone keeps others out', () => {
+test('shared locks: many transactions hold a key, and the first exclusive request blocks new holders', () => {
   const store = new TxnFixture();
   for (const ts of [10n, 30n, 20n]) assert.deepEqual(share(store, ts, ['a', 'b']), []);
   assert.equal(holders(store, 'a'), '10p 20p 30p');
@@ -75,7 +75,7 @@ test('shared locks: many transactions hold a key, and the first who wants it alo
   assert.deepEqual(share(store, 40n, ['a']), ['wait'], 'even itself: a lock is not made smaller');
 });
 
-test('shared locks: TiKV’s bytes in the lock family', () => {
+test('shared locks: use TiKV’s encoding in the lock CF', () => {
   const store = new TxnFixture();
   share(store, 5n, ['a']);
   using snapshot = store.engine.snapshot();
@@ -108,7 +108,7 @@ test('shared locks: return values and existence, as often as asked', () => {
   assert.deepEqual(share(store, 30n, ['y'], force), ['abort']);
 });
 
-test('shared locks: stop no read, at no isolation level', () => {
+test('shared locks: block no read at any isolation level', () => {
   const store = new TxnFixture();
   store.put(1n, 2n, { a: 'A' });
   share(store, 10n, ['a']);
@@ -137,7 +137,7 @@ test('shared locks: prewrite turns the own lock into a prewritten one, commit wr
   assert.equal(store.get('a', 30n), 'A');
 });
 
-test('shared locks: what prewrite refuses', () => {
+test('shared locks: what prewrite rejects', () => {
   const store = new TxnFixture();
   share(store, 10n, ['a', 'b']);
   const put = (startTs: bigint, more: kvrpcpb.PrewriteRequestInit = {}) =>
@@ -157,7 +157,7 @@ test('shared locks: what prewrite refuses', () => {
   assert.equal(holders(store, 'a'), '10p', 'nothing has changed');
 });
 
-test('shared locks: each way to give up removes one holder', () => {
+test('shared locks: each kind of rollback removes one holder', () => {
   const store = new TxnFixture();
   for (const ms of [10, 20, 30, 40]) share(store, at(ms), ['a']);
   const living = store.cleanup(at(10), 'a', at(20)).error?.locked;
@@ -208,7 +208,7 @@ test('shared locks: are resolved together, with or without keys', () => {
   assert.equal(store.lockOf('a'), undefined, 'more holders than one write may have');
 });
 
-test('shared locks: a key that is shared is nobody’s primary, and says nothing of others', () => {
+test('shared locks: a shared key is never a primary, and does not affect the status of other transactions', () => {
   const store = new TxnFixture();
   store.put(5n, 6n, { a: '1' });
   share(store, 10n, ['a']);
@@ -240,14 +240,14 @@ test('shared locks: a scan shows the holders that began in time, and counts them
   assert.deepEqual(seen(99n, 7), ['a 10 11 12', 'b 10 11 12', 'c 9']);
 });
 
-/** What a key should hold: one transaction alone, or a set of them. */
+/** The expected state of a key: one exclusive holder or a set of shared holders. */
 interface KeyModel {
   alone: bigint | undefined;
   shared: Map<bigint, 'pessimistic' | 'lock'>;
   shrinkOnly: boolean;
 }
 
-test('shared locks: over random requests of many transactions a key holds what a set of holders would', () => {
+test('shared locks: agree with a model over random requests of many transactions', () => {
   for (let seed = 1; seed <= 60; seed++) {
     const prng = new Prng(seed);
     const store = new TxnFixture();

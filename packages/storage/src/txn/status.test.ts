@@ -6,7 +6,7 @@ import { at, errorNames, TxnFixture } from './testing/txn-fixture.ts';
 
 const { Action } = kvrpcpb;
 const MAX = 2n ** 64n - 1n;
-/** Without what tables do not compare. */
+/** Drops the fields that the test cases do not compare. */
 const brief = ({ lockInfo: _, ...rest }: kvrpcpb.CheckTxnStatusResponseInit) => rest;
 
 test('check txn status: no lock', () => {
@@ -31,7 +31,7 @@ test('check txn status: no lock', () => {
   }
 });
 
-test('check txn status: nothing there and not to be rolled back: the transaction may be on its way', () => {
+test('check txn status: with no lock, no record and no rollback requested, the transaction may still be in flight', () => {
   const store = new TxnFixture();
   const { error } = store.status(5n, 'p', 6n, 7n, { rollbackIfNotExist: false });
   assert.deepEqual(error, { txnNotFound: { startTs: 5n, primaryKey: utf8('p') } });
@@ -68,7 +68,7 @@ test('check txn status: pushes the min commit ts past the caller', () => {
   }
 });
 
-test('check txn status: an async commit is only looked at, unless forced', () => {
+test('check txn status: does not modify an async commit lock unless forced', () => {
   const store = new TxnFixture();
   store.prewrite(at(1000), 'p', { p: '1' }, { useAsyncCommit: true, secondaries: [utf8('s')] });
   const seen = store.status(at(1000), 'p', at(9000), at(9000));
@@ -107,7 +107,7 @@ test('check txn status: a lock that names another primary', () => {
   assert.deepEqual([pessimistic.locks(), pessimistic.writes('p')], [{}, ['R5@5p']]);
 });
 
-test('check txn status: a fair lock that came after the end of its transaction is dropped', () => {
+test('check txn status: a fair lock acquired after its transaction finished is dropped', () => {
   const store = new TxnFixture();
   const force = { wakeUpMode: kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeForceLock };
   store.put(5n, 8n, { p: '1' });
@@ -134,7 +134,7 @@ test('check secondary locks: all locked', () => {
   assert.equal(store.env.concurrency.maxTs, 5n);
 });
 
-test('check secondary locks: one committed, or one missing, ends it', () => {
+test('check secondary locks: one committed or missing key decides the outcome', () => {
   const store = new TxnFixture();
   store.prewrite(5n, 'p', { p: '1', s: '1' });
   store.commit(5n, 8n, ['s']);
@@ -151,14 +151,14 @@ test('check secondary locks: a pessimistic lock is a missing prewrite', () => {
   assert.deepEqual([store.locks(), store.writes('s')], [{}, ['R5@5p']]);
 });
 
-test('check secondary locks: the rollback is noted in the async-commit lock of another', () => {
+test('check secondary locks: the rollback is recorded in another transaction’s async commit lock', () => {
   const store = new TxnFixture();
   store.prewrite(3n, 's', { s: '1' }, { useAsyncCommit: true });
   assert.deepEqual(store.checkSecondaries(5n, ['s']), {});
   assert.deepEqual(store.lockOf('s')?.rollbackTs, [5n]);
 });
 
-test('check secondary locks: one lock that lists much, asked for too often, is an error', () => {
+test('check secondary locks: repeating a large lock beyond the response size limit is an error', () => {
   const store = new TxnFixture();
   const secondaries = Array.from({ length: 1024 }, () => utf8('s'.repeat(1024)));
   store.prewrite(5n, 'a', { a: '1' }, { useAsyncCommit: true, secondaries });

@@ -1,9 +1,9 @@
 /**
- * Random histories through the real driver: requests of several clients are under way at once, reads wait for leadership, writes are
- * applied late or never, leaders change and take the locks in their memory with them, data has to be loaded.
+ * Random histories through the real driver. Several clients have requests in flight, reads wait for leadership, writes
+ * are applied late or never, leader changes lose the in-memory locks, and data must be loaded from disk.
  *
- * The region applies writes in the order in which it was given them, as a raft log does. When its leader goes, a tail of what was
- * not applied is lost and told so; the rest is applied, though its senders hear StaleCommand too: they cannot know.
+ * The region applies writes in submission order, like a Raft log. In a leader change, a suffix of the unapplied writes
+ * is lost and the rest is applied. All their senders get StaleCommand, so they cannot know the outcome.
  */
 import assert from 'node:assert/strict';
 import type { Prng } from '@tessera/base';
@@ -23,7 +23,7 @@ interface Proposal {
   readonly listener: WriteListener;
 }
 
-/** A region whose leader is here most of the time. */
+/** A region that this store leads most of the time. */
 class FaultyRegion implements RaftKv {
   readonly engine: KvEngine;
   readonly region = Object.assign(new metapb.Region(), { id: 2 });
@@ -94,7 +94,7 @@ class FaultyRegion implements RaftKv {
     proposal.listener.written(undefined);
   }
 
-  /** Everything under way ends; some of it has happened. */
+  /** Completes everything in flight. Some of the writes take effect. */
   loseLeader(): void {
     this.leads = false;
     const kept = this.#prng.int(0, this.proposals.length + 1);
@@ -198,7 +198,7 @@ class DriverApi implements StoreApi {
   }
 }
 
-/** Plays the seed's history to its end; every lock is resolved then. With `inSteps` commands go through their keys one by one, and others come between. */
+/** Plays the seed's history and then resolves every lock. With `inSteps`, commands yield after each key. */
 export async function playDriver(prng: Prng, modes: readonly Mode[], faults: boolean, inSteps = false): Promise<World> {
   const engine = new MemoryEngine();
   const region = new FaultyRegion(engine, prng, prng.chance(0.3));
@@ -242,7 +242,7 @@ class Game {
     await settle();
   }
 
-  /** The world goes on a little. */
+  /** Advances the simulation by one step. */
   async step(): Promise<void> {
     const { prng } = this.#world;
     const region = this.#region;
@@ -281,7 +281,7 @@ class Game {
     }
   }
 
-  /** Until nothing is under way any more. */
+  /** Runs until nothing is in flight. */
   async #drain(): Promise<void> {
     const region = this.#region;
     for (let i = 0; i < 50; i++) {

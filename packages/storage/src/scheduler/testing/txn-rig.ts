@@ -1,4 +1,4 @@
-/** A TxnStorage over a region for tests: requests as they come from a socket, answers decoded from what would be sent. */
+/** A TxnStorage on a test region. Requests and responses go through their wire encoding. */
 import assert from 'node:assert/strict';
 import { fromUtf8, silentLogger, utf8 } from '@tessera/base';
 import { ManualClock } from '@tessera/env/memory';
@@ -15,7 +15,7 @@ interface MessageType<Init, Message> {
   decode(bytes: Uint8Array): Message;
 }
 
-/** Lets everything that waits for promises go on. */
+/** Lets pending promise continuations run. */
 export async function settle(): Promise<void> {
   for (let i = 0; i < 200; i++) await undefined;
 }
@@ -30,7 +30,7 @@ export class TxnRig<R extends TestedRegion = TestRegion> {
   readonly clock = new ManualClock(1_700_000_000_000);
   readonly deferred: (() => void)[] = [];
   readonly storage: TxnStorage;
-  /** What the oracle says next; undefined: it is away. */
+  /** The next TSO timestamp. Undefined makes the TSO unreachable. */
   oracle: bigint | undefined = 1n;
 
   constructor(region: R = new TestRegion(utf8(''), utf8('')) as never, changes: Partial<TxnStorageOptions> = {}) {
@@ -47,7 +47,7 @@ export class TxnRig<R extends TestedRegion = TestRegion> {
     });
   }
 
-  /** Leads the region, with maxTs known. */
+  /** Becomes the region's leader and syncs maxTs. */
   async lead(): Promise<this> {
     this.storage.observer.leaderChanged(this.region.region, 1, 1, this.region.term);
     await settle();
@@ -65,7 +65,7 @@ export class TxnRig<R extends TestedRegion = TestRegion> {
     return answer;
   }
 
-  /** Runs what was put off to later turns. */
+  /** Runs the deferred tasks. */
   turns(): void {
     for (let task = this.deferred.shift(); task !== undefined; task = this.deferred.shift()) task();
   }
@@ -104,7 +104,7 @@ export class TxnRig<R extends TestedRegion = TestRegion> {
     assert.equal(this.#whole(this.commit(startVersion, commitVersion, keys)).error, undefined);
   }
 
-  /** Commands of many keys need several turns. */
+  /** Commands with many keys need several event-loop iterations. */
   #whole<R extends object>(answer: Answer<R>): R {
     if (answer.value === undefined) this.turns();
     return answer.now;

@@ -1,4 +1,4 @@
-/** A {@link TxnFixture} as a client sees it: every request is answered at once. */
+/** The client API of a {@link TxnFixture}. Every request gets an immediate response. */
 import { utf8 } from '@tessera/base';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { keyErrorOf, MvccFailure } from '../../mvcc/index.ts';

@@ -1,9 +1,9 @@
 /**
- * A transactional client as small as it can be while still doing what real ones do: all kinds of commit, pushing, waiting
- * for and resolving the locks of others, giving up, dying at any step. Each transaction is a generator that yields where a
- * message would be on its way.
+ * A minimal transactional client that behaves like real ones. It uses every commit protocol, pushes, waits for and
+ * resolves other transactions' locks, aborts, and may crash at any step. Each transaction is a generator that yields
+ * wherever a message would be in flight.
  *
- * Every written value is {@link successor} of the one before, so that a lost update shows in the data.
+ * Every written value is the {@link successor} of the previous one, so a lost update is visible in the data.
  */
 import assert from 'node:assert/strict';
 import { fromUtf8, type Prng, utf8 } from '@tessera/base';
@@ -14,14 +14,14 @@ import { type Changes, mutationsOf, type TxnFixture } from './txn-fixture.ts';
 /** `shared`: pessimistic, and only one key is written; the others are locked in share mode. */
 export type Mode = 'optimistic' | 'pessimistic' | 'shared' | 'fair' | 'pipelined';
 export type CommitMode = 'twoPhase' | 'async' | 'onePc';
-/** `unknown`: the client died, or only others can tell. */
+/** `unknown`: the client crashed, or the outcome is undetermined. */
 export type Outcome = 'running' | 'committed' | 'aborted' | 'unknown';
 
 export interface TxnLog {
   readonly startTs: bigint;
   readonly mode: Mode;
   outcome: Outcome;
-  /** What the client was told; 0 unless `committed`. */
+  /** The commit ts that the client received, or 0 unless `committed`. */
   commitTs: bigint;
   changes: Changes;
   /** What was read under shared locks. */
@@ -34,14 +34,14 @@ export interface ReadLog {
   readonly value: string | undefined;
 }
 
-/** A request on its way: without a value it is not answered yet. */
+/** A request in flight. It has no value until its response arrives. */
 export interface Pending<T> {
   readonly value: T | undefined;
 }
 
 type Init<T> = T & { readonly regionError?: unknown };
 
-/** What a client can ask of a store. */
+/** The requests that a client can send to a store. */
 export interface StoreApi {
   get(key: string, ts: bigint, resolvedLocks: readonly bigint[]): Pending<kvrpcpb.GetResponseInit>;
   prewrite(startTs: bigint, primary: string, more: kvrpcpb.PrewriteRequestInit): Pending<kvrpcpb.PrewriteResponseInit>;
@@ -77,7 +77,7 @@ export interface StoreApi {
   ): Pending<kvrpcpb.FlushResponseInit>;
 }
 
-/** Another region's fault never lasts longer than this many requests. */
+/** The maximum number of retries after region errors. */
 const REGION_TRIES = 10_000;
 const TRIES = 6;
 const TTL_MS = 100;
@@ -91,12 +91,12 @@ export function successor(value: string | undefined): string | undefined {
 }
 
 export class World {
-  /** Where everything is in the end. */
+  /** The store that holds the final state. */
   readonly store: TxnFixture;
   readonly api: StoreApi;
   readonly prng: Prng;
   readonly keys: readonly string[];
-  /** Lock requests may wait: time passes and others go on. */
+  /** Whether lock requests may wait while time passes and other transactions run. */
   waits = false;
   readonly txns: TxnLog[] = [];
   readonly reads: ReadLog[] = [];
@@ -120,7 +120,7 @@ export class World {
     this.#nowMs += TTL_MS * 2;
   }
 
-  /** Sends until the region takes it; ends with the answer. */
+  /** Retries until the region accepts the request, and returns the response. */
   *send<T extends object>(request: (api: StoreApi) => Pending<Init<T>>, mayComeLate = true): Steps<T> {
     for (let i = 0; i < REGION_TRIES; i++) {
       if (mayComeLate && this.#sent.length < 2000) this.#sent.push(() => request(this.api));
@@ -136,7 +136,7 @@ export class World {
     if (this.#sent.length > 0) this.prng.pick(this.#sent)();
   }
 
-  /** What a client does about the lock of another. True when it stands in the way no more. */
+  /** Resolves another transaction's lock. Returns true if it no longer blocks the caller. */
   *resolve(lock: kvrpcpb.LockInfoInit, callerTs: bigint, bypass: bigint[]): Steps<boolean> {
     if (lock.lockType === kvrpcpb.Op.SharedLock) {
       let isFree = true;
@@ -348,7 +348,7 @@ class Client {
       const request = (api: StoreApi) => api.prewrite(this.#startTs, primary, more);
       let response: kvrpcpb.PrewriteResponseInit = yield* this.#world.send(request);
       if (this.#world.prng.chance(0.1)) {
-        // The answer was lost; others may finish the transaction before the retry arrives.
+        // The response was lost, and another client may finish the transaction before the retry arrives.
         yield;
         yield;
         response = yield* this.#world.send(request, false);
@@ -415,7 +415,7 @@ class Client {
     this.#log.commitTs = commitTs;
   }
 
-  /** Rolls back; when others have committed it already, so be it. */
+  /** Rolls back, unless another client has already committed the transaction. */
   *#giveUp(keys: readonly string[]): Steps<void> {
     const { error } = yield* this.#world.send((api) => api.rollback(this.#startTs, keys));
     this.#log.outcome = error === undefined ? 'aborted' : 'unknown';

@@ -1,6 +1,7 @@
 /**
- * Random histories of several clients against the actions, and what snapshot isolation says of them: values only ever step to
- * their successor, every read equals the committed state at its timestamp, transactions are whole, nothing is left over.
+ * Runs random histories of several clients against the actions and checks snapshot isolation: values only advance to
+ * their successor, every read equals the committed state at its timestamp, transactions are atomic, and nothing is left
+ * over.
  */
 import assert from 'node:assert/strict';
 import { fromUtf8, latin1, Prng } from '@tessera/base';
@@ -68,7 +69,7 @@ function settle(world: World): void {
   }
 }
 
-/** All committed data, oldest first. Checks on the way that each record has its value and each value its record. */
+/** Returns all committed data, oldest first. Also checks that each record has its value and each value its record. */
 function committedData({ store }: World): Committed[] {
   using snapshot = store.engine.snapshot();
   using cursor = snapshot.iterator(CF.write);
@@ -105,7 +106,7 @@ function stateAt(history: readonly Committed[], ts: bigint): Map<string, string>
   return state;
 }
 
-/** Throws what is wrong with a history; returns the number of transactions committed in it. */
+/** Throws if the history is invalid. Returns the number of committed transactions. */
 export function judge(world: World): number {
   assert.deepEqual(world.store.locks(), {}, 'no lock is left');
   const history = committedData(world);
@@ -127,7 +128,7 @@ export function judge(world: World): number {
       assert.equal(record.value, changes[record.key]);
     }
     if (records.length > 0) assert.equal(records.length, Object.keys(changes).length, 'all or nothing');
-    // What a transaction has locked in share mode is as it was read until it commits.
+    // A key under a shared lock keeps the value that the transaction read until it commits.
     const committed = stateAt(history, records[0]?.commitTs ?? 0n);
     for (const [key, value] of records.length > 0 ? shared : []) {
       assert.equal(committed.get(key), value, `${key} changed under the shared lock of ${startTs}`);

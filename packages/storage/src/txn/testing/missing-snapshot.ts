@@ -1,6 +1,6 @@
 /**
- * A snapshot whose data is on disk, so to speak: any read may miss, so that operations have to be run again. Several rows lie ready at a time, as
- * in the engine of a store.
+ * A snapshot that simulates data on disk: any read may throw BlockMiss, so operations must be retried. It returns rows
+ * in batches, like a store's engine.
  */
 import type { Prng } from '@tessera/base';
 import {
@@ -57,7 +57,7 @@ export class MissingSnapshot implements EngineSnapshot {
 
   unpin(): void {}
 
-  /** How many rows of those wanted lie ready. */
+  /** Returns how many of the wanted rows are in the next batch. */
   ready(wanted: number): number {
     return this.#prng.int(1, Math.min(wanted, READY_ROWS_MAX) + 1);
   }

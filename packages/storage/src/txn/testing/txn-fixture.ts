@@ -78,14 +78,14 @@ export class TxnFixture {
     known: new Set(),
     isKnownCommitted: (startTs) => this.env.known.has(startTs),
   };
-  /** What the last command released, made and decided. */
+  /** The changes that the last command collected. */
   last: MvccTxn = new MvccTxn(0n, this.env, new WriteBatch());
   /** Runs every command a second time and demands that nothing changes. */
   twice = false;
   /** Writes of async commit and 1PC stay in flight until the next command. */
   holdBack = false;
   largestWriteBytes = 0;
-  /** Reads miss now and then. */
+  /** If set, reads randomly throw BlockMiss. */
   misses: Prng | undefined;
   readonly #inFlight: MvccTxn[] = [];
 
@@ -120,7 +120,10 @@ export class TxnFixture {
     return result;
   }
 
-  /** Until here reads see the locks in memory only. Every later command waits for it, as it would for latches. */
+  /**
+   * Applies the write in flight. Until then, reads see only its in-memory locks. Every later command calls this first,
+   * as if it had waited for latches.
+   */
   applyInFlight(): void {
     for (const txn of this.#inFlight) {
       this.largestWriteBytes = Math.max(this.largestWriteBytes, txn.batch.sizeBytes);
@@ -130,7 +133,7 @@ export class TxnFixture {
     this.#inFlight.length = 0;
   }
 
-  /** As a driver does: on one snapshot, as often as data is missing. */
+  /** Retries the operation on one snapshot after each block miss, as a driver does. */
   #repeat<T>(operation: (reader: MvccReader) => T): T {
     const inner = this.engine.snapshot();
     using snapshot = this.misses === undefined ? inner : new MissingSnapshot(inner, this.misses);
@@ -274,7 +277,7 @@ export class TxnFixture {
     return this.#repeat(operation);
   }
 
-  /** As KvGet: raises maxTs, looks at locks in memory, reads. */
+  /** Like KvGet: raises maxTs, checks the in-memory locks and reads. */
   tryGet(key: string, ts: bigint, view: Partial<ReadView> = {}): string | undefined | MvccFailure {
     this.env.concurrency.updateMaxTs(ts);
     const dataKey = txnDataKey(utf8(key));
@@ -316,7 +319,7 @@ export class TxnFixture {
     return lock;
   }
 
-  /** Who shares the key. */
+  /** Returns the holders of the key's shared lock. */
   sharedLockOf(key: string): SharedLocks | undefined {
     const lock = this.read((reader) => reader.loadLock(txnDataKey(utf8(key))));
     return lock?.kind === 'shared' ? lock : undefined;
@@ -332,7 +335,7 @@ export class TxnFixture {
     });
   }
 
-  /** Everything there is, comparable. */
+  /** Dumps all stored data in a comparable form. */
   dump(): Record<string, string>[] {
     this.applyInFlight();
     using snapshot = this.engine.snapshot();
@@ -344,7 +347,7 @@ export class TxnFixture {
     });
   }
 
-  /** Locks by user key; those who share one as `key@start ts`. */
+  /** Returns the locks by user key. Holders of a shared lock appear as `key@start ts`. */
   locks(): Record<string, LockRecord> {
     this.applyInFlight();
     using snapshot = this.engine.snapshot();
@@ -374,7 +377,7 @@ export function decoded<Init, Message>(type: MessageType<Init, Message>, init: I
   return type.decode(Uint8Array.from(type.encode(init)));
 }
 
-/** The KeyErrors' names in a response, for tables. */
+/** Returns the names of the KeyErrors in a response, for table-driven tests. */
 export function errorNames(errors: readonly kvrpcpb.KeyErrorInit[] | undefined): string[] {
   return (errors ?? []).map((error) => {
     const names = Object.entries(error).filter(([, value]) => value !== undefined);
