@@ -89,7 +89,7 @@ const refused = (pattern: RegExp) => (error: unknown) => {
 
 test('users: without a token, or with a wrong one, nobody gets in, and learns so at once', async () => {
   const startMs = env.clock.monotonicMs();
-  await assert.rejects(connectAs(), refused(/no token: this cluster wants to know who you are/));
+  await assert.rejects(connectAs(), refused(/no token: this cluster requires authentication/));
   await assert.rejects(connectAs('root.abcdefgh.0123456789abcdef0123456789abcdef'), refused(/wrong or was removed/));
   assert.ok(env.clock.monotonicMs() - startMs < 5000, 'far below the time that is spent on a cluster that is away');
   const anonymous = await http('/pd/api/v1/stores');

@@ -29,10 +29,12 @@ function open(): Access {
 }
 
 const from = (authorization: string, commonName?: string, peerAddress = '10.0.0.1:4000') => ({
-  ...{ authorization, commonName, peerAddress },
+  authorization,
+  commonName,
+  peerAddress,
 });
 
-test('tokens: the hash fits its secret only, and says nothing of it', async () => {
+test('tokens: a hash matches only its secret and does not contain it', async () => {
   const parts = newToken(random, 'ann');
   assert.deepEqual(parseToken(tokenText(parts)), parts);
   const hash = await hashSecret(random, parts.secret);
@@ -47,7 +49,7 @@ test('tokens: the hash fits its secret only, and says nothing of it', async () =
     assert.equal(parseToken(text), undefined);
 });
 
-test('access: a token is hashed once, and known from then on until it is removed', async () => {
+test('access: a token is hashed once and then cached until it is removed', async () => {
   const access = open();
   const { user, token } = await userWithToken('ann');
   access.update(encodeUsers([user]));
@@ -72,11 +74,15 @@ test('access: a token is hashed once, and known from then on until it is removed
   );
 });
 
-test('access: a token that was made a moment ago is looked for before it is refused, a wrong secret is not', async () => {
+test('access: an unknown token refreshes the user list before it is rejected, but a wrong secret does not', async () => {
   const { user, token } = await userWithToken('new');
   let looks = 0;
   const access: Access = new Access({
-    ...{ clock, random, log, clusterToken: CLUSTER_TOKEN, clusterNames: [] },
+    clock,
+    random,
+    log,
+    clusterToken: CLUSTER_TOKEN,
+    clusterNames: [],
     lookAgain: async () => {
       looks++;
       access.update(encodeUsers([user]));
@@ -87,7 +93,7 @@ test('access: a token that was made a moment ago is looked for before it is refu
   assert.equal(looks, 1);
 });
 
-test('access: members of the cluster by token or certificate, users by certificate', async () => {
+test('access: servers authenticate by token or certificate, and users by certificate', async () => {
   const access = open();
   const { user } = await userWithToken('bob', ['bobs-program']);
   access.update(encodeUsers([user]));
@@ -99,16 +105,16 @@ test('access: members of the cluster by token or certificate, users by certifica
   assert.equal(await name(CLUSTER_TOKEN), 'cluster true');
   assert.equal(await name('', 'store-1'), 'cluster true');
   assert.equal(await name('', 'bobs-program'), 'bob false');
-  assert.equal(await name(''), 'no token: this cluster wants to know who you are');
+  assert.equal(await name(''), 'no token: this cluster requires authentication');
   assert.match(await name('', 'store-11'), /no user has the common name "store-11"/, 'names fit whole or not');
   assert.match(
     await name('Basic abc', 'store-1'),
-    /must be "Bearer" and a token/,
+    /must have the form "Bearer TOKEN"/,
     'what is said counts, not the certificate',
   );
 });
 
-test('access: who tries tokens must wait longer and longer, others need not; logs hold no token', async () => {
+test('access: repeated wrong tokens are throttled per source, and logs contain no token', async () => {
   lines.length = 0;
   const access = open();
   const { user, token } = await userWithToken('eve');
@@ -131,7 +137,7 @@ test('access: who tries tokens must wait longer and longer, others need not; log
   assert.ok(!lines.join().includes(secret) && !lines.join().includes('xxxx'));
 });
 
-test('attempts: sources are forgotten in the end, and have a limit', () => {
+test('attempts: sources expire, and their number is bounded', () => {
   const attempts = new Attempts();
   for (let i = 0; i < 40; i++) attempts.failed('a', 0);
   assert.equal(attempts.waitMs('a', 0), 60_000);
@@ -143,15 +149,15 @@ test('attempts: sources are forgotten in the end, and have a limit', () => {
   assert.equal(attempts.waitMs('old', 0), 0);
 });
 
-test('users: a list that makes sense, and one of a later version opens nothing', () => {
+test('users: invalid users and a list with a newer format version are rejected', () => {
   const user: User = { name: 'ann', grants: grantsOf([{ role: 'read', prefix: '' }]), commonNames: ['x'], tokens: [] };
   assert.deepEqual(decodeUsers(encodeUsers([user])), [user]);
   assert.deepEqual(decodeUsers(undefined), []);
-  assert.throws(() => decodeUsers(utf8('{"version":2,"users":[]}')), /has version 2/);
-  assert.throws(() => withUser([], { ...user, name: 'a.b' }), /a name has letters/);
+  assert.throws(() => decodeUsers(utf8('{"version":2,"users":[]}')), /has unsupported format version 2/);
+  assert.throws(() => withUser([], { ...user, name: 'a.b' }), /invalid user name "a\.b"/);
   assert.throws(() => withUser([user], { ...user, name: 'bob' }), /the common name x belongs to user ann/);
   assert.throws(() => grantsOf([{ role: 'admin', prefix: '61' }]), /takes no prefix/);
   assert.throws(() => grantsOf([{ role: 'root', prefix: '' }]), /one of read, write, admin/);
-  assert.throws(() => grantsOf([{ role: 'read', prefix: 'xyz' }]), /must be hex/);
-  assert.throws(() => grantsOf([]), /has 1 to 100 roles/);
+  assert.throws(() => grantsOf([{ role: 'read', prefix: 'xyz' }]), /must be in hex/);
+  assert.throws(() => grantsOf([]), /must have 1 to 100 grants/);
 });

@@ -1,8 +1,8 @@
 /**
- * Who asks: finds the user of a token or a certificate, for as long as the server runs.
+ * Authentication: maps a token or a certificate to its user.
  *
- * A token costs a slow hash when a server first sees it, and a look-up from then on. What is known is kept by a keyed digest of the
- * token, so that neither time nor memory tells anything of one.
+ * A server computes a slow hash when it first sees a token, and uses a cache after that. The cache is indexed by a
+ * keyed digest of the token, so that neither timing nor memory contents reveal a token.
  */
 import { createHmac } from 'node:crypto';
 import type { Logger } from '@tessera/base';
@@ -13,10 +13,10 @@ import { NOBODY } from './cluster.ts';
 import { isSecretOf, parseToken, type TokenParts } from './token.ts';
 import { decodeUsers, type User } from './user.ts';
 
-/** Why somebody is not let in. */
+/** A failed authentication and its reason. */
 export class Refusal {
   readonly why: string;
-  /** The same may be let in a moment later. */
+  /** True if the failure is transient, so the same credentials may succeed later. */
   readonly mayPass: boolean;
   constructor(why: string, mayPass = false) {
     this.why = why;
@@ -28,25 +28,25 @@ export interface AccessOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** What stores and placement drivers show each other; undefined: their certificates do. */
+  /** The token with which stores and PD members authenticate to each other. If undefined, they use certificates. */
   readonly clusterToken: string | undefined;
-  /** Common names of their certificates. */
+  /** The common names of the certificates of stores and PD members. */
   readonly clusterNames: readonly string[];
-  /** Gets the newest list of users, for a token that the present one does not have: it may have been made a moment ago. Never rejects. */
+  /** Fetches the latest user list. Called for an unknown token, which may have just been created. Never rejects. */
   readonly lookAgain?: () => Promise<void>;
 }
 
-/** What a request says of who sends it. */
+/** The credentials of a request. */
 export interface Credentials {
-  /** The header of that name. */
+  /** The value of the `authorization` header. */
   readonly authorization: string;
   readonly commonName: string | undefined;
   readonly peerAddress: string;
 }
 
-/** Beyond it the oldest is looked at anew. */
+/** The maximum number of cached invalid tokens. The oldest one is evicted first. */
 const WRONG_MAX = 10_000;
-/** Attempts that wait for their hash, one after the other: 40 ms each. */
+/** The maximum number of attempts that queue for hashing. Hashes run one at a time and take 40 ms each. */
 const WAITING_MAX = 100;
 
 const WRONG = new Refusal('the token is wrong or was removed');
@@ -63,11 +63,11 @@ export class Access {
   readonly #clusterDigest: string | undefined;
   readonly #cluster = new Caller('cluster', [], true);
   #users: ReadonlyMap<string, User> = new Map();
-  /** By digest of the token; as many as there are tokens, at most. */
+  /** Verified tokens by digest. It has at most one entry per existing token. */
   readonly #known = new Map<string, Known>();
-  /** Digests of tokens that are known to be wrong. */
+  /** Digests of tokens that are known to be invalid. */
   readonly #wrong = new Set<string>();
-  /** By user, of those who came without a token of their own. */
+  /** Callers by user name, for users that authenticate by certificate or whose requests a server forwards. */
   readonly #byName = new Map<string, Caller>();
   readonly #listeners: (() => void)[] = [];
   #waiting = 0;
@@ -87,12 +87,12 @@ export class Access {
     return this.#options.clock.wallMs();
   }
 
-  /** Hears when rights have changed. */
+  /** Registers a listener that is called after each update of the user list. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
 
-  /** The present list of users, as of `encodeUsers`. Whoever is known gets the new rights, or none. */
+  /** Installs a user list in the format of `encodeUsers`. Existing callers get their new permissions or are revoked. */
   update(document: Uint8Array | undefined): void {
     this.#users = new Map(decodeUsers(document).map((user) => [user.name, user]));
     this.#wrong.clear();
@@ -110,30 +110,30 @@ export class Access {
     for (const listener of this.#listeners) listener();
   }
 
-  /** A promise when a token is new here. */
+  /** Authenticates a request. Returns a promise only if this server has not seen the token before. */
   identify(credentials: Credentials): Caller | Refusal | Promise<Caller | Refusal> {
     const { authorization, commonName = '' } = credentials;
     if (authorization !== '') return this.#byToken(credentials);
-    if (commonName === '') return new Refusal('no token: this cluster wants to know who you are');
+    if (commonName === '') return new Refusal('no token: this cluster requires authentication');
     if (this.#options.clusterNames.includes(commonName)) return this.#cluster;
     const user = [...this.#users.values()].find(({ commonNames }) => commonNames.includes(commonName));
     if (user !== undefined) return this.byName(user.name);
     return new Refusal(`no token, and no user has the common name ${JSON.stringify(commonName)} of your certificate`);
   }
 
-  /** For whom a member of the cluster asks, or {@link NOBODY}. */
+  /** Returns the caller for the user on whose behalf a server forwards a request. `name` may be {@link NOBODY}. */
   byName(name: string): Caller | Refusal {
     const user = this.#users.get(name);
-    if (user === undefined) return new Refusal(name === NOBODY ? 'no token' : `there is no user ${name}`);
+    if (user === undefined) return new Refusal(name === NOBODY ? 'no token' : `user ${name} does not exist`);
     let caller = this.#byName.get(name);
     if (caller === undefined) this.#byName.set(name, (caller = new Caller(name, user.grants)));
     return caller;
   }
 
   #byToken({ authorization, peerAddress }: Credentials): Caller | Refusal | Promise<Caller | Refusal> {
-    // Prometheus leaves the word out where it looks for targets.
+    // Prometheus omits "Bearer" in service discovery requests.
     const token = /^(?:Bearer +)?(\S+)$/i.exec(authorization)?.[1];
-    if (token === undefined) return new Refusal('the header authorization must be "Bearer" and a token');
+    if (token === undefined) return new Refusal('the authorization header must have the form "Bearer TOKEN"');
     const digest = this.#digest(token);
     if (digest === this.#clusterDigest) return this.#cluster;
     const known = this.#known.get(digest);
@@ -143,7 +143,8 @@ export class Access {
     const source = `${peerAddress.replace(/:\d+$/, '')} ${parts?.user ?? ''}`;
     const waitMs = this.#waitMs(source);
     if (waitMs > 0) return tooMany(waitMs);
-    if (this.#waiting >= WAITING_MAX) return new Refusal('too many new tokens at once', true);
+    if (this.#waiting >= WAITING_MAX)
+      return new Refusal('too many new tokens are waiting to be verified: try again later', true);
     return this.#check(parts, digest, source);
   }
 
@@ -153,11 +154,11 @@ export class Access {
 
   async #check(parts: TokenParts | undefined, digest: string, source: string): Promise<Caller | Refusal> {
     this.#waiting++;
-    const turn = this.#last;
+    const previous = this.#last;
     let done = (): void => undefined;
     this.#last = new Promise<void>((resolve) => (done = resolve));
     try {
-      await turn;
+      await previous;
       const waitMs = this.#waitMs(source);
       if (waitMs > 0) return tooMany(waitMs);
       const hashOf = (): string | undefined =>
@@ -165,7 +166,7 @@ export class Access {
       if (parts !== undefined && hashOf() === undefined) await this.#options.lookAgain?.();
       const hash = hashOf();
       const isRight = parts !== undefined && hash !== undefined && (await isSecretOf(hash, parts.secret));
-      // It may have been revoked meanwhile.
+      // The token may have been revoked while it was being hashed.
       const user = isRight && hashOf() === hash ? this.#users.get(parts.user) : undefined;
       if (user === undefined || parts === undefined) return this.#refuse(digest, source, parts?.user);
       const caller = new Caller(user.name, user.grants);
@@ -179,7 +180,7 @@ export class Access {
 
   #refuse(digest: string, source: string, user: string | undefined): Refusal {
     this.#attempts.failed(source, this.#options.clock.monotonicMs());
-    // Anything may stand where the name belongs, so only names that exist are shown.
+    // The name part of an invalid token is arbitrary input, so only existing user names are logged.
     const claimed = user !== undefined && this.#users.has(user) ? user : 'unknown';
     this.#options.log.warn?.('wrong token', { user: claimed, address: source.split(' ')[0] });
     this.#wrong.add(digest);

@@ -1,12 +1,13 @@
 /**
- * Slows down who tries tokens: after a few wrong ones the next must wait, longer each time. Counted by address and user name, so that a
- * program with an old token does not keep its neighbours out. Tokens that a server knows already are not counted at all.
+ * Rate-limits token guessing: after a few failures, each further attempt must wait exponentially longer. Failures are
+ * counted per address and user name, so that an application with an outdated token does not lock out other users on the
+ * same host. Tokens that the server has already verified are not affected.
  */
 
 const FREE = 5;
 const WAIT_MS_MIN = 1000;
 const WAIT_MS_MAX = 60_000;
-/** After so long without a wrong token everything is forgotten. */
+/** The failure count of a source resets after this long without a failure. */
 const MEMORY_MS = 600_000;
 const SOURCES_MAX = 10_000;
 
@@ -16,10 +17,10 @@ interface Source {
 }
 
 export class Attempts {
-  /** The one that failed last is last. */
+  /** Ordered by the time of the last failure, oldest first. */
   readonly #sources = new Map<string, Source>();
 
-  /** How long the next attempt of this source must wait; 0: not at all. */
+  /** Returns how long the next attempt from `source` must wait, or 0 if it may proceed. */
   waitMs(source: string, nowMs: number): number {
     const known = this.#sources.get(source);
     if (known === undefined || known.failures < FREE) return 0;

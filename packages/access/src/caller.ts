@@ -1,14 +1,14 @@
-/** Somebody who asks, as long as a server knows it: one object for each token or certificate, changed in place when its user changes. */
+/** An authenticated caller. There is one object per token or certificate, updated in place when its user changes. */
 import { type Decision, decide, type Grant, isRestricted, type Rule, type Who } from './decision.ts';
 
 export class Caller implements Who {
   readonly name: string;
   readonly isCluster: boolean;
-  /** False: the token or the user was removed. */
+  /** False once the token or the user has been removed. */
   isCurrent = true;
   #grants: readonly Grant[];
   #isRestricted: boolean;
-  /** Without keys, by method or route. */
+  /** Cached key-independent decisions, by method or route. */
   readonly #decisions = new Map<string, Decision>();
 
   constructor(name: string, grants: readonly Grant[], isCluster = false) {
@@ -33,13 +33,13 @@ export class Caller implements Who {
     this.#decisions.clear();
   }
 
-  /** HOT: asked for each request of a server with users. */
+  /** HOT: called for every request when users are enabled. */
   decide(what: string, rules: ReadonlyMap<string, Rule>): Decision {
     let known = this.#decisions.get(what);
     if (known === undefined) {
       const rule = rules.get(what);
       known = decide(this, what, rule);
-      // Names without a rule come from clients, and are without number.
+      // Clients can send arbitrarily many names that have no rule, so those decisions are not cached.
       if (rule !== undefined) this.#decisions.set(what, known);
     }
     return known;

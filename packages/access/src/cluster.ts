@@ -1,20 +1,23 @@
 /**
- * What stores and placement drivers show each other: the token of the cluster, and for which user they ask. Apart from the rest,
- * because servers without users load it, too.
+ * Authentication between servers: the cluster token, and the header that names the user of a forwarded request. This is
+ * a separate entry point because servers load it even when users are disabled.
  */
 import { fromUtf8, TesseraError } from '@tessera/base';
 import type { Disk } from '@tessera/env';
 
 const LENGTH_MIN = 32;
 
-/** Undefined when `path` is empty. Rejects when the file cannot be read or what it holds is no token; never shows it. */
+/**
+ * Reads the cluster token, or returns undefined if `path` is empty. Rejects if the file is unreadable or the token is
+ * invalid. Errors never include the file's content.
+ */
 export async function readClusterToken(disk: Pick<Disk, 'readFile'>, path: string): Promise<string | undefined> {
   if (path === '') return undefined;
   const token = fromUtf8(await disk.readFile(path)).trim();
   if (token.length >= LENGTH_MIN && /^[\x21-\x7e]+$/.test(token)) return token;
   throw new TesseraError(
     'Access:ClusterToken',
-    `${path} must hold one word of at least ${LENGTH_MIN} characters, such as openssl rand -hex 32 makes`,
+    `${path} must contain a token of at least ${LENGTH_MIN} printable ASCII characters without spaces: generate one with openssl rand -hex 32`,
   );
 }
 
@@ -30,12 +33,12 @@ export function isUserCall(call: object): boolean {
   return userCalls.has(call);
 }
 
-/** Names the user for whom a member of the cluster asks. */
+/** The header that names the user on whose behalf a server forwards a request. */
 export const USER_HEADER = 'tessera-user';
-/** In its place: somebody who showed nothing. */
+/** The value of {@link USER_HEADER} for an unauthenticated request. */
 export const NOBODY = '-';
 
-/** The headers for passing on what `user` asks; none when that is a member of the cluster itself. */
+/** Returns the headers for forwarding a request of `user`. A server's own requests need none. */
 export function onBehalfOf(
   user: { readonly name: string; readonly isCluster: boolean } | { readonly why: string } | undefined,
 ): Readonly<Record<string, string>> {

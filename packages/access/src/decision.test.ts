@@ -7,7 +7,7 @@ const grant = (role: Role, prefix = ''): Grant => ({ role, prefix: utf8(prefix) 
 const who = (...grants: readonly Grant[]) => ({ name: 'ann', grants, isCluster: false });
 const cluster = { name: 'cluster', grants: [], isCluster: true };
 
-test('decision: roles include each other, and the cluster may do all', () => {
+test('decision: higher roles include lower ones, and servers may call everything', () => {
   const needs: readonly Need[] = ['open', 'user', 'read', 'write', 'admin', 'cluster'];
   const allowed = (asker: typeof cluster | ReturnType<typeof who>): string =>
     needs.filter((need) => decide(asker, 'X', { need }).kind === 'yes').join(' ');
@@ -18,7 +18,7 @@ test('decision: roles include each other, and the cluster may do all', () => {
   assert.equal(allowed(cluster), needs.join(' '));
 });
 
-test('decision: what has no rule is for members of the cluster only', () => {
+test('decision: a method without a rule is available only to servers', () => {
   assert.deepEqual(decide(who(grant('admin')), '/x.Y/New', undefined), {
     kind: 'no',
     why: 'permission denied: New is for members of the cluster only',
@@ -26,7 +26,7 @@ test('decision: what has no rule is for members of the cluster only', () => {
   assert.equal(decide(cluster, '/x.Y/New', undefined).kind, 'yes');
 });
 
-test('decision: some keys of the placement driver are for every user', () => {
+test('decision: every user may read certain PD keys', () => {
   const rule = { need: 'admin', isKeyed: true, isOpen: (range: KeyRange) => covers(utf8('open/'), range) } as const;
   const ask = (start: string, end?: string): string =>
     decide(who(), 'Range', rule, [{ start: utf8(start), end: end === undefined ? undefined : utf8(end) }]).kind;
@@ -38,7 +38,7 @@ test('decision: some keys of the placement driver are for every user', () => {
   assert.equal(decide(who(grant('admin')), 'Range', rule).kind, 'yes');
 });
 
-test('decision: a role for a prefix holds for keys and ranges within it, to its last key', () => {
+test('decision: a prefix grant covers exactly the keys and ranges within the prefix', () => {
   const ann = who(grant('read', 'a/'), grant('write', 'b/'), grant('read', '\u00ff'));
   const ask = (need: 'read' | 'write', start: string, end?: string): string => {
     const range: KeyRange = { start: utf8(start), end: end === undefined ? undefined : utf8(end) };
@@ -62,6 +62,6 @@ test('decision: a role for a prefix holds for keys and ranges within it, to its 
   ];
   assert.deepEqual(decide(ann, 'RawScan', { need: 'read', isKeyed: true }, keys), {
     kind: 'no',
-    why: 'permission denied: RawScan needs the role read for keys from "c\\n\\"" to the last one, which user ann does not have',
+    why: 'permission denied: RawScan needs the role read for keys from "c\\n\\"" to the last key, which user ann does not have',
   });
 });

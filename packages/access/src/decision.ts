@@ -1,37 +1,39 @@
 /**
- * The one decision of this package, as a pure function: who asks, by which rule, for which keys. Stores and placement drivers ask it
- * for gRPC and HTTP alike.
+ * The authorization decision, as a pure function of the caller, the rule and the keys. Stores and PD use it for both
+ * gRPC and HTTP.
  */
 import { EMPTY_BYTES, latin1, prefixEnd, startsWith } from '@tessera/base';
 
 export const ROLES = ['read', 'write', 'admin'] as const;
-/** `write` may read, too; `admin` may do everything but what members of the cluster do among themselves. */
+/** `write` includes `read`. `admin` allows everything except the calls that servers make to each other. */
 export type Role = (typeof ROLES)[number];
 
 export interface Grant {
   readonly role: Role;
-  /** Of the keys as requests name them; empty: all keys. Of `admin` always empty. */
+  /** The key prefix, in the form that requests use. An empty prefix means all keys, and `admin` always has one. */
   readonly prefix: Uint8Array;
 }
 
-/** Keys from `start`: up to `end`, exclusively, to the last one when `end` is empty, only itself without. */
+/** The keys in `[start, end)`. An empty `end` means no upper bound, and an undefined `end` means only `start`. */
 export interface KeyRange {
   readonly start: Uint8Array;
   readonly end: Uint8Array | undefined;
 }
 
 /**
- * - `open`: anybody, without a token: whether a server is alive;
- * - `user`: every user: where regions are, timestamps, metrics;
- * - `read`, `write`: who has the role for the keys of the request, or for all keys where it names none;
- * - `admin`: who has that role;
- * - `cluster`: only stores and placement drivers.
+ * What a rule requires of the caller:
+ *
+ * - `open`: nothing, not even a token. Used for health checks.
+ * - `user`: any authenticated user. Used for region locations, timestamps and metrics.
+ * - `read`, `write`: that role for the keys of the request, or for all keys if the request names none.
+ * - `admin`: the admin role.
+ * - `cluster`: a store or a PD member.
  */
 export type Need = 'open' | 'user' | Role | 'cluster';
 
 export interface Rule {
   readonly need: Need;
-  /** The request names keys: a role for these is enough. */
+  /** True if the request names its keys, so that a role for those keys is sufficient. */
   readonly isKeyed?: boolean;
   /** Whether every user may read this whole range of PD's keys, even though the method needs a role. */
   readonly isOpen?: ((range: KeyRange) => boolean) | undefined;
@@ -40,20 +42,20 @@ export interface Rule {
 export interface Who {
   readonly name: string;
   readonly grants: readonly Grant[];
-  /** A store or a placement driver. */
+  /** True for a store or a PD member. */
   readonly isCluster: boolean;
 }
 
 export type Decision =
   | { readonly kind: 'yes' }
-  /** Decide again with the keys. */
+  /** The caller must call `decide` again with the keys. */
   | { readonly kind: 'depends on keys' }
   | { readonly kind: 'no'; readonly why: string };
 
 const YES: Decision = { kind: 'yes' };
 const DEPENDS: Decision = { kind: 'depends on keys' };
 
-/** `path`: the method's path or the route, for the message. `rule`: undefined when the tables have none, which nobody may use. */
+/** `path` is the method or route, for the error message. Without a `rule`, only servers are allowed. */
 export function decide(who: Who, path: string, rule: Rule | undefined, keys?: Iterable<KeyRange>): Decision {
   if (rule?.need === 'open' || who.isCluster) return YES;
   if (rule === undefined || rule.need === 'cluster') return no(path, 'is for members of the cluster only');
@@ -103,9 +105,9 @@ export function covers(prefix: Uint8Array, { start, end }: KeyRange): boolean {
   return startsWith(end, prefix) || latin1(end) === latin1(prefixEnd(prefix));
 }
 
-/** Keys may hold anything, and be long. */
+/** Formats a range for an error message. Keys are escaped and truncated, because they can be long and binary. */
 function textOf({ start, end }: KeyRange): string {
   const text = (key: Uint8Array): string => JSON.stringify(latin1(key, 0, Math.min(key.length, 64)));
   if (end === undefined) return `key ${text(start)}`;
-  return `keys from ${text(start)} to ${end.length === 0 ? 'the last one' : text(end)}`;
+  return `keys from ${text(start)} to ${end.length === 0 ? 'the last key' : text(end)}`;
 }

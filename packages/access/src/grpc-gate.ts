@@ -1,6 +1,7 @@
 /**
- * Users at a gRPC server: who calls is found once per connection and token, what a call may do is looked up, and where that depends
- * on keys, each message is looked into before its handler gets it. Open streams end when their user loses the right to them.
+ * Enforces authentication and authorization in a gRPC server. The caller is identified once per connection and token,
+ * and each call is checked against the rules. If the decision depends on keys, every message is checked before it
+ * reaches the handler. Open streams are closed when their user loses the required permission.
  */
 import type { Socket } from '@tessera/env';
 import {
@@ -33,7 +34,7 @@ export class GrpcGate {
   readonly #access: Access;
   readonly #rules: GrpcRules;
   readonly #screen: Screen | undefined;
-  /** Closed ones too until the next sweep. */
+  /** Open streams. Closed streams remain until the next sweep. */
   readonly #streams = new Map<ServerCall, OpenStream>();
   #sweepAt = 64;
 
@@ -65,17 +66,17 @@ export class GrpcGate {
     };
   };
 
-  /** HOT: for each call. */
+  /** HOT: called for every call. */
   #entryFor(caller: Caller | Refusal, call: ServerCall, entry: MethodEntry): MethodEntry {
     if (caller instanceof Refusal) {
-      return refusing(caller.mayPass ? Status.UNAVAILABLE : Status.UNAUTHENTICATED, caller.why);
+      return rejecting(caller.mayPass ? Status.UNAVAILABLE : Status.UNAUTHENTICATED, caller.why);
     }
     if (caller.isCluster) {
       const user = call.metadata.get(USER_HEADER);
       if (typeof user === 'string') return this.#entryFor(this.#access.byName(user), call, entry);
     }
     const decision = caller.decide(call.path, this.#rules);
-    if (decision.kind === 'no') return refusing(Status.PERMISSION_DENIED, decision.why);
+    if (decision.kind === 'no') return rejecting(Status.PERMISSION_DENIED, decision.why);
     if (entry.kind === 'stream') this.#note(call, caller);
     if (!caller.isCluster && this.#rules.get(call.path)?.need === 'admin') markUserCall(call);
     return decision.kind === 'yes' && !this.#isScreened(caller, call.path) ? entry : this.#keyed(caller, entry);
@@ -85,12 +86,12 @@ export class GrpcGate {
     return caller.isRestricted && this.#screen?.covers(path) === true;
   }
 
-  /** For passing a stream on to another member of the cluster, which decides by the user, too. */
+  /** Returns the metadata for forwarding a stream to another server, which then applies the same user's permissions. */
   onBehalfOf(call: ServerCall): Metadata {
     return new Map(Object.entries(onBehalfOf(this.#streams.get(call)?.caller ?? NO_USER)));
   }
 
-  /** For a stream whose messages hold requests for several methods. */
+  /** Returns the guard for a stream that carries requests for several methods. */
   guardOf(call: ServerCall): Guard {
     const caller = this.#streams.get(call)?.caller;
     return (path, request) =>
@@ -146,7 +147,10 @@ export class GrpcGate {
     this.#streams.set(call, { call, caller, grants: caller.grants });
   }
 
-  /** Rights have changed. Streams whose messages are decided one by one go on; others begin anew when their user's rights did. */
+  /**
+   * Rechecks the open streams after a permission change. A stream whose requests are authorized individually continues.
+   * A stream that was authorized for specific keys must be reopened if its user's grants changed.
+   */
   #review(): void {
     for (const { call, caller, grants } of [...this.#streams.values()]) {
       if (call.closed) continue;
@@ -154,7 +158,7 @@ export class GrpcGate {
       if (!caller.isCurrent) call.fail(new GrpcError(Status.UNAUTHENTICATED, 'the token or its user was removed'));
       else if (decision.kind === 'no') call.fail(new GrpcError(Status.PERMISSION_DENIED, decision.why));
       else if (decision.kind === 'depends on keys' && grants !== caller.grants) {
-        call.fail(new GrpcError(Status.UNAVAILABLE, 'the rights of the user have changed: call again'));
+        call.fail(new GrpcError(Status.UNAVAILABLE, 'the permissions of the user have changed: retry the call'));
       }
     }
   }
@@ -207,12 +211,12 @@ class CheckedReceiver implements StreamReceiver {
 }
 
 const NO_USER = new Refusal('no user');
-const DEAF: StreamReceiver = { message: () => undefined, halfClosed: () => undefined };
+const IGNORE_MESSAGES: StreamReceiver = { message: () => undefined, halfClosed: () => undefined };
 
-function refusing(status: Status, why: string): MethodEntry {
+function rejecting(status: Status, why: string): MethodEntry {
   const handler = (call: ServerCall): StreamReceiver => {
     call.finish(status, why);
-    return DEAF;
+    return IGNORE_MESSAGES;
   };
   return { kind: 'stream', handler };
 }

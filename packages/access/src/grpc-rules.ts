@@ -1,6 +1,6 @@
 /**
- * Who may call which method: the tables of the stores and of the placement drivers. A method without a row is for members of the cluster
- * only, and fails a test.
+ * The authorization rules for the gRPC methods of stores and PD. A method without a rule is available only to servers,
+ * and a test fails until it has one.
  */
 import { latin1, utf8 } from '@tessera/base';
 import type { AnyMethod } from '@tessera/grpc';
@@ -28,7 +28,7 @@ import { covers, type KeyRange, type Need, type Role, type Rule } from './decisi
 import { between, encodedBetween, mutations, ofParts, one, ranges, rawWrite, scanned, several } from './key-ranges.ts';
 import { plans } from './plan-keys.ts';
 
-/** What a rule knows of requests that name keys. */
+/** Describes how to decode a request and extract its keys. */
 export interface KeyedRequest<Q = object> {
   readonly type: MessageType<Q, never>;
   readonly keysOf: (request: Q) => readonly KeyRange[];
@@ -115,13 +115,13 @@ const TXN: readonly Row[] = [
   ...rows('read', Tikv.MvccGetByStartTs, Tikv.GetLockWaitInfo),
 ];
 
-/** `plainRawBorders`: feeds of raw pairs name keys as they are, which is so in API V1. */
-export function storeRules(plainRawBorders: boolean): GrpcRules {
+/** `hasPlainRawKeys` is true if raw change feeds use unencoded keys, as they do in API V1. */
+export function storeRules(hasPlainRawKeys: boolean): GrpcRules {
   const feed = (method: typeof ChangeData.EventFeed | typeof ChangeData.EventFeedV2): Row =>
     keyed('read', method, (request) => {
       // Only a registration reads keys. The other messages affect nothing but the subscriptions of their own stream.
       if ((request.request?.kind ?? 'register') !== 'register') return [];
-      const isPlain = plainRawBorders && request.kvApi === ChangeDataRequest_KvAPI.RawKV;
+      const isPlain = hasPlainRawKeys && request.kvApi === ChangeDataRequest_KvAPI.RawKV;
       return isPlain ? between(request) : encodedBetween(request);
     });
   return new Map([
@@ -131,21 +131,21 @@ export function storeRules(plainRawBorders: boolean): GrpcRules {
     ...LOCKS,
     feed(ChangeData.EventFeed),
     feed(ChangeData.EventFeedV2),
-    // Each request within is decided by itself.
+    // Each request in the batch is authorized separately.
     ...rows('user', Tikv.BatchCommands),
     ...rows('user', Tikv.GetHealthFeedback, Tikv.GetStoreSafeTS, Tikv.BroadcastTxnStatus, TraceRecordPubSub.Subscribe),
     ...rows('admin', Tikv.SplitRegion, Tikv.UnsafeDestroyRange, Deadlock.GetWaitForEntries),
     ...rows('admin', Tikv.KvPrepareFlashbackToVersion, Tikv.KvFlashbackToVersion),
     ...rows('admin', ...Object.values(Debug), ...Object.values(Diagnostics)),
-    // They read and write files and buckets that the request names.
+    // These services read and write the files and buckets that the request names.
     ...rows('admin', ...Object.values(Backup), ...Object.values(ImportSST), ...Object.values(LogBackup)),
     ...rows('admin', ...Object.values(RecoverData)),
     ...rows('cluster', Tikv.Raft, Tikv.BatchRaft, Tikv.Snapshot, Tikv.ReadIndex, Tikv.CheckLeader, Deadlock.Detect),
   ]);
 }
 
-/** What clients need to find their way, and to know what is too old to be read. */
-const FINDING: readonly Row[] = [
+/** The methods that clients need to locate data, get timestamps and learn the GC safe point. */
+const DISCOVERY: readonly Row[] = [
   ...rows('user', PD.GetMembers, PD.GetClusterInfo, PD.IsBootstrapped, PD.GetClusterConfig, PD.IsSnapshotRecovering),
   ...rows('user', PD.Tso, PD.GetMinTS, PD.GetStore, PD.GetAllStores),
   ...rows(
@@ -164,7 +164,7 @@ const FINDING: readonly Row[] = [
   ...rows('user', ResourceManager.AcquireTokenBuckets),
 ];
 
-/** A key, or a range with its end, as etcd's API names them. */
+/** Returns the key or key range of an etcd request. */
 const ofEtcd = ({ key, rangeEnd }: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }): KeyRange[] => [
   { start: key, end: rangeEnd.length === 0 ? undefined : rangeEnd },
 ];
@@ -184,7 +184,7 @@ function isResourceGroups(range: KeyRange): boolean {
   return covers(RESOURCE_GROUP_PREFIX, range);
 }
 
-const STEERING: readonly Row[] = [
+const ADMINISTRATION: readonly Row[] = [
   ...rows('admin', PD.UpdateGCSafePoint, PD.UpdateGCSafePointV2, PD.AdvanceGCSafePoint, PD.AdvanceTxnSafePoint),
   ...rows('admin', PD.UpdateServiceGCSafePoint, PD.UpdateServiceSafePointV2, PD.SetExternalTimestamp),
   ...rows('admin', PD.SetGCBarrier, PD.DeleteGCBarrier, PD.SetGlobalGCBarrier, PD.DeleteGlobalGCBarrier),
@@ -192,7 +192,7 @@ const STEERING: readonly Row[] = [
   ...rows('admin', PD.StoreGlobalConfig, PD.LoadGlobalConfig, PD.WatchGlobalConfig, Keyspace.UpdateKeyspaceState),
   ...rows('admin', ResourceManager.AddResourceGroup, ResourceManager.ModifyResourceGroup),
   ...rows('admin', ResourceManager.DeleteResourceGroup, ...Object.values(Diagnostics)),
-  // The keys behind etcd's API are PD's own, the list of users among them.
+  // The etcd API exposes PD's own metadata, including the user list.
   ...rows('admin', ...Object.values(KV), ...Object.values(Lease), ...Object.values(Watch), ...Object.values(Cluster)),
   ...rows('admin', ...Object.values(Maintenance), ...Object.values(MetaStorage)),
   keyed('admin', KV.Range, ofEtcd, isSafePoint),
@@ -202,8 +202,8 @@ const STEERING: readonly Row[] = [
 
 export const PD_RULES: GrpcRules = new Map([
   ...rows('open', Health.Check, Health.List, Health.Watch),
-  ...FINDING,
-  ...STEERING,
+  ...DISCOVERY,
+  ...ADMINISTRATION,
   ...rows(
     'cluster',
     PD.Bootstrap,

@@ -1,4 +1,4 @@
-/** A call whose token is being checked: what the client sends meanwhile waits, and goes to the handler that is decided on then. */
+/** Buffers the messages of a call while its token is being verified, and then passes them to the chosen handler. */
 import { GrpcError, type MethodEntry, type ServerCall, Status, type StreamReceiver } from '@tessera/grpc';
 
 export class HeldCall implements StreamReceiver {
@@ -8,14 +8,14 @@ export class HeldCall implements StreamReceiver {
   #cancelled = false;
   #receiver: StreamReceiver | undefined;
 
-  /** `entry` is what serves the call in the end. */
+  /** `entry` resolves with the handler that will serve the call. */
   static entry(entry: Promise<MethodEntry>): MethodEntry {
     return { kind: 'stream', handler: (call) => new HeldCall(call, entry) };
   }
 
   private constructor(call: ServerCall, entry: Promise<MethodEntry>) {
     this.#call = call;
-    // At most the stream's window is on its way.
+    // Flow control limits the buffered data to one stream window.
     call.pause();
     entry.then((decided) => this.#begin(decided)).catch((error: unknown) => call.fail(error));
   }

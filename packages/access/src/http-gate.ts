@@ -1,17 +1,17 @@
-/** Users at an HTTP port: who asks, and whether a route is for them. */
+/** Enforces authentication and authorization for HTTP routes. */
 import type { HttpRequest } from '@tessera/env';
 import { type Access, Refusal } from './access.ts';
 import type { Caller } from './caller.ts';
 import { USER_HEADER } from './cluster.ts';
 import { grantsFor, type Rule } from './decision.ts';
 
-/** By `METHOD /path/{name}`. */
+/** Rules indexed by `METHOD /path/{name}`. */
 export type HttpRules = ReadonlyMap<string, Rule>;
 
-/** Who sent a request, or why nobody knows. */
+/** The authenticated caller of a request, or the reason why authentication failed. */
 export type HttpUser = Caller | Refusal;
 
-/** Undefined: all keys. */
+/** Returns the key prefixes that `user` may read, or undefined if the user may read all keys. */
 export function readablePrefixes(user: HttpUser): readonly Uint8Array[] | undefined {
   if (user instanceof Refusal) return [];
   if (user.isCluster || user.grants.some(({ role }) => role === 'admin')) return undefined;
@@ -35,7 +35,7 @@ export class HttpGate {
     return user instanceof Refusal || !user.isCluster || name === undefined ? user : this.#access.byName(name);
   }
 
-  /** The refusal; undefined when `user` may use the route. */
+  /** Returns the HTTP status and the reason for a denial, or undefined if `user` may use the route. */
   refuse(user: HttpUser, route: string): { readonly status: 401 | 403 | 503; readonly why: string } | undefined {
     if (this.#rules.get(route)?.need === 'open') return undefined;
     if (user instanceof Refusal) return { status: user.mayPass ? 503 : 401, why: user.why };

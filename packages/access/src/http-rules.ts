@@ -1,6 +1,6 @@
 /**
- * Who may use which HTTP route: one line for each path, with its methods. A route without a line is for members of the cluster only, and
- * fails a test.
+ * The authorization rules for HTTP routes, with one line per path and its methods. A route without a rule is available
+ * only to servers, and a test fails until it has one.
  */
 import type { Need, Rule } from './decision.ts';
 import type { HttpRules } from './http-gate.ts';
@@ -32,7 +32,7 @@ export const PD_ROUTES: HttpRules = table({
     GET /pd/api/v2/readyz/leader-promotion
     GET /ping
   `,
-  // Keys are looked up by the store that has them, which decides by the user's name.
+  // Key lookups are forwarded to the store that has the keys, and that store applies the user's permissions.
   user: `
     GET /dashboard/api/heat
     GET|POST /dashboard/api/keys
@@ -261,7 +261,7 @@ export const PD_ROUTES: HttpRules = table({
   `,
 });
 
-/** Of a store's status port. */
+/** The routes of a store's status port. */
 export const STORE_ROUTES: HttpRules = table({
   open: `
     GET /status

@@ -1,4 +1,4 @@
-/** Who may do what, for stores and placement drivers alike. */
+/** Authentication and authorization for stores and PD. */
 export { Access } from './access.ts';
 export { type Grant, grantsFor, mayWrite, type Who } from './decision.ts';
 export { GrpcGate, type Guard } from './grpc-gate.ts';

@@ -1,4 +1,4 @@
-/** Which keys a request is about, as the tables of rules need it: one function for each shape of requests. */
+/** Extracts the keys that a request accesses, for the rule tables. There is one function for each request shape. */
 import { EMPTY_BYTES } from '@tessera/base';
 import { decodeBytes } from '@tessera/codec';
 import type { KeyRange } from './decision.ts';
@@ -10,7 +10,7 @@ export const one = ({ key }: { readonly key: Bytes }): KeyRange[] => [{ start: k
 export const several = ({ keys }: { readonly keys: readonly Bytes[] }): KeyRange[] =>
   keys.map((key) => ({ start: key, end: undefined }));
 
-/** Mutations, pairs, writes. */
+/** Returns the keys of a list of mutations, key-value pairs or writes. */
 export const ofParts = (parts: readonly { readonly key: Bytes }[]): KeyRange[] => parts.flatMap(one);
 
 interface Locking {
@@ -47,14 +47,16 @@ interface Bounds {
 
 export const between = ({ startKey, endKey }: Bounds): KeyRange[] => [{ start: startKey, end: endKey }];
 
-/** A reverse scan begins at its end. */
+/** In a reverse scan, `startKey` is the upper bound. */
 export const scanned = (request: Bounds & { readonly reverse: boolean }): KeyRange[] =>
   request.reverse ? [{ start: request.endKey, end: request.startKey }] : between(request);
 
 export const ranges = (request: { readonly ranges: readonly Bounds[]; readonly reverse?: boolean }): KeyRange[] =>
   request.ranges.flatMap((range) => scanned({ ...range, reverse: request.reverse === true }));
 
-/** Borders in the form of region borders; what is not of that form is all keys. */
+/**
+ * Decodes memcomparable region boundaries. If they are not validly encoded, the request counts as accessing all keys.
+ */
 export const encodedBetween = ({ startKey, endKey }: Bounds): KeyRange[] => {
   try {
     return [{ start: keyOf(startKey), end: keyOf(endKey) }];
@@ -63,6 +65,6 @@ export const encodedBetween = ({ startKey, endKey }: Bounds): KeyRange[] => {
   }
 };
 
-function keyOf(border: Bytes): Bytes {
-  return border.length === 0 ? border : decodeBytes(border);
+function keyOf(boundary: Bytes): Bytes {
+  return boundary.length === 0 ? boundary : decodeBytes(boundary);
 }

@@ -1,7 +1,7 @@
 /**
- * Tokens: `NAME.ID.SECRET`. The secret is 24 random bytes, so nobody guesses it; still only its hash is kept, by Node's own
- * scrypt. That is made for passwords (slow, needs memory), ships with Node, and runs beside the event loop; a library would add a native
- * module for the same.
+ * Tokens have the form `NAME.ID.SECRET`. The secret is 24 random bytes and cannot be guessed, but only its scrypt hash
+ * is stored. scrypt is a slow, memory-hard password hash that ships with Node and runs off the event loop. A library
+ * would add a native module for no benefit.
  */
 import { scrypt, timingSafeEqual } from 'node:crypto';
 import type { Random } from '@tessera/env';
@@ -16,7 +16,7 @@ const SECRET_BYTES = 24;
 const ID_BYTES = 6;
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
-/** 16 MiB and some 40 ms for each guess. A server does it once per token, not per request. */
+/** Each hash takes 16 MiB and about 40 ms. A server computes it once per token, not per request. */
 const COST = 16_384;
 const BLOCK_SIZE = 8;
 const COST_MAX = 1 << 20;
@@ -30,20 +30,20 @@ export function tokenText({ user, id, secret }: TokenParts): string {
   return `${user}.${id}.${secret}`;
 }
 
-/** Undefined: it is no token of ours. */
+/** Returns undefined if `text` is not a well-formed token. */
 export function parseToken(text: string): TokenParts | undefined {
   const match = /^([A-Za-z0-9_-]{1,64})\.([A-Za-z0-9_-]{1,16})\.([A-Za-z0-9_-]{16,128})$/.exec(text);
   return match === null ? undefined : { user: match[1] ?? '', id: match[2] ?? '', secret: match[3] ?? '' };
 }
 
-/** `scrypt$COST$SALT$HASH`, the last two in base64url. */
+/** Returns `scrypt$COST$SALT$HASH`, with the salt and the hash in base64url. */
 export async function hashSecret(random: Random, secret: string): Promise<string> {
   const salt = Buffer.from(random.fill(new Uint8Array(SALT_BYTES)));
   const hash = await derive(secret, salt, COST);
   return ['scrypt', COST, salt.toString('base64url'), hash.toString('base64url')].join('$');
 }
 
-/** Takes as long for a wrong secret as for a right one. */
+/** Verifies `secret` against `hash` with a constant-time comparison. */
 export async function isSecretOf(hash: string, secret: string): Promise<boolean> {
   const [kind, cost, salt = '', wanted = ''] = hash.split('$');
   const expected = Buffer.from(wanted, 'base64url');

@@ -1,14 +1,14 @@
 /**
- * Users as the placement drivers keep them: one JSON document, which their log replicates and stores fetch. It has the hashes
- * of tokens, never a token.
+ * The stored form of the user list: one JSON document that PD replicates and stores fetch. It contains token hashes,
+ * never tokens.
  */
 import { fromHex, fromUtf8, TesseraError, toHex, utf8 } from '@tessera/base';
 import { type Grant, ROLES, type Role } from './decision.ts';
 
 export interface TokenRecord {
-  /** Stands in the token, so that one hash at most is computed to check it. */
+  /** The ID is part of the token, so that verifying a token takes at most one hash. */
   readonly id: string;
-  /** As of token.ts. */
+  /** The hash in the format of `hashSecret` (token.ts). */
   readonly hash: string;
   /** Unix time in milliseconds. */
   readonly createdMs: number;
@@ -17,12 +17,12 @@ export interface TokenRecord {
 export interface User {
   readonly name: string;
   readonly grants: readonly Grant[];
-  /** Of client certificates: who presents one of these needs no token. */
+  /** The common names of client certificates that authenticate as this user without a token. */
   readonly commonNames: readonly string[];
   readonly tokens: readonly TokenRecord[];
 }
 
-/** What a user asked for cannot be. */
+/** A user definition or the user list is invalid. */
 export class UserError extends TesseraError {
   override name = 'UserError';
   constructor(message: string) {
@@ -30,9 +30,9 @@ export class UserError extends TesseraError {
   }
 }
 
-/** One document holds them all, and each server looks through it at a change. */
+/** All users are in one document, which every server processes on each change. */
 const USERS_MAX = 1000;
-/** An old one, a new one, and some for programs that are told apart. */
+/** Enough tokens per user for rotation and for a few separate applications. */
 const TOKENS_MAX = 16;
 const GRANTS_MAX = 100;
 const PREFIX_BYTES_MAX = 1024;
@@ -40,7 +40,7 @@ const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/;
 
 interface GrantJson {
   readonly role: Role;
-  /** In hex. */
+  /** The key prefix in hex. */
   readonly prefix: string;
 }
 
@@ -57,40 +57,50 @@ export function grantsJson(grants: readonly Grant[]): GrantJson[] {
   return grants.map(({ role, prefix }) => ({ role, prefix: toHex(prefix) }));
 }
 
-/** Throws on a document of a later version: nobody is let in by rules that are not understood. */
+/**
+ * Throws on an unknown document version, so that access is never granted by rules that this server cannot interpret.
+ */
 export function decodeUsers(bytes: Uint8Array | undefined): readonly User[] {
   if (bytes === undefined || bytes.length === 0) return [];
   const { version, users } = JSON.parse(fromUtf8(bytes)) as { version: number; users: readonly UserJson[] };
-  if (version !== 1) throw new UserError(`the list of users has version ${version}, which this program does not know`);
+  if (version !== 1)
+    throw new UserError(`the user list has unsupported format version ${version}: upgrade this server`);
   return users.map((user) => ({ ...user, grants: grantsOf(user.grants) }));
 }
 
-/** Throws {@link UserError}. */
+/** Parses and validates grants from JSON. Throws {@link UserError}. */
 export function grantsOf(value: unknown): readonly Grant[] {
   if (!Array.isArray(value) || value.length === 0 || value.length > GRANTS_MAX) {
-    throw new UserError(`a user has 1 to ${GRANTS_MAX} roles`);
+    throw new UserError(`a user must have 1 to ${GRANTS_MAX} grants`);
   }
   return value.map((part: Partial<GrantJson> | null) => {
     const role = ROLES.find((known) => known === part?.role);
     const prefix = fromHex(String(part?.prefix ?? ''));
-    if (role === undefined) throw new UserError(`a role is one of ${ROLES.join(', ')}`);
+    if (role === undefined)
+      throw new UserError(`invalid role ${JSON.stringify(part?.role)}: use one of ${ROLES.join(', ')}`);
     if (prefix === undefined || prefix.length > PREFIX_BYTES_MAX) {
-      throw new UserError(`the prefix of keys must be hex, of at most ${PREFIX_BYTES_MAX} bytes`);
+      throw new UserError(`a key prefix must be in hex and at most ${PREFIX_BYTES_MAX} bytes long`);
     }
     if (role === 'admin' && prefix.length > 0)
-      throw new UserError('admin is for the whole cluster: it takes no prefix');
+      throw new UserError('the admin role applies to the whole cluster and takes no prefix');
     return { role, prefix };
   });
 }
 
-/** With `user` in place of the one of that name, if there is one. Throws {@link UserError}. */
+/** Returns the list with `user` added, replacing any user of the same name. Throws {@link UserError}. */
 export function withUser(users: readonly User[], user: User): readonly User[] {
-  if (!NAME.test(user.name)) throw new UserError('a name has letters, digits, - and _, 64 at most');
-  if (user.tokens.length > TOKENS_MAX) throw new UserError(`user ${user.name} has ${TOKENS_MAX} tokens already`);
+  if (!NAME.test(user.name))
+    throw new UserError(
+      `invalid user name ${JSON.stringify(user.name)}: use up to 64 letters, digits, - and _, starting with a letter or digit`,
+    );
+  if (user.tokens.length > TOKENS_MAX)
+    throw new UserError(`user ${user.name} already has the maximum of ${TOKENS_MAX} tokens: remove one first`);
   const others = users.filter(({ name }) => name !== user.name);
-  if (others.length >= USERS_MAX) throw new UserError(`there are ${USERS_MAX} users already`);
+  if (others.length >= USERS_MAX)
+    throw new UserError(`the cluster already has the maximum of ${USERS_MAX} users: remove one first`);
   for (const commonName of user.commonNames) {
-    if (commonName === '' || commonName.length > 256) throw new UserError('a common name has 1 to 256 characters');
+    if (commonName === '' || commonName.length > 256)
+      throw new UserError('a common name must have 1 to 256 characters');
     const other = others.find(({ commonNames }) => commonNames.includes(commonName));
     if (other !== undefined) throw new UserError(`the common name ${commonName} belongs to user ${other.name}`);
   }

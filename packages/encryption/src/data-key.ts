@@ -1,12 +1,15 @@
 /**
- * A data key and its key stream: block `i` of a file is XORed with E(key, IV + i), so any range is read or written alone.
+ * A data key and its CTR key stream. Block `i` of a file is XORed with E(key, IV + i), which allows random access.
  *
- * HOT: every block read and every batch of the raft log comes through `transform`.
+ * HOT: every block read and every Raft log batch goes through `transform`.
  */
 import { type Cipheriv, createCipheriv, createHmac } from 'node:crypto';
 import { TesseraError } from '@tessera/base';
 
-/** `KV:Encryption:<Name>`: WrongMasterKey, BothMasterKeyFail, UnknownEncryption, Crypter (damaged or foreign bytes). */
+/**
+ * The code is `KV:Encryption:` followed by `WrongMasterKey`, `BothMasterKeyFail`, `UnknownEncryption` or `Crypter`
+ * (corrupt or unrecognized data).
+ */
 export class EncryptionError extends TesseraError {
   override name = 'EncryptionError';
 }
@@ -16,7 +19,7 @@ export type DataEncryptionMethod = (typeof DATA_ENCRYPTION_METHODS)[number];
 export type CipherMethod = Exclude<DataEncryptionMethod, 'plaintext'>;
 
 interface MethodFacts {
-  /** The number of encryptionpb.EncryptionMethod. */
+  /** The value in `encryptionpb.EncryptionMethod`. */
   readonly code: number;
   readonly keyBytes: number;
   readonly stream: string;
@@ -46,8 +49,8 @@ export const BLOCK_BYTES = 16;
 export const IV_BYTES = 16;
 
 /**
- * Up to here the key stream is made by one block cipher that lives as long as the key, and XORed in JavaScript; beyond it a
- * stream cipher of its own is cheaper. Making one costs as much as 4 KiB of XOR.
+ * Up to this size, the key stream comes from the key's long-lived block cipher and is XORed in JavaScript. For larger
+ * inputs a new stream cipher is cheaper. Creating one costs as much as XORing 4 KiB.
  */
 const SMALL_BYTES = 4096;
 const counters = new Uint8Array(SMALL_BYTES + 2 * BLOCK_BYTES);
@@ -58,7 +61,7 @@ export interface DataKeyFields {
   readonly method: CipherMethod;
   readonly key: Uint8Array;
   readonly createdMs: number;
-  /** Was once stored without a seal: not for new files. */
+  /** True if the key was ever stored unencrypted. Such a key is not used for new files. */
   readonly exposed: boolean;
 }
 
@@ -80,7 +83,7 @@ export class DataKey implements DataKeyFields {
     this.#block.setAutoPadding(false);
   }
 
-  /** Encrypts or decrypts `source`, which stands at `position` of the file, into `target` (may be the same bytes). */
+  /** Encrypts or decrypts `source`, located at `position` in the file, into `target`. Both may be the same buffer. */
   transform(iv: Uint8Array, position: number, source: Uint8Array, target: Uint8Array): void {
     const skip = position % BLOCK_BYTES;
     const block = (position - skip) / BLOCK_BYTES;
@@ -109,7 +112,7 @@ export class DataKey implements DataKeyFields {
   }
 }
 
-/** Counter blocks IV + block, IV + block + 1, ... as 128-bit big-endian numbers. */
+/** Writes the counter blocks IV + block, IV + block + 1, ... as 128-bit big-endian integers. */
 function writeCounters(iv: Uint8Array, block: number, count: number): void {
   const view = new DataView(iv.buffer, iv.byteOffset, IV_BYTES);
   let word3 = view.getUint32(12) + (block % 2 ** 32);

@@ -1,4 +1,4 @@
-/** Hostile bytes for what the package reads from disk, behind checksums and seals that are right: an EncryptionError or something harmless. */
+/** Fuzzes the decoders with malformed data that has valid checksums and tags. Only an EncryptionError may be thrown. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
@@ -14,7 +14,10 @@ const HEAD_BYTES = 16;
 const MASTER = new MasterKey(new Uint8Array(32).fill(7));
 
 const KEYS = [1, 2, 3].map((id) => ({
-  ...{ id, createdMs: 1000 * id, exposed: id === 2, method: 'aes192-ctr' as const },
+  id,
+  createdMs: 1000 * id,
+  exposed: id === 2,
+  method: 'aes192-ctr' as const,
   key: new Uint8Array(24).fill(id),
 }));
 
@@ -24,7 +27,7 @@ function spoil(bytes: Uint8Array, random: Prng): void {
   }
 }
 
-test('key dictionary: hostile content behind a right seal is refused by the name of the file, or are keys of the right length', () => {
+test('key dictionary: malformed authenticated content is rejected with the file name, or yields keys of a valid length', () => {
   const { random: nonces } = createMemoryEnv({ seed: 1 });
   const good = encodeKeyDictionary({ currentId: 2, keys: KEYS }, MASTER, nonces);
   const head = good.subarray(0, HEAD_BYTES);
@@ -53,13 +56,13 @@ test('key dictionary: hostile content behind a right seal is refused by the name
   assert.ok(refused > ROUNDS / 10, `${refused} refused`);
 });
 
-test('file header: hostile bytes never throw, and never give a key that did not sign them', () => {
+test('file header: malformed bytes never throw and never yield a key that did not sign them', () => {
   const key = new DataKey(KEYS[0] ?? assert.fail());
   const good = encodeFileHeader(key, new Uint8Array(16).fill(9));
   const random = new Prng(2);
   for (let round = 0; round < ROUNDS; round++) {
     const hostile = random.chance(0.1) ? random.fill(new Uint8Array(random.int(0, 5000))) : good.slice();
-    // Both copies, the same way or each its own.
+    // Corrupt both copies, identically or independently.
     spoil(hostile.subarray(0, 72), random);
     if (random.chance(0.5)) hostile.copyWithin(2048, 0, 72);
     else spoil(hostile.subarray(2048, 2120), random);

@@ -1,11 +1,13 @@
 /**
- * The disk port with encrypted files: same names, same sizes, same contract (tests/contract/disk.ts), other bytes underneath.
+ * A `Disk` that transparently encrypts files. Names, sizes and the contract (tests/contract/disk.ts) are unchanged.
  *
- * - A new file gets a header with a random IV and the current data key; without a current key it stays in the clear.
- * - A file without a header (from before encryption was switched on) is read and written in the clear, until it is replaced.
- * - A file with an unreadable header reads as its raw bytes: it was torn before its first sync, or is rotten twice; its
- *   owner's checksums say so. Opened for writing it starts anew, never in the clear.
- * - A file opened with 'reuse' gets a new IV: what is written over the old content shares no key stream with it.
+ * - A new file gets a header with a random IV and the ID of the current data key. Without a current key, the file is
+ *   written in plaintext.
+ * - A file without a header predates encryption. It is read and written in plaintext until it is replaced.
+ * - A file with an unreadable header was torn before its first sync, or both header copies are corrupt. Reads return
+ *   its raw bytes, which fail the owner's checksums. Opening it for writing gives it a new header, so that new data is
+ *   never written in plaintext.
+ * - A file opened with 'reuse' gets a new IV, so that the new content shares no key stream with the old content.
  */
 import type { Logger } from '@tessera/base';
 import {
@@ -22,16 +24,16 @@ import { EncryptedFile, type FileCipher, plainRange } from './encrypted-file.ts'
 import { type DecodedHeader, decodeFileHeader, encodeFileHeader, FILE_HEADER_BYTES } from './file-header.ts';
 import type { ExportedKeys, KeyRing } from './key-ring.ts';
 
-/** What `remote-disk.ts` opens the disk with in another thread. */
+/** The settings with which `remote-disk.ts` opens the disk in another thread. */
 export interface RemoteSettings {
   readonly below: RemoteDisk;
   readonly keys: ExportedKeys;
-  /** 32 random bytes, never given twice. */
+  /** 32 random bytes that are never reused. */
   readonly seed: Uint8Array;
 }
 
 export class EncryptedDisk extends DiskLayer {
-  /** For files in the clear. */
+  /** The memory of the underlying disk, which benefits plaintext files. */
   readonly memory: Disk['memory'];
   readonly #ring: KeyRing;
   readonly #random: Random;
@@ -45,7 +47,7 @@ export class EncryptedDisk extends DiskLayer {
     this.#log = log;
   }
 
-  /** New with each use: the keys of that moment. */
+  /** Each access returns new settings, with the current keys and a new seed. */
   get remote(): RemoteDisk | undefined {
     const below = this.below.remote;
     if (below === undefined) return undefined;
@@ -60,7 +62,7 @@ export class EncryptedDisk extends DiskLayer {
       return await this.#opened(file, mode);
     } catch (error) {
       await file.close().catch(() => {});
-      // A file that could not be given its header was not created.
+      // If the header could not be written, the create has failed and must not leave a file behind.
       if (mode === 'create') await this.below.remove(path).catch(() => {});
       throw error;
     }
@@ -81,11 +83,11 @@ export class EncryptedDisk extends DiskLayer {
     }
   }
 
-  /** Gives the file a header; its content, if any, is noise from here on. */
+  /** Writes a new header. Any existing content becomes undecryptable. */
   async #fresh(file: DiskFile, rawBytes: number): Promise<DiskFile> {
     const cipher = this.#newCipher();
     if (cipher === undefined) {
-      // A recycled file that was encrypted must not look so any more.
+      // Erase the header of a recycled encrypted file, so that it is recognized as plaintext.
       if (rawBytes > 0) await file.write(new Uint8Array(Math.min(rawBytes, FILE_HEADER_BYTES)), 0);
       return file;
     }
@@ -107,12 +109,15 @@ export class EncryptedDisk extends DiskLayer {
   #decode(path: string, bytes: Uint8Array): KnownHeader {
     const header = decodeFileHeader(bytes, this.#ring.find);
     if (header.kind === 'unknown-key') {
-      const what = `${path} is encrypted with data key ${header.keyId}, which key.dict does not hold`;
+      const what = `${path} is encrypted with data key ${header.keyId}, which is not in key.dict`;
       throw new EncryptionError('KV:Encryption:Crypter', what, { details: { path, keyId: header.keyId } });
     }
-    if (header.kind === 'damaged') this.#log.warn?.('unreadable encryption header: the file reads as noise', { path });
+    if (header.kind === 'damaged')
+      this.#log.warn?.('both copies of the encryption header are unreadable, so the file cannot be decrypted', {
+        path,
+      });
     if (header.kind === 'encrypted' && header.damagedCopy) {
-      this.#log.warn?.('one copy of the encryption header is damaged', { path });
+      this.#log.warn?.('one copy of the encryption header is corrupt; using the other copy', { path });
     }
     return header;
   }

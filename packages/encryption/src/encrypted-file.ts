@@ -1,7 +1,7 @@
 /**
- * One open encrypted file. Bytes that were never written (a file that grew by `truncate`, a write beyond the end) are zeros
- * on disk and read as zeros: a whole block of ciphertext that is all zero is never the work of the cipher (chance 2^-128).
- * Blocks that are only partly unwritten are filled up with encrypted zeros when they come to be.
+ * An open encrypted file. Holes, created by `truncate` or by a write past the end, are zeros on disk and read as zeros.
+ * This is unambiguous because the cipher produces an all-zero block only with probability 2^-128. A block that is only
+ * partly written is padded with encrypted zeros.
  */
 import { must } from '@tessera/base';
 import type { DiskFile } from '@tessera/env';
@@ -13,7 +13,7 @@ export interface FileCipher {
   readonly iv: Uint8Array;
 }
 
-/** A new IV with the current key, or with `fallback` where new files are in the clear. */
+/** Returns a new IV with the current key, or with `fallback` if new files are written in plaintext. */
 export type NewCipher = (fallback: DataKey) => FileCipher | undefined;
 
 export class EncryptedFile implements DiskFile {
@@ -21,9 +21,9 @@ export class EncryptedFile implements DiskFile {
   readonly #file: DiskFile;
   readonly #newCipher: NewCipher;
   #cipher: FileCipher;
-  /** Where the file ends when all writes under way are done. */
+  /** The size of the file once all pending writes have completed. */
   #endBytes: number;
-  /** Unwritten blocks are possible: writes look at what they share a block with, one after the other. */
+  /** True if the file may have holes. Unaligned writes then run one at a time and check the blocks at their edges. */
   #sparse: boolean;
   #last: Promise<unknown> = Promise.resolve();
 
@@ -44,13 +44,15 @@ export class EncryptedFile implements DiskFile {
     return count;
   }
 
-  /** An edge whose ciphertext was all zero takes a second read, which is left to {@link read}. */
+  /** Returns false if a partial block is all zeros, because that needs a second read, which {@link read} does. */
   readNow(target: Uint8Array, position: number): boolean {
     const isRead = this.#file.readNow?.(target, FILE_HEADER_BYTES + position) ?? false;
     return isRead && plainRange(this.#cipher, position, target) === undefined;
   }
 
-  /** Ciphertext of an edge was all zero: whether the block is unwritten can be told from the whole of it only. */
+  /**
+   * Zeroes the partial blocks at the edges of a read if they are holes. Deciding that requires reading the whole block.
+   */
   async #fixEdges(got: Uint8Array, position: number, unsure: Edges): Promise<void> {
     const head = Math.min(got.length, BLOCK_BYTES - (position % BLOCK_BYTES));
     if (unsure.head && (await this.#unwritten(position))) got.fill(0, 0, head);
@@ -58,7 +60,7 @@ export class EncryptedFile implements DiskFile {
     if (unsure.tail && (await this.#unwritten(end))) got.fill(0, got.length - (end % BLOCK_BYTES));
   }
 
-  /** Whether the block that holds `position` is whole and was never written. */
+  /** Whether the block that contains `position` is a complete block that was never written. */
   async #unwritten(position: number): Promise<boolean> {
     const block = new Uint8Array(BLOCK_BYTES);
     const at = position - (position % BLOCK_BYTES);
@@ -91,7 +93,7 @@ export class EncryptedFile implements DiskFile {
     return this.#file.write(sealed, FILE_HEADER_BYTES + position);
   }
 
-  /** A write that may share its first or last block with unwritten bytes: those become encrypted zeros with it. */
+  /** Writes bytes whose first or last block may be a hole. The rest of such a block is filled with encrypted zeros. */
   async #writeShared(bytes: Uint8Array, position: number): Promise<void> {
     const end = position + bytes.length;
     const head = position % BLOCK_BYTES;
@@ -104,7 +106,7 @@ export class EncryptedFile implements DiskFile {
     return this.#seal(whole, position - before);
   }
 
-  /** The file grew from `from` to `to`: only whole blocks between them stay unwritten. */
+  /** After the file has grown from `from` to `to`, fills the partial blocks so that only whole blocks remain holes. */
   async #zeroEdges(from: number, to: number): Promise<void> {
     const firstWhole = Math.min(to, Math.ceil(from / BLOCK_BYTES) * BLOCK_BYTES);
     if (firstWhole > from) await this.#seal(new Uint8Array(firstWhole - from), from);
@@ -123,7 +125,7 @@ export class EncryptedFile implements DiskFile {
     return this.#inOrder(async () => {
       if (sizeBytes === 0) return await this.#restart();
       const cut = sizeBytes % BLOCK_BYTES;
-      // An unwritten block that is cut is not whole any more.
+      // A partial block cannot be recognized as a hole, so the remainder is written as encrypted zeros.
       if (sizeBytes < from && cut > 0 && (await this.#unwritten(sizeBytes))) {
         await this.#seal(new Uint8Array(cut), sizeBytes - cut);
       }
@@ -132,9 +134,9 @@ export class EncryptedFile implements DiskFile {
     });
   }
 
-  /** Emptied: what comes next gets a key stream of its own. */
+  /** Empties the file and gives it a new IV, so that the new content uses a new key stream. */
   async #restart(): Promise<void> {
-    this.#cipher = must(this.#newCipher(this.#cipher.key), 'encryption: a key for a file that has one');
+    this.#cipher = must(this.#newCipher(this.#cipher.key), 'encryption: an encrypted file must have a key');
     await this.#file.truncate(0);
     await this.#file.write(encodeFileHeader(this.#cipher.key, this.#cipher.iv), 0);
   }
@@ -154,8 +156,8 @@ export interface Edges {
 }
 
 /**
- * Decrypts `bytes`, which stand at `position`, in place; unwritten blocks give zeros. Says which edges, part of a block only,
- * may belong to an unwritten one.
+ * Decrypts `bytes`, located at `position` in the file, in place. Holes become zeros. Returns the partial blocks at the
+ * edges that may be holes.
  */
 export function plainRange(cipher: FileCipher, position: number, bytes: Uint8Array): Edges | undefined {
   const { length } = bytes;

@@ -1,4 +1,4 @@
-/** Keys, headers, dictionary, rotation. What a disk must do is in tests/contract/disk.ts; under the engine in tests/contract. */
+/** Tests keys, headers, the dictionary and rotation. tests/contract covers the disk contract and use by the engine. */
 import assert from 'node:assert/strict';
 import { createDecipheriv } from 'node:crypto';
 import { test } from 'node:test';
@@ -19,7 +19,10 @@ const FIRST = { type: 'file', path: '/keys/first' } as const;
 const SECOND = { type: 'file', path: '/keys/second' } as const;
 
 const configOf = (more: Partial<EncryptionConfig> = {}): EncryptionConfig => ({
-  ...{ method: 'aes256-ctr', dataKeyRotationPeriodMs: 7 * DAY, masterKey: FIRST, previousMasterKey: PLAIN },
+  method: 'aes256-ctr',
+  dataKeyRotationPeriodMs: 7 * DAY,
+  masterKey: FIRST,
+  previousMasterKey: PLAIN,
   ...more,
 });
 
@@ -54,7 +57,7 @@ const read = async (encryption: Encryption, path: string): Promise<string> =>
 
 for (const method of DATA_ENCRYPTION_METHODS) {
   if (method === 'plaintext') continue;
-  test(`data key: ${method} is the counter mode that others have, at any place and length`, () => {
+  test(`data key: ${method} matches standard CTR mode at any offset and length`, () => {
     const random = new Prng(7);
     const bytes = { 'aes128-ctr': 16, 'aes192-ctr': 24, 'aes256-ctr': 32, 'sm4-ctr': 16 }[method];
     const key = new DataKey({ id: 1, method, key: random.fill(new Uint8Array(bytes)), createdMs: 0, exposed: false });
@@ -76,7 +79,7 @@ for (const method of DATA_ENCRYPTION_METHODS) {
   });
 }
 
-test('data key: the counter of a place beyond 64 GiB', () => {
+test('data key: the counter is correct at offsets beyond 64 GiB', () => {
   const key = new DataKey({ id: 1, method: 'aes128-ctr', key: new Uint8Array(16), createdMs: 0, exposed: false });
   const iv = Uint8Array.from([0, 0, 0, 0, 255, 255, 255, 255, 255, 255, 255, 255, 0, 0, 0, 0]);
   const stream = new Uint8Array(16);
@@ -99,15 +102,19 @@ test('encryption: nothing of a name, key or value is on disk; it reads back afte
   await again.close();
 });
 
-test('encryption: a wrong, missing or malformed master key refuses to start', async () => {
+test('encryption: a wrong, missing or malformed master key prevents startup', async () => {
   const env = await world();
   await (await Encryption.open(env, '/data', configOf())).close();
   const before = await env.disk.readFile('/data/key.dict');
   const attempts: [Partial<EncryptionConfig>, string, RegExp][] = [
-    [{ masterKey: SECOND }, 'KV:Encryption:WrongMasterKey', /key\.dict was sealed with another master key/],
-    [{ masterKey: SECOND, previousMasterKey: SECOND }, 'KV:Encryption:BothMasterKeyFail', /neither/],
-    [{ masterKey: PLAIN }, 'KV:Encryption:WrongMasterKey', /name the master key file/],
-    [{ masterKey: PLAIN, method: 'plaintext' }, 'KV:Encryption:WrongMasterKey', /is sealed/],
+    [{ masterKey: SECOND }, 'KV:Encryption:WrongMasterKey', /key\.dict was encrypted with a different master key/],
+    [
+      { masterKey: SECOND, previousMasterKey: SECOND },
+      'KV:Encryption:BothMasterKeyFail',
+      /cannot be decrypted with .*master-key or previous-master-key/,
+    ],
+    [{ masterKey: PLAIN }, 'KV:Encryption:WrongMasterKey', /configure the master key file/],
+    [{ masterKey: PLAIN, method: 'plaintext' }, 'KV:Encryption:WrongMasterKey', /is encrypted/],
     [{ masterKey: { type: 'file', path: '/keys/no' } }, 'KV:Disk:ENOENT', /\/keys\/no/],
   ];
   for (const [more, code, message] of attempts) {
@@ -120,7 +127,7 @@ test('encryption: a wrong, missing or malformed master key refuses to start', as
   assert.deepEqual(await env.disk.readFile('/data/key.dict'), before);
 });
 
-test('encryption: a master key file may have what editors put around the digits; a binary key is told, not quoted', async () => {
+test('encryption: a master key file may have surrounding whitespace, and a binary key is reported but not quoted', async () => {
   const env = await world();
   await (await Encryption.open(env, '/data', configOf())).close();
   const digits = fromUtf8(await env.disk.readFile('/keys/first')).trim();
@@ -134,10 +141,10 @@ test('encryption: a master key file may have what editors put around the digits;
   await assert.rejects(Encryption.open(env, '/data', configOf()), { message: /^\/keys\/first: the file is UTF-16/ });
 });
 
-test('encryption: switched on without a master key it refuses', async () => {
+test('encryption: enabling it without a master key fails', async () => {
   const env = await world();
   await assert.rejects(Encryption.open(env, '/data', configOf({ masterKey: PLAIN })), {
-    message: /name the master key/,
+    message: /configure the master key/,
   });
   assert.deepEqual(await env.disk.list('/data'), []);
 });
@@ -148,7 +155,7 @@ test('master key: rotated through previous-master-key, then the old one opens no
   await write(first, '/data/a', 'kept');
   await first.close();
   const rotated = configOf({ masterKey: SECOND, previousMasterKey: FIRST });
-  // Twice: the second start finds it sealed with the new key already.
+  // The second start finds the dictionary already encrypted with the new key.
   for (let start = 0; start < 2; start++) {
     const encryption = await Encryption.open(env, '/data', rotated);
     assert.equal(await read(encryption, '/data/a'), 'kept');
@@ -189,7 +196,7 @@ test('data key: rotated when it is old or the method changes; old files stay rea
   await encryption.close();
 });
 
-test('encrypted files are counted, in directories below too, as they come and go; what is in the clear is not', async () => {
+test('encrypted files are counted recursively as they are created and removed, and plaintext files are not', async () => {
   const env = await world();
   await putFile(env.disk, '/data/before', new Uint8Array(10_000));
   let encryption = await Encryption.open(env, '/data', configOf());
@@ -230,7 +237,7 @@ test('data key: another thread reads and writes with the keys of a message', asy
   await encryption.close();
 });
 
-test('memory: what the disk below gives for durable writes is given on, or they would all be copied', async () => {
+test('memory: the buffers of the underlying disk are exposed, so that durable writes are not copied', async () => {
   const env = await world();
   const memory = (bytes: number): Uint8Array => new Uint8Array(bytes);
   const below = Object.assign(Object.create(env.disk), { memory });
@@ -276,7 +283,7 @@ test('reuse: a recycled file shares no key stream with what it held', async () =
   await second.write(zeros, 0);
   assert.notDeepEqual((await env.disk.readFile('/data/a')).slice(FILE_HEADER_BYTES), other);
   await encryption.close();
-  // In the clear again: the header goes, or the file would be taken for an encrypted one.
+  // With encryption disabled, the header must be erased, or the file would be treated as encrypted.
   const off = await Encryption.open(env, '/data', configOf({ method: 'plaintext' }));
   const third = await off.disk.open('/data/a', 'reuse');
   await third.write(utf8('clear'), 0);
@@ -284,7 +291,7 @@ test('reuse: a recycled file shares no key stream with what it held', async () =
   await off.close();
 });
 
-test('file header: rot in one copy is survived, in both it reads as noise and is never written in the clear', async () => {
+test('file header: one corrupt copy is tolerated; with two, the file is unreadable but never written in plaintext', async () => {
   const env = await world();
   const encryption = await Encryption.open(env, '/data', configOf());
   await write(encryption, '/data/a', 'still here');
@@ -307,18 +314,18 @@ test('file header: rot in one copy is survived, in both it reads as noise and is
   await encryption.close();
 });
 
-test('file header: a file whose data key is gone says so', async () => {
+test('file header: a missing data key is reported', async () => {
   const env = await world();
   const encryption = await Encryption.open(env, '/data', configOf());
   await write(encryption, '/data/a', 'lost');
   await encryption.close();
   await env.disk.remove('/data/key.dict');
   const plain = await Encryption.open(env, '/data', configOf({ method: 'plaintext', masterKey: PLAIN }));
-  await assert.rejects(plain.disk.readFile('/data/a'), { message: /data key 1, which key.dict does not hold/ });
+  await assert.rejects(plain.disk.readFile('/data/a'), { message: /data key 1, which is not in key.dict/ });
   await plain.close();
 });
 
-test('key dictionary: a flipped bit anywhere is damage, not a wrong key; random bytes are refused', async () => {
+test('key dictionary: any flipped bit is reported as corruption, not as a wrong key, and random bytes are rejected', async () => {
   const env = await world();
   await (await Encryption.open(env, '/data', configOf())).close();
   const good = await env.disk.readFile('/data/key.dict');
@@ -342,7 +349,7 @@ test('key dictionary: a flipped bit anywhere is damage, not a wrong key; random 
   }
 });
 
-test('key dictionary: of no use under a key of one bit difference', () => {
+test('key dictionary: a master key that differs in one bit cannot decrypt it', () => {
   const key = new Uint8Array(32);
   const sealed = new MasterKey(key).seal(new Uint8Array(12), utf8('head'), utf8('content'));
   assert.equal(new MasterKey(key).open(utf8('head'), sealed)?.length, 7);
@@ -350,7 +357,7 @@ test('key dictionary: of no use under a key of one bit difference', () => {
   assert.equal(new MasterKey(Uint8Array.from({ ...key, 0: 1, length: 32 })).open(utf8('head'), sealed), undefined);
 });
 
-test('rotation: a new data key is durable before anything is written with it, though nobody else syncs the directory', async () => {
+test('rotation: a new data key is durable before its first use, without another sync of the directory', async () => {
   let first: Encryption | undefined;
   let during: Promise<void> | undefined;
   const clock = new ManualClock();
@@ -381,7 +388,7 @@ test('rotation: a new data key is durable before anything is written with it, th
   await again.close();
 });
 
-test('rotation: a power cut before any operation leaves a dictionary that opens every synced file', async () => {
+test('rotation: a power loss before any operation leaves a dictionary that opens every synced file', async () => {
   for (let cut = 1; ; cut++) {
     let left = Number.POSITIVE_INFINITY;
     const clock = new ManualClock();

@@ -1,6 +1,6 @@
 /**
- * Encryption of one data directory: opens or makes the key dictionary, gives the disk whose files are encrypted, makes a new data
- * key when the current one is due.
+ * Manages encryption at rest for one data directory: opens or creates the key dictionary, provides the encrypted disk,
+ * and rotates the data key.
  */
 import { describeError, type Logger } from '@tessera/base';
 import type { Disk, Env, Timer } from '@tessera/env';
@@ -17,7 +17,7 @@ import {
 import { type ExportedKeys, KeyRing } from './key-ring.ts';
 import { loadMasterKey, type MasterKey, type MasterKeyConfig } from './master-key.ts';
 
-/** `security.encryption.*` of TiKV. */
+/** Corresponds to TiKV's `security.encryption.*` settings. */
 export interface EncryptionConfig {
   readonly method: DataEncryptionMethod;
   readonly dataKeyRotationPeriodMs: number;
@@ -25,30 +25,30 @@ export interface EncryptionConfig {
   readonly previousMasterKey: MasterKeyConfig;
 }
 
-/** TiKV looks every ten minutes as well. */
+/** The interval between rotation checks, which is the same as in TiKV. */
 const ROTATION_CHECK_MS = 600_000;
 
-/** How long the dictionary took. */
+/** The duration of one read or write of the key dictionary. */
 export interface DictionaryTime {
   readonly operation: 'read' | 'write';
   readonly ms: number;
 }
 
-/** Kept until somebody takes them; more than years of rotations. */
+/** The maximum number of durations kept until they are collected. It covers years of rotations. */
 const TIMES_MAX = 1000;
 
 export interface EncryptionStats {
-  /** New files are encrypted. */
+  /** True if new files are encrypted. */
   readonly enabled: boolean;
   readonly dataKeys: number;
-  /** 0 when there is no dictionary. */
+  /** The size of the key dictionary, or 0 if there is none. */
   readonly dictionaryBytes: number;
-  /** New data keys that could not be stored. */
+  /** The number of rotations that failed because the new data key could not be stored. */
   readonly rotationFailures: number;
 }
 
 export class Encryption {
-  /** Where everything in the directory that may hold user data is read and written. */
+  /** The disk for all files in the directory that may contain user data. */
   readonly disk: Disk;
   readonly #env: Env;
   readonly #log: Logger;
@@ -81,8 +81,8 @@ export class Encryption {
   }
 
   /**
-   * Rejects with {@link EncryptionError} when a master key is missing, malformed or wrong: nothing is ever written in the clear
-   * because a key was not found.
+   * Rejects with {@link EncryptionError} if the master key is missing, malformed or wrong. A missing key never causes a
+   * fallback to plaintext.
    */
   static async open(env: Env, directory: string, config: EncryptionConfig): Promise<Encryption> {
     const { method, masterKey, previousMasterKey } = config;
@@ -90,8 +90,8 @@ export class Encryption {
     const path = `${directory}/${KEY_DICTIONARY_NAME}`;
     const exists = (await env.disk.stat(path)) !== undefined;
     if (master === undefined && (exists || method !== 'plaintext')) {
-      const why = exists ? `${path} is sealed` : `data-encryption-method is ${method}`;
-      const what = `${why}, but security.encryption.master-key is "plaintext": name the master key file`;
+      const why = exists ? `${path} is encrypted` : `data-encryption-method is ${method}`;
+      const what = `${why}, but security.encryption.master-key is "plaintext": configure the master key file`;
       throw new EncryptionError('KV:Encryption:WrongMasterKey', what, { details: { path } });
     }
     const ring = new KeyRing();
@@ -107,7 +107,7 @@ export class Encryption {
       encryption.#dictionaryBytes = bytes.length;
       if (resealed) {
         await encryption.#store(keys);
-        encryption.#log.info?.('the key dictionary is sealed with the new master key', { path });
+        encryption.#log.info?.('re-encrypted the key dictionary with the new master key', { path });
       }
     }
     await encryption.rotateIfDue();
@@ -124,7 +124,7 @@ export class Encryption {
     };
   }
 
-  /** Of the dictionary, since the last call. */
+  /** Returns and clears the durations of the dictionary operations since the last call. */
   takeDictionaryTimes(): DictionaryTime[] {
     return this.#times.splice(0);
   }
@@ -133,7 +133,9 @@ export class Encryption {
     if (this.#times.length < TIMES_MAX) this.#times.push({ operation, ms: this.#env.clock.monotonicMs() - startMs });
   }
 
-  /** Files of the directory that are encrypted. Lists it; reads headers of files that are new since the last time. */
+  /**
+   * Counts the encrypted files in the directory. It reads the headers only of files that are new since the last call.
+   */
   async countFiles(): Promise<number> {
     return this.#ring.size === 0 ? 0 : await this.#census.count();
   }
@@ -146,15 +148,15 @@ export class Encryption {
     this.#timer = this.#env.clock.setTimer(ROTATION_CHECK_MS, () => {
       this.rotateIfDue().catch((error) => {
         this.#rotationFailures++;
-        this.#log.error?.('no new data key: the current one stays', { error: describeError(error) });
+        this.#log.error?.('data key rotation failed; keeping the current key', { error: describeError(error) });
       });
       this.#arm();
     });
   }
 
-  /** Makes a new data key when there is none of the configured method, or the current one is too old or was exposed. */
+  /** Creates a new data key if the current one is missing, uses another method, is too old or was exposed. */
   rotateIfDue(): Promise<void> {
-    // One at a time.
+    // Rotations run one at a time.
     this.#rotation = this.#rotation.catch(() => undefined).then(() => this.#rotate());
     return this.#rotation;
   }
@@ -180,7 +182,7 @@ export class Encryption {
     return { id, method, key, createdMs, exposed: false };
   }
 
-  /** The dictionary is durable before the key is used. */
+  /** Makes the dictionary durable before the new key is used. */
   async #install(keys: ExportedKeys): Promise<void> {
     await this.#store(keys);
     this.#ring.adopt(keys);
@@ -213,7 +215,7 @@ async function openWithPrevious(
   if (previous === undefined) throw wrongMasterKey(path);
   const keys = decodeKeyDictionary(path, bytes, previous);
   if (keys === undefined) {
-    const what = `${path} was sealed with neither security.encryption.master-key nor previous-master-key`;
+    const what = `${path} cannot be decrypted with security.encryption.master-key or previous-master-key: configure the key that encrypted it`;
     throw new EncryptionError('KV:Encryption:BothMasterKeyFail', what, { details: { path } });
   }
   return keys;

@@ -1,6 +1,6 @@
 /**
- * How many files below a directory are encrypted, for metrics. There is no dictionary of files to ask: names are listed, and of those not seen
- * before the header is read, once, when somebody wants to know.
+ * Counts the encrypted files under a directory, for metrics. There is no file dictionary, so each count lists the
+ * directory and reads the headers of the files that it has not seen before.
  */
 import { type Disk, DiskError } from '@tessera/env';
 import { FILE_HEADER_BYTES, inspectFileHeader } from './file-header.ts';
@@ -10,10 +10,10 @@ type Kind = 'directory' | 'encrypted' | 'plain';
 export class FileCensus {
   readonly #disk: Disk;
   readonly #directory: string;
-  /** By path; what is not settled, or gone, is not in it. */
+  /** The kind of each path. Deleted files and files whose kind is not yet known are omitted. */
   #kinds = new Map<string, Kind>();
 
-  /** `disk` gives the bytes as they are. */
+  /** `disk` must be the underlying disk, which returns raw bytes. */
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.#directory = directory;
@@ -31,15 +31,15 @@ export class FileCensus {
   async #walk(directory: string, found: Map<string, Kind>): Promise<void> {
     for (const name of await this.#disk.list(directory)) {
       const path = `${directory}/${name}`;
-      const kind = this.#kinds.get(path) ?? (await this.#look(path).catch(ignoreGone));
+      const kind = this.#kinds.get(path) ?? (await this.#classify(path).catch(ignoreGone));
       if (kind === undefined) continue;
       found.set(path, kind);
       if (kind === 'directory') await this.#walk(path, found);
     }
   }
 
-  /** Undefined: too short to tell, it may be in the making. */
-  async #look(path: string): Promise<Kind | undefined> {
+  /** Returns undefined if the file is gone or shorter than a header. Such a file may still be being created. */
+  async #classify(path: string): Promise<Kind | undefined> {
     const stat = await this.#disk.stat(path);
     if (stat === undefined) return undefined;
     if (stat.directory) return 'directory';

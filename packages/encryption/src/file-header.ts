@@ -1,18 +1,19 @@
 /**
- * The first 4096 bytes of an encrypted file (docs/internals/formats/encryption.md): which key and which IV. They travel with the file
- * through renames, links and crashes, so there is no dictionary of files that could disagree with the directory.
+ * The first 4096 bytes of an encrypted file identify its key and IV (docs/internals/formats/encryption.md). They stay
+ * with the file across renames, links and crashes, so there is no file dictionary that could become inconsistent with
+ * the directory.
  *
  *   0     72  copy 1
- *   2048  72  copy 2, the same: in another sector, so that one damaged place loses nothing
+ *   2048  72  copy 2, identical; it is in another sector, so that one corrupt sector loses nothing
  *
  *   copy  0   8  magic "TSENCRPT"
  *         8   4  version, 1
  *        12   4  method, as in encryptionpb.EncryptionMethod
- *        16   8  id of the data key
+ *        16   8  ID of the data key
  *        24  16  IV
  *        40  32  HMAC-SHA256 of bytes 0..40 under the data key
  *
- * A whole page, so that what is aligned for its owner (blocks of the raft log) is aligned on disk.
+ * The header is a whole page, so that aligned writes, such as Raft log blocks, are also aligned on disk.
  */
 import { equalBytes } from '@tessera/base';
 import { type CipherMethod, type DataKey, IV_BYTES, methodCode, methodOfCode } from './data-key.ts';
@@ -38,12 +39,12 @@ export function encodeFileHeader(key: DataKey, iv: Uint8Array): Uint8Array {
 }
 
 export type DecodedHeader =
-  /** Not ours: a file from before encryption was switched on. */
+  /** The file has no header, because it was written while encryption was disabled. */
   | { readonly kind: 'plain' }
   | { readonly kind: 'encrypted'; readonly key: DataKey; readonly iv: Uint8Array; readonly damagedCopy: boolean }
-  /** Ours, with a key that is not in the dictionary. */
+  /** The header names a key that is not in the dictionary. */
   | { readonly kind: 'unknown-key'; readonly keyId: number }
-  /** Torn before the first sync of the file, or rotten in both copies. */
+  /** The header was torn before the file's first sync, or both copies are corrupt. */
   | { readonly kind: 'damaged' };
 
 export function decodeFileHeader(bytes: Uint8Array, find: (id: number) => DataKey | undefined): DecodedHeader {
@@ -80,7 +81,7 @@ export interface FileHeaderReport {
   readonly iv: Uint8Array;
 }
 
-/** What can be told of a header without any key; undefined when the file is not encrypted. */
+/** Parses a header without authenticating it, so no key is needed. Returns undefined for a plaintext file. */
 export function inspectFileHeader(bytes: Uint8Array): FileHeaderReport | undefined {
   for (const at of COPIES) {
     const copy = bytes.subarray(at, at + COPY_BYTES);

@@ -1,4 +1,4 @@
-/** The face of the package. */
+/** Encryption at rest: the entry point of the package. */
 export { DATA_ENCRYPTION_METHODS, type DataEncryptionMethod, EncryptionError } from './data-key.ts';
 export { EncryptedDisk } from './encrypted-disk.ts';
 export { Encryption, type EncryptionConfig } from './encryption.ts';

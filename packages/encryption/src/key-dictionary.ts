@@ -1,15 +1,16 @@
 /**
- * key.dict, the dictionary of data keys (docs/internals/formats/encryption.md). Little endian:
+ * key.dict, the dictionary of data keys (docs/internals/formats/encryption.md). Integers are little-endian.
  *
  *   0   8  magic "TSKEYDIC"
  *   8   4  version, 1
- *  12   4  length of what is sealed
- *  16  12  nonce, 16 tag of AES-256-GCM under the master key; bytes 0..16 are authenticated too
- *  44      sealed: u64 current id (0: none), u32 count, then per key
- *            u64 id, u64 creation time in ms, u8 method, u8 exposed, u8 key length, key
- *   n   4  crc32 of everything before: tells damage from a wrong key
+ *  12   4  length of the ciphertext
+ *  16  28  nonce (12) and tag (16) of AES-256-GCM under the master key; bytes 0..16 are also authenticated
+ *  44      ciphertext: u64 current key ID (0: none), u32 count, then for each key
+ *            u64 ID, u64 creation time in ms, u8 method, u8 exposed, u8 key length, key
+ *   n   4  CRC-32 of all preceding bytes, which distinguishes corruption from a wrong master key
  *
- * Replaced as a whole: written beside, synced, renamed, directory synced. A key is used only after that.
+ * The file is replaced atomically: write a temporary file, sync it, rename it and sync the directory. A new key is used
+ * only after that.
  */
 import { crc32 } from 'node:zlib';
 import type { Disk, Random } from '@tessera/env';
@@ -55,38 +56,39 @@ function encodeKeys({ currentId, keys }: ExportedKeys): Uint8Array {
   return content;
 }
 
-function damaged(path: string, what: string): EncryptionError {
+function corrupt(path: string, what: string): EncryptionError {
   return new EncryptionError('KV:Encryption:Crypter', `${path}: ${what}`, { details: { path } });
 }
 
-/** Undefined when `master` is not the key that sealed it. Throws when the bytes are damaged. */
+/** Returns undefined if the dictionary was encrypted with a different master key. Throws if it is corrupt. */
 export function decodeKeyDictionary(path: string, bytes: Uint8Array, master: MasterKey): ExportedKeys | undefined {
   if (bytes.length < FIXED_BYTES + 4 || MAGIC.some((byte, i) => bytes[i] !== byte)) {
-    throw damaged(path, 'is not a key dictionary');
+    throw corrupt(path, 'is not a key dictionary');
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   if (view.getUint32(bytes.length - 4, true) !== crc32(bytes.subarray(0, bytes.length - 4))) {
-    throw damaged(path, 'checksum mismatch: the key dictionary is damaged');
+    throw corrupt(path, 'checksum mismatch: the key dictionary is corrupt');
   }
   const version = view.getUint32(8, true);
-  if (version !== VERSION) throw damaged(path, `format version ${version}, this program reads ${VERSION}`);
-  if (view.getUint32(12, true) !== bytes.length - FIXED_BYTES - 4) throw damaged(path, 'length mismatch');
+  if (version !== VERSION)
+    throw corrupt(path, `unsupported format version ${version}; this release reads version ${VERSION}`);
+  if (view.getUint32(12, true) !== bytes.length - FIXED_BYTES - 4) throw corrupt(path, 'length mismatch');
   const content = master.open(bytes.subarray(0, HEADER_BYTES), bytes.subarray(HEADER_BYTES, bytes.length - 4));
   return content === undefined ? undefined : decodeKeys(path, content);
 }
 
 function decodeKeys(path: string, content: Uint8Array): ExportedKeys {
-  if (content.length < 12) throw damaged(path, 'the list of keys is too short');
+  if (content.length < 12) throw corrupt(path, 'the list of keys is too short');
   const view = new DataView(content.buffer, content.byteOffset, content.length);
   const currentId = Number(view.getBigUint64(0, true)) || undefined;
   const keys: DataKeyFields[] = [];
   let at = 12;
   for (let left = view.getUint32(8, true); left > 0; left--) {
-    if (at + KEY_FIXED_BYTES > content.length) throw damaged(path, 'the list of keys is cut off');
+    if (at + KEY_FIXED_BYTES > content.length) throw corrupt(path, 'the list of keys is truncated');
     const method = methodOfCode(content[at + 16] as number);
     const end = at + KEY_FIXED_BYTES + (content[at + 18] as number);
     if (method === undefined || content[at + 18] !== keyBytesOf(method) || end > content.length) {
-      throw damaged(path, 'a key of unknown method or wrong length');
+      throw corrupt(path, 'a data key has an unknown method or the wrong length');
     }
     keys.push({
       id: Number(view.getBigUint64(at, true)),
@@ -100,7 +102,9 @@ function decodeKeys(path: string, content: Uint8Array): ExportedKeys {
   return { currentId, keys };
 }
 
-/** For inspection: the dictionary of a data directory. Undefined when there is none; throws for a wrong key. */
+/**
+ * Reads the dictionary of a data directory for inspection. Returns undefined if there is none. Throws for a wrong key.
+ */
 export async function readKeyDictionary(
   disk: Disk,
   directory: string,
@@ -114,11 +118,11 @@ export async function readKeyDictionary(
 }
 
 export function wrongMasterKey(path: string): EncryptionError {
-  const what = `${path} was sealed with another master key than the one in security.encryption.master-key`;
+  const what = `${path} was encrypted with a different master key: check security.encryption.master-key`;
   return new EncryptionError('KV:Encryption:WrongMasterKey', what, { details: { path } });
 }
 
-/** Durable when it resolves; the old dictionary stays whole until then. */
+/** Replaces the dictionary atomically. The new dictionary is durable when the promise resolves. */
 export async function writeKeyDictionary(disk: Disk, directory: string, bytes: Uint8Array): Promise<void> {
   const path = `${directory}/${KEY_DICTIONARY_NAME}`;
   const temporary = `${path}.tmp`;

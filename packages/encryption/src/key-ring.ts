@@ -1,7 +1,7 @@
-/** The data keys in memory: one for new files, all for reading. Helper threads get a copy as a message. */
+/** The in-memory data keys: the current key for new files, and all keys for reading. Worker threads get a copy. */
 import { DataKey, type DataKeyFields } from './data-key.ts';
 
-/** May be sent to another thread. Holds keys in the clear: never log it, never write it. */
+/** Can be sent to another thread. It contains plaintext keys, so never log it or write it to disk. */
 export interface ExportedKeys {
   readonly currentId: number | undefined;
   readonly keys: readonly DataKeyFields[];
@@ -17,7 +17,7 @@ export class KeyRing {
     return ring;
   }
 
-  /** Takes the keys over: what is open goes on with the key it has. */
+  /** Adds the given keys and switches the current key. Open files keep the key that they already use. */
   adopt(exported: ExportedKeys): void {
     for (const fields of exported.keys) if (!this.#keys.has(fields.id)) this.#keys.set(fields.id, new DataKey(fields));
     this.#current = exported.currentId === undefined ? undefined : this.#keys.get(exported.currentId);
@@ -30,7 +30,7 @@ export class KeyRing {
     return { currentId: this.#current?.id, keys };
   }
 
-  /** For new files; undefined: they are written in the clear. */
+  /** The key for new files, or undefined if they are written in plaintext. */
   get current(): DataKey | undefined {
     return this.#current;
   }

@@ -1,4 +1,4 @@
-/** The master key seals the dictionary of data keys. It comes from a file that TiKV would take too. */
+/** The master key encrypts the dictionary of data keys. Its file format is compatible with TiKV's. */
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { decodeTextFile, fromHex } from '@tessera/base';
 import type { Disk } from '@tessera/env';
@@ -6,7 +6,10 @@ import { EncryptionError } from './data-key.ts';
 
 export interface MasterKeyConfig {
   readonly type: 'plaintext' | 'file';
-  /** Of a file with 64 hexadecimal digits. TiKV wants a newline behind them and nothing else; blanks and other line ends are taken here, too. */
+  /**
+   * The path of a file with 64 hexadecimal digits. TiKV requires exactly one newline after them, whereas Tessera also
+   * accepts other surrounding whitespace.
+   */
   readonly path: string;
 }
 
@@ -21,14 +24,14 @@ export class MasterKey {
     this.#key = key;
   }
 
-  /** Nonce, tag and sealed bytes, one behind the other. */
+  /** Encrypts `content` and returns the nonce, the tag and the ciphertext, concatenated. */
   seal(nonce: Uint8Array, header: Uint8Array, content: Uint8Array): Uint8Array {
     const cipher = createCipheriv('aes-256-gcm', this.#key, nonce).setAAD(header);
     const sealed = [cipher.update(content), cipher.final()];
     return new Uint8Array(Buffer.concat([nonce, cipher.getAuthTag(), ...sealed]));
   }
 
-  /** Undefined when this is not the key that sealed it, or a byte was changed. */
+  /** Decrypts the output of `seal`. Returns undefined if the key is wrong or the data was modified. */
   open(header: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
     const content = sealed.subarray(NONCE_BYTES + TAG_BYTES);
     const decipher = createDecipheriv('aes-256-gcm', this.#key, sealed.subarray(0, NONCE_BYTES));
@@ -41,11 +44,11 @@ export class MasterKey {
   }
 }
 
-/** Undefined for `plaintext`. Rejects when the file is missing or not a key. */
+/** Returns undefined for the type `plaintext`. Rejects if the file is missing or does not contain a key. */
 export async function loadMasterKey(disk: Disk, config: MasterKeyConfig): Promise<MasterKey | undefined> {
   if (config.type === 'plaintext') return undefined;
   const bytes = await disk.readFile(config.path);
-  // A message never quotes the content: most of it may be a key. 32 bytes are one that was not written as digits.
+  // Errors never quote the content, which may be most of a key. A file of exactly 32 bytes is taken to be a binary key.
   const text = bytes.length === KEY_BYTES ? undefined : decodeTextFile(bytes, config.path).trim();
   const key = text?.length === 2 * KEY_BYTES ? fromHex(text) : undefined;
   if (key === undefined) {

@@ -1,16 +1,16 @@
-/** How a helper thread opens an encrypted disk: the disk below, the keys of this moment, a seed for the IVs of its new files. */
+/** Opens an encrypted disk in a worker thread, from the underlying disk, a copy of the keys, and a seed for new IVs. */
 import { type Cipheriv, createCipheriv } from 'node:crypto';
 import { silentLogger } from '@tessera/base';
 import { type Disk, openRemoteDisk, type Random } from '@tessera/env';
 import { EncryptedDisk, type RemoteSettings } from './encrypted-disk.ts';
 import { KeyRing } from './key-ring.ts';
 
-/** For `openRemoteDisk`. */
+/** Called by `openRemoteDisk`. */
 export async function openDisk({ below, keys, seed }: RemoteSettings): Promise<Disk> {
   return new EncryptedDisk(await openRemoteDisk(below), KeyRing.from(keys), new SeededRandom(seed), silentLogger);
 }
 
-/** The key stream of AES-256 under the seed: as unpredictable as the seed is. */
+/** A random generator that outputs the AES-256 key stream of the seed. It is as unpredictable as the seed. */
 class SeededRandom implements Random {
   readonly #cipher: Cipheriv;
 

@@ -15,7 +15,7 @@ import { openRemoteStorage, openStorage, storageOf, storageText } from './index.
 const code = (wanted: string) => (error: unknown) =>
   (error as { code?: string }).code === `KV:ExternalStorage:${wanted}`;
 
-test('local storage: files appear whole, are read in parts, listed by prefix and survive a power cut', async () => {
+test('local storage: writes are atomic and survive a power loss; files are read by range and listed by prefix', async () => {
   const env = createMemoryEnv();
   const storage = openStorage(env, storageOf('local:///backups/monday/'));
   await storage.write('1/a_write.sst', utf8('0123456789'));
@@ -37,7 +37,7 @@ test('local storage: files appear whole, are read in parts, listed by prefix and
   for (const name of ['../x', '/x', 'a//b', '']) await assert.rejects(after.write(name, utf8('x')), code('Invalid'));
 });
 
-test('local storage: a thread writes a file piece by piece, which has its name when it is whole, or leaves nothing', async () => {
+test('local storage: a file that a thread writes in chunks appears only when it is complete', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-storage-'));
   try {
     const { remote } = openStorage(createNodeEnv({ log: silentLogger }), storageOf(directory));
@@ -58,7 +58,7 @@ test('local storage: a thread writes a file piece by piece, which has its name w
   assert.equal(openStorage(createMemoryEnv(), storageOf('/here')).remote, undefined);
 });
 
-test('storage: places are named as for BR, and errors say what is missing without telling secrets', () => {
+test('storage: URLs follow the syntax of BR, and errors name what is missing without revealing credentials', () => {
   const text =
     's3://my-bucket/daily/1?endpoint=http%3A%2F%2F127.0.0.1%3A9&access-key=K&secret_access_key=S%2B&region=eu';
   const place = storageOf(text);
@@ -74,14 +74,14 @@ test('storage: places are named as for BR, and errors say what is missing withou
   const environment = { AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'B' };
   const env = createMemoryEnv();
   assert.equal(openStorage(env, storageOf('s3://b/p', environment)).url, 's3://b/p');
-  assert.throws(() => openStorage(env, storageOf('s3://b/p')), /give access-key and secret-access-key/);
+  assert.throws(() => openStorage(env, storageOf('s3://b/p')), /specify access-key and secret-access-key/);
   assert.throws(() => storageOf('gcs://b/p'), /"gcs" storage is not supported/);
-  assert.throws(() => storageOf('s3://b/p?acces-key=1'), /no parameter "acces-key"/);
+  assert.throws(() => storageOf('s3://b/p?acces-key=1'), /unknown parameter "acces-key"/);
   const other = StorageBackend.decode(StorageBackend.encode({ backend: { kind: 'hdfs', value: { remote: 'x' } } }));
   assert.throws(() => openStorage(env, other), /storage "hdfs" is not supported/);
 });
 
-test('bucket: whoever is refused is told the bucket, the endpoint and what to check', async () => {
+test('bucket: an error names the bucket, the endpoint and what to check', async () => {
   const errors: Record<string, [number, string]> = {
     'no-key': [403, 'InvalidAccessKeyId'],
     'no-secret': [403, 'SignatureDoesNotMatch'],
@@ -101,8 +101,8 @@ test('bucket: whoever is refused is told the bucket, the endpoint and what to ch
     for (const [bucket, check] of [
       ['no-key', /403 InvalidAccessKeyId: .* check AWS_ACCESS_KEY_ID/],
       ['no-secret', /403 SignatureDoesNotMatch: check AWS_SECRET_ACCESS_KEY/],
-      ['no-right', /403 AccessDenied: check both keys/],
-      ['no-bucket', /404.*: there is no such bucket/],
+      ['no-right', /403 AccessDenied: check the credentials/],
+      ['no-bucket', /404.*: the bucket does not exist/],
       ['no-region', /400 AuthorizationHeaderMalformed: check the region/],
     ] as const) {
       const place = `s3://${bucket}/daily?endpoint=${endpoint}&access-key=K&secret-access-key=HIDDEN`;
@@ -113,8 +113,8 @@ test('bucket: whoever is refused is told the bucket, the endpoint and what to ch
         assert.match(reason.message, new RegExp(`bucket "${bucket}" at ${endpoint}`));
         assert.doesNotMatch(reason.message, /HIDDEN|Unknown/);
       }
-      // Its answer has no body, and so no code.
-      if (bucket === 'no-key') await assert.rejects(storage.exists('a'), /answers 403: check both keys/);
+      // A HEAD response has no body and therefore no error code.
+      if (bucket === 'no-key') await assert.rejects(storage.exists('a'), /returned 403: check the credentials/);
     }
   } finally {
     server.close();

@@ -1,15 +1,21 @@
-/** What every place for backups can do. */
+/** The interface that every backup storage backend implements. */
 import { TesseraError } from '@tessera/base';
 import type { Clock, Disk, RemoteDisk } from '@tessera/env';
 
 export interface StorageEnv {
   readonly disk: Disk;
   readonly clock: Clock;
-  /** Hears of each request to a place that is asked over the network. */
+  /** Called after each request to a network backend, with its duration. */
   readonly asked?: ((kind: string, request: string, durationMs: number) => void) | undefined;
 }
 
-/** `KV:ExternalStorage:NotFound`, `:Invalid` (a place or a name that can not be), `:Damaged` (not what was written) or `:Io`. */
+/**
+ * The code is `KV:ExternalStorage:` followed by `NotFound`, `Invalid` (a bad storage URL or file name), `Damaged`
+ * (corrupt data) or `Io`.
+ *
+ * TiKV's import protocol carries only the message, so restore tools, including released ones, recognize permanent
+ * failures by the phrases "is not there", "not there", "is damaged", "is encrypted" and "not supported". Keep them.
+ */
 export class StorageError extends TesseraError {
   override name = 'StorageError';
 
@@ -23,41 +29,51 @@ export interface StoredFile {
   readonly sizeBytes: number;
 }
 
-/** A file that comes piece by piece, and appears when it is whole. Rejects with {@link StorageError}, and is gone then. */
+/**
+ * A file that is written in chunks and becomes visible only when it is complete. On failure, a method rejects with
+ * {@link StorageError} and the file is discarded.
+ */
 export interface GrowingFile {
-  /** The bytes are borrowed until it resolves. */
+  /** Appends a chunk. The caller must not modify the bytes until the promise resolves. */
   add(piece: Uint8Array): Promise<void>;
-  /** It is durable, in the place of one that is there. */
+  /** Makes the file durable and visible, replacing any existing file of the same name. */
   finish(): Promise<void>;
-  /** Nothing of it stays, unless it is finished. Never rejects. */
+  /** Removes an unfinished file. Never rejects. */
   discard(): Promise<void>;
 }
 
-/** Plain data: a helper thread opens it with `openRemoteStorage`. */
+/** A serializable handle that a worker thread opens with `openRemoteStorage`. */
 export interface RemoteStorage {
   readonly disk: RemoteDisk;
   readonly path: string;
 }
 
-/** Names are relative to the place. Everything rejects with {@link StorageError}. */
+/** File names are relative to the storage root. All methods reject with {@link StorageError}. */
 export interface ExternalStorage {
   readonly kind: 'local' | 's3' | 'noop';
-  /** For people: no secrets. */
+  /** The storage URL for display, without credentials. */
   readonly url: string;
-  /** Threads can write here themselves; absent: only the loop can. */
+  /** Set if worker threads can write to the storage directly. Otherwise only the event loop thread can. */
   readonly remote?: RemoteStorage | undefined;
-  /** The whole file, in pieces or not, in the place of one that is there; durable when it resolves. The bytes are borrowed until then. */
+  /**
+   * Writes a whole file, replacing any existing one. The file is durable when the promise resolves, and the caller must
+   * not modify the bytes until then.
+   */
   write(name: string, bytes: Uint8Array | readonly Uint8Array[]): Promise<void>;
-  /** All of it, or `length` bytes from `offset`; fewer at its end. */
+  /** Reads the whole file, or `length` bytes from `offset`. Returns fewer bytes at the end of the file. */
   read(name: string, offset?: number, length?: number): Promise<Uint8Array>;
   exists(name: string): Promise<boolean>;
-  /** Files whose names begin with `prefix`, in the order of their names. */
+  /** Lists the files whose names begin with `prefix`, sorted by name. */
   list(prefix: string): Promise<StoredFile[]>;
-  /** Nothing happens when it is not there. */
+  /** Removes a file. Succeeds if the file does not exist. */
   remove(name: string): Promise<void>;
 }
 
 export function checkName(name: string): void {
   const isOutside = name === '' || name.startsWith('/') || name.split('/').some((part) => part === '..' || part === '');
-  if (isOutside || name.includes('\0')) throw new StorageError('Invalid', `"${name}" is no name of a file in a backup`);
+  if (isOutside || name.includes('\0'))
+    throw new StorageError(
+      'Invalid',
+      `invalid backup file name "${name}": it must be a relative path inside the storage`,
+    );
 }

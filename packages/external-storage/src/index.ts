@@ -1,4 +1,4 @@
-/** Where backups are kept: the face of the package. */
+/** Backup storage backends: the entry point of the package. */
 export {
   type ExternalStorage,
   type GrowingFile,

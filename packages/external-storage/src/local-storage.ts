@@ -1,4 +1,4 @@
-/** A directory. Stores and tools must all see the same one: on several machines, a shared file system. */
+/** Backup storage in a directory. On several machines, it must be a file system that all stores and tools share. */
 import { describeError, must } from '@tessera/base';
 import { type Disk, type DiskFile, makeDurableDirectory, openRemoteDisk } from '@tessera/env';
 import {
@@ -17,12 +17,12 @@ interface LocalEnv extends Pick<StorageEnv, 'disk'> {
   readonly clock: Pick<StorageEnv['clock'], 'wallMs'>;
 }
 
-/** In a helper thread, the place whose `remote` it is. `nowMs`: by the clock of the loop. */
+/** Opens a storage in a worker thread from its `remote` handle. `nowMs` is the wall time of the event loop thread. */
 export async function openRemoteStorage({ disk, path }: RemoteStorage, nowMs: number): Promise<LocalStorage> {
   return new LocalStorage({ disk: await openRemoteDisk(disk), clock: { wallMs: () => nowMs } }, path);
 }
 
-/** Written beside its name, which it gets when it is whole and on disk. */
+/** Writes to a temporary file, which is renamed when it is complete and synced. */
 class LocalFile implements GrowingFile {
   readonly #disk: Disk;
   readonly #path: string;
@@ -39,21 +39,21 @@ class LocalFile implements GrowingFile {
   }
 
   async open(): Promise<void> {
-    await this.#or(async () => {
+    await this.#discardOnError(async () => {
       await makeDurableDirectory(this.#disk, this.#parent);
       this.#file = await this.#disk.open(this.#temporary, 'create');
     });
   }
 
   async add(piece: Uint8Array): Promise<void> {
-    await this.#or(
-      async () => await must(this.#file, 'a file takes pieces until it is whole').write(piece, this.#position),
+    await this.#discardOnError(
+      async () => await must(this.#file, 'chunks are added only to an open file').write(piece, this.#position),
     );
     this.#position += piece.length;
   }
 
   async finish(): Promise<void> {
-    await this.#or(async () => {
+    await this.#discardOnError(async () => {
       await must(this.#file, 'a file is finished once').sync();
       await this.#close();
       await this.#disk.rename(this.#temporary, this.#path);
@@ -72,12 +72,12 @@ class LocalFile implements GrowingFile {
     await this.#disk.remove(this.#temporary).catch(() => {});
   }
 
-  async #or(work: () => Promise<void>): Promise<void> {
+  async #discardOnError(work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
       await this.discard();
-      throw new StorageError('Io', `${this.#path} can not be written: ${describeError(error)}`, error);
+      throw new StorageError('Io', `${this.#path} cannot be written: ${describeError(error)}`, error);
     }
   }
 }
@@ -90,7 +90,7 @@ export class LocalStorage implements ExternalStorage {
   #written = 0;
 
   constructor(env: LocalEnv, path: string) {
-    if (path === '') throw new StorageError('Invalid', 'a directory for backups needs a path');
+    if (path === '') throw new StorageError('Invalid', 'the path of the local backup storage is empty');
     this.#env = env;
     this.#path = path.replace(/(?<=.)\/+$/, '');
     this.url = `local://${this.#path}`;
@@ -115,7 +115,7 @@ export class LocalStorage implements ExternalStorage {
   async create(name: string): Promise<GrowingFile> {
     const { disk, clock } = this.#env;
     const path = this.#pathOf(name);
-    // Others may write the same name at the same time: each to its own file.
+    // Concurrent writers of the same name must use separate temporary files.
     const temporary = `${path}.${Math.floor(clock.wallMs())}-${this.#written++}${TEMPORARY}`;
     const file = new LocalFile(disk, path, temporary);
     await file.open();
@@ -137,7 +137,7 @@ export class LocalStorage implements ExternalStorage {
         await file.close();
       }
     } catch (error) {
-      throw new StorageError('Io', `${path} can not be read: ${describeError(error)}`, error);
+      throw new StorageError('Io', `${path} cannot be read: ${describeError(error)}`, error);
     }
   }
 
@@ -149,7 +149,7 @@ export class LocalStorage implements ExternalStorage {
     try {
       return await this.#env.disk.stat(path);
     } catch (error) {
-      throw new StorageError('Io', `${path} can not be read: ${describeError(error)}`, error);
+      throw new StorageError('Io', `${path} cannot be read: ${describeError(error)}`, error);
     }
   }
 
@@ -178,7 +178,7 @@ export class LocalStorage implements ExternalStorage {
     const path = this.#pathOf(name);
     if ((await this.#stat(path)) === undefined) return;
     await this.#env.disk.remove(path).catch((error) => {
-      throw new StorageError('Io', `${path} can not be removed: ${describeError(error)}`, error);
+      throw new StorageError('Io', `${path} cannot be removed: ${describeError(error)}`, error);
     });
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Files of a log backup as BR has them. One holds many parts, each with the changes of one region, table and column family; the metadata
- * (`backup.Metadata`) of its flush says where each begins, and the sums to check it by:
+ * Log backup files in BR's format. A file has many parts, each with the changes of one region, TiDB table and column
+ * family. The metadata of the flush (`backup.Metadata`) records the offset and the checksums of each part:
  *
- *   events  --sha256-->  packed (zstd)  -->  encrypted  --checksum-->  range of the file
+ *   events  --sha256-->  compressed (zstd)  -->  encrypted  --checksum-->  byte range of the file
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
@@ -16,16 +16,16 @@ const CIPHERS: Readonly<Record<number, string>> = {
   [EncryptionMethod.AES256_CTR]: 'aes-256-ctr',
 };
 const IV_BYTES = 16;
-/** No store gathers more for one part. */
+/** No store writes a larger part. */
 const PART_BYTES_MAX = 1024 * 1024 * 1024;
 
-/** Where a part lies, and what it must be. The names are those of `import_sstpb.KVMeta`. */
+/** The location and the checksums of a part. The field names match `import_sstpb.KVMeta`. */
 export interface LogPart {
   readonly name: string;
   readonly rangeOffset: number;
-  /** 0: the whole file. */
+  /** The stored length. 0 means the whole file. */
   readonly rangeLength: number;
-  /** Before it was packed. */
+  /** The uncompressed length. */
   readonly length: number;
   readonly sha256: Uint8Array;
   readonly compressionType: CompressionType;
@@ -38,7 +38,7 @@ export interface PackedPart {
   readonly fileEncryptionInfo: FileEncryptionInfoInit | undefined;
 }
 
-/** `iv`: random bytes for this part alone. */
+/** Compresses and encrypts a part. `iv` must return new random bytes for each part. */
 export function packLogPart(
   events: Uint8Array,
   compressionType: CompressionType,
@@ -55,13 +55,17 @@ export function packLogPart(
   const bytes = createCipheriv(method, cipher.cipherKey, fileIv).update(packed);
   const checksum = createHash('sha256').update(bytes).digest();
   const fileEncryptionInfo: FileEncryptionInfoInit = {
-    ...{ encryptionMethod: cipher.cipherType, fileIv, checksum },
+    encryptionMethod: cipher.cipherType,
+    fileIv,
+    checksum,
     mode: { kind: 'plainTextDataKey', value: {} },
   };
   return { bytes, sha256, fileEncryptionInfo };
 }
 
-/** The events of a part. Rejects with {@link StorageError}, which names the file, when it is not what was written. */
+/**
+ * Reads and verifies the events of a part. If it is corrupt, rejects with a {@link StorageError} that names the file.
+ */
 export async function readLogPart(
   storage: ExternalStorage,
   part: LogPart,
@@ -70,7 +74,7 @@ export async function readLogPart(
   const { name, rangeOffset, rangeLength } = part;
   const bytes = await (rangeLength === 0 ? storage.read(name) : storage.read(name, rangeOffset, rangeLength));
   if (rangeLength !== 0 && bytes.length !== rangeLength) {
-    throw damaged(name, `it ends at byte ${rangeOffset + bytes.length}, not at ${rangeOffset + rangeLength}`);
+    throw corrupt(name, `it ends at byte ${rangeOffset + bytes.length}, not at ${rangeOffset + rangeLength}`);
   }
   return unpack(bytes, part, cipher);
 }
@@ -82,30 +86,30 @@ function unpack(
 ): Uint8Array {
   let bytes = stored;
   if (info !== undefined && info.encryptionMethod !== EncryptionMethod.UNKNOWN) {
-    if (info.checksum.length > 0 && !isHashOf(info.checksum, bytes)) throw damaged(name, 'its checksum differs');
+    if (info.checksum.length > 0 && !isHashOf(info.checksum, bytes)) throw corrupt(name, 'its checksum differs');
     if (info.mode?.kind === 'masterKeyBased')
-      throw damaged(name, 'its key is encrypted by a master key, which is not supported');
+      throw corrupt(name, 'its key is encrypted by a master key, which is not supported');
     const method = CIPHERS[info.encryptionMethod];
     if (method === undefined || cipher?.cipherKey === undefined || cipher.cipherKey.length === 0) {
-      throw new StorageError('Invalid', `${name} is encrypted: give its key`);
+      throw new StorageError('Invalid', `${name} is encrypted: specify its encryption key`);
     }
-    if (info.fileIv.length !== IV_BYTES) throw damaged(name, 'it has no IV');
+    if (info.fileIv.length !== IV_BYTES) throw corrupt(name, 'it has no IV');
     bytes = createDecipheriv(method, cipher.cipherKey, info.fileIv).update(bytes);
   }
   if (compressionType === CompressionType.ZSTD) {
     try {
       bytes = zstdDecompressSync(bytes, { maxOutputLength: Math.min(PART_BYTES_MAX, Math.max(1, length)) });
     } catch (error) {
-      throw damaged(
+      throw corrupt(
         name,
-        cipher === undefined ? 'it can not be unpacked' : 'it can not be unpacked, or the key is another',
+        cipher === undefined ? 'decompression failed' : 'decompression failed; the encryption key may be wrong',
         error,
       );
     }
   } else if (compressionType !== CompressionType.UNKNOWN) {
-    throw new StorageError('Invalid', `${name} is packed by method ${compressionType}, which is not supported`);
+    throw new StorageError('Invalid', `${name} is compressed with method ${compressionType}, which is not supported`);
   }
-  if (sha256.length > 0 && !isHashOf(sha256, bytes)) throw damaged(name, 'its sha256 differs');
+  if (sha256.length > 0 && !isHashOf(sha256, bytes)) throw corrupt(name, 'its sha256 differs');
   return bytes;
 }
 
@@ -113,6 +117,6 @@ function isHashOf(hash: Uint8Array, bytes: Uint8Array): boolean {
   return Buffer.compare(createHash('sha256').update(bytes).digest(), hash) === 0;
 }
 
-function damaged(name: string, flaw: string, cause?: unknown): StorageError {
+function corrupt(name: string, flaw: string, cause?: unknown): StorageError {
   return new StorageError('Damaged', `${name} is damaged: ${flaw}`, cause);
 }

@@ -1,10 +1,10 @@
-/** From what a request names to a place. */
+/** Opens the storage backend that a request specifies. */
 import type { StorageBackend } from '@tessera/proto/backup';
 import { type ExternalStorage, type StorageEnv, StorageError } from './external-storage.ts';
 import { LocalStorage } from './local-storage.ts';
 import { S3Storage } from './s3-storage.ts';
 
-/** Takes what is written and keeps nothing: measures a backup without a disk. */
+/** Discards everything that is written. It is used to benchmark a backup without disk I/O. */
 export const NO_STORAGE: ExternalStorage = {
   kind: 'noop',
   url: 'noop://',
@@ -17,7 +17,7 @@ export const NO_STORAGE: ExternalStorage = {
   remove: async () => {},
 };
 
-/** Throws {@link StorageError}; asks the place nothing yet. */
+/** Throws {@link StorageError} for an invalid backend. It does not access the storage yet. */
 export function openStorage(env: StorageEnv, place: StorageBackend | undefined): ExternalStorage {
   const backend = place?.backend;
   switch (backend?.kind) {

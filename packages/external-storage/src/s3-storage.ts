@@ -1,4 +1,4 @@
-/** A bucket of Amazon S3 or of a service that speaks its protocol. Its client is loaded with the first request. */
+/** Backup storage in Amazon S3 or an S3-compatible service. The S3 client is loaded on the first request. */
 import { concatBytes, describeError } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import type { S3 } from '@tessera/proto/backup';
@@ -9,19 +9,21 @@ const ATTEMPTS = 5;
 const FIRST_PAUSE_MS = 400;
 const LIST_PAGE = 1000;
 
-/** What the service says may pass. */
-function isPassing(error: unknown): boolean {
+/** Whether the error may be transient: a network failure, throttling or a server error. */
+function isTransient(error: unknown): boolean {
   const status = (error as { status?: number } | undefined)?.status;
   return status === undefined || status === 0 || status === 429 || status >= 500;
 }
 
-/** What a service that refuses means, by its own code or else by the status, which is all that some requests bring back. */
+/**
+ * Advice for each S3 error, matched by its code or else by its HTTP status, which is all that some responses contain.
+ */
 const CHECKS: readonly (readonly [answer: RegExp, check: string])[] = [
-  [/InvalidAccessKeyId/, 'the access key is not known there: check AWS_ACCESS_KEY_ID, or access-key in the address'],
-  [/SignatureDoesNotMatch/, 'check AWS_SECRET_ACCESS_KEY, or secret-access-key in the address'],
+  [/InvalidAccessKeyId/, 'the access key is unknown: check AWS_ACCESS_KEY_ID, or access-key in the storage URL'],
+  [/SignatureDoesNotMatch/, 'check AWS_SECRET_ACCESS_KEY, or secret-access-key in the storage URL'],
   [/RequestTimeTooSkewed/, 'the clock of this machine is wrong'],
-  [/NoSuchBucket|^404/, 'there is no such bucket: make it, or check its name and the endpoint'],
-  [/^40[13]/, 'check both keys, the name of the bucket, and that the keys may list, read and write there'],
+  [/NoSuchBucket|^404/, 'the bucket does not exist: create it, or check its name and the endpoint'],
+  [/^40[13]/, 'check the credentials, the bucket name, and the permissions to list, read and write'],
   [/^30|^400|Redirect|AuthorizationHeaderMalformed/, 'check the region and the endpoint'],
 ];
 
@@ -34,9 +36,12 @@ export class S3Storage implements ExternalStorage {
   #client: Promise<S3mini> | undefined;
 
   constructor(env: StorageEnv, s3: S3) {
-    if (s3.bucket === '') throw new StorageError('Invalid', 'a bucket needs a name');
+    if (s3.bucket === '') throw new StorageError('Invalid', 'the S3 bucket name is empty: use s3://BUCKET/PREFIX');
     if (s3.accessKey === '' || s3.secretAccessKey === '') {
-      throw new StorageError('Invalid', `s3://${s3.bucket}: give access-key and secret-access-key`);
+      throw new StorageError(
+        'Invalid',
+        `s3://${s3.bucket}: credentials are missing: specify access-key and secret-access-key`,
+      );
     }
     for (const [key, value] of Object.entries({
       'session-token': s3.sessionToken,
@@ -44,7 +49,10 @@ export class S3Storage implements ExternalStorage {
       profile: s3.profile,
     })) {
       if (value !== '')
-        throw new StorageError('Invalid', `s3://${s3.bucket}: ${key} is not supported: give keys of their own`);
+        throw new StorageError(
+          'Invalid',
+          `s3://${s3.bucket}: ${key} is not supported: use a long-term access-key and secret-access-key`,
+        );
     }
     this.#env = env;
     this.#s3 = s3;
@@ -82,7 +90,7 @@ export class S3Storage implements ExternalStorage {
         if (status === 404 && request === 'get_object' && code !== 'NoSuchBucket') {
           throw new StorageError('NotFound', `${what}: not there`, error);
         }
-        if (attempt === ATTEMPTS || !isPassing(error)) throw this.#explained(what, error);
+        if (attempt === ATTEMPTS || !isTransient(error)) throw this.#explained(what, error);
         await sleep(this.#env.clock, FIRST_PAUSE_MS * 2 ** (attempt - 1));
       }
     }
@@ -93,7 +101,7 @@ export class S3Storage implements ExternalStorage {
     const bucket = `bucket "${this.#s3.bucket}" at ${this.#host}`;
     const answer = `${status} ${code}`.replace(/ (Unknown)?$/, '');
     const check = CHECKS.find(([pattern]) => pattern.test(answer))?.[1];
-    if (check !== undefined) return new StorageError('Io', `${what}: ${bucket} answers ${answer}: ${check}`);
+    if (check !== undefined) return new StorageError('Io', `${what}: ${bucket} returned ${answer}: ${check}`);
     return new StorageError('Io', `${what}: ${bucket}: ${describeError(error)}`, error);
   }
 
@@ -139,7 +147,7 @@ export class S3Storage implements ExternalStorage {
         const answer = await client.getObjectRaw(key, isWhole, offset, end);
         return new Uint8Array(await answer.arrayBuffer());
       } catch (error) {
-        // The file ends before the range: whoever expected more calls it damaged.
+        // The range begins after the end of the file. A caller that expected data reports the file as corrupt.
         if ((error as { status?: number }).status === 416) return new Uint8Array(0);
         throw error;
       }

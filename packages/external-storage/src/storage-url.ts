@@ -1,25 +1,32 @@
 /**
- * Places as people write them, in BR's form:
+ * Parses and formats storage URLs, with the same syntax as BR:
  *
  *   /backups/monday   local:///backups/monday   file:///backups/monday
- *   s3://bucket/prefix?endpoint=https://minio:9000&access-key=K&secret-access-key=S&region=eu-west-1&storage-class=..&sse=..&acl=..
+ *   s3://bucket/prefix?endpoint=https://minio:9000&access-key=K&secret-access-key=S&region=eu-west-1
+ *
+ * `S3_FIELDS` lists all S3 parameters.
  */
 import { StorageBackend, type StorageBackendInit } from '@tessera/proto/backup';
 import { StorageError } from './external-storage.ts';
 
-/** Parameters of S3, as BR names them, and their fields. */
+/** Maps BR's S3 URL parameters to protobuf fields. */
 const S3_FIELDS: Readonly<Record<string, string>> = {
-  ...{ endpoint: 'endpoint', region: 'region', acl: 'acl', sse: 'sse', provider: 'provider', profile: 'profile' },
-  ...{ 'access-key': 'accessKey', 'secret-access-key': 'secretAccessKey', 'session-token': 'sessionToken' },
-  ...{
-    'storage-class': 'storageClass',
-    'sse-kms-key-id': 'sseKmsKeyId',
-    'role-arn': 'roleArn',
-    'external-id': 'externalId',
-  },
+  endpoint: 'endpoint',
+  region: 'region',
+  acl: 'acl',
+  sse: 'sse',
+  provider: 'provider',
+  profile: 'profile',
+  'access-key': 'accessKey',
+  'secret-access-key': 'secretAccessKey',
+  'session-token': 'sessionToken',
+  'storage-class': 'storageClass',
+  'sse-kms-key-id': 'sseKmsKeyId',
+  'role-arn': 'roleArn',
+  'external-id': 'externalId',
 };
 
-/** `environment`: where keys may stand that nobody wants on a command line. */
+/** Parses a storage URL. `environment` supplies default credentials, which keeps them off the command line. */
 export function storageOf(
   text: string,
   environment: Readonly<Record<string, string | undefined>> = {},
@@ -27,7 +34,7 @@ export function storageOf(
   const scheme = /^([a-z0-9]+):\/\//i.exec(text)?.[1]?.toLowerCase();
   if (scheme === undefined || scheme === 'local' || scheme === 'file') {
     const path = scheme === undefined ? text : text.slice(scheme.length + 3);
-    if (path === '') throw new StorageError('Invalid', `"${text}" names no directory`);
+    if (path === '') throw new StorageError('Invalid', `the storage URL "${text}" has no directory path`);
     return made({ kind: 'local', value: { path } });
   }
   if (scheme === 'noop') return made({ kind: 'noop', value: {} });
@@ -37,7 +44,7 @@ export function storageOf(
   try {
     url = new URL(text);
   } catch {
-    throw new StorageError('Invalid', 'this s3:// address can not be read: escape its keys as in a URL');
+    throw new StorageError('Invalid', 'the s3:// URL is invalid: percent-encode special characters in its credentials');
   }
   const fields: Record<string, string | boolean> = {
     bucket: url.hostname,
@@ -51,7 +58,8 @@ export function storageOf(
     const key = given.replaceAll('_', '-');
     const field = S3_FIELDS[key];
     if (field !== undefined) fields[field] = value;
-    else if (key !== 'force-path-style') throw new StorageError('Invalid', `s3:// has no parameter "${given}"`);
+    else if (key !== 'force-path-style')
+      throw new StorageError('Invalid', `unknown parameter "${given}" in the s3:// URL`);
   }
   return made({ kind: 's3', value: fields });
 }
@@ -60,7 +68,7 @@ function made(backend: NonNullable<StorageBackendInit['backend']>): StorageBacke
   return StorageBackend.decode(StorageBackend.encode({ backend }));
 }
 
-/** For people: without secrets. */
+/** Formats a backend for display, without credentials. */
 export function storageText({ backend }: StorageBackend): string {
   if (backend?.kind === 'local') return backend.value.path;
   return backend?.kind === 's3'

@@ -1,4 +1,4 @@
-/** The stream on which a store tells PD what happens in the buckets of its regions. It is opened with a report, and anew with the next one after it broke. */
+/** The stream on which a store reports bucket statistics to PD. A report opens the stream if it is not open. */
 import type { ClientStream } from '@tessera/grpc';
 import type { BucketsInit, RegionEpochInit } from '@tessera/proto/metapb';
 import * as pdpb from '@tessera/proto/pdpb';

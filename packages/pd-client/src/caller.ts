@@ -1,9 +1,9 @@
 /**
- * One unary call to the PD leader, with its retries.
+ * Sends unary calls to the PD leader and retries them.
  *
- * Retried, after looking for the leader again and a growing pause: UNAVAILABLE, a member that does not answer in
- * time, and the texts by which PD says that it does not lead. Every PD call may be repeated: ids are never reused, and the
- * rest sets what it sets. Everything else is an answer.
+ * A call is retried, after a backoff and leader discovery, on UNAVAILABLE, on a timeout of one attempt, and when the
+ * member responds that it is not the leader. All other errors are final. Every PD call is safe to retry, because IDs
+ * are never reused and the other calls are idempotent.
  */
 import { orAborted, sleep } from '@tessera/env';
 import type { CallOptions } from '@tessera/grpc';
@@ -21,10 +21,10 @@ import {
   type PdEnv,
 } from './options.ts';
 
-/** From a moment (a leader that just moved) to what is short beside an election, which takes a second or two. */
+/** Starts short, for a leader that has just moved. The cap is well below the second or two that an election takes. */
 export const RETRY: BackoffPolicy = { baseMs: 20, capMs: 250, jitter: 'equal' };
 
-/** Requests and responses of PD calls: all carry a header. */
+/** Every PD request and response has a header. */
 export interface PdRequest {
   readonly header?: pdpb.RequestHeaderInit | undefined;
 }
@@ -65,7 +65,7 @@ export class Caller {
     return { clusterId: this.#members.clusterId, callerId: this.#options.callerId ?? 'tessera' };
   }
 
-  /** The answer of the leader; its header holds no error. Rejects with PdError only. */
+  /** Returns the leader's successful response. Rejects only with {@link PdError}. */
   async call<Q, QI extends PdRequest, R extends PdResponse, RI>(
     method: Method<Q, QI, R, RI>,
     request: QI,
@@ -89,7 +89,7 @@ export class Caller {
     );
   }
 
-  /** Runs `attempt` until it succeeds, fails for good, or the deadline (monotonic) is near. */
+  /** Runs `attempt` until it succeeds, fails with a non-retryable error, or the monotonic deadline is about to pass. */
   async retry<T>(
     attempt: (timeoutMs: number) => Promise<T>,
     what: string,
@@ -102,7 +102,7 @@ export class Caller {
       const leader = this.#members.leaderAddress;
       try {
         this.#throwIfAborted(what, signal);
-        // Shared with other callers, which may still want it.
+        // The refresh is shared with other callers, so an abort must not cancel it.
         if (leader === undefined) await orAborted(this.#members.refresh(), signal);
         return await attempt(Math.min(attemptTimeoutMs, Math.max(1, deadlineMs - clock.monotonicMs())));
       } catch (error) {
@@ -118,13 +118,13 @@ export class Caller {
     }
   }
 
-  /** Resolves after `delayMs`, or at once when the signal is aborted or the client closes. */
+  /** Resolves after `delayMs`, or immediately when the signal is aborted or the client closes. */
   async pause(delayMs: number, signal?: AbortSignal): Promise<void> {
     const until = signal === undefined ? this.closing : AbortSignal.any([signal, this.closing]);
     await sleep(this.#env.clock, delayMs, until).catch(() => {});
   }
 
-  /** The response, unless its header says otherwise. */
+  /** Returns the response, or throws if its header has an error or another cluster's ID. */
   check<R extends PdResponse>(response: R): R {
     const header = response.header;
     const error = header?.error;
@@ -133,7 +133,7 @@ export class Caller {
     }
     if (header !== undefined && header.clusterId !== 0n && header.clusterId !== this.#members.clusterId) {
       const ids = `${header.clusterId}, not ${this.#members.clusterId}`;
-      throw new PdError('cluster-mismatch', `the answer comes from cluster ${ids}`);
+      throw new PdError('cluster-mismatch', `the PD response is from cluster ${ids}`);
     }
     return response;
   }
@@ -144,16 +144,16 @@ export class Caller {
   }
 }
 
-/** The last error of a retried call, under the kind that the caller can act on. */
+/** Wraps the last error of a call that ran out of time in the error kind that the caller can act on. */
 function outOfTime(failure: PdError, what: string): PdError {
   const reason = failure.cause instanceof GrpcError ? failure.cause : undefined;
   const kind = reason?.status === Status.DEADLINE_EXCEEDED ? 'deadline' : 'unavailable';
-  return new PdError(kind, `${what}: no PD leader answered in time`, { cause: failure });
+  return new PdError(kind, `${what}: no PD leader responded in time`, { cause: failure });
 }
 
 const NOT_LEADER = /not leader|mismatch leader id/;
 
-/** 'unavailable' means: look for the leader and try again. */
+/** Classifies an error. The kind 'unavailable' means that the caller should rediscover the leader and retry. */
 export function toPdError(error: unknown, what: string): PdError {
   if (error instanceof PdError) return error;
   if (!(error instanceof GrpcError)) return new PdError('failed', what, { cause: error });

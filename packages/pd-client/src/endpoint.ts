@@ -1,7 +1,7 @@
-/** Addresses of PD members as people and PD write them: `host:port`, `http://host:port`, `https://host:port`. */
+/** Parses the address of a PD member: `host:port`, `http://host:port` or `https://host:port`. */
 
 export interface Endpoint {
-  /** `host:port`, IPv6 in brackets: the identity of a member's connection. */
+  /** `host:port`, with an IPv6 host in brackets. It identifies the connection to a member. */
   readonly address: string;
   readonly host: string;
   readonly port: number;
@@ -9,7 +9,7 @@ export interface Endpoint {
 
 const PATTERN = /^(?:https?:\/\/)?(\[[0-9a-fA-F:.]+\]|[^\s/:@[\]]+):(\d{1,5})\/?$/;
 
-/** Undefined when `text` is not an address. */
+/** Returns undefined if `text` is not a valid address. */
 export function parseEndpoint(text: string): Endpoint | undefined {
   const match = PATTERN.exec(text.trim());
   const host = match?.[1];

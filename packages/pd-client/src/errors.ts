@@ -1,12 +1,12 @@
 /**
- * What goes wrong when talking to PD. `kind` says what a caller can do about it; `type` is PD's own error type when
- * PD answered with an error in the response header (`pdpb.ErrorType`).
+ * Errors of PD calls. `kind` indicates how a caller can react. `type` is PD's own error type (`pdpb.ErrorType`) if the
+ * response header contained an error.
  */
 import { type ErrorDetails, TesseraError } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 
 export type PdErrorKind =
-  /** PD answered and said no: see `type`. */
+  /** PD rejected the request. See `type`. */
   | 'refused'
   /** No leader could be reached within the deadline. */
   | 'unavailable'
@@ -16,9 +16,9 @@ export type PdErrorKind =
   | 'aborted'
   /** The endpoints belong to another cluster, or to different ones. */
   | 'cluster-mismatch'
-  /** This PD does not know the call. */
+  /** This PD does not implement the method. */
   | 'unimplemented'
-  /** PD failed the call with another gRPC status, or answered what no PD should. */
+  /** PD failed the call with another gRPC status or sent an invalid response. */
   | 'failed';
 
 const CODES: Readonly<Record<number, string>> = {
@@ -39,7 +39,7 @@ export interface PdErrorOptions {
 export class PdError extends TesseraError {
   override name = 'PdError';
   readonly kind: PdErrorKind;
-  /** `pdpb.ErrorType`; OK unless `kind` is 'refused'. */
+  /** The error type from the response header. It is OK unless `kind` is 'refused'. */
   readonly type: pdpb.ErrorType;
 
   constructor(kind: PdErrorKind, message: string, options: PdErrorOptions = {}) {

@@ -1,6 +1,6 @@
 /**
- * Follows a range of PD's metadata keys: all pairs at first, and all of them again after each change. A watch only says that something has
- * changed, so nothing is missed, whatever breaks in between.
+ * Tracks a prefix of PD's metadata keys. It reads the whole prefix initially and again after each change. The watch is
+ * only a change notification, so a broken stream cannot cause a missed update.
  */
 import { prefixEnd, utf8 } from '@tessera/base';
 import { type GrpcClient, GrpcError, Status } from '@tessera/grpc';
@@ -11,10 +11,10 @@ import { PdError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { PdEnv } from './options.ts';
 
-/** How long a PD without these keys is left alone. */
+/** The retry interval for a PD that does not implement the meta storage service. */
 const NOT_SERVED_PAUSE_MS = 60_000;
 
-/** Runs until `signal` aborts or the client closes; never rejects. Keys and values are borrowed for the call of `take`. */
+/** Runs until `signal` aborts or the client closes. Never rejects. The keys and values are valid only during `take`. */
 export async function follow(
   env: PdEnv,
   { members, caller }: { readonly members: Members; readonly caller: Caller },
@@ -36,8 +36,9 @@ export async function follow(
     } catch (error) {
       if (signal.aborted || caller.closed) return;
       const { kind, message } = toPdError(error, `following ${prefix}`);
-      // While PD is away it would say the same four times a second.
-      if (kind !== 'unimplemented' && failures === 0) env.log.info?.('PD tells of no changes now', { error: message });
+      // Log only the first failure. While PD is down, the retries would log four times a second.
+      if (kind !== 'unimplemented' && failures === 0)
+        env.log.info?.('failed to watch PD metadata; retrying', { error: message });
       members.distrust(leader);
       const pauseMs = kind === 'unimplemented' ? NOT_SERVED_PAUSE_MS : backoffMs(RETRY, failures++, env.random);
       await caller.pause(pauseMs, signal);
@@ -45,7 +46,7 @@ export async function follow(
   }
 }
 
-/** Resolves with the first change from `startRevision` on. */
+/** Resolves on the first change at or after `startRevision`. */
 function changed(
   channel: GrpcClient,
   request: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array; readonly startRevision: number },
@@ -54,10 +55,10 @@ function changed(
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const stream = channel.stream(MetaStorage.Watch, {
     message: () => resolve(),
-    end: (error) => reject(error ?? new GrpcError(Status.UNAVAILABLE, 'PD hung up')),
+    end: (error) => reject(error ?? new GrpcError(Status.UNAVAILABLE, 'PD closed the stream')),
   });
   stream.send(request);
-  const stop = (): void => reject(new GrpcError(Status.CANCELLED, 'nobody follows any more'));
+  const stop = (): void => reject(new GrpcError(Status.CANCELLED, 'the watch was cancelled'));
   signal.addEventListener('abort', stop, { once: true });
   return promise.finally(() => {
     signal.removeEventListener('abort', stop);

@@ -1,4 +1,4 @@
-/** Talking to the placement driver: leader discovery, calls with retries, timestamps, heartbeat streams. */
+/** The placement driver (PD) client: leader discovery, calls with retries, timestamps and heartbeat streams. */
 export { type BackoffPolicy, backoffMs } from './backoff.ts';
 export { type Endpoint, parseEndpoint } from './endpoint.ts';
 export { PdError, type PdErrorKind } from './errors.ts';

@@ -1,9 +1,10 @@
 /**
- * The members of PD: their addresses, a channel to each that was needed, and the present leader.
+ * Tracks the PD members: their addresses, a lazily opened channel to each, and the current leader.
  *
- * Invariants: every answer believed here carries the cluster id we connected to; at most one look for the leader
- * runs at a time, shared by all callers that need it; channels of addresses that are neither members nor given by the
- * user are closed.
+ * Invariants:
+ * - Every accepted response has the ID of the cluster that the client connected to.
+ * - At most one leader discovery runs at a time, and all callers share it.
+ * - A channel is closed when its address is neither a member nor a configured endpoint.
  */
 import { must } from '@tessera/base';
 import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
@@ -21,7 +22,7 @@ export class Members {
   #leader: Endpoint | undefined;
   #clusterId: bigint;
   #refreshing: Promise<void> | undefined;
-  /** How often the leader was looked for, and how that ended. */
+  /** The number of leader discoveries, in total and by outcome. */
   readonly searches = { try_connect: 0, success: 0, no_need: 0, failure: 0 };
   #closed = false;
 
@@ -34,7 +35,7 @@ export class Members {
     if (this.#seeds.length === 0) throw new PdError('failed', 'no PD endpoint given');
   }
 
-  /** 0 until the first member answered. */
+  /** 0 until the first member responds. */
   get clusterId(): bigint {
     return this.#clusterId;
   }
@@ -43,7 +44,7 @@ export class Members {
     return this.#closed;
   }
 
-  /** `host:port`; undefined while nobody leads as far as we know. */
+  /** The leader's `host:port`, or undefined while no leader is known. */
   get leaderAddress(): string | undefined {
     return this.#leader?.address;
   }
@@ -52,14 +53,15 @@ export class Members {
     return this.#leader === undefined ? undefined : this.#channel(this.#leader);
   }
 
-  /** The member at `address` does not lead: forgets it, if it is still taken for the leader. */
+  /** Forgets the current leader if it is the member at `address`. */
   distrust(address: string | undefined): void {
     if (this.#leader?.address === address) this.#leader = undefined;
   }
 
   /**
-   * Asks every known member who leads and believes the first that knows. Rejects with PdError: 'cluster-mismatch'
-   * when members belong to other clusters, else 'unavailable' with the last reason.
+   * Queries all known members and accepts the first response that names a leader. Rejects with a {@link PdError} of
+   * kind 'cluster-mismatch' if a member belongs to another cluster, 'refused' if access is denied, and 'unavailable'
+   * otherwise.
    */
   refresh(): Promise<void> {
     this.#refreshing ??= this.#search().finally(() => {
@@ -98,7 +100,7 @@ export class Members {
     }
   }
 
-  /** The first contact waits for everybody: endpoints of two clusters in one list are a mistake to refuse. */
+  /** The first discovery waits for all endpoints, in order to reject a list that mixes two clusters. */
   async #agreeOnCluster(answers: readonly Promise<pdpb.GetMembersResponse>[]): Promise<bigint> {
     let clusterId = 0n;
     let reason: unknown;
@@ -120,7 +122,7 @@ export class Members {
 
   #ask(endpoint: Endpoint): Promise<pdpb.GetMembersResponse> {
     const timeoutMs = this.#options.attemptTimeoutMs ?? DEFAULT_ATTEMPT_TIMEOUT_MS;
-    // No cluster id: this call is how clients learn it.
+    // The header has no cluster ID, because clients learn it from this call.
     const header = { callerId: this.#options.callerId ?? 'tessera' };
     return this.#channel(endpoint).unary(pdpb.PD.GetMembers, { header }, { timeoutMs });
   }
@@ -135,7 +137,7 @@ export class Members {
       throw new PdError('refused', error.message, { type: error.type });
     }
     if (parseEndpoint(answer.leader?.clientUrls[0] ?? '') === undefined) {
-      throw new PdError('unavailable', 'PD names no leader with a usable client URL');
+      throw new PdError('unavailable', 'PD reported no leader with a usable client URL');
     }
     return answer;
   }
@@ -168,7 +170,7 @@ export class Members {
       const { host, port } = endpoint;
       const { tls, token } = this.#options;
       const connectTimeoutMs = this.#options.attemptTimeoutMs ?? DEFAULT_ATTEMPT_TIMEOUT_MS;
-      // PdClient paces its own retries: a second backoff below it would only hide a member that came back.
+      // PdClient has its own backoff. A second one in the channel would only delay reconnecting to a recovered member.
       const pacing = { connectTimeoutMs, backoffMinMs: 1, backoffMaxMs: 100 };
       channel = new GrpcClient({ clock, network, tasks, log, host, port, ...pacing, tls, token });
       this.#channels.set(endpoint.address, channel);
@@ -183,7 +185,7 @@ function seed(text: string): Endpoint {
   throw new PdError('failed', `not a PD endpoint: "${text}" (expected host:port or http(s)://host:port)`);
 }
 
-/** One error for "nobody could say who leads", keeping what matters most of the members' reasons. */
+/** Combines the members' errors from a failed leader discovery into one, keeping the most significant. */
 function unavailable(error: unknown): PdError {
   const reasons: unknown[] = error instanceof AggregateError ? error.errors : [error];
   const mismatch = reasons.find((reason) => reason instanceof PdError && reason.kind === 'cluster-mismatch');
@@ -191,17 +193,17 @@ function unavailable(error: unknown): PdError {
   const refused = reasons.find((reason) => reason instanceof GrpcError && isClusterMismatch(reason));
   if (refused instanceof GrpcError) return new PdError('cluster-mismatch', refused.message, { cause: refused });
   const denied = reasons.find((reason) => reason instanceof GrpcError && isDenied(reason));
-  if (denied instanceof GrpcError) return new PdError('refused', 'the placement driver refuses', { cause: denied });
+  if (denied instanceof GrpcError) return new PdError('refused', 'PD denied access', { cause: denied });
   if (error instanceof PdError && error.kind === 'aborted') return error;
-  return new PdError('unavailable', 'no PD member could name a leader', { cause: reasons[0] });
+  return new PdError('unavailable', 'no PD member reported a leader', { cause: reasons[0] });
 }
 
-/** The token is wrong, or its user may not do this: trying again does not help. */
+/** Whether authentication or authorization failed. Retrying does not help. */
 export function isDenied({ status }: GrpcError): boolean {
   return status === Status.UNAUTHENTICATED || status === Status.PERMISSION_DENIED;
 }
 
-/** PD answers a request that names another cluster with FAILED_PRECONDITION and this text. */
+/** PD rejects a request with another cluster's ID with FAILED_PRECONDITION and this message. */
 export function isClusterMismatch(error: GrpcError): boolean {
   return error.status === Status.FAILED_PRECONDITION && error.message.includes('mismatch cluster id');
 }

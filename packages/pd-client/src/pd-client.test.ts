@@ -8,12 +8,12 @@ import type { PdError } from './errors.ts';
 import { PdClient } from './pd-client.ts';
 import { TestPd } from './testing/test-pd.ts';
 
-/** Lets everything that needs no time happen. */
+/** Runs all pending work without advancing the clock. */
 async function settle(): Promise<void> {
   for (let i = 0; i < 200; i++) await null;
 }
 
-/** Runs time on until `promise` settles. */
+/** Advances the clock until `promise` settles. */
 async function until<T>(env: MemoryEnv, promise: Promise<T>, limitMs = 60_000): Promise<T> {
   let done = false;
   const mark = (): void => {
@@ -43,7 +43,7 @@ test('pd client: takes the cluster id from the members and connects to the leade
   await stop(pd, client);
 });
 
-test('pd client: one endpoint that answers is enough', async () => {
+test('pd client: one reachable endpoint is enough', async () => {
   const env = createMemoryEnv();
   const pd = await TestPd.start(env);
   const client = await until(env, PdClient.connect(env, { endpoints: ['127.0.0.1:1', 'http://127.0.0.1:2379/'] }));
@@ -51,7 +51,7 @@ test('pd client: one endpoint that answers is enough', async () => {
   await stop(pd, client);
 });
 
-test('pd client: endpoints of two clusters are refused, and so is another id than the wanted one', async () => {
+test('pd client: endpoints of two clusters and an unexpected cluster ID are rejected', async () => {
   const env = createMemoryEnv();
   const one = await TestPd.start(env);
   const two = await TestPd.start(env, { firstPort: 3379, clusterId: 43n });
@@ -62,7 +62,7 @@ test('pd client: endpoints of two clusters are refused, and so is another id tha
   await stop(two);
 });
 
-test('pd client: nonsense as an endpoint says so', async () => {
+test('pd client: an invalid endpoint is reported', async () => {
   const env = createMemoryEnv();
   await assert.rejects(PdClient.connect(env, { endpoints: ['localhost'] }), /not a PD endpoint: "localhost"/);
   await assert.rejects(PdClient.connect(env, { endpoints: [] }), /no PD endpoint/);
@@ -93,7 +93,7 @@ test('pd client: a change of leader is followed within a call', async () => {
   await stop(pd, client);
 });
 
-test('pd client: a leader that does not answer is given up for the next one', async () => {
+test('pd client: fails over from an unresponsive leader to the next one', async () => {
   const env = createMemoryEnv();
   const pd = await TestPd.start(env, { members: 2 });
   const client = await PdClient.connect(env, { endpoints: pd.endpoints });
@@ -124,7 +124,7 @@ test('pd client: an error in the header is thrown with its type and not retried'
   await stop(pd, client);
 });
 
-test('pd client: unknown calls, refused clusters and deadlines have their own kinds', async () => {
+test('pd client: unimplemented methods, cluster mismatches and deadlines have their own kinds', async () => {
   const env = createMemoryEnv();
   const pd = await TestPd.start(env);
   const client = await PdClient.connect(env, { endpoints: pd.endpoints });
@@ -139,7 +139,7 @@ test('pd client: unknown calls, refused clusters and deadlines have their own ki
   await stop(pd, client);
 });
 
-test('pd client: aborting and closing end calls that wait', async () => {
+test('pd client: abort and close cancel pending calls', async () => {
   const env = createMemoryEnv();
   const pd = await TestPd.start(env);
   const client = await PdClient.connect(env, { endpoints: pd.endpoints });
@@ -197,7 +197,7 @@ test('pd client: regions are found by key, by neighbour, by id and by range', as
   await stop(pd, client);
 });
 
-test('tso: callers of one turn share a request, timestamps are consecutive and increase', async () => {
+test('tso: callers in one event-loop iteration share a request, timestamps are consecutive and increase', async () => {
   const env = createMemoryEnv();
   const pd = await TestPd.start(env);
   const client = await PdClient.connect(env, { endpoints: pd.endpoints });
@@ -226,13 +226,13 @@ test('tso: a change of leader loses no caller', async () => {
   await stop(pd, client);
 });
 
-test('tso: a PD that goes back in time or stays silent is an error, not a timestamp', async () => {
+test('tso: a timestamp regression or an unresponsive PD causes an error', async () => {
   const env = createMemoryEnv();
   const pd = await TestPd.start(env);
   const client = await PdClient.connect(env, { endpoints: pd.endpoints });
   await client.getTimestamp();
   pd.physicalMs -= 5;
-  await assert.rejects(client.getTimestamp(), /went back/);
+  await assert.rejects(client.getTimestamp(), /went backward/);
   pd.physicalMs += 10;
   assert.ok(await client.getTimestamp(), 'and the next request is served');
   pd.intercept = (path) => (path === pdpb.PD.Tso.path ? 'silent' : undefined);
@@ -268,7 +268,7 @@ test('region heartbeats: sent on one stream, instructions arrive, keep-alives do
   assert.equal(stream.send({ region: { id: 7 } }), false);
 });
 
-test('region heartbeats: the stream follows the leader and says so', async () => {
+test('region heartbeats: the stream follows the leader and reports the reconnection', async () => {
   const env = createMemoryEnv();
   const pd = await TestPd.start(env, { members: 2 });
   const client = await PdClient.connect(env, { endpoints: pd.endpoints });

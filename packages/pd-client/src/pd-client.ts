@@ -1,9 +1,9 @@
 /**
- * The client of the placement driver: what stores, the key-value client and tools ask PD.
+ * The placement driver (PD) client that stores, the key-value client and tools use. It also works with TiKV's PD.
  *
- * Every method rejects with {@link PdError} only. Ids are numbers, timestamps and cluster ids bigint. Keys have the form
- * of region borders: memcomparable for transactions and API V2, plain for raw pairs of V1. Bytes of answers are views into
- * the received chunk. Works against TiKV's PD.
+ * Methods reject only with {@link PdError}. IDs are numbers, and timestamps and cluster IDs are bigints. Keys are
+ * region keys: memcomparable for transactions and API V2, and unencoded for raw keys in API V1. Byte fields of
+ * responses are views into the receive buffer.
  */
 import { orAborted } from '@tessera/env';
 import type { Method } from '@tessera/proto';
@@ -39,7 +39,7 @@ export class PdClient {
     this.#tso = new TsoClient(env, this.#members, this.#caller, attemptTimeoutMs);
   }
 
-  /** Resolves when a leader is known; tries until the deadline. */
+  /** Connects and resolves when a leader is known. Retries until the timeout. */
   static async connect(env: PdEnv, options: PdClientOptions, call: PdCallOptions = {}): Promise<PdClient> {
     const client = new PdClient(env, options);
     const deadlineMs = env.clock.monotonicMs() + (call.timeoutMs ?? client.#caller.timeoutMs);
@@ -56,12 +56,12 @@ export class PdClient {
     return this.#members.clusterId;
   }
 
-  /** `host:port` of the leader; undefined while it is looked for. */
+  /** The leader's `host:port`, or undefined during leader discovery. */
   get leaderAddress(): string | undefined {
     return this.#members.leaderAddress;
   }
 
-  /** Calls under way reject with kind 'aborted'. Idempotent. */
+  /** Closes the client. Pending calls reject with kind 'aborted'. Idempotent. */
   close(): void {
     this.#caller.close();
     for (const stream of this.#heartbeats) stream.close();
@@ -70,7 +70,9 @@ export class PdClient {
     this.#members.close();
   }
 
-  /** Any unary call of PD, with the header filled in, the leader found and its errors thrown. */
+  /**
+   * Makes any unary PD call. Fills in the header, finds the leader, retries, and throws errors in the response header.
+   */
   call<Q, QI extends PdRequest, R extends PdResponse, RI>(
     method: Method<Q, QI, R, RI>,
     request: QI,
@@ -86,8 +88,8 @@ export class PdClient {
   }
 
   /**
-   * Rejects with type ALREADY_BOOTSTRAPPED when somebody was first - which may have been this call's own lost
-   * attempt: compare the region PD has with `region`.
+   * Bootstraps the cluster. Rejects with type ALREADY_BOOTSTRAPPED if it was already bootstrapped, possibly by an
+   * earlier attempt of this call whose response was lost. To find out, compare PD's first region with `region`.
    */
   async bootstrap(
     store: metapb.StoreInit,
@@ -97,7 +99,7 @@ export class PdClient {
     return (await this.call(pdpb.PD.Bootstrap, { store, region }, options)).replicationStatus;
   }
 
-  /** The first of `count` consecutive ids. */
+  /** Allocates `count` consecutive IDs and returns the first. */
   async allocId(count = 1, options?: PdCallOptions): Promise<number> {
     const last = (await this.call(pdpb.PD.AllocID, { count }, options)).id;
     return last - count + 1;
@@ -110,10 +112,10 @@ export class PdClient {
     return (await this.call(pdpb.PD.PutStore, { store }, options)).replicationStatus;
   }
 
-  /** Tombstones too; an id that PD has never seen rejects with type UNKNOWN. */
+  /** Returns a store, even a tombstone. Rejects with type UNKNOWN if PD has never seen the ID. */
   async getStore(storeId: number, options?: PdCallOptions): Promise<PdStore> {
     const { store, stats } = await this.call(pdpb.PD.GetStore, { storeId }, options);
-    if (store === undefined) throw new PdError('failed', `PD answered without store ${storeId}`);
+    if (store === undefined) throw new PdError('failed', `the PD response does not contain store ${storeId}`);
     return { store, stats };
   }
 
@@ -139,16 +141,16 @@ export class PdClient {
     return (await this.call(pdpb.PD.GetClusterConfig, {}, options)).cluster;
   }
 
-  /** Members and the leader, as the leader sees them. */
+  /** Returns the PD members and their leader, as the leader sees them. */
   getMembers(options?: PdCallOptions): Promise<pdpb.GetMembersResponse> {
     return this.call(pdpb.PD.GetMembers, {}, options);
   }
 
-  /** PDs older than the call count as PD_SVC_MODE. */
+  /** Returns the service mode. A PD that does not implement `GetClusterInfo` counts as PD_SVC_MODE. */
   async getServiceMode(options?: PdCallOptions): Promise<pdpb.ServiceMode> {
     try {
-      const answer = await this.call(pdpb.PD.GetClusterInfo, {}, options);
-      return answer.serviceModes[0] ?? pdpb.ServiceMode.PD_SVC_MODE;
+      const response = await this.call(pdpb.PD.GetClusterInfo, {}, options);
+      return response.serviceModes[0] ?? pdpb.ServiceMode.PD_SVC_MODE;
     } catch (error) {
       if (error instanceof PdError && error.kind === 'unimplemented') return pdpb.ServiceMode.PD_SVC_MODE;
       throw error;
@@ -157,12 +159,12 @@ export class PdClient {
 
   // Regions
 
-  /** Undefined while PD knows no region there. */
+  /** Returns the region that contains `key`, or undefined if PD knows none. */
   async getRegion(key: Uint8Array, options?: PdCallOptions): Promise<PdRegion | undefined> {
     return toRegion(await this.call(pdpb.PD.GetRegion, { regionKey: key }, options));
   }
 
-  /** The region before the one that holds `key`. */
+  /** Returns the region before the one that contains `key`. */
   async getPrevRegion(key: Uint8Array, options?: PdCallOptions): Promise<PdRegion | undefined> {
     return toRegion(await this.call(pdpb.PD.GetPrevRegion, { regionKey: key }, options));
   }
@@ -171,36 +173,39 @@ export class PdClient {
     return toRegion(await this.call(pdpb.PD.GetRegionByID, { regionId }, options));
   }
 
-  /** In key order from the region that holds `startKey`; an empty `endKey` has no end, `limit` 0 no limit. */
+  /**
+   * Returns regions in key order, starting with the one that contains `startKey`. An empty `endKey` means no upper
+   * bound, and a `limit` of 0 means no limit.
+   */
   async scanRegions(
     startKey: Uint8Array,
     endKey: Uint8Array,
     limit: number,
     options?: PdCallOptions,
   ): Promise<readonly PdRegion[]> {
-    const answer = await this.call(pdpb.PD.ScanRegions, { startKey, endKey, limit }, options);
-    if (answer.regions.length > 0) return answer.regions.flatMap((region) => toRegion(region) ?? []);
+    const response = await this.call(pdpb.PD.ScanRegions, { startKey, endKey, limit }, options);
+    if (response.regions.length > 0) return response.regions.flatMap((region) => toRegion(region) ?? []);
     // PDs before 4.0 fill only the parallel lists.
-    const { regionMetas, leaders } = answer;
+    const { regionMetas, leaders } = response;
     return regionMetas.map((region, i) => ({ region, leader: known(leaders[i]), downPeers: [], pendingPeers: [] }));
   }
 
-  /** Regions of several ranges in one call; scans them one by one on PDs that do not know it. */
+  /** Returns the regions of several ranges in one call. Falls back to one scan per range if PD lacks the method. */
   async batchScanRegions(
     ranges: readonly { readonly startKey: Uint8Array; readonly endKey: Uint8Array }[],
     limit: number,
     options?: PdCallOptions,
   ): Promise<readonly PdRegion[]> {
     try {
-      const answer = await this.call(pdpb.PD.BatchScanRegions, { ranges, limit }, options);
-      return answer.regions.flatMap((region) => toRegion(region) ?? []);
+      const response = await this.call(pdpb.PD.BatchScanRegions, { ranges, limit }, options);
+      return response.regions.flatMap((region) => toRegion(region) ?? []);
     } catch (error) {
       if (!(error instanceof PdError) || error.kind !== 'unimplemented') throw error;
     }
     const found: PdRegion[] = [];
     for (const { startKey, endKey } of ranges) {
       if (limit > 0 && found.length >= limit) break;
-      // One more than wanted: the first may be the last of the range before.
+      // Request one extra region, because the first one may repeat the last region of the previous range.
       const wanted = limit === 0 ? 0 : limit - found.length + 1;
       const regions = await this.scanRegions(startKey, endKey, wanted, options);
       found.push(...(regions[0]?.region.id === found.at(-1)?.region.id ? regions.slice(1) : regions));
@@ -221,36 +226,39 @@ export class PdClient {
     await this.call(pdpb.PD.ReportBatchSplit, { regions }, options);
   }
 
-  /** The latest operator of a region; rejects with PD's reason when there is none. */
+  /** Returns the latest operator of a region. Rejects with PD's error if there is none. */
   getOperator(regionId: number, options?: PdCallOptions): Promise<pdpb.GetOperatorResponse> {
     return this.call(pdpb.PD.GetOperator, { regionId }, options);
   }
 
-  /** Opens the heartbeat stream of a store; it reconnects until it or the client is closed. */
+  /** Opens a store's region heartbeat stream, which reconnects until it or the client is closed. */
   regionHeartbeats(events: RegionHeartbeatEvents): RegionHeartbeats {
     const stream = new RegionHeartbeats(this.#env, this.#members, this.#caller, events);
     this.#heartbeats.push(stream);
     return stream;
   }
 
-  /** What happened in the buckets of a region. Lost when PD can not be reached: the next report has the next period. */
+  /** Reports the bucket statistics of a region. If PD is unreachable, the report for this period is dropped. */
   reportBuckets(buckets: metapb.BucketsInit, regionEpoch: metapb.RegionEpochInit | undefined): void {
     this.#buckets.send(buckets, regionEpoch);
   }
 
-  /** Calls `take` with all metadata whose keys begin with `prefix`, now and after each change, until `signal` aborts or the client closes. */
+  /**
+   * Calls `take` with all metadata under `prefix`, initially and after each change, until `signal` aborts or the client
+   * closes.
+   */
   async follow(prefix: string, take: (pairs: readonly KeyValue[]) => void, signal: AbortSignal): Promise<void> {
     await follow(this.#env, { members: this.#members, caller: this.#caller }, prefix, take, signal);
   }
 
-  // Time and garbage collection
+  // Timestamps and garbage collection
 
-  /** A timestamp larger than every one handed out before, by anybody. */
+  /** Returns a timestamp that is greater than every timestamp that PD has issued to any client before. */
   getTimestamp(options?: PdCallOptions): Promise<bigint> {
     return this.getTimestamps(1, options);
   }
 
-  /** The first of `count` such timestamps in a row, 10,000 at most. */
+  /** Allocates `count` consecutive timestamps, at most 10,000, and returns the first. */
   getTimestamps(count: number, { timeoutMs, signal }: PdCallOptions = {}): Promise<bigint> {
     const granted = this.#tso.next(timeoutMs ?? this.#caller.timeoutMs, count);
     if (signal === undefined) return granted;
@@ -259,7 +267,7 @@ export class PdClient {
     });
   }
 
-  /** How often the leader was looked for, and how that ended. */
+  /** The number of leader discoveries, in total and by outcome. */
   get leaderSearches(): Readonly<Record<string, number>> {
     return this.#members.searches;
   }
@@ -272,12 +280,15 @@ export class PdClient {
     return (await this.call(pdpb.PD.GetGCSafePoint, {}, options)).safePoint;
   }
 
-  /** Only forward; the point that holds now. */
+  /** Advances the GC safe point, which never moves backward, and returns the current one. */
   async updateGcSafePoint(safePoint: bigint, options?: PdCallOptions): Promise<bigint> {
     return (await this.call(pdpb.PD.UpdateGCSafePoint, { safePoint }, options)).newSafePoint;
   }
 
-  /** `ttlSeconds` <= 0 removes the service. Answers with the service that holds the smallest point, not ours. */
+  /**
+   * Sets a service safe point, or removes it if `ttlSeconds` <= 0. Returns the service with the minimum safe point,
+   * which may be a different service.
+   */
   async updateServiceGcSafePoint(
     serviceId: Uint8Array,
     ttlSeconds: bigint,
@@ -285,35 +296,35 @@ export class PdClient {
     options?: PdCallOptions,
   ): Promise<ServiceSafePoint> {
     const request = { serviceId, ttl: ttlSeconds, safePoint };
-    const answer = await this.call(pdpb.PD.UpdateServiceGCSafePoint, request, options);
-    return { serviceId: answer.serviceId, ttlSeconds: answer.ttl, minSafePoint: answer.minSafePoint };
+    const response = await this.call(pdpb.PD.UpdateServiceGCSafePoint, request, options);
+    return { serviceId: response.serviceId, ttlSeconds: response.ttl, minSafePoint: response.minSafePoint };
   }
 
-  /** Of the whole cluster, or of one keyspace. Kind 'unimplemented' on PDs before 8.5.4. */
+  /** Returns the GC state of the cluster or of one keyspace. Rejects with kind 'unimplemented' on PD before 8.5.4. */
   async getGcState(keyspaceId?: number, options?: PdCallOptions): Promise<pdpb.GCState> {
     const keyspace = { kind: 'keyspaceId', value: keyspaceId ?? NULL_KEYSPACE_ID } as const;
     const { gcState } = await this.call(pdpb.PD.GetGCState, { keyspaceScope: { keyspace } }, options);
-    if (gcState === undefined) throw new PdError('failed', 'PD answered without a GC state');
+    if (gcState === undefined) throw new PdError('failed', 'the PD response does not contain a GC state');
     return gcState;
   }
 
-  /** Rejects with type ENTRY_NOT_FOUND when there is none of that name. */
+  /** Returns the metadata of a keyspace. Rejects with type ENTRY_NOT_FOUND if it does not exist. */
   async loadKeyspace(name: string, options?: PdCallOptions): Promise<keyspacepb.KeyspaceMeta> {
     const { keyspace } = await this.call(keyspacepb.Keyspace.LoadKeyspace, { name }, options);
-    if (keyspace === undefined) throw new PdError('failed', `PD answered without keyspace ${name}`);
+    if (keyspace === undefined) throw new PdError('failed', `the PD response does not contain keyspace ${name}`);
     return keyspace;
   }
 }
 
-/** "No keyspace", as clients write it: `NullKeyspaceID` of PD's Go client. */
+/** The ID that means "no keyspace". It is `NullKeyspaceID` in PD's Go client. */
 const NULL_KEYSPACE_ID = 0xffff_ffff;
 
-/** PD says "no leader" by leaving the peer out or empty. */
+/** PD indicates that a region has no leader by omitting the peer or leaving it empty. */
 function known(peer: metapb.Peer | undefined): metapb.Peer | undefined {
   return peer === undefined || peer.id === 0 ? undefined : peer;
 }
 
-function toRegion(answer: pdpb.GetRegionResponse | pdpb.Region): PdRegion | undefined {
-  const { region, leader, downPeers, pendingPeers } = answer;
+function toRegion(response: pdpb.GetRegionResponse | pdpb.Region): PdRegion | undefined {
+  const { region, leader, downPeers, pendingPeers } = response;
   return region === undefined ? undefined : { region, leader: known(leader), downPeers, pendingPeers };
 }

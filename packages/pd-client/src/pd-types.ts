@@ -1,11 +1,11 @@
-/** What PD answers with, beside the messages of the protocol. */
+/** Result types of the PD client that are not protocol messages. */
 import type * as metapb from '@tessera/proto/metapb';
 import type * as pdpb from '@tessera/proto/pdpb';
 
 /** A region as PD knows it. */
 export interface PdRegion {
   readonly region: metapb.Region;
-  /** Undefined while PD has not heard of one. */
+  /** Undefined while PD knows of no leader. */
   readonly leader: metapb.Peer | undefined;
   readonly downPeers: readonly pdpb.PeerStats[];
   readonly pendingPeers: readonly metapb.Peer[];

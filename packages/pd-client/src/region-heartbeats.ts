@@ -1,8 +1,10 @@
 /**
- * The stream on which a store reports its regions and PD pushes its wishes. PD's messages are no answers to single reports.
+ * The stream on which a store reports its regions and PD pushes scheduling commands. PD's messages are not responses to
+ * individual heartbeats.
  *
- * Nothing is queued: a heartbeat that finds no connection is dropped and said to be, and `connected` tells the store
- * that a (new) leader knows nothing yet and wants all regions. PD's keep-alives (region id 0) are swallowed here.
+ * Nothing is queued: without a connection, `send` drops the heartbeat and returns false. `connected` notifies the store
+ * that the leader may be new and needs a heartbeat for every region. PD's keep-alive messages (region ID 0) are
+ * filtered out.
  */
 import type { ClientReceiver, ClientStream } from '@tessera/grpc';
 import { GrpcError, Status } from '@tessera/grpc';
@@ -14,9 +16,9 @@ import type { Members } from './members.ts';
 import type { PdEnv } from './options.ts';
 
 export interface RegionHeartbeatEvents {
-  /** A stream to the leader is open: send a heartbeat of every region this store leads. */
+  /** Called when a stream to the leader opens. The store should send a heartbeat for every region that it leads. */
   connected(): void;
-  /** An instruction for one region; bytes fields are views into the received chunk. */
+  /** Called with a scheduling command for one region. Byte fields are views into the receive buffer. */
   response(response: pdpb.RegionHeartbeatResponse): void;
 }
 
@@ -26,7 +28,7 @@ export class RegionHeartbeats {
   readonly #caller: Caller;
   readonly #events: RegionHeartbeatEvents;
   #stream: ClientStream<pdpb.RegionHeartbeatRequestInit> | undefined;
-  /** Of the present stream: what an older one still says is not heard. */
+  /** The receiver of the current stream. Events from earlier streams are ignored. */
   #receiver: ClientReceiver<pdpb.RegionHeartbeatResponse> | undefined;
   #failures = 0;
   #closed = false;
@@ -36,7 +38,7 @@ export class RegionHeartbeats {
     this.#members = members;
     this.#caller = caller;
     this.#events = events;
-    // Not now: the owner has no reference to this object yet.
+    // Deferred, because the owner has no reference to this object yet.
     env.tasks.defer(() => {
       void this.#connect();
     });
@@ -46,7 +48,7 @@ export class RegionHeartbeats {
     return this.#stream !== undefined;
   }
 
-  /** False: dropped, because there is no stream or it does not keep up. */
+  /** Returns false if the heartbeat was dropped because the stream is closed or backed up. */
   send(request: pdpb.RegionHeartbeatRequestInit): boolean {
     const stream = this.#stream;
     if (stream === undefined || !stream.writable) return false;
@@ -62,7 +64,7 @@ export class RegionHeartbeats {
     stream?.cancel();
   }
 
-  /** Until there is a stream; never rejects. */
+  /** Retries until a stream is open. Never rejects. */
   async #connect(): Promise<void> {
     while (this.#stream === undefined && !this.#closed && !this.#caller.closed) {
       try {
@@ -70,7 +72,9 @@ export class RegionHeartbeats {
         if (!this.#closed && !this.#caller.closed) this.#open();
         return;
       } catch (error) {
-        this.#env.log.warn?.('no region heartbeat stream', { error: toPdError(error, 'RegionHeartbeat').message });
+        this.#env.log.warn?.('failed to open the region heartbeat stream to PD', {
+          error: toPdError(error, 'RegionHeartbeat').message,
+        });
         await this.#caller.pause(backoffMs(RETRY, this.#failures++, this.#env.random));
       }
     }
@@ -86,7 +90,7 @@ export class RegionHeartbeats {
       },
       end: (error) => {
         if (this.#receiver !== receiver) return;
-        void this.#reconnect(leader, error ?? new GrpcError(Status.UNAVAILABLE, 'PD hung up'));
+        void this.#reconnect(leader, error ?? new GrpcError(Status.UNAVAILABLE, 'PD closed the stream'));
       },
     };
     this.#receiver = receiver;
@@ -98,7 +102,7 @@ export class RegionHeartbeats {
     this.#failures = 0;
     const error = response.header?.error;
     if (error !== undefined && error.type !== pdpb.ErrorType.OK) {
-      this.#env.log.warn?.('PD refused a region heartbeat', { region: response.regionId, error: error.message });
+      this.#env.log.warn?.('PD rejected a region heartbeat', { region: response.regionId, error: error.message });
     } else if (response.regionId !== 0) {
       this.#events.response(response);
     }
@@ -108,7 +112,7 @@ export class RegionHeartbeats {
     this.#stream = undefined;
     this.#receiver = undefined;
     if (this.#closed || this.#caller.closed) return;
-    this.#env.log.warn?.('region heartbeat stream broke', { error: error.message });
+    this.#env.log.warn?.('the region heartbeat stream to PD failed; reconnecting', { error: error.message });
     this.#members.distrust(leader);
     await this.#caller.pause(backoffMs(RETRY, this.#failures++, this.#env.random));
     await this.#connect();

@@ -1,9 +1,10 @@
 /**
- * Timestamps from PD's oracle. Callers of one turn share one request; while it is under way later callers gather
- * for the next (client-go does the same: one request in flight, so that batches grow with the load).
+ * Gets timestamps from PD's timestamp oracle (TSO). Callers in one event-loop iteration share a request, and callers
+ * that arrive while it is in flight are batched into the next one. As in client-go, only one request is in flight, so
+ * batches grow with the load.
  *
- * Invariants: timestamps are handed out in the order they were asked for, and each is larger than all handed out
- * before it; a broken stream loses no caller, they go into the next request.
+ * Invariants: timestamps are issued in request order and strictly increase. If the stream breaks, its callers are
+ * retried in the next request.
  */
 import { assert } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec/timestamp';
@@ -16,15 +17,15 @@ import { PdError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { PdEnv } from './options.ts';
 
-/** client-go's batch limit; PD grants at most 2^18 a physical tick. */
+/** client-go's batch limit. PD issues at most 2^18 timestamps per physical tick. */
 const MAX_BATCH = 10_000;
-/** Callers that may wait; a program that asks for more has lost count of its transactions. */
+/** The maximum number of waiting callers. An application that exceeds it is starting transactions without bound. */
 const MAX_WAITING = 100_000;
 
 const SILENCE_MS = 1000;
 
 interface Waiter {
-  /** Timestamps in a row. */
+  /** The number of consecutive timestamps. */
   readonly count: number;
   readonly deadlineMs: number;
   readonly resolve: (timestamp: bigint) => void;
@@ -34,7 +35,7 @@ interface Waiter {
 export interface TsoStats {
   readonly requests: number;
   readonly timestamps: number;
-  /** Callers that wait now. */
+  /** The number of callers that are currently waiting. */
   readonly waiting: number;
 }
 
@@ -43,16 +44,16 @@ export class TsoClient {
   readonly #members: Members;
   readonly #caller: Caller;
   readonly #attemptTimeoutMs: number;
-  /** In order of arrival; the first `#sent` of them are in the request under way. */
+  /** Waiting callers in arrival order. The first `#sent` of them are in the in-flight request. */
   #waiters: Waiter[] = [];
   #sent = 0;
-  /** Timestamps that these ask for. */
+  /** The number of timestamps in the in-flight request. */
   #sentCount = 0;
   #sentAtMs = 0;
   #stream: ClientStream<pdpb.TsoRequestInit> | undefined;
-  /** Of the present stream: what an older one still says is not heard. */
+  /** The receiver of the current stream. Events from earlier streams are ignored. */
   #receiver: ClientReceiver<pdpb.TsoResponse> | undefined;
-  /** A flush is due at the end of this turn. */
+  /** True if a flush is scheduled for the end of this event-loop iteration. */
   #scheduled = false;
   #recovering = false;
   #watchdog: Timer | undefined;
@@ -71,14 +72,14 @@ export class TsoClient {
     return { requests: this.#requests, timestamps: this.#timestamps, waiting: this.#waiters.length };
   }
 
-  /** The first of `count` timestamps in a row. */
+  /** Allocates `count` consecutive timestamps and returns the first. */
   next(timeoutMs: number, count = 1): Promise<bigint> {
-    assert(count > 0 && count <= MAX_BATCH, 'one request holds the timestamps of a caller');
+    assert(count > 0 && count <= MAX_BATCH, 'the timestamps of one caller must fit in one request');
     return new Promise((resolve, reject) => {
       if (this.#caller.closed) {
         reject(new PdError('aborted', 'the PD client is closed'));
       } else if (this.#waiters.length >= MAX_WAITING) {
-        reject(new PdError('unavailable', `more than ${MAX_WAITING} callers wait for timestamps`));
+        reject(new PdError('unavailable', `more than ${MAX_WAITING} callers are waiting for timestamps`));
       } else {
         this.#waiters.push({ count, deadlineMs: this.#env.clock.monotonicMs() + timeoutMs, resolve, reject });
         this.#schedule();
@@ -121,7 +122,7 @@ export class TsoClient {
     stream.send({ header: this.#caller.header(), count });
   }
 
-  /** Undefined while PD has no leader: recovery is under way then. */
+  /** Opens the stream. If no leader is known, starts recovery and returns undefined. */
   #open(): ClientStream<pdpb.TsoRequestInit> | undefined {
     const channel = this.#members.leader();
     if (channel === undefined) {
@@ -130,10 +131,11 @@ export class TsoClient {
     }
     const receiver: ClientReceiver<pdpb.TsoResponse> = {
       message: (response) => {
-        if (this.#receiver === receiver) this.#answered(response);
+        if (this.#receiver === receiver) this.#onResponse(response);
       },
       end: (error) => {
-        if (this.#receiver === receiver) this.#broken(error ?? new GrpcError(Status.UNAVAILABLE, 'PD hung up'));
+        if (this.#receiver === receiver)
+          this.#broken(error ?? new GrpcError(Status.UNAVAILABLE, 'PD closed the stream'));
       },
     };
     this.#receiver = receiver;
@@ -141,7 +143,7 @@ export class TsoClient {
     return this.#stream;
   }
 
-  #answered(response: pdpb.TsoResponse): void {
+  #onResponse(response: pdpb.TsoResponse): void {
     try {
       this.#grant(this.#caller.check(response));
     } catch (error) {
@@ -151,14 +153,14 @@ export class TsoClient {
     if (this.#waiters.length > 0) this.#schedule();
   }
 
-  /** The answer names the largest logical part of the batch. */
+  /** Distributes a response to its callers. The response contains the largest timestamp of the batch. */
   #grant({ timestamp, count }: pdpb.TsoResponse): void {
     if (timestamp === undefined || count !== this.#sentCount || count === 0) {
-      throw new PdError('failed', `asked PD for ${this.#sentCount} timestamps, got ${count}`);
+      throw new PdError('failed', `requested ${this.#sentCount} timestamps from PD, but got ${count}`);
     }
     const largest = composeTimestamp(timestamp.physical, timestamp.logical);
     let next = largest - BigInt(count - 1);
-    if (next <= this.#last) throw new PdError('failed', `PD's timestamps went back: ${next} after ${this.#last}`);
+    if (next <= this.#last) throw new PdError('failed', `PD's timestamps went backward: ${next} after ${this.#last}`);
     this.#last = largest;
     this.#timestamps += count;
     const granted = this.#waiters.slice(0, this.#sent);
@@ -177,7 +179,7 @@ export class TsoClient {
     void this.#recover(toPdError(error, 'Tso'));
   }
 
-  /** Finds the leader again, then goes on with the callers that still wait. Never rejects. */
+  /** Rediscovers the leader and then retries the callers that are still waiting. Never rejects. */
   async #recover(first: PdError): Promise<void> {
     let failure: PdError | undefined = first;
     for (let retries = 0; failure !== undefined && this.#waiters.length > 0; retries++) {
@@ -200,7 +202,7 @@ export class TsoClient {
     const nowMs = this.#env.clock.monotonicMs();
     const expired = this.#waiters.filter((waiter) => waiter.deadlineMs <= nowMs);
     this.#waiters = this.#waiters.filter((waiter) => waiter.deadlineMs > nowMs);
-    this.#reject(expired, new PdError('deadline', 'Tso: no PD leader answered in time', { cause }));
+    this.#reject(expired, new PdError('deadline', 'Tso: no PD leader responded in time', { cause }));
   }
 
   #reject(waiters: readonly Waiter[], error: PdError): Waiter[] {
@@ -208,7 +210,7 @@ export class TsoClient {
     return [];
   }
 
-  /** Forgets the stream first, so that its end is not taken for a failure. */
+  /** Clears the stream before cancelling it, so that the cancellation is not treated as a failure. */
   #dropStream(): void {
     const stream = this.#stream;
     this.#stream = undefined;
@@ -218,15 +220,15 @@ export class TsoClient {
   }
 
   /**
-   * One timer for as long as requests are under way, not one per request. A leader that is silent for longer than an election may have
-   * been replaced: the others say so.
+   * Arms a single watchdog timer for all requests. A leader that does not respond for longer than an election takes may
+   * have been replaced, so the watchdog then queries the other members.
    */
   #watch(): void {
     this.#watchdog ??= this.#env.clock.setTimer(Math.min(SILENCE_MS, this.#attemptTimeoutMs), () => {
       this.#watchdog = undefined;
       if (this.#sent === 0) return;
       const waitedMs = this.#env.clock.monotonicMs() - this.#sentAtMs;
-      if (waitedMs >= this.#attemptTimeoutMs) this.#broken(new PdError('unavailable', 'Tso: PD does not answer'));
+      if (waitedMs >= this.#attemptTimeoutMs) this.#broken(new PdError('unavailable', 'Tso: PD is not responding'));
       else this.#watch();
       if (waitedMs >= SILENCE_MS && this.#sent > 0) void this.#askForLeader();
     });
@@ -236,7 +238,7 @@ export class TsoClient {
     const asked = this.#members.leaderAddress;
     await this.#members.refresh().catch(() => undefined);
     if (this.#members.leaderAddress !== asked && this.#sent > 0) {
-      this.#broken(new PdError('unavailable', 'Tso: another member leads'));
+      this.#broken(new PdError('unavailable', 'Tso: the PD leader has changed'));
     }
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Takes profiles without being asked, so that the reason of last night's slowness can be looked up in the morning: for each minute where all threads
- * spent their time, and now and then who holds their memory.
+ * Continuous profiling, so that a past slowdown can be analyzed later. It records a CPU profile of all threads every
+ * minute, and occasionally a heap profile.
  *
- *   event loop   . . . . . . . . . . . . . . . . . . . . . .    looked at up to twice a second, at all times
- *   helpers      |-- 58 s --|== 2 s ==|-- 58 s --|== 2 s ==|    recorded
- *   memory                            ^                         when it is due
+ *   event loop   . . . . . . . . . . . . . . . . . . . . . .    sampled continuously, up to twice a second
+ *   helpers      |-- 58 s --|== 2 s ==|-- 58 s --|== 2 s ==|    recorded for 2 s per minute
+ *   heap                              ^                         sampled when due
  */
 import { describeError, type Logger } from '@tessera/base';
 import type { Clock, CpuRecording, LoopSampler, Profiler, ThreadProfile, Timer } from '@tessera/env';
@@ -12,23 +12,23 @@ import { encodePprof } from './pprof.ts';
 import type { ProfileArchive, ProfileKind } from './profile-archive.ts';
 
 const MINUTE_MS = 60_000;
-const LOOKS_PER_SECOND = 2;
+const LOOP_SAMPLES_PER_SECOND = 2;
 const RECORDING_MS = 2000;
-/** As many samples of a minute as the event loop has, so that pictures of both have one scale. */
-const SAMPLES_PER_SECOND = (LOOKS_PER_SECOND * MINUTE_MS) / RECORDING_MS;
+/** Helpers get as many samples per minute as the event loop, so that their flame graphs have the same scale. */
+const SAMPLES_PER_SECOND = (LOOP_SAMPLES_PER_SECOND * MINUTE_MS) / RECORDING_MS;
 /**
- * A heap sample is a full collection of garbage, in which a thread stands still and all requests wait. So it is left out where it would take longer
- * than this, and only takes a small part of the time.
+ * A heap sample runs a full garbage collection, which pauses the thread and blocks all requests. It is skipped if the
+ * expected pause exceeds this limit. `HEAP_TIME_FACTOR` bounds its share of the total time.
  */
-const STANDSTILL_MS_MAX = 100;
+const GC_PAUSE_MS_MAX = 100;
 const HEAP_TIME_FACTOR = 10_000;
 /**
- * With it, V8 throws away the compiled code of all classes that have no object at that moment: a store under load takes up to twice the CPU for the next
- * ten to fifteen seconds. So it is seldom, and not while a process is young.
+ * A heap sample also makes V8 discard the compiled code of all classes without a live instance. A store under load then
+ * uses up to twice the CPU time for 10 to 15 seconds. Samples are therefore rare, and none is taken at startup.
  */
 const HEAP_PAUSE_MS = 30 * MINUTE_MS;
 const HEAP_FIRST_MS = 5 * MINUTE_MS;
-/** What a megabyte of heap costs where nobody has measured it yet. */
+/** The assumed pause per megabyte of heap, until the first sample has measured it. */
 const HEAP_MS_PER_MB = 0.5;
 
 export interface ContinuousProfilerParts {
@@ -47,13 +47,13 @@ export class ContinuousProfiler {
   #heapMsPerByte = HEAP_MS_PER_MB / 1e6;
   #timer: Timer;
   #closed = false;
-  /** Said once, until it works again. */
+  /** Suppresses repeated warnings until a profile is saved again. */
   #failing = false;
 
   constructor(parts: ContinuousProfilerParts) {
     const { clock, profiler } = parts;
     this.#parts = parts;
-    this.#loop = profiler.sampleLoop(LOOKS_PER_SECOND);
+    this.#loop = profiler.sampleLoop(LOOP_SAMPLES_PER_SECOND);
     this.#loopSinceMs = clock.wallMs();
     this.#heapDueMs = clock.monotonicMs() + HEAP_FIRST_MS;
     this.#timer = this.#pause();
@@ -83,7 +83,8 @@ export class ContinuousProfiler {
       await this.#sampleHeap();
       this.#failing = false;
     } catch (error) {
-      if (!this.#failing && !this.#closed) log.warn?.('profiles cannot be kept', { error: describeError(error) });
+      if (!this.#failing && !this.#closed)
+        log.warn?.('failed to save a continuous profile', { error: describeError(error) });
       this.#failing = true;
     }
   }
@@ -93,7 +94,7 @@ export class ContinuousProfiler {
     const { heapBytes } = profiler;
     const startedMs = clock.monotonicMs();
     if (this.#closed || startedMs < this.#heapDueMs) return;
-    if (heapBytes * this.#heapMsPerByte > STANDSTILL_MS_MAX) return;
+    if (heapBytes * this.#heapMsPerByte > GC_PAUSE_MS_MAX) return;
     const heap = await profiler.heap();
     const tookMs = clock.monotonicMs() - startedMs;
     this.#heapMsPerByte = tookMs / Math.max(1, heapBytes);
@@ -114,7 +115,7 @@ export class ContinuousProfiler {
     }
   }
 
-  /** What was seen since the last minute is not kept. */
+  /** Stops profiling and discards the samples of the current minute. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#timer.cancel();

@@ -1,8 +1,8 @@
 /**
- * diagnosticspb.Diagnostics: searches the log files of a server, and tells of its machine. TiDB fills its tables `cluster_log`, `cluster_load` and
- * others from it.
+ * Implements `diagnosticspb.Diagnostics`, which searches a server's log files and reports information about its
+ * machine. The service is the source of TiDB's `cluster_log`, `cluster_load` and similar tables.
  *
- * Patterns come from others, so they run in an engine whose time grows with the text alone (re2).
+ * Search patterns are untrusted, so they run in RE2, whose matching time is linear in the length of the text.
  */
 import { describeError, fromUtf8 } from '@tessera/base';
 import type { Disk, Machine, MachineItem } from '@tessera/env';
@@ -11,18 +11,18 @@ import * as pb from '@tessera/proto/diagnosticspb';
 import type { RE2JS } from 're2js';
 import { type LogLine, parseLogLine } from './log-lines.ts';
 
-/** Read at a time; others run in between. */
+/** The log is read in chunks of this size, and other tasks run between the chunks. */
 const CHUNK_BYTES = 256 * 1024;
-/** As many go into one answer in TiKV. */
+/** The number of lines per response message, as in TiKV. */
 const LINES_A_MESSAGE = 256;
-/** A longer line is cut. */
+/** Longer lines are truncated. */
 const LINE_CHARS_MAX = 16 * 1024;
 const NEWLINE = 10;
 
 export interface DiagnosticsParts {
   readonly disk: Disk;
   readonly machine: Machine | undefined;
-  /** Empty: none. */
+  /** The path of the log file, or an empty string if there is none. */
   readonly logFile: string;
   readonly slowLogFile: string;
 }
@@ -77,7 +77,7 @@ async function search(
   stream: PushedStream,
 ): Promise<void> {
   const isSlow = request.target === pb.SearchLogRequest_Target.Slow;
-  // Without a file of their own slow requests are in the log.
+  // Without a separate slow log file, slow requests are in the main log.
   const path = isSlow && slowLogFile !== '' ? slowLogFile : logFile;
   if (path === '')
     throw new GrpcError(Status.FAILED_PRECONDITION, 'this server logs to standard error: set log.file.filename');
@@ -101,7 +101,7 @@ async function filterOf(
 ): Promise<(line: LogLine) => boolean> {
   const endMs = endTime === 0 ? Number.POSITIVE_INFINITY : endTime;
   let expressions: RE2JS[];
-  // Most servers are never asked.
+  // Imported lazily, because most servers never receive a search request.
   const { RE2JS } = await import('re2js');
   try {
     expressions = patterns.map((pattern) => RE2JS.compile(pattern));
@@ -124,7 +124,7 @@ async function* linesOf(disk: Disk, path: string): AsyncGenerator<string> {
     for (let position = 0; ; ) {
       const read = await file.read(chunk, position);
       if (read === 0) break;
-      // Whole lines only, so that no character is cut, unless one fills the chunk.
+      // Decode only whole lines, so that no character is split, unless a single line fills the chunk.
       const last = chunk.lastIndexOf(NEWLINE, read - 1);
       const length = last < 0 ? read : last + 1;
       position += length;

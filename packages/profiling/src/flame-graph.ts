@@ -1,11 +1,14 @@
-/** A flame graph as one SVG without scripts: wide is dear, callers are above what they call, and a name shows in full under the pointer. */
+/**
+ * Renders a flame graph as a script-free SVG. Width is proportional to cost, callers are above their callees, and a
+ * tooltip shows the full name.
+ */
 import { formatSize } from '@tessera/base';
 import type { FrameTree } from './frame-tree.ts';
 import type { ProfileKind } from './profile-archive.ts';
 
 const WIDTH = 1200;
 const ROW = 17;
-/** Nobody sees less, and a heap has thousands of them. */
+/** Narrower frames are omitted. They would be invisible, and a heap profile has thousands of them. */
 const WIDTH_MIN = 0.3;
 const TEXT_WIDTH_MIN = 30;
 const CHARACTER_WIDTH = 6.6;
@@ -44,7 +47,7 @@ ${boxes.join('\n')}
 `;
 }
 
-/** One function has one colour, between red and yellow. */
+/** Derives a stable colour between red and yellow from a function name. */
 function colour(name: string): string {
   let hash = 0;
   for (let i = 0; i < name.length; i++) hash = (hash * 31 + name.charCodeAt(i)) % 9973;

@@ -1,8 +1,8 @@
-/** What a page draws: calls of the same function from the same place as one, with everything below them counted in. */
+/** The call tree behind a flame graph. Calls of the same function with the same stack are merged into one node. */
 
 export interface FrameTree {
   readonly name: string;
-  /** Samples or bytes, with those of the children. */
+  /** The number of samples or bytes, including those of the children. */
   value: number;
   readonly children: FrameTree[];
 }
@@ -10,7 +10,7 @@ export interface FrameTree {
 export class TreeBuilder {
   readonly root: FrameTree = { name: 'all', value: 0, children: [] };
 
-  /** `stack` from the outermost call to the innermost. */
+  /** `stack` is ordered from the outermost call to the innermost. */
   add(stack: readonly string[], value: number): void {
     let at = this.root;
     at.value += value;

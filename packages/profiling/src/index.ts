@@ -1,3 +1,3 @@
-/** Profiles of the running servers: taken all the time, kept for a while, shown as pprof, flame graph or tree. */
+/** Continuous profiling of the servers. Profiles are archived and served as pprof files, flame graphs or call trees. */
 export type { ProfilePages } from './profile-pages.ts';
 export { openProfiling, type Profiling } from './profiling.ts';

@@ -1,11 +1,11 @@
-/** Lines of our log files, in the unified format or as JSON, back into their parts. */
+/** Parses the lines of Tessera's log files, in the unified log format or as JSON. */
 import { LogLevel } from '@tessera/proto/diagnosticspb';
 
 export interface LogLine {
   /** Unix time in milliseconds. */
   readonly time: number;
   readonly level: LogLevel;
-  /** Without time and level. */
+  /** The rest of the line, without the time and the level. */
   readonly message: string;
 }
 
@@ -18,7 +18,7 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
   FATAL: LogLevel.Critical,
 };
 
-/** Undefined: the line belongs to none of them, such as the rest of a stack. */
+/** Returns undefined for a line in neither format, such as a line of a stack trace. */
 export function parseLogLine(line: string): LogLine | undefined {
   if (line.startsWith('{')) return parseJsonLine(line);
   const match = UNIFIED.exec(line);
@@ -42,7 +42,7 @@ function parseJsonLine(line: string): LogLine | undefined {
   }
 }
 
-/** Days since 1970 by the civil calendar (Howard Hinnant, "chrono-compatible low-level date algorithms"). */
+/** Converts a UTC date to Unix time (Howard Hinnant, "chrono-compatible low-level date algorithms"). */
 function unixMs([
   year = 1970,
   month = 1,

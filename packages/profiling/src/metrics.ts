@@ -1,27 +1,27 @@
 /**
- * Metrics of hot paths, as Prometheus text. Samples are sorted into plain arrays and become text only when somebody scrapes (prom-client
- * hashes label sets at every observation, about 1 us).
+ * Prometheus metrics for hot paths. Samples are counted in plain arrays and formatted only on a scrape. By comparison,
+ * prom-client hashes the label set on every observation, which takes about 1 us.
  */
 
 export type Sample = readonly [labels: string, value: number | bigint];
 
-/** A metric in Prometheus text; labels as in the text, or empty. */
+/** Formats a metric family in the Prometheus text format. Each sample's labels are preformatted or empty. */
 export function family(name: string, type: 'counter' | 'gauge', help: string, samples: readonly Sample[]): string {
   const lines = samples.map(([labels, value]) => `${name}${labels === '' ? '' : `{${labels}}`} ${value}\n`);
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join('')}`;
 }
 
-/** Upper bounds of `count` buckets: `start`, `start * factor` ... */
+/** Returns the upper bounds of `count` buckets: `start`, `start * factor`, and so on. */
 export function exponentialBuckets(start: number, factor: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => start * factor ** i);
 }
 
-/** One family: a series for each label set, all known at creation. */
+/** A histogram with one series per label set. All label sets must be known at construction. */
 export class HistogramFamily {
   readonly #name: string;
   readonly #help: string;
   readonly #bounds: readonly number[];
-  /** As in the text: `type="raw_get",priority="unknown"`, or empty. */
+  /** The preformatted labels of each series, such as `type="raw_get",priority="unknown"`, or an empty string. */
   readonly #labels: readonly string[];
   readonly #counts: Float64Array;
   readonly #sums: Float64Array;
@@ -35,7 +35,7 @@ export class HistogramFamily {
     this.#sums = new Float64Array(labels.length);
   }
 
-  /** `times` samples of `value` in the series with that index. */
+  /** Records `times` observations of `value` in the series with the index `series`. */
   observe(series: number, value: number, times = 1): void {
     const bounds = this.#bounds;
     let bucket = 0;
@@ -45,13 +45,13 @@ export class HistogramFamily {
     this.#sums[series] = (this.#sums[series] as number) + value * times;
   }
 
-  /** Samples so far. */
+  /** Returns the number of observations in a series. */
   count(series: number): number {
     const width = this.#bounds.length + 1;
     return this.#counts.subarray(series * width, (series + 1) * width).reduce((sum, n) => sum + n, 0);
   }
 
-  /** Prometheus text of the series that have samples. */
+  /** Formats the non-empty series in the Prometheus text format. */
   text(): string {
     let out = `# HELP ${this.#name} ${this.#help}\n# TYPE ${this.#name} histogram\n`;
     const width = this.#bounds.length + 1;
@@ -73,7 +73,7 @@ export class HistogramFamily {
   }
 }
 
-/** A histogram whose series come up as they are needed: for cold things only. */
+/** A histogram that creates its series on demand. Do not use it on hot paths. */
 export class GrowingHistogram {
   readonly #name: string;
   readonly #help: string;

@@ -1,4 +1,4 @@
-/** Files that others read: the same samples come out that went in, and `go tool pprof` agrees where it is installed. */
+/** Checks that samples round-trip through pprof files, and that `go tool pprof` reads them if Go is installed. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,11 @@ import type { CallNode, ThreadProfile } from '@tessera/env';
 import { encodePprof, treeOfPprof } from './pprof.ts';
 
 const call = (name: string, self: number, ...children: CallNode[]): CallNode => ({
-  ...{ name, file: `/srv/packages/store/src/${name}.ts`, line: 7, self, children },
+  name,
+  file: `/srv/packages/store/src/${name}.ts`,
+  line: 7,
+  self,
+  children,
 });
 const THREADS: readonly ThreadProfile[] = [
   { thread: 'event-loop', sampleMs: 10, root: call('(root)', 0, call('serve', 2, call('read', 30), call('write', 8))) },
@@ -17,7 +21,7 @@ const THREADS: readonly ThreadProfile[] = [
 ];
 const SPAN = { kind: 'cpu', timeMs: 1_766_000_000_000, durationMs: 1000 } as const;
 
-test('pprof files: stacks and samples come back as they were', () => {
+test('pprof files: stacks and samples round-trip', () => {
   const tree = treeOfPprof(encodePprof(THREADS, SPAN));
   assert.equal(tree.value, 50);
   const serve = tree.children.find(({ name }) => name === 'serve store/src/serve.ts');
@@ -31,7 +35,7 @@ test('pprof files: stacks and samples come back as they were', () => {
   );
 });
 
-test('pprof files: a damaged one is refused', () => {
+test('pprof files: a corrupt file is rejected', () => {
   const file = encodePprof(THREADS, SPAN);
   assert.throws(() => treeOfPprof(file.subarray(0, file.length >> 1)));
 });

@@ -1,6 +1,6 @@
 /**
- * Profiles as pprof files (`profile.proto` of github.com/google/pprof, compressed), which `go tool pprof`, Grafana Pyroscope and TiDB Dashboard
- * read: a sample is a stack of locations with two values, and a label that names its thread.
+ * Encodes profiles as gzipped pprof files (`profile.proto` in github.com/google/pprof), the format of `go tool pprof`,
+ * Grafana Pyroscope and TiDB Dashboard. Each sample has a stack of locations, its values, and a thread label.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import type { CallNode, ThreadProfile } from '@tessera/env';
@@ -8,18 +8,18 @@ import { Location, Function as PprofFunction, Profile, Sample, StringTable, Valu
 import { type FrameTree, TreeBuilder } from './frame-tree.ts';
 import type { ProfileKind } from './profile-archive.ts';
 
-/** A profile has some thousand frames; a file that unpacks to more is not ours. */
+/** The limit on the decompressed size. Our profiles have a few thousand frames and are far smaller. */
 const UNPACKED_BYTES_MAX = 64 * 1024 * 1024;
 const NANOS_PER_MS = 1e6;
 
 export interface ProfileSpan {
   readonly kind: ProfileKind;
-  /** Unix time of its begin. */
+  /** The start time in Unix milliseconds. */
   readonly timeMs: number;
   readonly durationMs: number;
 }
 
-/** The file's bytes. A few milliseconds for a profile of a minute. */
+/** Returns the contents of the file. Encoding a one-minute profile takes a few milliseconds. */
 export function encodePprof(threads: readonly ThreadProfile[], span: ProfileSpan): Uint8Array {
   const { buffer, byteOffset, length } = gzipSync(new PprofWriter(span).write(threads));
   return new Uint8Array(buffer, byteOffset, length);
@@ -31,7 +31,7 @@ class PprofWriter {
   readonly #samples: Sample[] = [];
   readonly #locations: Location[] = [];
   readonly #functions: PprofFunction[] = [];
-  /** By place and name: one function has one location, that of its first line. */
+  /** IDs by source position and name. Each function has a single location, which is its first line. */
   readonly #ids = new Map<string, number>();
 
   constructor(span: ProfileSpan) {
@@ -58,7 +58,7 @@ class PprofWriter {
     }).encode();
   }
 
-  /** `callers`: locations, innermost first, as pprof has them. */
+  /** `callers` holds location IDs, innermost first, as pprof requires. */
   #walk(node: CallNode, callers: readonly number[], thread: ThreadProfile): void {
     const stack = [this.#location(node), ...callers];
     if (node.self > 0) {
@@ -87,7 +87,7 @@ class PprofWriter {
   }
 }
 
-/** The samples (CPU) or bytes (heap) of a file that {@link encodePprof} made. Throws when it is damaged. */
+/** Decodes a file from {@link encodePprof} into a tree of samples (CPU) or bytes (heap). Throws if it is corrupt. */
 export function treeOfPprof(file: Uint8Array): FrameTree {
   const bytes = gunzipSync(file, { maxOutputLength: UNPACKED_BYTES_MAX });
   const profile = Profile.decode(bytes);
@@ -101,7 +101,7 @@ export function treeOfPprof(file: Uint8Array): FrameTree {
   return tree.root;
 }
 
-/** `commit storage/src/txn/commit.ts`: the last parts of the path tell enough. */
+/** Formats a frame with a shortened path, such as `commit storage/src/txn/commit.ts`. */
 function frameName(strings: readonly string[], name: number | bigint, file: number | bigint): string {
   const path = (strings[Number(file)] ?? '').split('/').filter((part) => part !== '');
   const short = path.slice(Math.max(path.lastIndexOf('packages'), path.lastIndexOf('node_modules'), -1) + 1).join('/');

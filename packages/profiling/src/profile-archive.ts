@@ -1,8 +1,8 @@
 /**
- * Profiles of the last days in a directory of their own, as pprof files. The oldest go when there are more bytes than allowed. Nothing here is
- * needed for anything else: a file that cannot be written or read is only a gap in the history.
+ * Stores recent profiles as pprof files in a dedicated directory. The oldest files are deleted when the size limit is
+ * exceeded. Nothing else depends on these files, so an I/O error only leaves a gap in the history.
  *
- *   1766416020000-cpu-60000-event-loop.pb.gz   unix time of the begin, kind, milliseconds, thread
+ *   1766416020000-cpu-60000-event-loop.pb.gz   start time (Unix ms), kind, duration (ms), thread
  */
 import type { Disk } from '@tessera/env';
 
@@ -11,7 +11,7 @@ export type ProfileKind = 'cpu' | 'heap';
 export interface ProfileEntry {
   readonly id: string;
   readonly kind: ProfileKind;
-  /** Unix time of its begin, in milliseconds. */
+  /** The start time in Unix milliseconds. */
   readonly time: number;
   readonly durationMs: number;
   readonly thread: string;
@@ -19,8 +19,8 @@ export interface ProfileEntry {
 
 const SUFFIX = '.pb.gz';
 const ID = /^(\d{1,15})-(cpu|heap)-(\d{1,9})-([a-z][a-z0-9-]{0,40})$/;
-/** A disk that has less room than this many times the limit keeps it for data. */
-const ROOM_FACTOR = 4;
+/** No profiles are saved while the free disk space is less than this multiple of the size limit. */
+const FREE_SPACE_FACTOR = 4;
 
 function entryOf(id: string): ProfileEntry | undefined {
   const match = ID.exec(id);
@@ -57,14 +57,14 @@ export class ProfileArchive {
     return archive;
   }
 
-  /** Newest first. */
+  /** Lists the profiles, newest first. */
   list(): readonly ProfileEntry[] {
     return this.#entries
       .map(({ id, kind, time, durationMs, thread }) => ({ id, kind, time, durationMs, thread }))
       .reverse();
   }
 
-  /** Undefined when there is none with that id. */
+  /** Returns undefined if no profile has this ID. */
   async read(id: string): Promise<Uint8Array | undefined> {
     if (!this.#entries.some((entry) => entry.id === id)) return undefined;
     return await this.#disk.readFile(this.#path(id));
@@ -72,7 +72,7 @@ export class ProfileArchive {
 
   async add(entry: Omit<ProfileEntry, 'id'>, bytes: Uint8Array): Promise<void> {
     const { freeBytes } = await this.#disk.space(this.#directory);
-    if (freeBytes < ROOM_FACTOR * this.#sizeMax) return;
+    if (freeBytes < FREE_SPACE_FACTOR * this.#sizeMax) return;
     const id = `${Math.round(entry.time)}-${entry.kind}-${Math.round(entry.durationMs)}-${entry.thread}`;
     const file = await this.#disk.open(this.#path(id), 'open-or-create');
     try {

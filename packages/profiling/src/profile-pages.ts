@@ -1,13 +1,14 @@
 /**
- * Profiles over HTTP, the same for stores and placement drivers.
+ * The HTTP endpoints for profiles, shared by stores and PD.
  *
- *   GET /profiles               what is kept, newest first
- *   GET /profiles/ID            one as pprof file; ?format=tree as JSON, ?format=svg as flame graph
- *   GET /debug/pprof/profile    where time goes from now on: ?seconds=10&frequency=99
- *   GET /debug/pprof/heap       who holds memory now
+ *   GET /profiles               lists the archived profiles, newest first
+ *   GET /profiles/ID            returns a pprof file, JSON (?format=tree) or a flame graph (?format=svg)
+ *   GET /debug/pprof/profile    records a CPU profile: ?seconds=10&frequency=99
+ *   GET /debug/pprof/heap       takes a heap profile
  *
- * TiKV draws a flame graph of time unless the request asks for protobuf by its Content-Type, and of memory when it has `jeprof=true`
- * (`src/server/status_server` of TiKV); PD always answers with the file (Go's net/http/pprof).
+ * TiKV returns a CPU profile as a flame graph unless the request's Content-Type is protobuf, and a heap profile as a
+ * flame graph if the query has `jeprof=true` (see TiKV's `src/server/status_server`). PD always returns the pprof file,
+ * like Go's net/http/pprof.
  */
 import { describeError, type Logger } from '@tessera/base';
 import { type Clock, type HttpResponse, type Profiler, sleep, type ThreadProfile } from '@tessera/env';
@@ -22,11 +23,11 @@ const FREQUENCY_MAX = 1000;
 
 export interface ProfilePagesParts {
   readonly clock: Clock;
-  /** Absent: this process takes no profiles. */
+  /** Undefined if this process has no profiler. */
   readonly profiler: Profiler | undefined;
-  /** Absent: none are kept. */
+  /** Undefined if profiles are not archived. */
   readonly archive: ProfileArchive | undefined;
-  /** What an unasked `/debug/pprof` answer is. */
+  /** Whether `/debug/pprof` defaults to flame graphs, as in TiKV, instead of pprof files. */
   readonly drawn: boolean;
   readonly secondsDefault: number;
   readonly log: Logger;
@@ -41,12 +42,12 @@ export class ProfilePages {
     this.#parts = parts;
   }
 
-  /** Recordings that are asked for end soon. */
+  /** Stops the on-demand recording that is in progress, if any. */
   close(): void {
     this.#closing.abort();
   }
 
-  /** Undefined: not one of these pages. */
+  /** Serves a request. Returns undefined if `path` is not a profiling endpoint. */
   async get(
     path: string,
     query: { get(name: string): string | null | undefined },
@@ -58,7 +59,7 @@ export class ProfilePages {
     const kind = KINDS[path];
     if (kind === undefined) return undefined;
     const { profiler, drawn, secondsDefault, clock, log } = this.#parts;
-    if (profiler === undefined) return text(404, 'this process takes no profiles');
+    if (profiler === undefined) return text(404, 'profiling is not available in this process');
     const seconds = numberOf(query.get('seconds') ?? String(secondsDefault), SECONDS_MAX);
     const frequency = numberOf(query.get('frequency') ?? FREQUENCY, FREQUENCY_MAX);
     if (seconds === undefined) return text(400, `seconds must be a number from 1 to ${SECONDS_MAX}`);
@@ -72,7 +73,7 @@ export class ProfilePages {
       const wanted = format || (drawn && isDrawn ? 'svg' : 'pprof');
       return shown(file, kind, wanted, `${kind}_profile`);
     } catch (error) {
-      log.warn?.('no profile could be taken', { error: describeError(error) });
+      log.warn?.('failed to take a profile', { error: describeError(error) });
       return text(500, describeError(error));
     }
   }
@@ -92,7 +93,7 @@ export class ProfilePages {
     const { archive } = this.#parts;
     try {
       const file = await archive?.read(id);
-      if (file === undefined) return text(404, `there is no profile ${id}`);
+      if (file === undefined) return text(404, `profile ${id} does not exist`);
       return shown(file, id.includes('-heap-') ? 'heap' : 'cpu', format || 'pprof', id);
     } catch (error) {
       return text(500, `profile ${id} cannot be read: ${describeError(error)}`);

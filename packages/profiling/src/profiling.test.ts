@@ -1,4 +1,4 @@
-/** Profiles without being asked, and on request: with a profiler that tells known things, on a clock that the test moves. */
+/** Tests continuous and on-demand profiles with a fake profiler and a manual clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@tessera/base';
@@ -15,7 +15,7 @@ function told(thread: string, self: number, sampleMs: number): ThreadProfile {
   return { thread, sampleMs, root: { name: '(root)', file: '', line: 0, self: 0, children: [leaf] } };
 }
 
-/** The loop and each recording tell a number as the count of samples. */
+/** A fake profiler. The loop sampler and each recording report an identifying number as their sample count. */
 class CountingProfiler implements Profiler {
   heapBytes = 50e6;
   taken = 0;
@@ -23,7 +23,7 @@ class CountingProfiler implements Profiler {
   heaps = 0;
   open = 0;
   asked: string[] = [];
-  /** Of the thread, while its memory is looked at. */
+  /** Simulates the pause of the thread during a heap sample. */
   standStill = (): void => {};
 
   sampleLoop(): LoopSampler {
@@ -72,7 +72,7 @@ function world(options: Partial<ProfilingOptions> = {}, disk = createMemoryEnv()
 
 const query = (text = ''): URLSearchParams => new URLSearchParams(text);
 
-test('continuous profiles: one of each minute, looked up by its id, in each form', async () => {
+test('continuous profiles: one is saved per minute and served by ID in every format', async () => {
   const { start, minutes, profiler } = world();
   const { pages, close } = await start();
   await minutes(5);
@@ -98,7 +98,7 @@ test('continuous profiles: one of each minute, looked up by its id, in each form
   assert.equal(profiler.open, 0);
 });
 
-test('continuous profiles: memory is looked at as seldom as its cost wants, and not while requests would wait long', async () => {
+test('continuous profiles: heap samples are spaced by their cost, and skipped if the pause would be long', async () => {
   const { start, minutes, profiler, env } = world();
   profiler.standStill = () => env.clock.advance(30);
   const { close } = await start();
@@ -119,7 +119,7 @@ test('continuous profiles: memory is looked at as seldom as its cost wants, and 
   await close();
 });
 
-test('continuous profiles: survive a restart, and the oldest go at the limit', async () => {
+test('continuous profiles: survive a restart, and the oldest are deleted at the size limit', async () => {
   const first = world({ sizeMax: 2000 });
   const one = await first.start();
   await first.minutes(2);
@@ -144,7 +144,7 @@ test('continuous profiles: survive a restart, and the oldest go at the limit', a
   await close();
 });
 
-test('profiles on request: as TiKV answers, one at a time', async () => {
+test('on-demand profiles: responses match TiKV, and only one recording runs at a time', async () => {
   const { start, env, settle, profiler } = world({ sizeMax: 0 });
   const { pages, close } = await start();
   const running = pages.get('/debug/pprof/profile', query('seconds=5&frequency=99'), 'application/protobuf');

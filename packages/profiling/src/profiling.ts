@@ -1,4 +1,4 @@
-/** Everything about profiles that a server needs, in one call. */
+/** Sets up continuous profiling and the profile endpoints of a server. */
 import type { Logger } from '@tessera/base';
 import type { Env } from '@tessera/env';
 import { ContinuousProfiler } from './continuous-profiler.ts';
@@ -6,13 +6,13 @@ import { ProfileArchive } from './profile-archive.ts';
 import { ProfilePages } from './profile-pages.ts';
 
 export interface ProfilingOptions {
-  /** Under the server's data directory; made when missing. */
+  /** The archive directory, inside the server's data directory. It is created if it does not exist. */
   readonly directory: string;
-  /** Of all files in it; 0: no profile is taken unless somebody asks. */
+  /** The maximum total size of the archive in bytes. 0 disables continuous profiling. */
   readonly sizeMax: number;
-  /** `/debug/pprof` answers with a picture unless the request asks for the file. */
+  /** Whether `/debug/pprof` defaults to flame graphs instead of pprof files. */
   readonly drawn: boolean;
-  /** How long `/debug/pprof/profile` records when the request does not say. */
+  /** The default duration of a `/debug/pprof/profile` recording. */
   readonly secondsDefault: number;
 }
 
@@ -21,7 +21,7 @@ export interface Profiling {
   close(): Promise<void>;
 }
 
-/** Begins at once, in an environment that has a profiler. Rejects with DiskError when the directory cannot be used. */
+/** Starts profiling if the environment has a profiler. Rejects with DiskError if the directory is unusable. */
 export async function openProfiling(env: Env, log: Logger, options: ProfilingOptions): Promise<Profiling> {
   const { clock, disk, profiler } = env;
   const { directory, sizeMax, drawn, secondsDefault } = options;

@@ -64,7 +64,7 @@ function grantCommand(): Command {
     )
     .option(
       '--lease-seconds <seconds>',
-      'how long the grant stays valid after a store last heard from PD',
+      'how long the grant stays valid after the last contact between a store and PD',
       count('--lease-seconds'),
       3600,
     )

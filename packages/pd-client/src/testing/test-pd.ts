@@ -1,6 +1,6 @@
 /**
- * A placement driver for tests: answers the calls of clients from tables that the test fills, over real gRPC on the
- * test's network. Its answers have the form of TiKV PD's; it keeps nothing and decides nothing.
+ * A fake PD for tests. It serves data that the test provides, over real gRPC on the test's network. Its responses have
+ * the same form as those of TiKV's PD, but it neither persists nor schedules anything.
  */
 import type { Env } from '@tessera/env';
 import { GrpcError, GrpcServer, type ServerCall, Status } from '@tessera/grpc';
@@ -14,7 +14,9 @@ export interface TestRegion {
   readonly leader?: metapb.PeerInit | undefined;
 }
 
-/** Runs before a call is answered: throw a GrpcError, return an error for the header, or 'silent' to never answer. */
+/**
+ * Runs before each call. It can throw a GrpcError, return an error for the header, or return 'silent' to never respond.
+ */
 export type Intercept = (path: string, member: TestPdMember) => pdpb.ErrorInit | 'silent' | undefined;
 
 export class TestPd {
@@ -26,7 +28,7 @@ export class TestPd {
   regions: TestRegion[] = [];
   leader = 0;
   intercept: Intercept = () => undefined;
-  /** Physical part of the next timestamps, unless {@link now} says otherwise. */
+  /** The physical part of the next timestamps, unless {@link now} is overridden. */
   physicalMs = 1000;
   now: () => number = () => this.physicalMs;
   logical = 0;
@@ -34,7 +36,7 @@ export class TestPd {
   txnSafePoint = 0n;
   gcSafePoint = 0n;
   bootstrapped = false;
-  /** Paths in order of arrival, answered or not. */
+  /** The method paths of all received calls, in arrival order. */
   readonly calls: string[] = [];
 
   constructor(env: Env, clusterId = 42n) {
@@ -42,7 +44,7 @@ export class TestPd {
     this.clusterId = clusterId;
   }
 
-  /** Members on ports from `firstPort`; the first leads. */
+  /** Starts members on consecutive ports from `firstPort`. The first member is the leader. */
   static async start(env: Env, { members = 1, firstPort = 2379, clusterId = 42n } = {}): Promise<TestPd> {
     const pd = new TestPd(env, clusterId);
     for (let i = 0; i < members; i++) {
@@ -67,7 +69,7 @@ export class TestPdMember {
   readonly #pd: TestPd;
   #server: GrpcServer | undefined;
   #close: (() => Promise<void>) | undefined;
-  /** Streams of stores, to push instructions on. */
+  /** The heartbeat streams of stores, on which commands are pushed. */
   readonly heartbeats: ServerCall[] = [];
   readonly received: pdpb.RegionHeartbeatRequest[] = [];
 
@@ -92,7 +94,7 @@ export class TestPdMember {
     this.#close = () => listener.close();
   }
 
-  /** As `kill -9`: connections break. */
+  /** Stops abruptly and breaks all connections, like `kill -9`. */
   async stop(): Promise<void> {
     await this.#close?.();
     this.#server?.close();
@@ -159,7 +161,7 @@ export class TestPdMember {
     this.#registerStreams(server);
   }
 
-  /** Safe points, the newer way and the older one; nothing holds them back. */
+  /** Registers the current and the legacy safe point methods. No barrier ever holds a safe point back. */
   #registerGc(server: GrpcServer): void {
     const pd = this.#pd;
     this.#unary(server, pdpb.PD.GetGCState, () => ({
@@ -237,7 +239,7 @@ export class TestPdMember {
     });
   }
 
-  /** An instruction to every connected store. */
+  /** Sends a scheduling command to every connected store. */
   push(response: Omit<pdpb.RegionHeartbeatResponseInit, 'header'>): void {
     for (const call of this.heartbeats) {
       call.send(pdpb.RegionHeartbeatResponse, { ...response, header: this.#header() });

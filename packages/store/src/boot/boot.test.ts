@@ -107,7 +107,7 @@ test(
       }
       const wrong = { ...changes, 'security.encryption.master-key.path': '/keys/two' };
       await assert.rejects(cluster.startStore(wrong), { code: 'KV:Encryption:WrongMasterKey' });
-      await assert.rejects(cluster.startStore(), { message: /name the master key file/ });
+      await assert.rejects(cluster.startStore(), { message: /configure the master key file/ });
       const rotated = {
         ...wrong,
         'security.encryption.previous-master-key.type': 'file',
