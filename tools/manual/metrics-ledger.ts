@@ -49,8 +49,8 @@ export const NOT_SERVED: Readonly<Record<string, string>> = {
     tikv_allocator_arena_count tikv_allocator_stats tikv_allocator_thread_allocation tikv_allocator_thread_stats
     tikv_server_mem_trace
   `,
-  'Settings are not exported as metrics. Use `GET /config` on a store.': `
-    tikv_config_rocksdb tikv_config_rocksdb_cf tikv_config_rocksdb_db tikv_gc_life_time tikv_gc_run_interval
+  'These settings are not exported as metrics. Use `GET /config` on a store.': `
+    tikv_config_rocksdb_cf tikv_config_rocksdb_db tikv_gc_life_time tikv_gc_run_interval
     tikv_ttl_checker_poll_interval
   `,
   "Flow control throttles writes in place of RocksDB's write stalls. See `tikv_scheduler_throttle_duration_seconds` and `tikv_scheduler_throttle_action_total`.": `
