@@ -18,5 +18,5 @@ test('clock of the cluster: a backup that lies seconds ahead is waited for, one 
   clock.advance(10);
   await waiting;
   const far = composeTimestamp(clock.wallMs() + 60_000, 0);
-  await assert.rejects(awaitClock(client, far), /60 s behind the backup: move it by "tessera ctl reset-ts"/);
+  await assert.rejects(awaitClock(client, far), /60 s behind the backup: advance it with "tessera ctl reset-ts \d+"/);
 });

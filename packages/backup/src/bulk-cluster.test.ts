@@ -8,7 +8,7 @@ import { BulkCluster, Retry } from './bulk-cluster.ts';
 test('bulk work: a store of an older release, or one that refuses the user, ends it at the first answer', async () => {
   const cluster = new BulkCluster({ world: { env: { clock: new ManualClock(0) } } } as unknown as Client);
   const answers = [
-    [new GrpcError(Status.UNIMPLEMENTED, 'unknown service'), /not saved: a store is of a release .* upgrade it first/],
+    [new GrpcError(Status.UNIMPLEMENTED, 'unknown service'), /not saved: a store runs a release .* upgrade it first/],
     [new GrpcError(Status.PERMISSION_DENIED, 'no role'), /not saved: no role/],
   ] as const;
   for (const [answer, message] of answers) {
