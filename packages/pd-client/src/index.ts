@@ -5,5 +5,11 @@ export { PdError, type PdErrorKind } from './errors.ts';
 export type { PdCallOptions, PdClientOptions, PdEnv } from './options.ts';
 export { PdClient } from './pd-client.ts';
 export type { PdRegion, PdStore, ServiceSafePoint } from './pd-types.ts';
-export { isSuperseded, RANGE_DELETION_WINDOW, type RangeDeletion, RangeDeletionJournal } from './range-deletions.ts';
+export {
+  isSuperseded,
+  RANGE_DELETION_WINDOW,
+  type RangeDeletion,
+  RangeDeletionJournal,
+  rangeDeletionId,
+} from './range-deletions.ts';
 export type { RegionHeartbeatEvents, RegionHeartbeats } from './region-heartbeats.ts';

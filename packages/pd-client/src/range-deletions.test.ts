@@ -63,3 +63,10 @@ test('range deletion journal: an unknown outcome is superseded only by later del
   assert.ok(!isSuperseded(unknown, [deletion('a', 'c', 11n), deletion('d', 'g', 12n)]));
   assert.ok(!isSuperseded(unknown, [deletion('a', 'g', 9n), deletion('a', 'g', 11n, false)]));
 });
+
+test('range deletion journal: concurrent deletions with the same timestamps are all recorded', async () => {
+  const journal = openJournal();
+  const all = [deletion('a', 'b', 8n), deletion('b', 'c', 8n), deletion('a', 'bb', 8n), deletion('ab', 'b', 8n)];
+  for (const one of all) await journal.put(one);
+  assert.equal((await journal.since(0n)).length, all.length);
+});

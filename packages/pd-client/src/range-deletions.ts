@@ -5,10 +5,13 @@
  * therefore records it here, where the record is independent of leaders, splits, merges and snapshots. Incremental
  * backups, log backups, watches and flashback read the journal.
  *
- *   /tessera/range-deletions/END_TS/TS   tesserapb.RangeDeletion; both timestamps have 20 decimal digits
+ *   /tessera/range-deletions/END_TS/TS/HASH   tesserapb.RangeDeletion
+ *
+ * Both timestamps have 20 decimal digits. Concurrent deletions can share them, so HASH identifies the key range.
  *
  * Records are ordered by `endTs`, so that listing recent records and pruning old ones are both range operations.
  */
+import { createHash } from 'node:crypto';
 import { compareBytes, prefixEnd, utf8 } from '@tessera/base';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import * as tesserapb from '@tessera/proto/tesserapb';
@@ -110,6 +113,12 @@ export function isSuperseded(deletion: RangeDeletion, others: readonly RangeDele
   return false;
 }
 
+/** Returns a string that is unique to the record, and that sorts by `endTs`. */
+export function rangeDeletionId({ startKey, endKey, ts, endTs }: RangeDeletion): string {
+  const hash = createHash('sha256').update(tesserapb.RangeDeletion.encode({ startKey, endKey })).digest('hex');
+  return `${digits(endTs)}/${digits(ts)}/${hash.slice(0, 32)}`;
+}
+
 /** `group` is sorted by start key and is not empty. */
 function merge(group: readonly RangeDeletion[], endTs: bigint): RangeDeletion {
   return group.reduce(
@@ -131,7 +140,7 @@ const minTs = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 const maxTs = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 const digits = (ts: bigint): string => ts.toString().padStart(20, '0');
 const firstKeyAt = (endTs: bigint): Uint8Array => utf8(`${PREFIX}${digits(endTs)}/`);
-const keyOf = ({ endTs, ts }: RangeDeletion): Uint8Array => utf8(`${PREFIX}${digits(endTs)}/${digits(ts)}`);
+const keyOf = (deletion: RangeDeletion): Uint8Array => utf8(PREFIX + rangeDeletionId(deletion));
 
 /** An old TiKV PD has no meta storage service, and therefore no journal. */
 function ignoreUnimplemented(error: unknown): undefined {

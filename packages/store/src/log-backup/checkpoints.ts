@@ -10,7 +10,13 @@ import { compareBytes, describeError, EMPTY_BYTES, equalBytes, type Logger, utf8
 import type { Clock, Disk, Timer } from '@tessera/env';
 import { openStorage } from '@tessera/external-storage';
 import type { GrpcClient } from '@tessera/grpc';
-import { isSuperseded, type PdClient, type RangeDeletion, RangeDeletionJournal } from '@tessera/pd-client';
+import {
+  isSuperseded,
+  type PdClient,
+  type RangeDeletion,
+  RangeDeletionJournal,
+  rangeDeletionId,
+} from '@tessera/pd-client';
 import { StreamBackupTaskInfo } from '@tessera/proto/backup';
 import { LogBackup as Rpc } from '@tessera/proto/logbackup';
 import * as meta from '@tessera/proto/meta_storagepb';
@@ -127,15 +133,15 @@ export class Checkpoints {
    */
   async #copyDeletions(task: LogTask, flushedTs: bigint): Promise<bigint> {
     const { pd, backup } = this.#options;
-    const idOf = ({ ts, endTs }: RangeDeletion): string => `${ts}/${endTs}`;
     const deletions = await new RangeDeletionJournal(pd).since(task.checkpoint);
     const copied = new Set<string>();
     const fresh: RangeDeletion[] = [];
     let checkpoint = flushedTs;
     for (const deletion of deletions) {
-      const isCopied = this.#copied.has(idOf(deletion));
+      const id = rangeDeletionId(deletion);
+      const isCopied = this.#copied.has(id);
       if (isCopied || deletion.completed || deletion.endTs <= flushedTs || isSuperseded(deletion, deletions)) {
-        copied.add(idOf(deletion));
+        copied.add(id);
         if (!isCopied) fresh.push(deletion);
       } else if (deletion.loggedTs < checkpoint) {
         // The deletion is in progress. The checkpoint waits for its outcome, or for the end of its window.
