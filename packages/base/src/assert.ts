@@ -1,13 +1,17 @@
 /**
- * Assertions: our own mistakes. They stay on in production, since one with a static text costs 1 ns. A failure stops
- * the store: if it went on with a broken invariant, it could acknowledge or replicate wrong data.
+ * Assertions detect bugs in Tessera itself. They stay enabled in production, since one with a static message costs 1
+ * ns. A failure stops the store, which could otherwise acknowledge or replicate wrong data. The exception is a failure
+ * in a request handler, which fails only that request.
  */
 
 export class AssertionError extends Error {
   override name = 'AssertionError';
 }
 
-/** Throws {@link AssertionError} with `message` when `condition` is false. Pass a static text: it is built on every call. */
+/**
+ * Throws {@link AssertionError} if `condition` is false. Pass a static `message`, because it is evaluated on every
+ * call.
+ */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);
 }

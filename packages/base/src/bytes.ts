@@ -1,8 +1,9 @@
 /**
- * Bytes: comparison, search and text forms of keys and values.
+ * Comparison, search and string forms of keys and values.
  *
- * Keys order as unsigned bytes, shorter first on a tie. `latin1` strings have the same order under `<`. Indexes in
- * memory hold these strings, because comparing two of them takes 5 ns and a loop over the bytes 14 to 22 ns.
+ * Keys are ordered as unsigned bytes, and a prefix sorts first. `latin1` strings have the same order under `<`.
+ * In-memory indexes hold these strings, because comparing two of them takes 5 ns and a loop over the bytes takes 14 to
+ * 22 ns.
  */
 
 export const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
@@ -14,7 +15,10 @@ const write: (this: Uint8Array, text: string, offset: number, length: number) =>
   Buffer.prototype as unknown as { latin1Write: (text: string, offset: number, length: number) => number }
 ).latin1Write;
 
-/** V8 keeps arrays of up to 64 bytes in its heap. To hand one to native code it gives it memory of its own first, for 300 ns: a copy takes 16. */
+/**
+ * V8 stores arrays of up to 64 bytes on its heap, and moves them off the heap before passing them to native code. That
+ * takes 300 ns, whereas copying into this buffer takes 16 ns.
+ */
 const short = new Uint8Array(new ArrayBuffer(64));
 
 /** Bytes `[start, end)` as a string with one char per byte; same order under `<` as {@link compareBytes}. */
@@ -40,7 +44,7 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** A view of the last buffer that it was asked for: the next one is mostly the same. */
+/** Caches the DataView of the most recent buffer, because consecutive calls usually pass the same one. */
 export class LastView {
   #bytes: Uint8Array | undefined;
   #view: DataView = new DataView(new ArrayBuffer(0));
@@ -52,7 +56,7 @@ export class LastView {
   }
 }
 
-/** From here on a call of native code costs less than a loop, and than V8's way with shared memory. */
+/** From this length on, a native call is cheaper than a loop or V8's copy routine for shared memory. */
 export const LONG_COPY_BYTES = 256;
 
 const { copy } = Buffer.prototype as {
@@ -60,18 +64,18 @@ const { copy } = Buffer.prototype as {
 };
 
 /**
- * `target.set(source, at)` where one of them may lie in shared memory, as memtables do. There `set` goes word by word, or byte by byte where the two
- * do not begin at the same place in a word: 16 KiB take twelve times as long.
+ * Equivalent to `target.set(source, at)`, but fast if either array is in shared memory, as memtables are. There, `set`
+ * copies word by word, or byte by byte if the alignments differ, and 16 KiB take twelve times as long.
  */
 export function copyInto(target: Uint8Array, at: number, source: Uint8Array): void {
   if (source.length < LONG_COPY_BYTES) target.set(source, at);
   else copyPart(target, at, source, 0, source.length);
 }
 
-/** Copies `source[start, end)` to `at` as C does, and without a view of the part. */
+/** Copies `source[start, end)` to `target` at offset `at` with a native copy, without creating a view. */
 export function copyPart(target: Uint8Array, at: number, source: Uint8Array, start: number, end: number): void {
-  if (at + end - start > target.length || end > source.length) throw new RangeError('a copy leaves its memory');
-  // `Buffer.copy` leaves a whole source to `set`.
+  if (at + end - start > target.length || end > source.length) throw new RangeError('copy range is out of bounds');
+  // `Buffer.copy` delegates to `set` when it copies a whole source, so the last byte is copied separately.
   const last = start === 0 && end === source.length && end > 0 ? end - 1 : end;
   copy.call(source, target, at, start, last);
   if (last < end) target[at + last] = source[last] as number;
@@ -115,7 +119,7 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
 }
 
 const encoder = new TextEncoder();
-// A byte order mark is a part of what was written.
+// Keep a byte order mark, because it is part of the data.
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 export function utf8(text: string): Uint8Array {

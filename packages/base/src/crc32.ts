@@ -1,6 +1,6 @@
 /**
- * CRC-32 as zip and TiKV's uploads have it. `@node-rs/crc32` takes a third of the time of Node's own, which is a tenth of what a store does
- * for a table that a client brings.
+ * CRC-32 as used by zip and by TiKV's SST uploads. `@node-rs/crc32` takes a third of the time of Node's implementation,
+ * which would be a tenth of a store's work for an uploaded SST file.
  */
 import { createRequire } from 'node:module';
 import { crc32 as nodeCrc32 } from 'node:zlib';
@@ -13,7 +13,7 @@ function findNative(): Crc32 {
   try {
     return (createRequire(import.meta.url)('@node-rs/crc32') as { readonly crc32: Crc32 }).crc32;
   } catch {
-    // An optional dependency, or a platform it has no binary for.
+    // The optional dependency is missing or has no binary for this platform.
     return nodeCrc32;
   }
 }

@@ -1,22 +1,25 @@
 /**
- * CRC-32C (Castagnoli, polynomial 0x1EDC6F41 reflected). Processors have an instruction for it, which `@node-rs/crc32` reaches: seven times
- * the speed for a block of a table. Short ranges, and systems that lack the package, take eight bytes a step from eight tables.
+ * CRC-32C (Castagnoli, polynomial 0x1EDC6F41 reflected). `@node-rs/crc32` uses the CPU instruction, which is seven
+ * times faster for an SST block. Short ranges, and systems without that package, use the slicing-by-8 table algorithm.
  */
 import { createRequire } from 'node:module';
 
 type Crc32c = (bytes: Uint8Array, seed?: number) => number;
 
-/** Crossing into native code costs as much as so many bytes here. */
+/** A call into native code costs as much as checksumming this many bytes in JavaScript. */
 const NATIVE_BYTES_MIN = 256;
 
-/** For longer ranges. Found when the first one comes: looking for the binary takes 10 ms, and many a program has none. */
+/**
+ * The implementation for long ranges. It is loaded on first use, because that takes 10 ms and many processes never need
+ * it.
+ */
 let longCrc32c: Crc32c | undefined;
 
 function findLongCrc32c(): Crc32c {
   try {
     return (createRequire(import.meta.url)('@node-rs/crc32') as { readonly crc32c: Crc32c }).crc32c;
   } catch {
-    // An optional dependency, or a platform it has no binary for.
+    // The optional dependency is missing or has no binary for this platform.
     return (bytes, seed = 0) => crc32cByTables(bytes, 0, bytes.length, seed);
   }
 }

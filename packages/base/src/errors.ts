@@ -1,7 +1,8 @@
 /**
- * Faults of the environment or the caller: disk full, reset, bad config, malformed request.
+ * Errors that the environment or the caller causes, such as a full disk, a reset connection, invalid configuration or a
+ * malformed request.
  *
- * Outcomes that the protocol names (NotLeader, KeyIsLocked ...) are values, never these. Codes follow TiKV's
+ * Outcomes that the protocol defines (NotLeader, KeyIsLocked and so on) are values, never errors. Codes follow TiKV's
  * form `KV:<Class>:<Name>` (`etc/error_code.toml`) or PD's `PD:<class>:Err<Name>` (`errors.toml`).
  */
 
@@ -19,13 +20,15 @@ export class TesseraError extends Error {
   }
 }
 
-/** A fault of the system says its name and the same path or address again: ENOENT: no such file or directory, open 'x'. */
+/** Returns the errno of a system error. Its message only repeats the errno and path that its wrapper already shows. */
 function errnoOf(error: unknown): string | undefined {
   const { code, syscall } = error as { code?: unknown; syscall?: unknown };
   return error instanceof Error && syscall !== undefined && typeof code === 'string' ? code : undefined;
 }
 
-/** One line for a log or a terminal: the message and those of its causes, without what a message before has said already. */
+/**
+ * Formats an error and its causes as one line for a log or terminal, omitting causes that repeat an earlier message.
+ */
 export function describeError(error: unknown): string {
   const parts: string[] = [];
   let current: unknown = error;

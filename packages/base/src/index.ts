@@ -1,4 +1,4 @@
-/** What everything stands on: no package is above this one, and nothing here knows of the others. */
+/** Basic utilities for all packages. This package depends on no other Tessera package. */
 export * from './assert.ts';
 export * from './bytes.ts';
 export * from './crc32.ts';

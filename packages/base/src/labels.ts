@@ -1,4 +1,4 @@
-/** Labels of stores that stores and the placement driver agree on. */
+/** Store labels that both stores and PD interpret. */
 
-/** Stores with the same value run in one process: they come and go together. */
+/** Stores with the same value run in one process, so they start and fail together. */
 export const PROCESS_LABEL = 'tessera-process';

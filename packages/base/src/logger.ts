@@ -1,6 +1,6 @@
 /**
- * What every room logs through. Levels that are off are absent, so that `log.debug?.(...)` costs nothing when it
- * is off, not even its arguments.
+ * The logging interface of all packages. The method of a disabled level is undefined, so `log.debug?.(...)` does not
+ * even evaluate its arguments.
  */
 export type LogFields = Readonly<Record<string, unknown>>;
 export type LogFunction = (message: string, fields?: LogFields) => void;

@@ -1,6 +1,6 @@
-/** What a mistyped key may have meant. */
+/** Suggestions for mistyped keys. */
 
-/** The key that `path` most resembles, if it resembles one at all. */
+/** Returns the key that is most similar to `path`, or undefined if none is close enough. */
 export function nearestKey(path: string, keys: Iterable<string>): string | undefined {
   const leaf = path.slice(path.lastIndexOf('.') + 1);
   let best: string | undefined;
@@ -15,7 +15,7 @@ export function nearestKey(path: string, keys: Iterable<string>): string | undef
   return best;
 }
 
-/** Insertions, deletions and replacements that turn `a` into `b`. */
+/** Returns the Levenshtein distance between `a` and `b`. */
 function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {

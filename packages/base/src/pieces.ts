@@ -1,6 +1,6 @@
 /**
- * Memory for a file that is put together in pieces. It is used again for the next file: the runtime collects its garbage whenever so much new
- * memory was asked for, which would cost more than filling the pieces.
+ * A pool of buffers for building a file in chunks. Buffers are reused for the next file, because allocating new ones
+ * would trigger garbage collections that cost more than filling them.
  */
 import { copyInto } from './bytes.ts';
 
@@ -9,25 +9,28 @@ export class PieceMemory {
   readonly #free: Uint8Array[];
   readonly #isShared: boolean;
 
-  /** `pieceBytes`: of most pieces at most; longer ones get memory of their own. With `shared`, taken from another, threads share it. */
+  /**
+   * `pieceBytes` is the size of a pooled buffer. Longer chunks are allocated separately. If `shared` is given, the pool
+   * starts with those buffers from another pool's {@link take}, and allocates shared memory.
+   */
   constructor(pieceBytes: number, shared?: readonly Uint8Array[]) {
     this.#pieceBytes = pieceBytes;
     this.#isShared = shared !== undefined;
     this.#free = [...(shared ?? [])];
   }
 
-  /** What is free goes to another. */
+  /** Removes and returns all free buffers, for transfer to another pool. */
   take(): readonly Uint8Array[] {
     return this.#free.splice(0);
   }
 
-  /** Memory to fill, which is given back by any view of it. */
+  /** Returns a buffer to fill. Release it by passing any view of it to {@link free}. */
   room(): Uint8Array {
     const size = this.#pieceBytes;
     return this.#free.pop() ?? (this.#isShared ? new Uint8Array(new SharedArrayBuffer(size)) : new Uint8Array(size));
   }
 
-  /** A copy, which holds until it is given back. */
+  /** Returns a copy that is valid until it is freed. */
   copy(bytes: Uint8Array): Uint8Array {
     if (bytes.length > this.#pieceBytes) return bytes.slice();
     const room = this.room();
@@ -35,7 +38,7 @@ export class PieceMemory {
     return room.subarray(0, bytes.length);
   }
 
-  /** Nobody looks at these copies any more. */
+  /** Returns the buffers to the pool. The caller must not use them afterwards. */
   free(pieces: readonly Uint8Array[]): void {
     for (const { buffer } of pieces)
       if (buffer.byteLength === this.#pieceBytes) this.#free.push(new Uint8Array(buffer));

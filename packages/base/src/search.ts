@@ -1,6 +1,8 @@
 /** Searching sorted lists. */
 
-/** Index of the first of the sorted `keys` that is not before `key`; their number when all are. */
+/**
+ * Returns the index of the first of the sorted `keys` that is not less than `key`, or `keys.length` if there is none.
+ */
 export function lowerBound(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;

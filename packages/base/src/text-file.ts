@@ -1,12 +1,12 @@
 /**
- * The one place that turns the bytes of a text file into text: configuration, keys, certificates, what a command reads from a
- * file or standard input. Text is UTF-8. What editors and shells add without being asked (a byte-order mark, other line ends)
- * is taken away; another encoding is refused by its name, because a guess could change a value silently.
+ * Decodes all text files: configuration, keys, certificates, and command input from a file or standard input. Text must
+ * be UTF-8. Byte-order marks and alternative line endings, which editors and shells add, are tolerated. Any other
+ * encoding is rejected by name, because guessing could silently change a value.
  */
 import { fromUtf8 } from './bytes.ts';
 import { TesseraError } from './errors.ts';
 
-/** The file is no text that we read. The message begins with the file, and the line where there is one. */
+/** The file is not valid text in the expected format. The message starts with the file name and, if known, the line. */
 export class TextFileError extends TesseraError {
   override name = 'TextFileError';
 
@@ -15,7 +15,7 @@ export class TextFileError extends TesseraError {
   }
 }
 
-/** How much of a file is looked at to tell UTF-16 without a byte-order mark. */
+/** The number of bytes that are inspected to detect UTF-16 without a byte-order mark. */
 const SAMPLE_BYTES = 4096;
 
 /** The text of a file whose content is `bytes`; `file` is its name for messages. Throws {@link TextFileError}. */
@@ -30,11 +30,11 @@ export function decodeTextFile(bytes: Uint8Array, file: string): string {
   checkUtf8(marked ? bytes.subarray(3) : bytes, text, file);
   const nul = text.indexOf('\0');
   if (nul !== -1) throw new TextFileError(`${file}:${lineAt(text, nul)}: there is a NUL byte: this is no text file`);
-  // Line ends of old Macs, which nothing else reads.
+  // Convert the CR line endings of classic Mac OS, which the parsers do not accept.
   return text.includes('\n') ? text : text.replaceAll('\r', '\n');
 }
 
-/** The JSON that a person sent or saved: a byte order mark before it is no part of it. Throws SyntaxError. */
+/** Parses JSON that a user sent or saved, ignoring a leading byte order mark. Throws SyntaxError. */
 export function parseJsonDocument(bytes: Uint8Array): unknown {
   return JSON.parse(fromUtf8(bytes).replace(/^\ufeff/, ''));
 }
@@ -44,7 +44,7 @@ function wideEncoding(bytes: Uint8Array): string | undefined {
   if (a === 0xff && b === 0xfe) return c === 0 && d === 0 ? 'UTF-32' : 'UTF-16';
   if (a === 0xfe && b === 0xff) return 'UTF-16';
   if (a === 0 && b === 0 && c === 0xfe && d === 0xff) return 'UTF-32';
-  // Without a mark: of ASCII in UTF-16 every second byte is zero, and no other.
+  // Without a byte-order mark, ASCII text in UTF-16 has zeros at either the even or the odd offsets only.
   const zeros = [0, 0];
   const length = Math.min(bytes.length, SAMPLE_BYTES) & ~1;
   for (let i = 0; i < length; i++) if (bytes[i] === 0) zeros[i & 1] = (zeros[i & 1] as number) + 1;
@@ -55,7 +55,7 @@ function wideEncoding(bytes: Uint8Array): string | undefined {
 
 function checkUtf8(bytes: Uint8Array, text: string, file: string): void {
   const again = new TextEncoder().encode(text);
-  // A malformed sequence has become U+FFFD, which is other bytes.
+  // A malformed sequence was decoded as U+FFFD, so it re-encodes to different bytes.
   let at = 0;
   while (at < bytes.length && bytes[at] === again[at]) at++;
   if (at === bytes.length) return;
@@ -74,8 +74,8 @@ function lineAt(text: string, position: number): number {
 const PEM_BLOCK = /^-----BEGIN ([A-Z0-9 ]+)-----$/gm;
 
 /**
- * The bytes of a PEM file as OpenSSL reads them: without what editors put around its lines. `kind` is what a block in it must be, such as
- * `CERTIFICATE`. Throws {@link TextFileError}.
+ * Normalizes a PEM file for OpenSSL by trimming the whitespace around its lines. The file must contain a block of the
+ * given `kind`. Throws {@link TextFileError}.
  */
 export function decodePemFile(bytes: Uint8Array, file: string, kind: 'CERTIFICATE' | 'PRIVATE KEY'): Uint8Array {
   // A DER sequence of more than 255 bytes: what .der, .cer, .p12 and .pfx files begin with.

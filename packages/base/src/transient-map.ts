@@ -1,15 +1,16 @@
 /**
- * A map of things that come and go: requests under way, keys that are in use.
+ * A map for short-lived entries, such as requests in flight or keys in use.
  *
- * V8 keeps a `Map` in a table. When deleted entries have used it up, the map moves to a new table, and the old one points to it, for iterators
- * that are under way. Once a table has been promoted to the old generation, this chain keeps all later tables alive, with everything that was in
- * the map at each move, until the whole heap is marked, which is minutes later. In a busy store that was half of all requests: collections of the
- * young generation copied them twice and took 50 to 100 ms instead of 5.
+ * V8 backs a `Map` with a hash table. When deleted entries have filled it, the map moves to a new table, and the old
+ * table keeps a pointer to the new one for active iterators. Once a table is promoted to the old generation, this chain
+ * keeps all later tables and their entries alive until the next full GC, minutes later. In a busy store this retained
+ * half of all requests. Minor collections copied them twice and took 50 to 100 ms instead of 5.
  *
- * So this one begins a new `Map` before a table is used up many times, and lets the one before run empty. Nothing points from one to the next.
+ * This class therefore starts a new `Map` before the current one has been rehashed many times, and lets the previous
+ * one drain. No pointer connects the two.
  */
 
-/** Entries that a `Map` takes before the next one begins. */
+/** The minimum number of insertions into a `Map` before the next one is started. */
 const FILL_MIN = 256;
 
 // HOT
@@ -17,7 +18,7 @@ export class TransientMap<K, V extends object> {
   #newer = new Map<K, V>();
   /** No key is in both. */
   #older = new Map<K, V>();
-  /** Entries that `#newer` still takes. */
+  /** The number of insertions that remain for `#newer`. */
   #room = FILL_MIN;
 
   get size(): number {
@@ -37,7 +38,7 @@ export class TransientMap<K, V extends object> {
     }
   }
 
-  /** Also while it is iterated. */
+  /** Safe to call during iteration. */
   delete(key: K): boolean {
     return this.#newer.delete(key) || (this.#older.size > 0 && this.#older.delete(key));
   }
@@ -49,14 +50,14 @@ export class TransientMap<K, V extends object> {
   }
 
   #beginNext(): void {
-    // What has stayed for long moves on; that is paid for by at least as many entries that were added.
+    // Long-lived entries move to the new map. The cost is amortized over at least as many insertions.
     const staying = this.#older;
     this.#older = this.#newer;
     this.#newer = new Map(staying);
     this.#room = Math.max(FILL_MIN, this.size);
   }
 
-  /** In no order. Nothing may be added meanwhile. */
+  /** Iterates in no particular order. Do not add entries during iteration. */
   *[Symbol.iterator](): IterableIterator<[K, V]> {
     yield* this.#older;
     yield* this.#newer;

@@ -28,7 +28,7 @@ const BINARY_UNITS: readonly (readonly [number, string])[] = [
   [1024, 'KiB'],
 ];
 
-/** For people: large sizes are rounded. */
+/** Formats a size for display. Large sizes are rounded. */
 export function formatSize(bytes: number): string {
   for (const [unit, name] of BINARY_UNITS) {
     if (bytes >= unit) return `${bytes % unit === 0 ? bytes / unit : (bytes / unit).toFixed(2)}${name}`;
@@ -36,7 +36,9 @@ export function formatSize(bytes: number): string {
   return `${bytes}B`;
 }
 
-/** As TiKV writes a size: in the largest unit of which it is a whole number, so that reading it gives the same bytes. */
+/**
+ * Formats a size as TiKV does, in the largest unit that divides it exactly, so that it parses back to the same value.
+ */
 export function formatExactSize(bytes: number): string {
   if (bytes === 0) return '0KiB';
   for (const [unit, name] of BINARY_UNITS) if (bytes % unit === 0) return `${bytes / unit}${name}`;

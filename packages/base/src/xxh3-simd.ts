@@ -1,14 +1,14 @@
 /**
- * The long way of XXH3 on the processor's vectors, twenty times as fast as in integers of JavaScript: a block of 16 KiB takes a microsecond. V8
- * compiles vectors only from WebAssembly, so this file writes a small module, instruction by instruction, when the first long input comes.
- * Its memory:
- *   +--------+---------------------+-------------------+-------------------+--------------------+
- *   | secret | eight 64-bit sums   | the input, copied | a room for input  | a long one         |
- *   | 0..192 | 192..256            | from 256 on       | from 64 KiB on    | from 128 KiB on    |
- *   +--------+---------------------+-------------------+-------------------+--------------------+
+ * XXH3 for long inputs with SIMD instructions. It is twenty times faster than JavaScript integers: a block of 16 KiB
+ * takes a microsecond. V8 offers SIMD only through WebAssembly, so this file assembles a small module when the first
+ * long input is hashed. The module's memory layout is:
+ *    +--------+---------------------+-------------------+-------------------+--------------------+
+ *    | secret | eight accumulators  | copied input      | input buffer      | large input buffer |
+ *    | 0..192 | 192..256            | from 256          | from 64 KiB       | from 128 KiB       |
+ *    +--------+---------------------+-------------------+-------------------+--------------------+
  */
 
-/** What is used of the global, which Node's types leave out. */
+/** The part of the global that this file uses. Node's types omit it. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
   readonly Instance: new (module: object) => { readonly exports: object };
@@ -16,15 +16,15 @@ declare const WebAssembly: {
 
 interface Exports {
   readonly memory: { readonly buffer: ArrayBuffer };
-  /** Adds the stripes of `[from, to)` to the sums, with the secret from its start on. */
+  /** Accumulates the stripes of `[from, to)`, starting at the beginning of the secret. */
   stripes(from: number, to: number): void;
-  /** Adds the last stripe, which begins at `from`, and mixes the sums. */
+  /** Accumulates the last stripe, which starts at `from`, and merges the accumulators into the hash. */
   finish(from: number, length: number): bigint;
-  /** The lower half of the same: without a bigint. */
+  /** Like `finish`, but returns only the low 32 bits, which avoids a bigint. */
   finishLow(from: number, length: number): number;
 }
 
-/** Instructions, as bytes: operands come before what uses them. */
+/** Encoded WebAssembly instructions. Operands precede the instruction that uses them. */
 type Code = readonly number[];
 
 const I32 = 0x7f;
@@ -33,10 +33,10 @@ const V128 = 0x7b;
 const SUMS = 192;
 const INPUT = 256;
 const PAGE_BYTES = 64 * 1024;
-/** Of the long room. */
+/** The size of the large input buffer. */
 const LONG_PAGES = 16;
 const MEMORY_PAGES = 2 + LONG_PAGES;
-/** Of the input at a time: whole rounds of the secret. */
+/** The amount of input that is copied at a time. It is a whole number of rounds of the secret. */
 const CHUNK_BYTES = 63 * 1024;
 const STRIPE_BYTES = 64;
 const ROUND_SECRET_BYTES = 128;
@@ -61,9 +61,9 @@ const get = (local: number): Code => [0x20, local];
 const set = (local: number, value: Code): Code => [...value, 0x21, local];
 const i32 = (value: number): Code => [0x41, ...signed(BigInt(value))];
 const i64 = (value: bigint): Code => [0x42, ...signed(BigInt.asIntN(64, value))];
-/** A plain instruction. */
+/** A scalar instruction. */
 const op = (code: number, ...operands: readonly Code[]): Code => [...operands.flat(), code];
-/** One on vectors. */
+/** A SIMD instruction. */
 const simd = (code: number, ...operands: readonly Code[]): Code => [...operands.flat(), 0xfd, ...unsigned(code)];
 
 const addI32 = (a: Code, b: Code): Code => op(0x6a, a, b);
@@ -78,13 +78,13 @@ const load = (at: Code, offset: number): Code => [...simd(0x00, at), 0, ...unsig
 const store = (offset: number, value: Code): Code => [...simd(0x0b, i32(0), value), 0, ...unsigned(offset)];
 const xorVector = (a: Code, b: Code): Code => simd(0x51, a, b);
 const addVector = (a: Code, b: Code): Code => simd(0xce, a, b);
-/** Words of 32 bits out of two vectors. */
+/** Selects 32-bit words from two vectors. */
 const pick = (a: Code, b: Code, words: readonly number[]): Code => [
   ...simd(0x0d, a, b),
   ...words.flatMap((word) => [0, 1, 2, 3].map((byte) => word * 4 + byte)),
 ];
 
-/** Locals of `stripes` and `finish`: two parameters, the place in the secret, vectors. */
+/** The locals of `stripes` and `finish`: two parameters, the offset in the secret, and vectors. */
 const FROM = 0;
 const TO = 1;
 const KEY = 2;
@@ -92,7 +92,10 @@ const SUM = 3;
 const [DATA, KEYED, LOWS, HIGHS] = [7, 9, 11, 12] as const;
 const VECTOR_LOCALS = 10;
 
-/** Each sum takes its neighbour's data and the product of both halves of its own, keyed; two vectors of sums at a time. */
+/**
+ * Each accumulator adds its neighbour's data and the product of the two halves of its own keyed data. Two vectors of
+ * accumulators are processed at a time.
+ */
 function stripe(from: Code, key: Code): Code {
   return [0, 2].flatMap((pair) => [
     ...[0, 1].flatMap((i) => [
@@ -126,7 +129,7 @@ function stripesBody(): Code {
     ...stripe(get(FROM), get(KEY)),
     ...set(FROM, addI32(get(FROM), i32(64))),
     ...set(KEY, addI32(get(KEY), i32(8))),
-    // At the end of the secret: from its start again.
+    // At the end of the secret, scramble the accumulators and restart from its beginning.
     ...[...op(0x46, get(KEY), i32(ROUND_SECRET_BYTES)), 0x04, 0x40],
     ...[...scramble(), ...set(KEY, i32(0)), 0x0b],
   ];
@@ -134,7 +137,7 @@ function stripesBody(): Code {
   return [...loadSums, ...loop, ...storeSums];
 }
 
-/** `a` and `b` of 64 bits to the 128 bits of their product, folded; parameters 0 and 1. */
+/** Multiplies the 64-bit parameters 0 and 1 and XORs the two halves of the 128-bit product. */
 function foldedBody(): Code {
   const [aLow, aHigh] = [lowHalf(get(0)), shiftRight(get(0), 32n)];
   const [bLow, bHigh] = [lowHalf(get(1)), shiftRight(get(1), 32n)];
@@ -150,7 +153,7 @@ function foldedBody(): Code {
   ];
 }
 
-/** The eight sums to the hash. */
+/** Merges the eight accumulators into the hash. */
 function finishBody(): Code {
   const hash = SUM + VECTOR_LOCALS;
   const merge = [0, 16, 32, 48].flatMap((at) => {
@@ -178,13 +181,13 @@ const exported = (name: string, kind: number, index: number): Code => [
   ...[name.length, ...Array.from(name, (letter) => letter.charCodeAt(0))],
   ...[kind, index],
 ];
-/** `locals`: how many of which type, beside the parameters. */
+/** Encodes a function body. `locals` lists pairs of count and type, excluding the parameters. */
 const body = (locals: readonly Code[], code: Code): Code => {
   const whole = [locals.length, ...locals.flat(), ...code, 0x0b];
   return [...unsigned(whole.length), ...whole];
 };
 
-/** Functions by number. */
+/** Function indexes. */
 const FINISH = 1;
 const FOLDED = 2;
 
@@ -217,11 +220,11 @@ export class Xxh3Vectors {
   readonly #buffer: ArrayBuffer;
   readonly #memory: Uint8Array;
   readonly #sums: Uint8Array;
-  /** What lies in these is hashed without a copy. */
+  /** Data in these buffers is hashed without a copy. */
   readonly room: Uint8Array;
   readonly longRoom: Uint8Array;
 
-  /** Throws where the process may not have the memory: an address space with a limit. */
+  /** Throws if the memory cannot be allocated, as may happen when the address space is limited. */
   constructor(secret: Uint8Array, sums: BigUint64Array) {
     this.#exports = new WebAssembly.Instance(new WebAssembly.Module(moduleBytes())).exports as Exports;
     this.#buffer = this.#exports.memory.buffer;
@@ -232,17 +235,17 @@ export class Xxh3Vectors {
     this.longRoom = this.#memory.subarray(2 * PAGE_BYTES);
   }
 
-  /** Of `bytes[start, end)`. */
+  /** Returns the hash of `bytes[start, end)`. */
   hash(bytes: Uint8Array, start: number, end: number): bigint {
     return BigInt.asUintN(64, this.#exports.finish(this.#upToLast(bytes, start, end), end - start));
   }
 
-  /** HOT. The lower 32 bits of it, signed. */
+  /** HOT. Returns the low 32 bits of the hash as a signed integer. */
   low(bytes: Uint8Array, start: number, end: number): number {
     return this.#exports.finishLow(this.#upToLast(bytes, start, end), end - start);
   }
 
-  /** Sums up all but the last stripe; where that begins. */
+  /** Accumulates all stripes except the last, and returns the offset of the last stripe in the module's memory. */
   #upToLast(bytes: Uint8Array, start: number, end: number): number {
     const memory = this.#memory;
     const stripesEnd = end - 1 - ((end - start - 1) % STRIPE_BYTES);

@@ -1,7 +1,7 @@
 /**
- * XXH3, 64 bits, without a seed: what RocksDB checks its blocks with since version 7 (github.com/Cyan4973/xxHash, doc/xxhash_spec.md).
- * Long inputs, which is what blocks are, go through the processor's vectors (`xxh3-simd.ts`), or through 32-bit integers where a process may
- * not have those; the few steps of short ones are written in bigints.
+ * Unseeded 64-bit XXH3, which RocksDB has used for block checksums since version 7 (github.com/Cyan4973/xxHash,
+ * doc/xxhash_spec.md). Long inputs, such as blocks, use SIMD (`xxh3-simd.ts`), or 32-bit integers if that is
+ * unavailable. Short inputs need few steps and use bigints.
  */
 import { fromHex } from './bytes.ts';
 import { Xxh3Vectors } from './xxh3-simd.ts';
@@ -36,7 +36,7 @@ const MIDDLE_TAIL_KEY = 119;
 const u64 = (value: bigint): bigint => BigInt.asUintN(64, value);
 const secret64 = (at: number): bigint => SECRET_VIEW.getBigUint64(at, true);
 
-/** Up to here the ways of short inputs. */
+/** Inputs up to this length use the algorithms for short inputs. */
 const SHORT_BYTES_MAX = 240;
 
 /** HOT. The lower 32 bits of {@link xxh3}. */
@@ -64,7 +64,10 @@ export function xxh3(bytes: Uint8Array, start = 0, end = bytes.length): bigint {
 
 let vectors: Xxh3Vectors | 'unavailable' | undefined;
 
-/** 64 KiB that all of this thread share. What lies there is hashed sooner: vectors reach no other memory without a copy. */
+/**
+ * Returns a 64 KiB buffer that the whole thread shares. Data in it is hashed faster, because it need not be copied into
+ * WebAssembly memory.
+ */
 export function xxh3Room(): Uint8Array {
   vectors ??= findVectors();
   return vectors === 'unavailable' ? new Uint8Array(64 * 1024) : vectors.room;
@@ -72,7 +75,7 @@ export function xxh3Room(): Uint8Array {
 
 let isLongRoomLent = false;
 
-/** A megabyte of such memory, for one at a time; undefined: somebody has it, or there is none. */
+/** Borrows a 1 MiB buffer of the same kind exclusively. Returns undefined if it is in use or unavailable. */
 export function borrowLongXxh3Room(): Uint8Array | undefined {
   vectors ??= findVectors();
   if (isLongRoomLent || vectors === 'unavailable') return undefined;
@@ -80,7 +83,7 @@ export function borrowLongXxh3Room(): Uint8Array | undefined {
   return vectors.longRoom;
 }
 
-/** Who borrowed it does not use it any more. */
+/** Releases the buffer from {@link borrowLongXxh3Room}. */
 export function returnLongXxh3Room(): void {
   isLongRoomLent = false;
 }
@@ -120,7 +123,7 @@ function upTo16(view: DataView): bigint {
   return avalanche(u64(BigInt(length) + byteSwap(low) + high + foldedProduct(low, high)));
 }
 
-/** Pairs of 16 bytes from both ends, outermost last in the secret first. */
+/** Mixes pairs of 16-byte blocks from both ends. The outermost pair uses the start of the secret. */
 function upTo128(view: DataView): bigint {
   const length = view.byteLength;
   let sum = BigInt(length) * PRIME64_1;
@@ -139,7 +142,7 @@ function upTo240(view: DataView): bigint {
   return avalanche(u64(sum + mix16(view, length - 16, MIDDLE_TAIL_KEY)));
 }
 
-/** @internal For inputs of more than 240 bytes, with eight sums of 64 bits, each as its low and its high word. */
+/** @internal Hashes inputs of more than 240 bytes. Each of the eight 64-bit accumulators is a pair of 32-bit words. */
 export function xxh3ByIntegers(bytes: Uint8Array): bigint {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const { length } = bytes;
@@ -164,7 +167,7 @@ export function xxh3ByIntegers(bytes: Uint8Array): bigint {
   return avalanche(u64(hash));
 }
 
-/** HOT: every lane takes its neighbour's data and the product of both halves of its own, keyed. */
+/** HOT: each lane adds its neighbour's data and the product of the two halves of its own keyed data. */
 function accumulate(sums: Int32Array, view: DataView, at: number, key: number): void {
   for (let lane = 0; lane < 8; lane++) {
     const low = view.getInt32(at + lane * 8, true);
@@ -236,7 +239,7 @@ function avalanche(value: bigint): bigint {
   return mixed ^ (mixed >> 32n);
 }
 
-/** The end of XXH64, which the shortest inputs share. */
+/** The final mix of XXH64, which XXH3 uses for the shortest inputs. */
 function avalanche64(value: bigint): bigint {
   let hash = u64((value ^ (value >> 33n)) * PRIME64_2);
   hash = u64((hash ^ (hash >> 29n)) * PRIME64_3);

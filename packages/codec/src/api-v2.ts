@@ -8,7 +8,7 @@ import { CodecError } from './codec-error.ts';
 export type KeyMode = 'raw' | 'txn' | 'tidb' | 'unknown';
 
 const MODES: Readonly<Record<number, KeyMode>> = { 114: 'raw', 120: 'txn', 109: 'tidb', 116: 'tidb' };
-/** What raw keys begin with. */
+/** The first byte of a raw key. */
 export const RAW_KEY_BYTE = 0x72;
 const KEYSPACE_PREFIX_BYTES = 4;
 export const KEYSPACE_ID_MAX = 0xffffff;
@@ -18,14 +18,16 @@ export function keyModeOf(key: Uint8Array): KeyMode {
   return MODES[key[0] ?? -1] ?? 'unknown';
 }
 
-/** The mode both ends of a range lie in: equal first bytes, or an end that is exactly the next first byte. */
+/**
+ * Returns the mode of a range. Both ends must have the same first byte, or `end` must be exactly the next first byte.
+ */
 export function rangeModeOf(start: Uint8Array, end: Uint8Array): KeyMode {
   const first = start[0];
   if (first === undefined || end.length === 0) return 'unknown';
   return end[0] === first || (end.length === 1 && end[0] === first + 1) ? keyModeOf(start) : 'unknown';
 }
 
-/** Of a table of TiDB: `t` and the id, with its sign turned round so that ids are in order. */
+/** Returns the key prefix of a TiDB table: `t` and the id, with the sign bit flipped so that ids sort in order. */
 export function tablePrefix(tableId: number): Uint8Array {
   const key = new Uint8Array(9);
   key[0] = 0x74;
@@ -44,7 +46,9 @@ export interface KeyspaceKey {
   readonly userKey: Uint8Array;
 }
 
-/** Splits a V2 key that was sent plain. Throws {@link CodecError} when it is too short or of no V2 mode. */
+/**
+ * Splits a V2 key that is not memcomparable-encoded. Throws {@link CodecError} if it is too short or has no V2 mode.
+ */
 export function parseKeyspaceKey(key: Uint8Array): KeyspaceKey {
   const mode = keyModeOf(key);
   if (key.length < KEYSPACE_PREFIX_BYTES || (mode !== 'raw' && mode !== 'txn')) {

@@ -1,22 +1,25 @@
-/** What PD lets the stores of a range do while it is away: kept by PD under `tessera/balance/NAME`, one JSON object each. */
+/**
+ * A grant lets the stores of a key range rebalance while PD is unavailable. PD stores each grant as a JSON object under
+ * `tessera/balance/NAME`.
+ */
 import { fromHex, fromUtf8 } from '@tessera/base';
 
 export const BALANCE_GRANTS = 'tessera/balance/';
 
 export interface BalanceGrant {
-  /** As regions have them; empty: no border. */
+  /** The key range, encoded like region boundaries. An empty key is unbounded. */
   readonly startKey: Uint8Array;
   readonly endKey: Uint8Array;
-  /** Of each store. */
+  /** The limit for each store. */
   readonly movesPerMinute: number;
-  /** From when PD was heard last. */
+  /** How long the grant remains valid after the last contact with PD. */
   readonly leaseMs: number;
 }
 
 const MOVES_MAX = 600;
 const LEASE_SECONDS_MAX = 7 * 86_400;
 
-/** Throws what is wrong with it, as a text for people. */
+/** Throws an Error with a user-facing message if the grant is invalid. */
 export function parseBalanceGrant(json: Uint8Array): BalanceGrant {
   const given = Object(JSON.parse(fromUtf8(json))) as Record<string, unknown>;
   return {

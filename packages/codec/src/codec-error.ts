@@ -1,4 +1,4 @@
-/** The one error of this package: bytes that come from a socket or a file are not what their place says. */
+/** The only error of this package: bytes from a socket or a file are not valid in the expected encoding. */
 import { TesseraError } from '@tessera/base';
 
 /** `code` is `KV:Codec:<Name>`, as in TiKV's `etc/error_code.toml`. */

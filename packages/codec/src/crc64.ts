@@ -1,8 +1,9 @@
 /**
- * CRC-64/XZ (ECMA-182 polynomial, reflected, all ones before and after) and the checksum of a set of pairs that TiKV
- * makes of it: the XOR of the CRCs of key + value, so that order does not matter and parts can be joined.
+ * CRC-64/XZ (ECMA-182 polynomial, reflected, initial value and final XOR all ones), and TiKV's checksum of a set of
+ * key-value pairs. That checksum is the XOR of the CRCs of key + value, so order does not matter and partial results
+ * can be combined.
  *
- * The 64 bits are two int32 halves: bigint would cost 20 times more a byte.
+ * The 64 bits are held as two int32 halves, because bigint would cost 20 times more per byte.
  */
 
 const LOW = new Int32Array(1024);
@@ -23,7 +24,7 @@ for (let i = 0; i < 256; i++) {
   HIGH[i] = high;
 }
 
-/** `LOW[256 * n + byte]`: of a byte with `n` zeros behind it, so that four bytes cost one step. */
+/** `LOW[256 * n + byte]` is the CRC of `byte` followed by `n` zero bytes, so that one step processes four bytes. */
 for (let i = 256; i < 1024; i++) {
   const low = LOW[i - 256] as number;
   const high = HIGH[i - 256] as number;
@@ -36,22 +37,22 @@ function fromHalves(high: number, low: number): bigint {
 }
 
 /**
- * Longer pairs are summed on the way. Below it the sum waits: a CRC is linear, so the XOR of the CRCs of many pairs follows from the CRC of the
- * XOR of their bytes, laid on one another so that all end at the same place.
+ * The CRC of a pair up to this length is deferred. A CRC is linear, so the XOR of the CRCs of many pairs can be derived
+ * from the CRC of the XOR of their right-aligned bytes. Longer pairs are checksummed immediately.
  */
 const LAID_BYTES = 16 * 1024;
 
-/** Order-independent checksum of pairs; `pairs` and `bytes` count as TiKV's RawChecksum does. */
+/** An order-independent checksum of key-value pairs. `pairs` and `bytes` are counted as in TiKV's RawChecksum. */
 export class Crc64Xor {
   pairs = 0;
   bytes = 0;
   #low = 0;
   #high = 0;
   readonly #laid = new DataView(new ArrayBuffer(LAID_BYTES));
-  /** Of the buffers that the last key and the last value were in: many pairs lie in the same ones. */
+  /** Cached views of the buffers of the last key and the last value, because many pairs share the same buffers. */
   #keys: DataView<ArrayBufferLike> = this.#laid;
   #values: DataView<ArrayBufferLike> = this.#laid;
-  /** 1 for each length of which there was an odd number of pairs: what all ones before a pair make of its CRC. */
+  /** The parity of the number of pairs of each length. It determines the contribution of the all-ones initial value. */
   readonly #odd = new Uint8Array(LAID_BYTES + 1);
 
   add(key: Uint8Array, value: Uint8Array, valueLength = value.length): void {
@@ -86,12 +87,12 @@ export class Crc64Xor {
     this.#high ^= ~crc.high;
   }
 
-  /** `source[start, last)`. */
+  /** XORs `source[start, last)` into the accumulation buffer at offset `at`. */
   #lay(at: number, source: DataView<ArrayBufferLike>, start: number, last: number): void {
     const laid = this.#laid;
     let to = at;
     let from = start;
-    // 64 bits of a view stay in a register; four at a time, so that the loop itself costs little.
+    // These 64-bit DataView operations stay in registers. The loop is unrolled four times to reduce its overhead.
     for (; from + 32 <= last; from += 32, to += 32) {
       laid.setBigInt64(to, laid.getBigInt64(to) ^ source.getBigInt64(from));
       laid.setBigInt64(to + 8, laid.getBigInt64(to + 8) ^ source.getBigInt64(from + 8));
@@ -120,7 +121,7 @@ export class Crc64Xor {
   }
 }
 
-/** The register, without the complement at the end. */
+/** The CRC register, without the final complement. */
 class Crc64 {
   low: number;
   high: number;
@@ -130,7 +131,7 @@ class Crc64 {
     this.high = start;
   }
 
-  /** A byte 0. */
+  /** Processes one zero byte. */
   zero(): void {
     const index = this.low & 0xff;
     this.low = ((this.low >>> 8) | (this.high << 24)) ^ (LOW[index] as number);

@@ -1,8 +1,10 @@
 /**
- * FarmHash Fingerprint64: how TiKV names keys in wait-for graphs (`gen_hash` in `components/txn_types/src/types.rs`).
- * Clients compute the hash of their own keys and compare it with the one in a deadlock error.
- * Published by Google under the MIT licence with a promise that it never changes. bigint arithmetic is slow (about 1 us), which
- * is fine where a transaction has begun to wait.
+ * FarmHash Fingerprint64, with which TiKV identifies keys in wait-for graphs (`gen_hash` in
+ * `components/txn_types/src/types.rs`). Clients hash their own keys and compare the results with the hash in a deadlock
+ * error.
+ *
+ * Google published the algorithm under the MIT licence and promises that it never changes. The bigint arithmetic is
+ * slow (about 1 us), which is acceptable because it runs only when a transaction has to wait.
  */
 import { readU32 } from './fixed64.ts';
 

@@ -1,13 +1,13 @@
 /**
- * Fixed 64-bit numbers in keys and values: big-endian, so that bytes order as numbers do; "desc" is the complement,
- * so that newer timestamps sort first.
+ * Fixed-width 64-bit integers in keys and values. They are big-endian, so that byte order equals numeric order. The
+ * "desc" form is the complement, so that newer timestamps sort first.
  *
- * On hot paths a number is two uint32 halves, `high` and `low`. Each shift of a bigint and each `Number` of one calls into V8's runtime, for 40 ns
- * or more, so bigints are taken apart and put together in memory that both kinds of arrays look at.
+ * Hot paths use two uint32 halves, `high` and `low`. Each bigint shift or `Number` conversion calls into V8's runtime
+ * and takes 40 ns or more, so bigints are split and joined through typed arrays that share one buffer.
  */
 
 const WHOLE = new BigUint64Array(1);
-/** The low half comes first on every machine that we run on. */
+/** All supported platforms are little-endian, so the low half comes first. */
 const HALVES = new Uint32Array(WHOLE.buffer);
 
 /** The low and the high half of `value` modulo 2^64, borrowed until the next call of this file's functions. */
@@ -54,12 +54,12 @@ export function readU64(bytes: Uint8Array, offset: number): bigint {
   return u64OfHalves(readU32(bytes, offset), readU32(bytes, offset + 4));
 }
 
-/** A safe integer at or above zero: ids, seconds. */
+/** Writes a non-negative safe integer, such as an id or a number of seconds. */
 export function writeU64Number(target: Uint8Array, offset: number, value: number): void {
   writeU64Halves(target, offset, Math.floor(value / 4_294_967_296), value >>> 0);
 }
 
-/** As a number; values from 2^53 on lose their low bits, which is harmless for lengths of time and nothing else. */
+/** Reads the value as a number. Values of 2^53 and above lose their low bits, which is acceptable only for times. */
 export function readU64Approximate(bytes: Uint8Array, offset: number): number {
   return readU32(bytes, offset) * 4_294_967_296 + readU32(bytes, offset + 4);
 }

@@ -1,4 +1,4 @@
-/** Byte-level encodings of keys, values and checksums that TiKV's protocol and files fix. */
+/** Byte-level encodings of keys, values and checksums, as defined by TiKV's protocol and file formats. */
 export * from './api-v2.ts';
 export * from './balance-grant.ts';
 export * from './codec-error.ts';

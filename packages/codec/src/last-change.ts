@@ -1,17 +1,17 @@
 /**
- * Where the data below a LOCK or ROLLBACK record is: lets a reader jump over records that change nothing. `undefined` in
- * its place means unknown: read on version by version.
+ * Points from a LOCK or ROLLBACK record to the newest older version that changed the key, so that a reader can skip the
+ * records in between. `undefined` means unknown, and the reader must check each version.
  */
 import type { RecordReader, RecordWriter } from './record-bytes.ts';
 
 export interface LastChange {
-  /** Commit timestamp of the newest PUT or DELETE below; 0 when there is none. */
+  /** The commit timestamp of the newest older PUT or DELETE, or 0 if there is none. */
   readonly ts: bigint;
-  /** Estimated records between here and there, at least 1. */
+  /** The estimated number of records to that version, at least 1. */
   readonly versions: number;
 }
 
-/** (0, 0) is how "unknown" is written. */
+/** "Unknown" is encoded as (0, 0). */
 export function readLastChange(r: RecordReader): LastChange | undefined {
   const ts = r.u64();
   const versions = r.varNumber();

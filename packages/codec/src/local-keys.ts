@@ -1,11 +1,11 @@
 /**
- * Keys of the engine, as in TiKV's `components/keys`: user data behind the prefix 'z', a store's own records behind 0x01.
+ * Engine keys, as in TiKV's `components/keys`. User data has the prefix 'z', and a store's own records have 0x01.
  *
- *   01 01                          store ident
- *   01 02                          region prepared for bootstrap
- *   01 02 | region id u64 | 02     raft local state      03 apply state      04 snapshot's raft state
- *   01 02 | region id u64 | 01 | index u64               raft log entry
- *   01 03 | region id u64 | 01     region local state
+ *    01 01                          store ident
+ *    01 02                          region prepared for bootstrap
+ *    01 02 | region id u64 | 02     raft local state      03 apply state      04 snapshot's raft state
+ *    01 02 | region id u64 | 01 | index u64               raft log entry
+ *    01 03 | region id u64 | 01     region local state
  */
 import { concatBytes } from '@tessera/base';
 import { writeU64Number } from './fixed64.ts';
@@ -63,6 +63,6 @@ export function regionStateKey(regionId: number): Uint8Array {
   return regionKey(REGION_META, regionId, 1);
 }
 
-/** Log index and term at which a region born in bootstrap or split starts. */
+/** The initial log index and term of a region that is created by bootstrap or by a split. */
 export const RAFT_INIT_LOG_INDEX = 5;
 export const RAFT_INIT_LOG_TERM = 5;

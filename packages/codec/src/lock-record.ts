@@ -1,14 +1,15 @@
 /**
- * The lock of one transaction on a key: a value of the lock family, or one of those in a shared lock (`shared-locks.ts`). One record:
+ * The lock of one transaction on a key. It is a value in the lock CF, or one holder of a shared lock
+ * (`shared-locks.ts`). The record format is:
  *
- *   'P' | 'D' | 'L' | 'S'   what the transaction will do: put, delete, nothing (lock), or not known yet (pessimistic)
- *   compact primary raw key | varint start ts | varint ttl ms (absent in very old records)
- *   tagged fields in this order:
- *     v u8-length bytes  short value       f u64  for-update ts       t u64  transaction size    c u64  min commit ts
- *     a varint n, n * compact  async commit, secondaries              r varint n, n * u64  rollbacks that met this lock
- *     l u64 varint  last change            s varint  source           F  locked with conflict    g u64  generation
+ *    'P' | 'D' | 'L' | 'S'   the operation: put, delete, none (lock), or not known yet (pessimistic)
+ *    compact primary raw key | varint start ts | varint ttl ms (absent in very old records)
+ *    tagged fields in this order:
+ *      v u8-length bytes  short value       f u64  for-update ts       t u64  transaction size    c u64  min commit ts
+ *      a varint n, n * compact  async commit, secondaries              r varint n, n * u64  overlapping rollbacks
+ *      l u64 varint  last change            s varint  source           F  locked with conflict    g u64  generation
  *
- * A reader stops at the first tag it does not know: a newer writer appends.
+ * A reader stops at the first unknown tag, because newer versions append their fields.
  */
 import { CodecError } from './codec-error.ts';
 import { type LastChange, readLastChange, writeLastChange } from './last-change.ts';
@@ -30,7 +31,7 @@ export interface LockRecord {
   readonly useAsyncCommit: boolean;
   /** Raw keys; only the primary of an async commit has them. */
   readonly secondaries: readonly Uint8Array[];
-  /** Start timestamps of protected rollbacks that may meet this lock's commit timestamp. */
+  /** Start timestamps of protected rollbacks that may coincide with this lock's commit timestamp. */
   readonly rollbackTs: readonly bigint[];
   readonly lastChange: LastChange | undefined;
   readonly txnSource: number;
@@ -39,15 +40,15 @@ export interface LockRecord {
   readonly generation: number;
 }
 
-/** A value at or below this length is kept in the lock and the write record instead of the default family. */
+/** A value up to this length is inlined in the lock and write records instead of being stored in the default CF. */
 export const SHORT_VALUE_BYTES_MAX = 255;
 
-/** "Too many to count": stored as 2^64-1. */
+/** A transaction size that is too large to count. It is stored as 2^64-1. */
 export const TXN_SIZE_UNKNOWN: number = Number.MAX_SAFE_INTEGER;
 
 const KIND_BYTES: Readonly<Record<LockKind, number>> = { put: 0x50, delete: 0x44, lock: 0x4c, pessimistic: 0x53 };
 
-/** The fields that most locks leave at their zero. */
+/** Default values for the fields that most locks do not set. */
 export const LOCK_DEFAULTS = {
   ttlMs: 0,
   shortValue: undefined,
@@ -65,7 +66,10 @@ export const LOCK_DEFAULTS = {
 
 const writer = new RecordWriter();
 
-/** Borrowed until the next lock is encoded: batches copy. A short value is at most {@link SHORT_VALUE_BYTES_MAX} long. */
+/**
+ * The result is borrowed until the next lock is encoded. Write batches copy it. A short value must not exceed {@link
+ * SHORT_VALUE_BYTES_MAX}.
+ */
 export function encodeLockRecord(lock: LockRecord): Uint8Array {
   const w = writer;
   w.u8(KIND_BYTES[lock.kind]);
@@ -113,12 +117,13 @@ function writeCountField(w: RecordWriter, tag: number, value: number): void {
 }
 
 /**
- * Byte fields are views of `bytes`. Throws {@link CodecError} on bytes that are no lock record, and on a shared lock: `decodeLock` reads
- * whatever the lock family has.
+ * Byte fields are views of `bytes`. Throws {@link CodecError} for an invalid record or a shared lock. Use `decodeLock`
+ * to read any value of the lock CF.
  */
 export function decodeLockRecord(bytes: Uint8Array): LockRecord {
   const r = new RecordReader(bytes);
-  // HOT: the fields in the order of the interface, as in a prewrite's lock, so that whoever reads locks meets one shape.
+  // HOT: the fields are in the same order as in the interface and in a prewrite's lock, so all locks share one V8
+  // shape.
   const lock: Mutable<LockRecord> = {
     kind: kindOf(r.u8()),
     primary: r.compactBytes(),
@@ -181,7 +186,7 @@ function readField(lock: Mutable<LockRecord>, tag: number, r: RecordReader): boo
   }
 }
 
-/** `bytesMin`: the least an item takes, so that a false count costs no memory. */
+/** `bytesMin` is the minimum size of an item. It prevents a corrupt count from allocating memory. */
 function readList<T>(r: RecordReader, bytesMin: number, read: () => T): T[] {
   const count = r.varNumber();
   if (count * bytesMin > r.left) throw new CodecError('ValueLength', `a lock claims a list of ${count}`);

@@ -1,7 +1,7 @@
 /**
- * Changes as files of a log backup hold them, one behind the other (TiKV's `codec/stream_event.rs`):
+ * The format of changes in log backup files, where events are concatenated (TiKV's `codec/stream_event.rs`):
  *
- *   key length (u32) | key | value length (u32) | value        little-endian
+ *    key length (u32) | key | value length (u32) | value        little-endian
  *
  * Keys are as in the column family, with their timestamp and without the prefix 'z'.
  */
@@ -9,8 +9,8 @@ import { CodecError } from './codec-error.ts';
 
 export const LOG_EVENT_BYTES = 8;
 
-// HOT: every write to a region that is logged passes here.
-/** Events that grow one behind the other. */
+// HOT: every write to a region that a log backup covers passes here.
+/** A growable buffer of encoded events. */
 export class LogEvents {
   #buffer = new Uint8Array(0);
   length = 0;
@@ -52,7 +52,7 @@ function writeU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value >>> 24;
 }
 
-/** Walks over events. Throws {@link CodecError} where they are cut off. */
+/** Iterates over encoded events. Throws {@link CodecError} if they are truncated. */
 export class LogEventCursor {
   readonly bytes: Uint8Array;
   readonly #view: DataView;

@@ -1,11 +1,11 @@
 /**
- * Memcomparable bytes: an encoding that orders as its input does even with something appended.
+ * Memcomparable encoding, which preserves the order of its input even if a suffix is appended.
  *
- * The input is cut into groups of 8; each is followed by a marker, 0xff minus the bytes of zero padding in the group. A full
- * group says 0xff, "more follows", so there is always a last group that is not full, empty if need be:
+ * The input is split into groups of 8 bytes. Each group is followed by a marker: 0xff minus the number of zero bytes
+ * that pad the group. The marker 0xff means that more groups follow, so the last group is never full and may be empty:
  *
- *   "abc"      61 62 63 00 00 00 00 00 fa
- *   "12345678" 31 32 33 34 35 36 37 38 ff  00 00 00 00 00 00 00 00 f7
+ *    "abc"      61 62 63 00 00 00 00 00 fa
+ *    "12345678" 31 32 33 34 35 36 37 38 ff  00 00 00 00 00 00 00 00 f7
  */
 import { CodecError } from './codec-error.ts';
 
@@ -17,7 +17,7 @@ export function encodedBytesLength(length: number): number {
 }
 
 // HOT: every key of a transaction passes here.
-/** Writes the encoding of `source` at `offset`, which must have room for it; returns the offset after it. */
+/** Writes the encoding of `source` at `offset` and returns the offset after it. `target` must be large enough. */
 export function writeEncodedBytes(target: Uint8Array, offset: number, source: Uint8Array): number {
   let to = offset;
   let from = 0;
@@ -33,7 +33,7 @@ export function writeEncodedBytes(target: Uint8Array, offset: number, source: Ui
 }
 
 // HOT
-/** The order of `source`'s encoding and `other`, without encoding it: the first bytes mostly decide. */
+/** Compares the encoding of `source` with `other` without materializing it. The first bytes usually decide. */
 export function compareEncoded(source: Uint8Array, other: Uint8Array): number {
   let at = 0;
   for (let from = 0; from <= source.length; from += GROUP) {
@@ -97,8 +97,9 @@ export function decodeBytes(bytes: Uint8Array, offset = 0): Uint8Array {
 }
 
 /**
- * The first key whose encoding is not before `border`, owned by the caller: the key itself where the border is an encoded key. Where raw pairs of API V1
- * lie beside transactions, regions also begin and end at keys of theirs, which are no encoding of anything.
+ * Returns the first key whose encoding is not less than the region boundary `border`. The caller owns the result. If
+ * the boundary is an encoded key, the result is that key. Where raw API V1 data coexists with transactional data, a
+ * boundary may be a raw key, which is not a valid encoding.
  */
 export function keyAtBorder(border: Uint8Array): Uint8Array {
   let at = 0;
@@ -107,7 +108,7 @@ export function keyAtBorder(border: Uint8Array): Uint8Array {
   let length = Math.min(GROUP, border.length - at);
   while (length > 0 && border[at + length - 1] === 0) length--;
   if (marker !== undefined) {
-    // Of two keys that differ in zeros at the end the marker is higher for the longer one.
+    // If two keys differ only in trailing zeros, the longer one has the higher marker.
     const least = border.length > at + GROUP + 1 ? marker + 1 : marker;
     length = Math.max(length, Math.min(GROUP, least - 0xff + GROUP));
   }
@@ -116,7 +117,7 @@ export function keyAtBorder(border: Uint8Array): Uint8Array {
   return out;
 }
 
-/** Of an encoding that ends where {@link encodedBytesEnd} says. */
+/** Returns the decoded length of an encoding whose `end` comes from {@link encodedBytesEnd}. */
 export function decodedBytesLength(bytes: Uint8Array, offset: number, end: number): number {
   return ((end - offset) / (GROUP + 1)) * GROUP - (0xff - (bytes[end - 1] as number));
 }
@@ -129,7 +130,7 @@ export function readEncodedBytes(bytes: Uint8Array, offset: number, target: Uint
   }
 }
 
-/** Complements in place: turns the encoding into one that orders backwards, and back. */
+/** Complements the bytes in place, which converts between the ascending and the descending encoding. */
 export function complementBytes(bytes: Uint8Array, start = 0, end = bytes.length): void {
   for (let i = start; i < end; i++) bytes[i] = ~(bytes[i] as number);
 }

@@ -1,11 +1,11 @@
 /**
- * Values of raw mode as they lie in the engine, one form for each API version of TiKV:
+ * The stored format of raw KV values for each of TiKV's API versions:
  *
- *   V1      value
- *   V1TTL   value  | expiry, u64 seconds of unix time, 0 = never
- *   V2      value [| expiry] | flags: 1 = an expiry is there, 2 = deleted
+ *    V1      value
+ *    V1TTL   value  | expiry, u64 seconds of unix time, 0 = never
+ *    V2      value [| expiry] | flags: 1 = has an expiry, 2 = deleted
  *
- * All big-endian. A value is expired when its expiry <= now.
+ * All numbers are big-endian. A value is expired if its expiry <= now.
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import { CodecError } from './codec-error.ts';
@@ -73,7 +73,7 @@ export function liveValueLength(api: RawApi, bytes: Uint8Array, nowSeconds: numb
   }
   const at = bytes.length - 1;
   const flags = bytes[at];
-  // Deleted, and whatever is wrong with it.
+  // `decodeRawValue` handles tombstones and malformed values.
   if (flags === undefined || flags > V2_HAS_EXPIRY || (flags === V2_HAS_EXPIRY && at < EXPIRY_BYTES)) {
     return decodeRawValue(api, bytes).deleted ? -1 : at;
   }

@@ -1,6 +1,6 @@
 /**
- * Cursors over the small tagged records of the lock and write families: fixed and variable numbers, length-prefixed
- * bytes. The reader checks every length, since records come from files and from peers.
+ * A reader and a writer for the small tagged records of the lock and write CFs: fixed-width integers, varints and
+ * length-prefixed bytes. The reader checks every length, because records come from files and from peers.
  */
 import { CodecError } from './codec-error.ts';
 import { halvesOf, readU32, readU64, u64OfHalves, writeU64, writeU64Halves, writeU64Number } from './fixed64.ts';
@@ -19,7 +19,7 @@ export class RecordReader {
     return this.#at >= this.bytes.length;
   }
 
-  /** Bytes that are left: bounds what a count in the record may claim. */
+  /** The number of unread bytes, which bounds any count in the record. */
   get left(): number {
     return this.bytes.length - this.#at;
   }
@@ -35,7 +35,7 @@ export class RecordReader {
     return readU64(this.bytes, at);
   }
 
-  // HOT: one call a record. Halves, and one bigint at the end.
+  // HOT: called once per record. It works on 32-bit halves and creates only one bigint.
   varU64(): bigint {
     let low = 0;
     let high = 0;
@@ -56,7 +56,7 @@ export class RecordReader {
     throw new CodecError('ValueMeta', 'a variable number has more than 64 bits');
   }
 
-  /** A variable number below 2^53. */
+  /** Reads a varint that must be below 2^53. */
   varNumber(): number {
     const value = this.varU64();
     const halves = halvesOf(value);
@@ -64,7 +64,7 @@ export class RecordReader {
     return halves[1] === 0 ? (halves[0] as number) : (halves[1] as number) * 4_294_967_296 + (halves[0] as number);
   }
 
-  /** A fixed number where "huge" is enough to know: from 2^53 on it reads as the largest safe integer. */
+  /** Reads a fixed-width integer. Values of 2^53 and above saturate at the largest safe integer. */
   u64Saturated(): number {
     const at = this.#take(8);
     const high = readU32(this.bytes, at);
@@ -133,7 +133,7 @@ export class RecordWriter {
     this.#length += 8;
   }
 
-  /** `value`: a safe integer at or above zero. */
+  /** `value` must be a non-negative safe integer. */
   varNumber(value: number): void {
     this.#reserve(10);
     let rest = value;

@@ -1,12 +1,12 @@
 /**
- * A key that several transactions have locked in share mode: one value of the lock family holds them all. TiKV writes such
- * values since 8.5.6 (`components/txn_types/src/lock.rs`); older stores cannot read them.
+ * A key that several transactions have locked in share mode. One value in the lock CF holds all their locks. TiKV has
+ * written such values since 8.5.6 (`components/txn_types/src/lock.rs`), and older stores cannot read them.
  *
- *   'H'
- *   i u8                      flags, left out when they are 0; bit 0: the set only shrinks
- *   h varint n, n * compact   the lock record of each holder, of kind 'L' or 'S'
+ *    'H'
+ *    i u8                      flags, omitted if 0; bit 0: the set may only shrink
+ *    h varint n, n * compact   the lock record of each holder, of kind 'L' or 'S'
  *
- * A reader stops at the first tag that it does not know. The order of holders means nothing.
+ * A reader stops at the first unknown tag. The order of the holders is not significant.
  */
 import { CodecError } from './codec-error.ts';
 import { decodeLockRecord, encodeLockRecord, type LockRecord } from './lock-record.ts';
@@ -20,12 +20,12 @@ const SHRINK_ONLY = 1;
 const writer = new RecordWriter();
 
 /**
- * The holders of a shared lock; immutable. Records that came from a store stay bytes until somebody asks for them, because most commands
- * look at one holder of many.
+ * The immutable set of holders of a shared lock. Stored records are decoded on demand, because most commands need only
+ * one of many holders.
  */
 export class SharedLocks {
   readonly kind = 'shared';
-  /** No other transaction may join any more, so that a writer that waits for the key gets it in the end. It stays so until the key is free. */
+  /** If true, no new holder may join until the key is free. This prevents starvation of a waiting writer. */
   readonly shrinkOnly: boolean;
   /** Parallel to `#records`. */
   readonly #startTs: readonly bigint[];
@@ -39,7 +39,7 @@ export class SharedLocks {
 
   static readonly NONE: SharedLocks = new SharedLocks(false, [], []);
 
-  /** Records are views of `bytes`. Throws {@link CodecError} on bytes that are no shared lock. */
+  /** Records are views of `bytes`. Throws {@link CodecError} if the bytes are not a valid shared lock. */
   static decode(bytes: Uint8Array): SharedLocks {
     const r = new RecordReader(bytes);
     if (r.u8() !== SHARED) throw new CodecError('ValueMeta', 'not a shared lock');
@@ -89,7 +89,7 @@ export class SharedLocks {
     return record instanceof Uint8Array ? decodeLockRecord(record) : record;
   }
 
-  /** Of all holders, the oldest transaction first. */
+  /** Returns the locks of all holders, oldest transaction first. */
   locks(): LockRecord[] {
     const locks = this.#records.map((record) => (record instanceof Uint8Array ? decodeLockRecord(record) : record));
     return locks.sort((a, b) => (a.startTs < b.startTs ? -1 : 1));
@@ -108,7 +108,7 @@ export class SharedLocks {
     return new SharedLocks(this.shrinkOnly, this.#startTs.toSpliced(at, 1), this.#records.toSpliced(at, 1));
   }
 
-  /** Those that `isWanted`, the oldest `limit` of them at most. */
+  /** Returns the oldest holders that satisfy `isWanted`, up to `limit`. */
   filter(isWanted: (lock: LockRecord) => boolean, limit: number = Number.POSITIVE_INFINITY): SharedLocks {
     const locks = this.locks().filter(isWanted).slice(0, limit);
     return new SharedLocks(
@@ -132,7 +132,7 @@ function readHolders(r: RecordReader, holders: Map<bigint, Uint8Array>): void {
   }
 }
 
-/** Only the head of a record: kind, primary, start ts. */
+/** Decodes only the start of a record: kind, primary and start timestamp. */
 function startTsOf(record: Uint8Array): bigint {
   const r = new RecordReader(record);
   const kind = r.u8();
@@ -141,10 +141,10 @@ function startTsOf(record: Uint8Array): bigint {
   return r.varU64();
 }
 
-/** What the lock family may hold for a key: the lock of one transaction, or those of several. */
+/** A value in the lock CF: the lock of one transaction, or a shared lock. */
 export type AnyLock = LockRecord | SharedLocks;
 
-/** A value of the lock family; byte fields are views of `bytes`. Throws {@link CodecError} on anything else. */
+/** Decodes a value of the lock CF. Byte fields are views of `bytes`. Throws {@link CodecError} if it is invalid. */
 export function decodeLock(bytes: Uint8Array): AnyLock {
   return bytes[0] === SHARED ? SharedLocks.decode(bytes) : decodeLockRecord(bytes);
 }

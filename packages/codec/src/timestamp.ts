@@ -1,6 +1,6 @@
 /**
- * Timestamps of the oracle: milliseconds of wall clock in the high 46 bits, a counter in the low 18.
- * Zero means none; {@link TS_MAX} means "read the latest".
+ * TSO timestamps have wall-clock milliseconds in the high 46 bits and a logical counter in the low 18 bits. Zero means
+ * no timestamp, and {@link TS_MAX} means "read the latest version".
  */
 
 export const LOGICAL_BITS = 18;

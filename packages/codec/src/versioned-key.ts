@@ -1,6 +1,6 @@
 /**
- * Keys of transactional data in the engine: 'z', the memcomparable user key, and in the write and default families a
- * descending timestamp, so that newer versions of a key come first.
+ * Engine keys of transactional data consist of 'z' and the memcomparable user key. In the write and default CFs a
+ * descending timestamp follows, so that newer versions of a key sort first.
  */
 import { CodecError } from './codec-error.ts';
 import { readU64Desc, writeU64Desc } from './fixed64.ts';
@@ -54,7 +54,7 @@ export function isTxnKey(bytes: Uint8Array, start: number, end: number): boolean
 export function isVersionOf(key: Uint8Array, dataKey: Uint8Array): boolean {
   const length = dataKey.length;
   if (key.length !== length + TIMESTAMP_BYTES) return false;
-  // Neighbours differ near the end: user keys share long prefixes.
+  // Compare backward, because adjacent keys share long prefixes.
   for (let i = length - 1; i >= 0; i--) if (key[i] !== dataKey[i]) return false;
   return true;
 }

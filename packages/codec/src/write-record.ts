@@ -1,13 +1,14 @@
 /**
- * Values of the write family, in the format of TiKV's `components/txn_types/src/write.rs`. One record:
+ * Values of the write CF, in the format of TiKV's `components/txn_types/src/write.rs`:
  *
- *   'P' | 'D' | 'L' | 'R'   what was committed: put, delete, nothing (lock), or a rollback
- *   varint start ts
- *   tagged fields in this order, a reader stops at the first one it does not know:
- *     v u8-length bytes  short value        R  a protected rollback has this record's commit ts as start ts
- *     F u64  gc fence                       l u64 varint  last change (LOCK and ROLLBACK)      S varint  source
+ *    'P' | 'D' | 'L' | 'R'   what was committed: put, delete, nothing (lock), or a rollback
+ *    varint start ts
+ *    tagged fields in this order; a reader stops at the first unknown tag:
+ *      v u8-length bytes  short value        R  a protected rollback has this record's commit ts as start ts
+ *      F u64  gc fence                       l u64 varint  last change (LOCK and ROLLBACK)      S varint  source
  *
- * A rollback lies at its transaction's start ts. With the short value "p" it is protected: never collapsed.
+ * A rollback record is stored at its transaction's start timestamp. If its short value is "p", it is protected and is
+ * never collapsed.
  */
 import { CodecError } from './codec-error.ts';
 import { type LastChange, readLastChange, writeLastChange } from './last-change.ts';
@@ -29,7 +30,7 @@ export interface WriteRecord {
 const KIND_BYTES: Readonly<Record<WriteKind, number>> = { put: 0x50, delete: 0x44, lock: 0x4c, rollback: 0x52 };
 const PROTECTED = new Uint8Array([0x70]);
 
-/** The fields that most records leave at their zero. */
+/** Default values for the fields that most records do not set. */
 export const WRITE_DEFAULTS = {
   shortValue: undefined,
   hasOverlappedRollback: false,
@@ -46,14 +47,14 @@ export function isProtectedRollback(write: WriteRecord): boolean {
   return write.kind === 'rollback' && write.shortValue?.length === 1 && write.shortValue[0] === 0x70;
 }
 
-/** False when the version above, at the fence, may already have been collected: the record then says nothing. */
+/** Returns false if the record is invalid at `readTs`, because GC may have removed the newer version at the fence. */
 export function isVisibleThroughFence(write: WriteRecord, readTs: bigint): boolean {
   return write.gcFence === undefined || write.gcFence === 0n || write.gcFence > readTs;
 }
 
 const writer = new RecordWriter();
 
-/** Borrowed until the next record is encoded: batches copy. */
+/** The result is borrowed until the next record is encoded. Write batches copy it. */
 export function encodeWriteRecord(write: WriteRecord): Uint8Array {
   const w = writer;
   w.u8(KIND_BYTES[write.kind]);
@@ -76,10 +77,10 @@ export function encodeWriteRecord(write: WriteRecord): Uint8Array {
   return w.finish();
 }
 
-/** HOT: puts of one timestamp that differ in their short value only, written one after the other into the same bytes. */
+/** HOT: encodes PUT records that share a start timestamp and differ only in their short value, reusing one buffer. */
 export class ShortPut {
   readonly bytes: Uint8Array = new Uint8Array(32 + 255);
-  /** Of a value that is in the default family. */
+  /** The record for a value that is stored in the default CF. */
   readonly withoutValue: Uint8Array;
 
   constructor(startTs: bigint) {
@@ -88,7 +89,7 @@ export class ShortPut {
     this.bytes[this.withoutValue.length] = 0x76;
   }
 
-  /** `value` has at most 255 bytes. Returns where the record ends in `bytes`, which holds until the next call. */
+  /** `value` has at most 255 bytes. Returns the end of the record in `bytes`, which is valid until the next call. */
   set(value: Uint8Array): number {
     const start = this.withoutValue.length + 2;
     this.bytes[start - 1] = value.length;
@@ -97,8 +98,8 @@ export class ShortPut {
   }
 }
 
-// HOT: every version a read meets passes here.
-/** The short value is a view of `bytes`. Throws {@link CodecError} on bytes that are no write record. */
+// HOT: every version that a read visits passes here.
+/** The short value is a view of `bytes`. Throws {@link CodecError} if the bytes are not a valid write record. */
 export function decodeWriteRecord(bytes: Uint8Array): WriteRecord {
   const r = new RecordReader(bytes);
   const kind = kindOf(r.u8());
@@ -132,9 +133,9 @@ export function decodeWriteRecord(bytes: Uint8Array): WriteRecord {
   return { kind, startTs, shortValue, hasOverlappedRollback, gcFence, lastChange, txnSource };
 }
 
-// HOT: most records a read meets are just this; telling so costs no object.
+// HOT: most records that a read visits have this form, and this check avoids allocating a record object.
 /**
- * The value, a view, when `bytes` is a PUT with a short value and nothing else; undefined when it must be decoded to know more.
+ * Returns a view of the value if `bytes` is a PUT with only a short value. Returns undefined if it needs full decoding.
  */
 export function plainShortValue(bytes: Uint8Array): Uint8Array | undefined {
   if (bytes[0] !== 0x50) return undefined;
@@ -145,7 +146,7 @@ export function plainShortValue(bytes: Uint8Array): Uint8Array | undefined {
   return start + (bytes[at + 2] as number) === bytes.length ? bytes.subarray(start) : undefined;
 }
 
-/** Of a record that is `bytes[start, end)`: where its value begins when it is as {@link plainShortValue} wants it, -1 otherwise. */
+/** Like {@link plainShortValue} for the record `bytes[start, end)`, but returns the offset of the value, or -1. */
 export function plainValueStart(bytes: Uint8Array, start: number, end: number): number {
   if (bytes[start] !== 0x50) return -1;
   let at = start + 1;

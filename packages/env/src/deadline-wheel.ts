@@ -1,22 +1,22 @@
 /**
- * Deadlines of calls in flight, for the transport and for the client. A timer per call would cost more than the call itself (setTimeout + clear: 0.23 us
- * and a heap); here a call is linked into a slot of a ring and unlinked when it is answered, and one timer is armed
- * for the first slot that holds anything.
+ * A timing wheel for the deadlines of calls in flight, used by the transport and the client. One timer per call would
+ * cost more than the call itself (0.23 us for setTimeout and clearTimeout, plus a heap). Instead, a call is linked into
+ * a slot of a ring and unlinked when it completes, and a single timer is armed for the first non-empty slot.
  *
- * A deadline fires at or after its time, late by less than one tick. Entries further away than the ring is long stay
- * in their slot for another round.
+ * A deadline fires at or after its time, and is late by less than one tick. An entry that is more than one revolution
+ * away stays in its slot until a later revolution.
  *
  * HOT: add and remove allocate nothing.
  */
 import { assert } from '@tessera/base';
 import type { Clock, Timer } from './ports.ts';
 
-/** Late by at most this: a tenth of the shortest sensible timeout of a network call. */
+/** The wheel's resolution: a tenth of the shortest sensible timeout for a network call. */
 const TICK_MS = 10;
-/** A ring of 10 s: longer timeouts pass their slot once per round, shorter ones never share it with them for long. */
+/** One revolution takes about 10 s. An entry with a longer timeout is visited once per revolution. */
 const SLOTS = 1024;
 
-/** Something with a deadline. The links belong to the wheel. */
+/** An object with a deadline. Only the wheel may change the links. */
 export interface WheelEntry {
   /** On the monotonic clock. Present and fixed while the entry is in the wheel. */
   readonly deadlineMs: number | undefined;
@@ -78,11 +78,11 @@ export class DeadlineWheel {
     this.#size--;
   }
 
-  /** Stops for good and hands over what was waiting, in no particular order. */
+  /** Stops the wheel permanently and returns the pending entries in no particular order. */
   close(): WheelEntry[] {
     this.#timer?.cancel();
     this.#timer = undefined;
-    // Nothing is earlier than this: no timer is armed again.
+    // No tick is earlier than this value, so the timer is never armed again.
     this.#armedTick = Number.NEGATIVE_INFINITY;
     const entries: WheelEntry[] = [];
     for (const slot of this.#slots) {

@@ -1,6 +1,6 @@
 /**
- * A disk over a disk: what a layer does not change goes below as it is. Files are the layer's own; so are `remote` and `memory`, which
- * not every layer can pass on.
+ * Base class for a disk that wraps another disk. Operations are forwarded unchanged by default. A subclass implements
+ * `open`, and provides `remote` and `memory` itself, because not every layer can forward them.
  */
 import type { Disk, DiskFile, FileStat, OpenMode } from './ports.ts';
 

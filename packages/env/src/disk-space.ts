@@ -1,18 +1,19 @@
 /**
- * How full a disk is, and what is kept free on it, after TiKV (`init_storage_stats_task`, `reserve_space_for_recover`):
+ * Disk usage levels and reserved space, modelled on TiKV (`init_storage_stats_task`, `reserve_space_for_recover`):
  *
- *   available   > reserve       Normal
- *              <= reserve       AlmostFull    only what was said to be allowed
- *              <= reserve / 2   AlreadyFull   only what removes data
+ *    available   > reserve       Normal
+ *               <= reserve       AlmostFull    only writes that are explicitly allowed
+ *               <= reserve / 2   AlreadyFull   only writes that remove data
  *
- * The placeholder is a file besides that. Whoever cannot go on for want of space gives half of it up, so that it can start, and delete.
+ * In addition, a placeholder file occupies some space. A process that runs out of space releases half of the file, so
+ * that it can start and delete data.
  */
 import { DiskError } from './faults.ts';
 import type { Disk, Random } from './ports.ts';
 
 const NO_SPACE: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
 
-/** Whether `error`, or what caused it, says that the disk or the user's share of it is full. */
+/** Returns true if `error` or one of its causes indicates a full disk or an exceeded quota. */
 export function isNoSpace(error: unknown): boolean {
   for (let at = error; at instanceof Error; at = at.cause) {
     if (at instanceof DiskError && NO_SPACE.has(at.errno)) return true;
@@ -28,20 +29,22 @@ export function usageOfSpace(availableBytes: number, reserveBytes: number): Spac
   return availableBytes > reserveBytes / 2 ? 1 : 2;
 }
 
-/** TiKV's, of the capacity. */
+/** The fraction of the capacity that TiKV reserves. */
 const RESERVE_SHARE = 0.05;
-/** Of the room that its owner has or could have: a small or crowded disk is there to be used. */
+/** The maximum default reserve as a fraction of `roomBytes`, so that a small or crowded disk remains usable. */
 const ROOM_SHARE = 0.25;
 
 export interface ReserveOptions {
-  /** What a large disk keeps free; 0: nothing is kept free. */
+  /** The reserve for a large disk. 0 disables the reserve. */
   readonly wantedBytes: number;
-  /** Somebody asked for `wantedBytes`: then it is kept on any disk, and 5 percent of a larger one, as in TiKV. */
+  /**
+   * True if the operator set `wantedBytes`. The reserve is then at least that and 5 percent of the disk, as in TiKV.
+   */
   readonly isConfigured: boolean;
-  /** What the owner takes from the disk in one go: the reserve holds that, where the disk has room for it. */
+  /** The most that the owner allocates at once. The reserve covers this if the disk is large enough. */
   readonly leastBytes: number;
   readonly capacityBytes: number;
-  /** Free, and used by the owner. */
+  /** The free space plus the space that the owner uses. */
   readonly roomBytes: number;
 }
 
@@ -53,21 +56,21 @@ export function reserveOf(options: ReserveOptions): number {
   return Math.min(wantedBytes, Math.max(share, leastBytes), roomBytes * ROOM_SHARE);
 }
 
-/** TiKV's name for it. */
+/** The same file name as in TiKV. */
 export const SPACE_PLACEHOLDER_FILE = 'space_placeholder_file';
-/** An empty database has this: enough to open its files again. */
+/** The size for an empty database, which is enough to reopen its files. */
 const PLACEHOLDER_BYTES_MIN = 64 * 1024;
-/** TiKV's for its usual reserve of 5 GiB. A start and the first deletions need less. */
+/** TiKV's size for its default reserve of 5 GiB. Starting up and the first deletions need less. */
 const PLACEHOLDER_BYTES_MAX = 1024 ** 3;
-/** TiKV's, of the reserve. */
+/** The placeholder's fraction of the reserve, as in TiKV. */
 const PLACEHOLDER_SHARE = 0.2;
-/** A new database must not take much for this: the placeholder grows with the data. */
+/** The placeholder grows with the data, so that a new database stays small. */
 const DATA_SHARE = 0.25;
-/** Written in one go: others want the disk too. */
+/** The maximum growth in one step, which limits the impact on other I/O. */
 const STEP_BYTES = 16 * 1024 * 1024;
 const PIECE_BYTES = 64 * 1024;
 
-/** How large the placeholder should be beside so much data. */
+/** Returns the target size of the placeholder for `dataBytes` of data. */
 export function placeholderBytesFor(dataBytes: number, reserveBytes: number): number {
   if (reserveBytes === 0) return 0;
   const most = Math.min(reserveBytes * PLACEHOLDER_SHARE, PLACEHOLDER_BYTES_MAX);
@@ -87,7 +90,10 @@ export class SpacePlaceholder {
     this.sizeBytes = sizeBytes;
   }
 
-  /** At the start of its owner, before anything is written. `gaveBytes`: what it gave up because less was free than it held. */
+  /**
+   * Call this at startup, before any write. If less space is free than the placeholder occupies, it is shrunk, and
+   * `gaveBytes` is the number of bytes released.
+   */
   static async open(
     { disk, random }: { readonly disk: Disk; readonly random: Random },
     directory: string,
@@ -98,14 +104,17 @@ export class SpacePlaceholder {
     return { placeholder, gaveBytes: freeBytes < sizeBytes ? await placeholder.give() : 0 };
   }
 
-  /** Gives up half of it: the rest serves the next time. Resolves with the bytes; 0: nothing is left. */
+  /**
+   * Releases half of the placeholder and keeps the rest for the next time. Returns the bytes released, or 0 if none
+   * remain.
+   */
   async give(): Promise<number> {
     const before = this.sizeBytes;
     if (before > 0) await this.#shrink(before < 2 * PIECE_BYTES ? 0 : Math.floor(before / 2));
     return before - this.sizeBytes;
   }
 
-  /** Brings it nearer to `wantedBytes`, by one step. A small difference is left alone. */
+  /** Moves the size one step toward `wantedBytes`. Small differences are ignored. */
   async settle(wantedBytes: number): Promise<void> {
     if (wantedBytes < this.sizeBytes / 2) await this.#shrink(wantedBytes);
     else if (wantedBytes > this.sizeBytes * 1.25) await this.#grow(Math.min(wantedBytes, this.sizeBytes + STEP_BYTES));
@@ -124,7 +133,7 @@ export class SpacePlaceholder {
     this.sizeBytes = sizeBytes;
   }
 
-  /** With bytes that no file system compresses. */
+  /** Writes random bytes, so that the file system cannot compress them. */
   async #grow(sizeBytes: number): Promise<void> {
     const piece = this.#random.fill(new Uint8Array(PIECE_BYTES));
     const file = await this.#disk.open(this.#path, 'open-or-create');

@@ -1,12 +1,12 @@
-/** A directory that survives a power cut: its name is in a parent, which must be synced too, and so on upwards. */
+/** Creates directories that survive a power loss. This requires syncing the parent of each new directory. */
 import { DiskError } from './faults.ts';
 import type { Disk } from './ports.ts';
 
-/** Creates `path` and its missing parents, one after the other; durable when it resolves. */
+/** Creates `path` and its missing parents in order. They are durable when the promise resolves. */
 export async function makeDurableDirectory(disk: Disk, path: string): Promise<void> {
   const missing: string[] = [];
   let at = path;
-  // Whatever the disk says of its root: nothing is above it.
+  // Stop at the root even if `stat` reports it as missing.
   for (; parentOf(at) !== at && (await disk.stat(at)) === undefined; at = parentOf(at)) missing.push(at);
   await syncName(disk, at);
   for (const created of missing.reverse()) {
@@ -15,12 +15,12 @@ export async function makeDurableDirectory(disk: Disk, path: string): Promise<vo
   }
 }
 
-/** It may be there only since a start that was killed before it was synced. */
+/** Syncs the entry of an existing directory, because an earlier process may have crashed before syncing it. */
 async function syncName(disk: Disk, directory: string): Promise<void> {
   try {
     await disk.syncDirectory(parentOf(directory));
   } catch (error) {
-    // We may not read the parent: then this process did not make the directory.
+    // If the parent is not readable, this process cannot have created the directory.
     if (!(error instanceof DiskError) || (error.errno !== 'EACCES' && error.errno !== 'EPERM')) throw error;
   }
 }

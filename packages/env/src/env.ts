@@ -6,7 +6,7 @@ import type { Network } from './network.ts';
 import type { Clock, Disk, Memory, Random, Tasks } from './ports.ts';
 import type { Profiler } from './profiler.ts';
 
-/** The world as one value: what `createStore(env, config)` and `createPd(env, config)` take. */
+/** All ports as one value, which `createStore(env, config)` and `createPd(env, config)` take. */
 export interface Env {
   readonly clock: Clock;
   readonly random: Random;
@@ -14,11 +14,11 @@ export interface Env {
   readonly network: Network;
   readonly tasks: Tasks;
   readonly helpers: Helpers;
-  /** Absent: there is no limit, and nobody looks. */
+  /** If absent, memory use is neither limited nor monitored. */
   readonly memory?: Memory | undefined;
-  /** Absent: nobody tells of it. */
+  /** If absent, no hardware or load information is reported. */
   readonly machine?: Machine | undefined;
-  /** Absent: nobody measures where time and memory go. */
+  /** If absent, CPU and heap profiling are unavailable. */
   readonly profiler?: Profiler | undefined;
   readonly log: Logger;
 }

@@ -1,10 +1,10 @@
 /**
- * Faults of the disk and the network, the same for every implementation of the ports. Callers tell them apart by
- * `errno`, which is the operating system's name (`ENOSPC`, `ECONNREFUSED`) or one of the few added below.
+ * Disk and network errors, shared by all implementations of the ports. Callers distinguish them by `errno`, which is
+ * the operating system's error name (`ENOSPC`, `ECONNREFUSED`) or one of a few that Tessera adds.
  */
 import { TesseraError } from '@tessera/base';
 
-/** What people read; anything else is shown by its errno alone. */
+/** Human-readable descriptions. Any other error is shown as its errno only. */
 const EXPLANATIONS: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
   EADDRINUSE: 'the port is taken',
@@ -37,7 +37,7 @@ function explain(errno: string): string {
   return text === undefined ? errno : `${text} (${errno})`;
 }
 
-/** Code `KV:Disk:<errno>`. `ELOCKED` is ours: the directory has another holder. */
+/** An error with the code `KV:Disk:<errno>`. Tessera adds `ELOCKED` for a directory that is already locked. */
 export class DiskError extends TesseraError {
   override name = 'DiskError';
   readonly errno: string;
@@ -71,7 +71,7 @@ export class NetworkError extends TesseraError {
   }
 }
 
-/** The operating system's name of what went wrong; `fallback` when `error` does not carry one. */
+/** Returns the operating system's error name, or `fallback` if `error` has none. */
 export function errnoOf(error: unknown, fallback: string): string {
   const code = (error as { code?: unknown } | undefined)?.code;
   return typeof code === 'string' ? code : fallback;

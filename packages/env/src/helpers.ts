@@ -1,19 +1,22 @@
 /**
- * The port to helper threads: long work (flush, compaction, checks of whole files) that must not hold the loop. A {@link Job} is a
- * module's export; its input and its result are plain data (structured clone; shared buffers stay shared). On Node a pool of threads runs it
- * (`node/helpers.ts`); {@link InlineHelpers} runs the same code on the loop in slices, for simulation, tests and disks that threads cannot reach.
+ * The port for helper threads, which run long jobs (flushes, compactions, file verification) that must not block the
+ * event loop. A {@link Job} is exported by a module. Its input and result are plain data: they are structured-cloned,
+ * and shared buffers stay shared.
+ *
+ * On Node a thread pool runs the jobs (`node/helpers.ts`). {@link InlineHelpers} runs the same code on the event loop
+ * in time slices, for simulation, tests and disks that other threads cannot open.
  */
 import { TesseraError } from '@tessera/base';
 import type { Disk, RemoteDisk, Tasks } from './ports.ts';
 
-/** What a job has of the world, in whichever thread. */
+/** The environment of a job, on whichever thread it runs. */
 export interface JobContext {
   readonly disk: Disk;
-  /** The starter wants it to end soon: looked at in every slice. */
+  /** True if the caller has cancelled the job. The job checks this in every time slice. */
   readonly cancelled: boolean;
-  /** Between two slices of a few milliseconds: lets others run where the thread is shared. */
+  /** Yields if the thread is shared. Call it every few milliseconds. */
   pause(): Promise<void>;
-  /** Asks the starter; what its `answer` gives. Plain data both ways. */
+  /** Sends a request to the caller and resolves with the result of {@link JobCall.answer}. Both must be plain data. */
   ask(question: unknown): Promise<unknown>;
 }
 
@@ -23,7 +26,7 @@ export interface Job<I, O> {
   run(input: I, context: JobContext): Promise<O>;
 }
 
-/** Asks running jobs to end; shared with their threads. */
+/** A cancellation flag that is shared with the threads that run the jobs. */
 export class Cancellation {
   readonly flag: Int32Array;
 
@@ -41,25 +44,25 @@ export class Cancellation {
 }
 
 export interface JobCall {
-  /** The job's disk. Threads reach it when it says how (`Disk.remote`); else the job runs on the loop. */
+  /** The job's disk. If it has no `Disk.remote`, other threads cannot open it, and the job runs on the event loop. */
   readonly disk: Disk;
   readonly cancellation: Cancellation;
-  /** Goes before others, and never waits for one that is not urgent. */
+  /** An urgent job is scheduled first and never waits for a non-urgent one. */
   readonly urgent?: boolean;
   answer(question: unknown): unknown;
 }
 
 export interface Helpers {
-  /** Threads it may start; absent: none, jobs run on the loop. */
+  /** The maximum number of threads. If absent, jobs run on the event loop. */
   readonly threads?: number;
   /**
-   * Resolves with the job's result, rejects with its error: a TesseraError keeps code and details. A thread that dies is
-   * {@link HelperDied}; a pool with too many jobs waiting refuses.
+   * Resolves with the job's result or rejects with its error. A TesseraError keeps its code and details. Rejects with
+   * {@link HelperDied} if the thread dies, and with `KV:Helper:Busy` if too many jobs are queued.
    */
   run<I, O>(job: Job<I, O>, input: I, call: JobCall): Promise<O>;
 }
 
-/** The thread that ran the job ended without a result: out of memory, or an error nobody caught. */
+/** The thread that ran the job exited without a result, because it ran out of memory or had an uncaught exception. */
 export class HelperDied extends TesseraError {
   override name = 'HelperDied';
 
@@ -73,7 +76,9 @@ export async function openRemoteDisk({ module, settings }: RemoteDisk): Promise<
   return await openDisk(settings);
 }
 
-/** The in-process twin: same code, same data (input and result are cloned as for a thread), slices on the loop. Deterministic. */
+/**
+ * Runs jobs deterministically on the event loop, in time slices. Input and result are cloned as they are for a thread.
+ */
 export class InlineHelpers implements Helpers {
   readonly #tasks: Tasks;
 

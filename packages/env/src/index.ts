@@ -1,4 +1,4 @@
-/** The ports to the world. Implementations: `@tessera/env/node`, `@tessera/env/memory`. */
+/** The ports for time, randomness, disk and network. Implementations: `@tessera/env/node`, `@tessera/env/memory`. */
 export { DeadlineWheel, type WheelEntry } from './deadline-wheel.ts';
 export { DiskLayer } from './disk-layer.ts';
 export * from './disk-space.ts';

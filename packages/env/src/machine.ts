@@ -1,16 +1,16 @@
-/** What operators ask about the machine: for people and their dashboards, never for decisions. */
+/** Information about the host for operators and dashboards. The product never bases decisions on it. */
 export interface MachineItem {
-  /** `cpu`, `memory`, `disk`, `net`, `system`: as TiKV calls them. */
+  /** One of TiKV's categories: `cpu`, `memory`, `disk`, `net` or `system`. */
   readonly kind: string;
   readonly name: string;
   readonly values: Readonly<Record<string, string>>;
 }
 
 export interface Machine {
-  /** What it is made of. */
+  /** Returns the hardware description. */
   hardware(): Promise<readonly MachineItem[]>;
-  /** How busy it is: over the last second where that is a rate. */
+  /** Returns the current load. Rates are measured over one second. */
   load(): Promise<readonly MachineItem[]>;
-  /** How its kernel is set. */
+  /** Returns kernel settings. */
   system(): Promise<readonly MachineItem[]>;
 }

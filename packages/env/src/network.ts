@@ -9,17 +9,17 @@ export interface TlsMaterial {
   readonly key: Uint8Array | undefined;
 }
 
-/** As bytes or as text. */
+/** TLS material as PEM bytes or PEM strings. */
 export type TlsTexts = { readonly [Part in keyof TlsMaterial]: TlsMaterial[Part] | string };
 
 export interface TlsOptions {
   /** Read again for every new connection, so that replaced certificates take effect; may return a cached value. */
   readonly material: () => TlsTexts;
-  /** Server: ask for a client certificate signed by `ca` and refuse the connection without one. */
+  /** Server only: require a client certificate signed by `ca` (mutual TLS). */
   readonly requireClientCertificate?: boolean;
   /** Client: the name to verify, when it is not the host. */
   readonly serverName?: string;
-  /** Offered or accepted application protocols; servers answer with the first of theirs that the client offers. */
+  /** The ALPN protocols to offer or accept. A server selects the first of its own that the client offers. */
   readonly alpn?: readonly string[];
 }
 
@@ -29,9 +29,9 @@ export interface SocketEvents {
   data(chunk: Uint8Array): void;
   /** `bufferedBytes` fell to zero. A write that the kernel takes at once need not cause it. */
   drained?(): void;
-  /** The peer will send no more; we still may. Absent: our direction is ended too. */
+  /** Called when the peer half-closes the connection. If this callback is absent, the local side is closed too. */
   ended?(): void;
-  /** Both directions are gone; `error` is absent after an orderly close. */
+  /** Called when both directions are closed. `error` is undefined after an orderly close. */
   closed(error: Error | undefined): void;
 }
 
@@ -42,18 +42,21 @@ export interface Socket {
   readonly alpnProtocol: string | undefined;
   /** Common name of the verified peer certificate, `undefined` without TLS or without a certificate. */
   readonly peerCommonName: string | undefined;
-  /** Bytes handed to `write` that the kernel has not taken yet. */
+  /** Bytes passed to `write` that the kernel has not accepted yet. */
   readonly bufferedBytes: number;
   /** The receiver of the socket must call this once, synchronously. */
   attach(events: SocketEvents): void;
-  /** Queues bytes in order; borrowed until `done` runs: once, perhaps before this returns, also when the bytes are dropped. */
+  /**
+   * Queues bytes in order. They are borrowed until `done` runs. It runs exactly once, possibly before this method
+   * returns, and also if the bytes are dropped.
+   */
   write(bytes: Uint8Array, done?: () => void): void;
   /** Stops and restarts `data`: backpressure on the peer. */
   pause(): void;
   resume(): void;
   /** Sends what is queued, then closes our direction. */
   end(): void;
-  /** Drops everything at once. */
+  /** Closes the connection immediately and discards queued bytes. */
   destroy(): void;
 }
 
@@ -65,7 +68,7 @@ export interface HttpRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
   readonly peerAddress: string;
-  /** As of {@link Socket}. */
+  /** See {@link Socket}. */
   readonly peerCommonName: string | undefined;
 }
 
@@ -83,19 +86,21 @@ export interface ListenOptions {
   readonly port: number;
   readonly tls?: TlsOptions;
   /**
-   * A connection that is not HTTP/1.1: by ALPN, or by its first bytes on plain TCP. Called when those are there, so the
-   * client must speak first; one that does not within 10 s is dropped.
+   * Receives each connection that is not HTTP/1.1, as determined by ALPN or by its first bytes. It is called once those
+   * bytes have arrived, so the client must send first. A client that sends nothing for 10 s is dropped.
    */
   readonly onSocket?: (socket: Socket) => void;
   /** Serves HTTP/1.1 requests on the same port; absent: such connections go to `onSocket` too. */
   readonly onHttpRequest?: HttpHandler;
-  /** Largest accepted HTTP/1.1 body; more is answered 413. Default 16 MiB. */
+  /** Maximum size of an HTTP/1.1 request body. A larger one gets status 413. Default 16 MiB. */
   readonly maxHttpBodyBytes?: number;
 }
 
 export interface Listener {
   readonly port: number;
-  /** Stops accepting and ends idle HTTP/1.1 connections; the others stay until their owners close them. Idempotent. */
+  /**
+   * Stops accepting and closes idle HTTP/1.1 connections. Others stay open until their owners close them. Idempotent.
+   */
   close(): Promise<void>;
 }
 
@@ -103,12 +108,12 @@ export interface ConnectOptions {
   readonly host: string;
   readonly port: number;
   readonly tls?: TlsOptions;
-  /** Rejects when the connection (with TLS handshake) is not up by then. Default 10 s. */
+  /** The timeout for connecting, including the TLS handshake. Default 10 s. */
   readonly timeoutMs?: number;
 }
 
 export interface Network {
-  /** Rejects with a `NetworkError`, as `connect` and `request` do: `EADDRINUSE` when the port is taken. */
+  /** Rejects with a `NetworkError`, as `connect` and `request` do. The errno is `EADDRINUSE` if the port is in use. */
   listen(options: ListenOptions): Promise<Listener>;
   connect(options: ConnectOptions): Promise<Socket>;
   /** Plain HTTP/1.1 request to `http://` or `https://`; for tools and tests. */

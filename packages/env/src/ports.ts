@@ -1,6 +1,7 @@
 /**
- * The ports: everything that touches the world goes through one of these, so that the simulator can stand in for
- * it under a seed. Only `env/src/node` may use Date, timers, Math.random, process, fs, net and workers.
+ * The ports. All access to the outside world goes through these interfaces, so that the simulator can replace them with
+ * seeded, deterministic implementations. Only `env/src/node` may use Date, timers, Math.random, process, fs, net and
+ * workers.
  */
 
 export interface Timer {
@@ -9,11 +10,14 @@ export interface Timer {
 }
 
 export interface Clock {
-  /** Unix time in milliseconds; may jump either way. For people, TTLs and TSO; never for durations. */
+  /**
+   * Unix time in milliseconds, which may jump in either direction. Use it for display, TTLs and TSO, never for
+   * durations.
+   */
   wallMs(): number;
   /** Milliseconds (with fractions) since an arbitrary start; never goes back. Leases and deadlines use it. */
   monotonicMs(): number;
-  /** Runs `callback` once, not before `delayMs`. Costs a kernel-side timer: not for every request. */
+  /** Runs `callback` once, not before `delayMs`. Timers are too expensive to set one per request. */
   setTimer(delayMs: number, callback: () => void): Timer;
 }
 
@@ -31,23 +35,25 @@ export interface FileStat {
 }
 
 /**
- * One open file. Reads and writes are positional. Nothing is durable before `sync` resolves. A rejected `sync` must stop
- * the owner of the file: the kernel may have dropped the pages it could not write, so a second `sync` would prove nothing.
+ * An open file with positional reads and writes. Nothing is durable until `sync` resolves. If `sync` rejects, the
+ * file's owner must stop: the kernel may have dropped the pages that it could not write, so a retry would prove
+ * nothing.
  */
 export interface DiskFile {
   readonly path: string;
   /** Fills `target` from `position`; resolves with the bytes read, fewer only at the end of the file. */
   read(target: Uint8Array, position: number): Promise<number>;
   /**
-   * Fills all of `target` at once, where that probably does not wait for a device. False: nothing is known of `target`, and `read` is the
-   * way, also to hear of errors. Absent: never at once.
+   * Fills `target` synchronously if that is unlikely to block on a device. If it returns false, the contents of
+   * `target` are undefined and the caller must use `read`, which also reports errors. If it is absent, all reads are
+   * asynchronous.
    */
   readNow?(target: Uint8Array, position: number): boolean;
   /** Writes all of `bytes`; they are borrowed until it resolves. */
   write(bytes: Uint8Array, position: number): Promise<void>;
   /**
-   * `write` and `sync` of these bytes in one call of the system, where that is cheaper. A rejection is one of `sync`. Says nothing
-   * of what was written before.
+   * Writes and syncs these bytes in one system call, where that is cheaper. Treat a rejection as a failed `sync`.
+   * Earlier writes are not made durable.
    */
   writeDurably?(bytes: Uint8Array, position: number): Promise<void>;
   /** fdatasync: data and the size needed to read it back. */
@@ -67,7 +73,7 @@ export type OpenMode =
   | 'create'
   /** Created when missing; reads and writes. */
   | 'open-or-create'
-  /** Must exist; reads and writes. What it holds is given up and may read as anything: its space is used again. */
+  /** Must exist; reads and writes. The file is recycled for its space, and its old contents may read as anything. */
   | 'reuse';
 
 /** How another thread opens the same disk: the module exports `openDisk(settings)`. Settings are plain data. */
@@ -78,47 +84,54 @@ export interface RemoteDisk {
 
 /** A file system. Paths are absolute or relative to the process; errors are {@link DiskError}. */
 export interface Disk {
-  /** How a helper thread opens the same disk; absent when none can. A layer over a disk names its own module, which opens the one below by its `remote`. */
+  /**
+   * Describes how a helper thread opens the same disk. It is absent if that is impossible. A wrapping layer names its
+   * own module, which opens the underlying disk through that disk's `remote`.
+   */
   readonly remote?: RemoteDisk | undefined;
   /**
-   * Memory of at least so many bytes, from which `writeDurably` can hand whole sectors (512 bytes, at multiples of 512 of memory and
-   * file) to the device without a copy. For few, long-lived buffers. Absent: any memory does as well.
+   * Allocates at least `bytes` of aligned memory, from which `writeDurably` can write whole sectors without a copy (512
+   * bytes, aligned in memory and in the file). Use it for a few long-lived buffers. If it is absent, alignment does not
+   * matter.
    */
   readonly memory?: ((bytes: number) => Uint8Array) | undefined;
   open(path: string, mode: OpenMode): Promise<DiskFile>;
   readFile(path: string): Promise<Uint8Array>;
-  /** Undefined when nothing is there. */
+  /** Resolves with undefined if the path does not exist. */
   stat(path: string): Promise<FileStat | undefined>;
   /** Names in the directory, sorted by bytes. */
   list(path: string): Promise<string[]>;
-  /** With missing parents; nothing happens when it is there. */
+  /** Creates the directory and any missing parents. Does nothing if it exists. */
   makeDirectory(path: string): Promise<void>;
-  /** A file or an empty directory; an open file lives on until it is closed. */
+  /** Removes a file or an empty directory. An open file remains usable until it is closed. */
   remove(path: string): Promise<void>;
   /** Replaces `to`. Atomic within one file system; durable after `syncDirectory` of both parents. */
   rename(from: string, to: string): Promise<void>;
-  /** A hard link. */
+  /** Creates a hard link. */
   link(existing: string, path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;
-  /** Takes the directory; rejects with `ELOCKED` when a holder lives. Released by the result or by death of the process. */
+  /** Locks the directory until it is released or the process exits. Rejects with `ELOCKED` if it is already locked. */
   lock(path: string): Promise<{ release(): Promise<void> }>;
   /** Free and total bytes of the file system that holds `path`. */
   space(path: string): Promise<{ totalBytes: number; freeBytes: number }>;
 }
 
 export interface Tasks {
-  /** Runs `task` after the I/O events of this turn, before the loop waits again. In order of submission. */
+  /**
+   * Runs `task` after the I/O events of this event-loop iteration, before the loop waits again. Tasks run in FIFO
+   * order.
+   */
   defer(task: () => void): void;
 }
 
-/** Memory of the machine, as far as this process, or its share of it, may and does take it. */
+/** The memory limit and usage of this process, or of one store's share of it. */
 export interface Memory {
-  /** Of the machine, or of the group that the process is confined to (cgroup), if that is less. */
+  /** The machine's memory, or the cgroup limit if that is lower. */
   readonly totalBytes: number;
-  /** Resident now. Costs a call of the system. */
+  /** Returns the resident set size. Costs a system call. */
   usedBytes(): number;
-  /** Has the runtime collect its garbage at once: tens of milliseconds. */
+  /** Forces a full garbage collection, which takes tens of milliseconds. */
   collect(): void;
-  /** So many bytes came in a buffer of their own, which will soon be garbage. The network of the system tells by itself. */
+  /** Reports a received buffer that will soon be garbage. Real sockets report their bytes automatically. */
   received?(bytes: number): void;
 }

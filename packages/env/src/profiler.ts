@@ -1,53 +1,57 @@
 /**
- * The port to the runtime's own measurements: where the threads of this environment spend their time, and who holds their memory. Plain data, so
- * that it crosses threads; `@tessera/profiling` keeps it and shows it.
+ * The port for CPU and heap profiles of this environment's threads. Profiles are plain data, so they can cross threads.
+ * `@tessera/profiling` stores and renders them.
  */
 
-/** A function in the place where it was called. */
+/** A node of the call tree. */
 export interface CallNode {
   readonly name: string;
-  /** Empty for what is not JavaScript. */
+  /** Empty for frames that are not JavaScript. */
   readonly file: string;
-  /** Where the function begins, from 1; 0: unknown. */
+  /** The 1-based line on which the function starts, or 0 if it is unknown. */
   readonly line: number;
-  /** Samples, or bytes, of itself, without those that it called. */
+  /** The function's own samples or bytes, excluding its callees. */
   readonly self: number;
   readonly children: readonly CallNode[];
 }
 
 export interface ThreadProfile {
   readonly thread: string;
-  /** Idle time is not in it. */
+  /** The call tree, excluding idle time. */
   readonly root: CallNode;
   /** Time that one sample stands for; 0 in a heap profile. */
   readonly sampleMs: number;
 }
 
 export interface CpuRecording {
-  /** Once. Threads that did nothing are left out. */
+  /** Stops the recording. Call it only once. Threads without samples are omitted. */
   end(): Promise<readonly ThreadProfile[]>;
 }
 
-/** Looks at the event loop now and then, until it is closed. */
+/** Samples the event loop periodically until it is closed. */
 export interface LoopSampler {
-  /** What it saw since the last time; undefined: an idle loop. Rejects when it cannot look any more. */
+  /**
+   * Returns the samples since the previous call, or undefined if the loop was idle. Rejects if the sampler has stopped.
+   */
   take(): Promise<ThreadProfile | undefined>;
   close(): Promise<void>;
 }
 
 export interface Profiler {
-  /** Of the thread that asks, in use now: what V8 has to look through for a heap profile. */
+  /** The used heap size of the calling thread, which V8 must scan for a heap profile. */
   readonly heapBytes: number;
   /**
-   * Costs the loop some 0.2 ms a sample, however large its heap is. A sample is taken where the loop begins a function or another round, so what runs
-   * outside of JavaScript counts for what comes after it. A loop that is often idle is looked at less often, down to a quarter.
+   * Starts sampling the event loop. Each sample costs the loop about 0.2 ms, regardless of the heap size. Samples are
+   * taken at function entries and loop iterations, so time outside JavaScript is attributed to the code that follows.
+   * The rate drops to as little as a quarter for a mostly idle loop.
    */
   sampleLoop(samplesPerSecond: number): LoopSampler;
   /**
-   * Samples threads exactly, each so often a second, until the recording ends: all of them, or the helpers. A busy thread runs up to a tenth slower
-   * meanwhile. At its begin V8 looks through the whole heap for code, 0.3 to 1.5 ms a megabyte, in which the thread does nothing else.
+   * Starts V8's CPU profiler on all threads, or on the helper threads only. A busy thread runs up to 10% slower during
+   * the recording. At the start, V8 scans the whole heap for code, which blocks the thread for 0.3 to 1.5 ms per
+   * megabyte.
    */
   begin(samplesPerSecond: number, threads?: 'all' | 'helpers'): CpuRecording;
-  /** Who allocated what lives now, by samples since the start. Costs a full garbage collection of each thread. */
+  /** Returns the sampled allocation sites of live objects. Costs a full garbage collection on each thread. */
   heap(): Promise<readonly ThreadProfile[]>;
 }

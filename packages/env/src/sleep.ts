@@ -20,7 +20,9 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
   });
 }
 
-/** `operation`, or a rejection with the signal's reason as soon as it aborts. The operation itself goes on: nobody waits for it. */
+/**
+ * Settles like `operation`, or rejects with the signal's reason when it aborts. The operation itself is not cancelled.
+ */
 export function orAborted<T>(operation: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return operation;
   return new Promise((resolve, reject) => {
@@ -31,7 +33,10 @@ export function orAborted<T>(operation: Promise<T>, signal: AbortSignal | undefi
   });
 }
 
-/** Resolves when `operation` does, or after `limitMs` on `clock`, with whether it has ended. It goes on: nobody waits for it. */
+/**
+ * Resolves with true if `operation` resolves within `limitMs`, and otherwise with false. The operation is not
+ * cancelled.
+ */
 export function endsWithin(clock: Clock, limitMs: number, operation: Promise<unknown>): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const timer = clock.setTimer(limitMs, () => resolve(false));

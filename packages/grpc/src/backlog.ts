@@ -1,36 +1,36 @@
 /**
- * What a connection could not send yet: streams with bytes that wait for the peer's windows, and handlers that wait
- * to go on. `queuedBytes` is the sum over the blocked streams, and part of the host's memory.
+ * Tracks a connection's streams that are blocked by flow control, and the handlers that wait to become writable.
+ * `queuedBytes` is the total over the blocked streams and counts toward the host's memory budget.
  */
 import type { MemoryBudget } from './limits.ts';
 
-/** A stream, as far as its bytes wait to be sent. */
+/** The send side of a stream. */
 export interface QueuedStream {
   readonly closed: boolean;
-  /** Bytes that wait for the peer's windows. */
+  /** Bytes that are blocked by the peer's flow control windows. */
   readonly queuedBytes: number;
-  /** The same, with what the connection has not sent yet. */
+  /** `queuedBytes` plus the bytes that the connection has not sent yet. */
   readonly bufferedBytes: number;
-  /** Sends one frame of what waits; false when the windows do not allow it. */
+  /** Sends one queued frame. Returns false if flow control does not allow it. */
   pump(): boolean;
-  /** The stream may send again. */
+  /** Called when the stream is writable again. */
   onDrained(): void;
 }
 
-/** What sending needs of the connection. */
+/** The part of a connection that the backlog needs in order to send. */
 export interface Outlet {
   /** Whether windows and socket allow any stream to send. */
   readonly open: boolean;
-  /** Sends what is written when it is much. */
+  /** Flushes the output if it exceeds the flush threshold. */
   flushWhenFull(): void;
 }
 
 export class Backlog {
   queuedBytes = 0;
   readonly #memory: MemoryBudget;
-  /** In the order of their turns. */
+  /** In round-robin order. */
   readonly #blocked = new Set<QueuedStream>();
-  /** Streams that asked whether they may send and were told no. */
+  /** Streams whose owner found `writable` false and must be notified. */
   readonly #waiting = new Set<QueuedStream>();
 
   constructor(memory: MemoryBudget) {
@@ -49,7 +49,7 @@ export class Backlog {
     if (stream.queuedBytes === 0) this.#blocked.delete(stream);
   }
 
-  /** One frame of each blocked stream in turn, as long as windows and socket allow. */
+  /** Sends one frame of each blocked stream in round-robin order, as long as the windows and the socket allow. */
   pump(outlet: Outlet): void {
     if (this.#blocked.size === 0) return;
     let progress = true;
@@ -60,7 +60,7 @@ export class Backlog {
         if (!stream.pump()) continue;
         progress = true;
         if (stream.queuedBytes > 0) {
-          // To the end of the line.
+          // Move the stream to the back of the queue.
           this.#blocked.delete(stream);
           this.#blocked.add(stream);
         }
@@ -77,7 +77,7 @@ export class Backlog {
     if (this.#waiting.size > 0) this.#waiting.delete(stream);
   }
 
-  /** A waiting stream may go on. */
+  /** Returns true if any waiting stream is writable again. */
   anyWritable(limitBytes: number): boolean {
     if (this.#waiting.size === 0) return false;
     for (const stream of this.#waiting) if (stream.bufferedBytes < limitBytes) return true;

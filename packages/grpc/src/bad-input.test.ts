@@ -173,7 +173,7 @@ test('bad input: calls that cannot be served get a gRPC status', () => {
   peer.send(peer.request(9, UNARY), dataFrame(9, Buffer.concat([hello, hello]), Flag.END_STREAM));
   victim.checkAnswer(peer, trailersOnly(9, 13, 'more than one message in a unary call'));
   peer.send(peer.request(11, UNARY), dataFrame(11, hello.subarray(0, 7), Flag.END_STREAM));
-  victim.checkAnswer(peer, trailersOnly(11, 13, 'the last message is cut off'));
+  victim.checkAnswer(peer, trailersOnly(11, 13, 'the last message is truncated'));
 });
 
 test('bad input: a message over the limit is refused by its length, before it arrives', () => {

@@ -1,9 +1,9 @@
 /**
- * Calls at the client: the response protocol of gRPC (headers, messages, trailers, or trailers only) on a stream,
- * which unary-call.ts and streaming-call.ts put to use.
+ * The client side of a call: gRPC's response protocol (headers, messages and trailers, or trailers only) on a stream.
+ * unary-call.ts and streaming-call.ts extend it.
  *
- * A call exists before its stream does: it may wait for a connection, and a unary call that no handler has seen is
- * sent once more on the next connection.
+ * A call exists before its stream does. It may wait for a connection, and a unary call that no handler has seen is
+ * retried once on the next connection.
  */
 import { AssertionError, describeError } from '@tessera/base';
 import { isAcceptedEncoding } from './gzip.ts';
@@ -17,17 +17,17 @@ import { httpStatus, resetStatus } from './status-mapping.ts';
 import { Stream } from './stream.ts';
 import type { CallOptions } from './types.ts';
 
-/** What calls need of their channel. */
+/** The part of a channel that its calls need. */
 export interface CallOwner {
   readonly host: ConnectionHost;
   readonly gzipFromBytes: number;
   readonly authority: ConstantField;
-  /** Metadata of all calls. */
+  /** Metadata that is sent with every call. */
   readonly fields: readonly ConstantField[];
   readonly secure: boolean;
-  /** Sends the call as soon as there is a connection with room. */
+  /** Sends the call as soon as a connection has a free stream. */
   submit(call: ClientCallStream): void;
-  /** The call ended while it waited. */
+  /** Removes a call that finished while it was waiting for a connection. */
   forget(call: ClientCallStream): void;
 }
 
@@ -40,13 +40,13 @@ const USER_AGENT = new ConstantField('user-agent', 'tessera');
 const ACCEPT_ENCODING = new ConstantField('grpc-accept-encoding', 'identity,gzip,deflate');
 const ENCODING_GZIP = new ConstantField('grpc-encoding', 'gzip');
 
-/** One per method of the program. */
+/** One entry for each method that this process calls. */
 const PATHS = new Map<string, ConstantField>();
-/** Callers use a few fixed timeouts: the first ones seen are worth a table entry. */
+/** Callers use a few fixed timeouts, so the first values seen get an entry in the HPACK table. */
 const TIMEOUTS = new Map<string, ConstantField>();
 const KEPT_TIMEOUTS = 16;
 
-/** For simulations: how long messages are depends on what this process has sent before. */
+/** Resets the timeout cache. Simulations need this because message sizes depend on what the process sent before. */
 export function forgetTimeouts(): void {
   TIMEOUTS.clear();
 }
@@ -62,11 +62,11 @@ export abstract class ClientCallStream extends Stream {
   readonly #path: string;
   readonly #timeoutMs: number | undefined;
   readonly #metadata: readonly string[];
-  /** On a connection; a call that waits is not. */
+  /** True once the call has a stream on a connection. */
   opened = false;
-  /** It had to wait for a connection, which took a part of its time. */
+  /** True if the call waited for a connection, which used part of its timeout. */
   waited = false;
-  /** We send no more. */
+  /** True once the client has half-closed the stream. */
   protected localEnded = false;
   #finished = false;
   #headersSeen = false;
@@ -83,7 +83,7 @@ export abstract class ClientCallStream extends Stream {
     this.#signal = options.signal;
   }
 
-  /** Begins the call; may end it at once. */
+  /** Starts the call. The call may fail synchronously. */
   begin(): void {
     const { host } = this.owner;
     if (this.#signal?.aborted) {
@@ -104,7 +104,7 @@ export abstract class ClientCallStream extends Stream {
 
   // ---- sending
 
-  /** The stream is on its connection: writes the request headers and whatever waited for it. */
+  /** Writes the request headers and any pending messages. Called once the stream has been added to a connection. */
   start(): void {
     this.opened = true;
     this.gzipFromBytes = this.owner.gzipFromBytes;
@@ -140,7 +140,7 @@ export abstract class ClientCallStream extends Stream {
 
   protected abstract sendFirst(): void;
 
-  /** Ends our side after what is queued. */
+  /** Half-closes the stream after the queued data. */
   protected endLocal(): void {
     if (this.localEnded) return;
     this.localEnded = true;
@@ -157,7 +157,7 @@ export abstract class ClientCallStream extends Stream {
 
   // ---- receiving
 
-  /** A header block of the response. */
+  /** Handles a header block of the response. */
   onBlock(list: HeaderList, ended: boolean): void {
     if (this.closed) return;
     const fault = this.#headersSeen ? list.trailersFault() : list.responseFault();
@@ -169,7 +169,7 @@ export abstract class ClientCallStream extends Stream {
       );
       return;
     }
-    // Interim responses say nothing to a gRPC client.
+    // A gRPC client ignores interim (1xx) responses.
     if (!this.#headersSeen && list.status.startsWith('1') && !ended) return;
     if (ended) {
       this.#trailers = list;
@@ -218,7 +218,7 @@ export abstract class ClientCallStream extends Stream {
       this.onUnprocessed(new GrpcError(Status.UNAVAILABLE, 'the peer refused the call', { unprocessed: true }));
       return;
     }
-    // A server may cancel a call whose deadline has passed a tick before we look.
+    // The server may cancel an expired call one tick before the local timer fires.
     if (code === ErrorCode.CANCEL && this.connection.turnMs >= (this.deadlineMs ?? Number.POSITIVE_INFINITY)) {
       this.expired();
       return;
@@ -231,7 +231,7 @@ export abstract class ClientCallStream extends Stream {
     this.finish(error, EMPTY_METADATA);
   }
 
-  /** No handler has seen the call. */
+  /** Called when the call failed before any server handler saw it. */
   onUnprocessed(error: GrpcError): void {
     this.finish(error, EMPTY_METADATA);
   }
@@ -244,12 +244,12 @@ export abstract class ClientCallStream extends Stream {
     this.#abandon(new GrpcError(Status.CANCELLED, 'cancelled'));
   }
 
-  /** Ends the call from our side. */
+  /** Fails the call locally. */
   #abandon(error: GrpcError): void {
     if (!this.#finished) this.finish(error, EMPTY_METADATA);
   }
 
-  /** Ends the call once and for all; a stream that is still open is reset. */
+  /** Finishes the call exactly once, and resets the stream if it is still open. */
   finish(error: GrpcError | undefined, trailers: Metadata): void {
     if (this.#finished) return;
     this.#finished = true;
@@ -268,7 +268,7 @@ export abstract class ClientCallStream extends Stream {
 
   protected abstract onFinished(error: GrpcError | undefined, trailers: Metadata): void;
 
-  /** Forgets the stream it had, to be submitted once more. */
+  /** Discards the stream state and submits the call again. */
   protected reopen(): void {
     this.opened = false;
     this.waited = true;
@@ -285,7 +285,7 @@ export abstract class ClientCallStream extends Stream {
   }
 }
 
-/** Why a response cannot be that of a gRPC server. */
+/** Returns an error if the headers are not a valid gRPC response. */
 function responseRefusal(list: HeaderList): GrpcError | undefined {
   if (list.status !== '200') return new GrpcError(httpStatus(list.status), `HTTP status ${list.status}`);
   if (!list.isGrpc) {

@@ -1,4 +1,4 @@
-/** The client's end of a connection: opens streams within the server's limit, keepalive, GOAWAY. */
+/** The client side of a connection. It opens streams within the server's limit and handles keepalive and GOAWAY. */
 import type { Socket, Timer } from '@tessera/env';
 import type { ClientCallStream } from './client-call.ts';
 import { Connection } from './connection.ts';
@@ -10,18 +10,18 @@ import { EMPTY_METADATA, GrpcError, Status } from './status.ts';
 export interface ClientHost extends ConnectionHost {
   readonly keepaliveMs: number;
   readonly keepaliveTimeoutMs: number;
-  /** The server's SETTINGS have come: it is alive and speaks HTTP/2. */
+  /** Called when the server's SETTINGS arrive, which proves that it is alive and speaks HTTP/2. */
   settled(connection: ClientConnection): void;
-  /** A stream became free. */
+  /** Called when a stream slot becomes free. */
   room(connection: ClientConnection): void;
-  /** No new calls on it: it is gone or going. */
+  /** Called when the connection is closed or draining and accepts no new calls. */
   leaving(connection: ClientConnection): void;
 }
 
-/** Until the server has said how many streams it allows. */
+/** The assumed limit on concurrent streams until the server's SETTINGS arrive. */
 const UNSETTLED_STREAMS = 100;
 const KEEPALIVE_PING = 0x616c_6976;
-/** Asking a little early saves a second timer for the rest. */
+/** A ping may be sent this fraction of the interval early, which avoids a second timer for the remainder. */
 const KEEPALIVE_SLACK = 0.1;
 
 export class ClientConnection extends Connection {
@@ -51,7 +51,7 @@ export class ClientConnection extends Connection {
     return this.usable && this.streams.size < this.peerMaxStreams;
   }
 
-  /** Starts a call; there must be room. */
+  /** Starts a call. Requires `hasRoom`. */
   take(call: ClientCallStream): void {
     this.addStream(call, this.#nextId);
     this.#nextId += 2;
@@ -99,12 +99,12 @@ export class ClientConnection extends Connection {
     }
   }
 
-  // ---- the end
+  // ---- shutdown
 
   protected onGoAway(lastStreamId: number, code: number, debug: string): void {
     this.#leave();
-    const text = `the server goes away: ${errorName(code)} ${debug}`.trimEnd();
-    if (code !== ErrorCode.NO_ERROR) this.host.log.warn?.('connection ended by the server', { reason: text });
+    const text = `the server sent GOAWAY: ${errorName(code)} ${debug}`.trimEnd();
+    if (code !== ErrorCode.NO_ERROR) this.host.log.warn?.('connection closed by the server', { reason: text });
     for (const stream of this.streams.all()) {
       if (stream.id <= lastStreamId) continue;
       this.removeStream(stream);
@@ -123,7 +123,7 @@ export class ClientConnection extends Connection {
     if (this.#leaving && this.streams.size === 0) this.close();
   }
 
-  /** Sends what is written and closes; open calls end. */
+  /** Flushes the output and closes the connection. Open calls fail. */
   close(): void {
     if (this.dead) return;
     this.flush();
@@ -131,7 +131,7 @@ export class ClientConnection extends Connection {
     this.teardown(new GrpcError(Status.UNAVAILABLE, 'connection closed'));
   }
 
-  /** Ends the calls with `error`, then closes. */
+  /** Fails all calls with `error`, then closes the connection. */
   cancelAll(error: GrpcError): void {
     for (const stream of this.streams.all()) (stream as ClientCallStream).finish(error, EMPTY_METADATA);
     this.close();
@@ -165,14 +165,14 @@ export class ClientConnection extends Connection {
     });
   }
 
-  /** Any byte is a sign of life; only calls make it worth asking. */
+  /** Any received byte shows that the server is alive. Pings are sent only while calls are open. */
   #checkAlive(nowMs: number): void {
     if (this.dead || this.streams.size === 0) return;
     const { keepaliveMs, keepaliveTimeoutMs } = this.#client;
     if (this.#pingedMs > this.turnMs) {
       const waitedMs = nowMs - this.#pingedMs;
       if (waitedMs < keepaliveTimeoutMs) this.#watch(keepaliveTimeoutMs - waitedMs);
-      else this.destroy(new GrpcError(Status.UNAVAILABLE, 'the server does not answer (keepalive)'));
+      else this.destroy(new GrpcError(Status.UNAVAILABLE, 'the server did not respond to a keepalive ping'));
     } else if (nowMs - this.turnMs >= keepaliveMs * (1 - KEEPALIVE_SLACK)) {
       this.#pingedMs = nowMs;
       this.writePing(KEEPALIVE_PING);

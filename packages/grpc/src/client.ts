@@ -1,6 +1,6 @@
 /**
- * The gRPC client of one address: one connection at a time, opened by the first call, replaced after a loss, with
- * backoff after failures. Calls wait for it in order; what waits is limited.
+ * A gRPC client for one address. It uses one connection at a time, which the first call opens. It reconnects after a
+ * connection loss, with backoff after failures. Calls wait for the connection in a bounded FIFO queue.
  */
 import { AssertionError, describeError } from '@tessera/base';
 import type { Network, Socket, TlsOptions } from '@tessera/env';
@@ -24,10 +24,10 @@ import type {
 } from './types.ts';
 import { UnaryCall } from './unary-call.ts';
 
-/** Calls that wait for a connection or for a free stream. Far more than a server lets run at once (1024). */
+/** Maximum number of calls that wait for a connection or a free stream. A server runs far fewer concurrently (1024). */
 const MAX_WAITING = 65_536;
 
-/** Throws on metadata that may not be sent. */
+/** Throws if the metadata is invalid. */
 function fieldsOf({ token, metadata = EMPTY_METADATA }: ClientOptions): ConstantField[] {
   const all = token === undefined ? metadata : new Map([...metadata, ['authorization', `Bearer ${token}`]]);
   const pairs = encodeMetadata(all);
@@ -47,7 +47,7 @@ export class GrpcClient extends Host implements GrpcClientFace, CallOwner, Clien
   readonly #address: string;
 
   #connection: ClientConnection | undefined = undefined;
-  /** Connections that take no more calls but still have some. */
+  /** Draining connections, which accept no new calls but still have open ones. */
   readonly #old = new Set<ClientConnection>();
   #connecting = false;
   #closed = false;
@@ -120,13 +120,13 @@ export class GrpcClient extends Host implements GrpcClientFace, CallOwner, Clien
     this.#ensureConnection();
   }
 
-  /** Why a call cannot wait. */
+  /** Returns an error if a new call cannot be queued. */
   #refusal(): GrpcError | undefined {
     const state = this.state;
     if (state === 'closed') return this.#unavailable('the client is closed');
     if (state === 'backoff') return this.#unavailable(this.#lastFailure);
     if (this.#waiting.size < MAX_WAITING) return undefined;
-    return new GrpcError(Status.RESOURCE_EXHAUSTED, `${MAX_WAITING} calls wait for ${this.#address}`, {
+    return new GrpcError(Status.RESOURCE_EXHAUSTED, `too many pending calls to ${this.#address} (the limit is ${MAX_WAITING})`, {
       unprocessed: true,
     });
   }
@@ -224,8 +224,8 @@ export class GrpcClient extends Host implements GrpcClientFace, CallOwner, Clien
     if (connection !== this.#connection) return;
     this.#connection = undefined;
     if (this.#closed) return;
-    // A peer that takes connections and drops them before a word is as good as none.
-    if (connection.dead && !connection.settled) this.#failed('the connection was dropped at once', undefined);
+    // A connection that the peer drops before sending SETTINGS counts as a failed attempt.
+    if (connection.dead && !connection.settled) this.#failed('the connection was closed before the HTTP/2 handshake', undefined);
     else if (this.#waiting.size > 0) this.#ensureConnection();
   }
 

@@ -1,9 +1,9 @@
 /**
- * Feeds bytes of a hostile or broken peer to a server, a client and the HPACK decoder: random ones, and mutations of
- * well-formed connections. Whatever comes, no exception escapes, the memory held is bounded and given back, and a
- * server goes on serving others.
+ * Fuzzes the server, the client and the HPACK decoder with random bytes and with mutations of well-formed connections.
+ * For any input, no exception may escape, memory must stay bounded and be released, and the server must keep serving
+ * other connections.
  *
- *   node packages/grpc/src/connection.fuzz.ts [SEED] [ROUNDS]
+ *    node packages/grpc/src/connection.fuzz.ts [SEED] [ROUNDS]
  *
  * `npm test` runs a few hundred rounds (fuzz.test.ts). A failing round prints its seed.
  */
@@ -43,7 +43,7 @@ class Fuzzer {
     return items[this.below(items.length)] as T;
   }
 
-  /** Mostly what a client would send next; `hostility` is the chance in a hundred that it is not. */
+  /** Returns a plausible next client frame, or an arbitrary frame with a probability of `hostility` percent. */
   frame(peer: RawPeer, hostility: number): Uint8Array {
     if (this.below(100) < hostility) return this.oddFrame(peer);
     const id = 1 + 2 * this.below(this.#opened + 1);
@@ -65,7 +65,7 @@ class Fuzzer {
     }
   }
 
-  /** A frame that may be anything. */
+  /** Returns an arbitrary, possibly invalid frame. */
   oddFrame(peer: RawPeer): Uint8Array {
     const id = this.pick([0, 1, 1, 3, 3, 5, 7, 8, 0x7fff_ffff]);
     const end = this.pick([0, 0, Flag.END_STREAM]);
@@ -109,7 +109,7 @@ class Fuzzer {
     ]);
   }
 
-  /** Flips, cuts, repeats and drops bytes. */
+  /** Corrupts a few bytes and sometimes truncates the input. */
   mutate(bytes: Uint8Array): Uint8Array {
     const out = Uint8Array.from(bytes);
     for (let i = this.below(4); i > 0 && out.length > 0; i--) {
@@ -119,7 +119,7 @@ class Fuzzer {
     return this.below(5) === 0 ? out.slice(0, this.below(out.length + 1)) : out;
   }
 
-  /** The frames of a connection in chunks, some of them spoiled. */
+  /** Returns the frames of a connection split into chunks. Some frames are corrupted. */
   conversation(peer: RawPeer): Uint8Array[] {
     const frames: Uint8Array[] = [];
     const spoil = this.below(6) === 0;
@@ -216,7 +216,7 @@ function fuzzHpack(fuzzer: Fuzzer): void {
   }
 }
 
-/** Runs `rounds` rounds from `seed` on; throws with the seed of the first that fails. */
+/** Runs `rounds` rounds starting at `seed`. Throws with the seed of the first round that fails. */
 export async function fuzz(seed: number, rounds: number): Promise<void> {
   for (let round = seed; round < seed + rounds; round++) {
     try {

@@ -1,8 +1,8 @@
 /**
- * One HTTP/2 connection (RFC 9113): what server and client have in common. It handles frames, answers SETTINGS and
- * PING, keeps the flow control accounts of both directions, and refuses what breaks the protocol.
+ * The parts of an HTTP/2 connection (RFC 9113) that server and client share. It dispatches frames, acknowledges
+ * SETTINGS and PING, tracks flow control in both directions, and rejects protocol violations.
  *
- * Invariant: a stream is in `streams` until both sides ended it or one reset it.
+ * Invariant: a stream is in `streams` until both sides have closed it or one side has reset it.
  * HOT: no allocation per frame.
  */
 import type { Socket } from '@tessera/env';
@@ -35,7 +35,7 @@ import type { GrpcError } from './status.ts';
 import { StreamTable } from './stream-table.ts';
 import { Transport } from './transport.ts';
 
-/** A peer may allow larger frames, but other streams would wait behind them. */
+/** A peer may allow larger frames, but they would delay other streams. */
 const MAX_SENT_FRAME_BYTES = 64 * 1024;
 
 export abstract class Connection extends Transport implements FrameHandler, BlockHandler {
@@ -65,7 +65,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
     this.#blocks = new HeaderBlocks(this, host.limits.headerListBytes);
   }
 
-  /** Writes the opening frames and listens. */
+  /** Writes the opening frames and starts reading. */
   protected start(preface: Uint8Array | undefined, settings: readonly (readonly [id: number, value: number])[]): void {
     if (preface !== undefined) this.output.writer.raw(preface);
     this.output.settings(settings);
@@ -73,15 +73,15 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
     this.attach();
   }
 
-  // ---- what differs between the sides
+  // ---- hooks that differ between client and server
 
-  /** Must decode the block in any case. */
+  /** Must always decode the block, to keep the HPACK table in sync. */
   abstract onHeaders(streamId: number, flags: number, bytes: Uint8Array, start: number, end: number): void;
   protected abstract onGoAway(lastStreamId: number, code: number, debug: string): void;
   protected abstract onPingAck(payload: number): void;
-  /** No frame may come on such a stream yet. */
+  /** Returns true if the stream has not been opened yet (the idle state of RFC 9113). */
   protected abstract isIdle(streamId: number): boolean;
-  /** A stream was reset by the peer, or had to be because of it. */
+  /** Called when the peer resets a stream, or causes a reset by violating the protocol. */
   protected abstract onStreamReset(): void;
   protected onSettings(): void {}
   protected onStreamRemoved(): void {}
@@ -123,7 +123,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
     this.streams.add(stream);
   }
 
-  /** Both sides are done with the stream, or one reset it. */
+  /** Removes a stream that both sides have closed or that one side has reset. */
   removeStream(stream: OpenStream<Connection>): void {
     stream.release();
     this.backlog.forget(stream);
@@ -132,7 +132,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
     this.onStreamRemoved();
   }
 
-  /** The stream cannot go on: RST_STREAM. `why` is set when the peer broke the protocol. */
+  /** Sends RST_STREAM. `why` is set if the peer violated the protocol. */
   resetStream(streamId: number, code: number, why?: string): void {
     this.writeReset(streamId, code);
     const stream = this.streams.get(streamId);
@@ -149,7 +149,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
     }
   }
 
-  /** A message reached its call: useful work. */
+  /** Records that a message reached its call, which earns the peer one control frame. */
   override delivered(): void {
     super.delivered();
     this.control.earn();
@@ -159,7 +159,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
     this.writeWindowUpdate(0, this.#receiveWindows.grant());
   }
 
-  // ---- frames in
+  // ---- incoming frames
 
   dataStart(streamId: number, flags: number, length: number): void {
     if (this.dead) return;
@@ -178,7 +178,8 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
       return;
     }
     stream.receiveWindow -= length;
-    // Below zero already when a smaller window of ours came into force: an empty frame may end the stream even then.
+    // The window may already be negative after a smaller initial window took effect. An empty frame may still close the
+    // stream.
     if (stream.receiveWindow < 0 && length > 0) {
       this.resetStream(streamId, ErrorCode.FLOW_CONTROL_ERROR, 'stream window overrun');
       return;
@@ -324,7 +325,7 @@ export abstract class Connection extends Transport implements FrameHandler, Bloc
     this.onSettings();
   }
 
-  /** From here on the peer keeps to a stream window that is smaller than the default, if that is what we asked for. */
+  /** After the acknowledgement, the peer must respect our stream window even if it is smaller than the default. */
   #onSettingsAck(): void {
     const difference = this.#receiveWindows.acknowledged();
     for (const stream of this.streams.all()) stream.receiveWindow += difference;

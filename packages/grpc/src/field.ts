@@ -1,8 +1,8 @@
-/** Header fields: what HPACK tables hold and what header lists are made of, classified once when they are created. */
+/** Header fields, the elements of HPACK tables and header lists. Each is classified once, when it is created. */
 
-/** What a name means to us, so that a header list is built by a switch over small integers. */
+/** The meaning of a header name. It lets a header list be built with a switch over small integers. */
 export const FieldKind = {
-  /** For the application. */
+  /** Application metadata. */
   METADATA: 0,
   METHOD: 1,
   PATH: 2,
@@ -17,11 +17,11 @@ export const FieldKind = {
   GRPC_ACCEPT_ENCODING: 11,
   GRPC_STATUS: 12,
   GRPC_MESSAGE: 13,
-  /** `grpc-*` names of others: reserved, not metadata. */
+  /** Any other `grpc-*` name. These are reserved and are not metadata. */
   RESERVED: 14,
   /** Makes the message malformed (RFC 9113 8.2, 8.3). */
   MALFORMED: 15,
-  /** Metadata, too. */
+  /** The `authorization` header, which is also metadata. */
   AUTHORIZATION: 16,
 } as const;
 
@@ -50,7 +50,7 @@ const KINDS: ReadonlyMap<string, FieldKind> = new Map<string, FieldKind>([
   ['upgrade', FieldKind.MALFORMED],
 ]);
 
-// Lower-case token characters of RFC 9110, as RFC 9113 8.2.1 asks.
+// The lower-case token characters of RFC 9110, as RFC 9113 8.2.1 requires.
 const VALID_NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/;
 const INVALID_VALUE = /[\0\r\n]|^[ \t]|[ \t]$/;
 
@@ -61,7 +61,7 @@ function classify(name: string, value: string): FieldKind {
   return name.startsWith('grpc-') ? FieldKind.RESERVED : FieldKind.METADATA;
 }
 
-/** RFC 7541 4.1: an entry costs its name, its value and 32. */
+/** RFC 7541 4.1: the size of an entry is the length of its name and value plus 32. */
 export const FIELD_OVERHEAD_BYTES = 32;
 
 export class Field {

@@ -1,8 +1,8 @@
 /**
- * Cuts the bytes of a connection into frames. DATA goes on as it arrives, piece by piece, as views of the received
- * chunk; every other frame is handed over whole, and is copied only when a chunk boundary cuts it. So at most one
- * control frame (16 KiB) is held back.
- * HOT: no allocation but for cut frames.
+ * Splits the bytes of a connection into frames. DATA payloads are passed on as they arrive, as views of the received
+ * chunk. Every other frame is delivered whole, and is copied only if it spans chunks. At most one control frame (16
+ * KiB) is therefore buffered.
+ * HOT: no allocation except for frames that span chunks.
  */
 import {
   ConnectionError,
@@ -18,7 +18,7 @@ import {
 export interface FrameHandler {
   /** A whole frame other than DATA with payload `[start, end)`; borrowed for the call. */
   frame(type: number, flags: number, streamId: number, bytes: Uint8Array, start: number, end: number): void;
-  /** A DATA frame begins; `length` is what it takes of the flow control windows, padding included. */
+  /** Called at the start of a DATA frame. `length` is its flow-controlled size, including padding. */
   dataStart(streamId: number, flags: number, length: number): void;
   /** Payload without padding; views of `bytes` may be kept. */
   dataBytes(bytes: Uint8Array, start: number, end: number): void;
@@ -29,7 +29,7 @@ export class FrameReader {
   readonly #handler: FrameHandler;
   readonly #header = new Uint8Array(FRAME_HEADER_BYTES);
   #headerHave = 0;
-  /** A frame that a chunk boundary cuts. */
+  /** The payload of a frame that spans chunks. */
   #payload: Uint8Array | undefined = undefined;
   #payloadHave = 0;
   #inData = false;

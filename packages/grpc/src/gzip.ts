@@ -1,10 +1,12 @@
-/** Compressed messages. Synchronous: a message is one synchronous step anyway, and the limit bounds the time. */
+/**
+ * Message compression. It is synchronous: a message is handled in one step anyway, and the size limit bounds the time.
+ */
 
 import { gunzipSync, gzipSync, inflateSync } from 'node:zlib';
 import { describeError } from '@tessera/base';
 import { GrpcError, Status } from './status.ts';
 
-/** What we accept; `deflate` is zlib's format, as in gRPC C-core. */
+/** The accepted encodings. `deflate` is zlib's format, as in gRPC C-core. */
 export const ACCEPTED_ENCODINGS = 'identity,gzip,deflate';
 
 export function isAcceptedEncoding(encoding: string): boolean {
@@ -26,7 +28,7 @@ export function decompress(encoding: string, bytes: Uint8Array, limitBytes: numb
   }
 }
 
-/** Level 1: between stores and clients the network is rarely the bottleneck, so the cheapest level pays most often. */
+/** Uses level 1, because the network between stores and clients is rarely the bottleneck. */
 export function compress(bytes: Uint8Array): Uint8Array {
   return gzipSync(bytes, { level: 1 });
 }

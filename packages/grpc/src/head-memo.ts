@@ -1,13 +1,13 @@
 /**
- * The header blocks that a connection brought last, with their lists. Clients repeat themselves, and an equal block under an unchanged
- * table is an equal list.
+ * Caches the most recent header blocks of a connection with their decoded lists. Clients repeat their headers, and
+ * equal blocks decode to equal lists as long as the dynamic table is unchanged.
  */
 import { HeaderList } from './header-list.ts';
 import type { HpackDecoder } from './hpack-decoder.ts';
 
-/** Longer blocks are not kept: with tables warm a gRPC request takes 10 to 40 bytes. */
+/** Longer blocks are not cached. Once the tables are warm, a gRPC request takes 10 to 40 bytes. */
 const BLOCK_BYTES_MAX = 128;
-/** A transaction takes turns among so many methods: get, lock, prewrite, commit. */
+/** A transaction alternates between four methods: get, lock, prewrite and commit. */
 const KEPT = 4;
 
 // HOT
@@ -15,10 +15,10 @@ export class HeadMemo {
   readonly #decoder: HpackDecoder;
   readonly #limitBytes: number;
   readonly #blocks = new Uint8Array(KEPT * BLOCK_BYTES_MAX);
-  /** -1: none is kept there. */
+  /** -1 marks an empty slot. */
   readonly #lengths = new Int32Array(KEPT).fill(-1);
   readonly #heads: HeaderList[] = [];
-  /** Of the decoder's table, under which all that are kept were decoded. */
+  /** The generation of the decoder's table under which the cached blocks were decoded. */
   #generation = 0;
   #next = 0;
 
@@ -27,7 +27,7 @@ export class HeadMemo {
     this.#limitBytes = limitBytes;
   }
 
-  /** The list of the block `bytes[start, end)`; throws as the decoder does. */
+  /** Returns the header list for the block `bytes[start, end)`. Throws the decoder's errors. */
   decode(bytes: Uint8Array, start: number, end: number): HeaderList {
     if (this.#generation !== this.#decoder.generation) {
       this.#generation = this.#decoder.generation;
@@ -43,7 +43,7 @@ export class HeadMemo {
     }
     const head = new HeaderList(this.#limitBytes);
     this.#decoder.decode(bytes, start, end, head);
-    // One that has changed the table goes with all others when the next block comes.
+    // If this block changed the table, the next call evicts it together with all other entries.
     if (length <= BLOCK_BYTES_MAX) {
       const slot = this.#next;
       this.#next = (slot + 1) % KEPT;

@@ -1,7 +1,7 @@
-/** HEADERS and CONTINUATION frames put together to whole header blocks (RFC 9113 4.3), with padding and priority cut off. */
+/** Assembles HEADERS and CONTINUATION frames into header blocks (RFC 9113 4.3), and strips padding and priority. */
 import { ConnectionError, ErrorCode, Flag, FrameType, protocolError, readU32, sizeError } from './http2.ts';
 
-/** With frames of 16 KiB far beyond what the size limit lets through; empty frames reach it. */
+/** Full frames of 16 KiB hit the size limit much earlier. This limit stops floods of empty frames. */
 const MAX_CONTINUATIONS = 64;
 
 export interface BlockHandler {
@@ -12,7 +12,7 @@ export interface BlockHandler {
 export class HeaderBlocks {
   readonly #handler: BlockHandler;
   readonly #limitBytes: number;
-  /** The stream whose block is incomplete; 0: none. */
+  /** The stream whose block is incomplete, or 0 if there is none. */
   #streamId = 0;
   #flags = 0;
   #block = new Uint8Array(0);
@@ -59,7 +59,7 @@ export class HeaderBlocks {
   onContinuation(flags: number, bytes: Uint8Array, start: number, end: number): void {
     if (this.#streamId === 0) throw protocolError('CONTINUATION without HEADERS');
     const before = this.#block;
-    // A compressed block larger than the decoded list may be is hostile, and so are many small pieces.
+    // Reject a compressed block that exceeds the limit for decoded lists, and a block of too many small frames.
     if (before.length + end - start > this.#limitBytes || ++this.#frames > MAX_CONTINUATIONS) {
       throw new ConnectionError(ErrorCode.ENHANCE_YOUR_CALM, 'header block too large');
     }

@@ -1,6 +1,6 @@
 /**
- * One decoded header block: the fields HTTP/2 and gRPC give a meaning to, checked, and the rest as metadata.
- * Immutable once decoded, so that calls with equal blocks share one list.
+ * A decoded header block. The fields that HTTP/2 and gRPC define are validated, and the rest become metadata. The list
+ * is immutable once decoded, so calls with equal blocks can share it.
  */
 import { type Field, FieldKind } from './field.ts';
 import type { FieldSink } from './hpack-decoder.ts';
@@ -14,17 +14,17 @@ export class HeaderList implements FieldSink {
   scheme = '';
   status = '';
   contentType = '';
-  /** -1: not said. */
+  /** -1 if the header is absent. */
   contentLength = -1;
   encoding = 'identity';
   acceptsGzip = false;
-  /** Undefined: no timeout; NaN: not a timeout. */
+  /** Undefined if the header is absent, and NaN if it is malformed. */
   timeoutMs: number | undefined = undefined;
   grpcStatus = '';
   grpcMessage = '';
-  /** Empty: not said. */
+  /** Empty if the header is absent. */
   authorization = '';
-  /** Why RFC 9113 calls the message malformed. */
+  /** The reason why the message is malformed according to RFC 9113, if it is. */
   malformed: string | undefined = undefined;
   sizeBytes = 0;
   readonly #limitBytes: number;
@@ -38,7 +38,7 @@ export class HeaderList implements FieldSink {
     this.#limitBytes = limitBytes;
   }
 
-  /** By its content-type: application/grpc, perhaps with a codec or parameters. */
+  /** True if the content-type is application/grpc, optionally with a codec or parameters. */
   get isGrpc(): boolean {
     return this.contentType === 'application/grpc' || /^application\/grpc[+;]/i.test(this.contentType);
   }
@@ -125,7 +125,7 @@ export class HeaderList implements FieldSink {
     this.contentLength = length;
   }
 
-  /** Why this is not the head of a request; undefined when it is. */
+  /** Returns the reason why these are not valid request headers, or undefined if they are valid. */
   requestFault(): string | undefined {
     if (this.malformed !== undefined) return this.malformed;
     if (this.#seen & (1 << FieldKind.STATUS)) return ':status in a request';

@@ -1,22 +1,22 @@
-/** What a server and a client give to their connections: limits, memory, deadlines, and the end of the turn. */
+/** The state that a server or client shares with its connections: limits, memory, deadlines and deferred flushes. */
 import type { Logger } from '@tessera/base';
 import { type Clock, DeadlineWheel, type Tasks } from '@tessera/env';
 import { DEFAULT_LIMITS, MemoryBudget } from './limits.ts';
 import type { Limits } from './types.ts';
 
-/** A connection with something to do at the end of the turn. */
+/** A connection with work to do at the end of the event-loop iteration. */
 export interface Turning {
   runTurn(): void;
 }
 
-/** What connections of one server or client share. */
+/** The state that the connections of one server or client share. */
 export interface ConnectionHost {
   readonly clock: Clock;
   readonly log: Logger;
   readonly limits: Limits;
   readonly memory: MemoryBudget;
   readonly wheel: DeadlineWheel;
-  /** Calls `runTurn` at the end of this turn of the loop. */
+  /** Calls `runTurn` at the end of this event-loop iteration. */
   runLater(connection: Turning): void;
 }
 

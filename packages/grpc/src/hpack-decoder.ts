@@ -1,6 +1,6 @@
 /**
- * HPACK decoder (RFC 7541): static and dynamic table, Huffman strings. One per connection; every header block of the
- * connection goes through it in order, wanted or not, or the tables of both sides drift apart.
+ * HPACK decoder (RFC 7541) with static table, dynamic table and Huffman strings. Each connection has one. Every header
+ * block must pass through it in order, even an unwanted one, or the tables of the two sides diverge.
  * HOT: indexed fields cost one array read and no allocation.
  */
 import { latin1 } from '@tessera/base';
@@ -14,7 +14,7 @@ export interface FieldSink {
 }
 
 export class HpackDecoder {
-  /** Changes whenever the dynamic table does: equal blocks mean equal lists while it stays. */
+  /** Changes whenever the dynamic table changes. Within one generation, equal blocks decode to equal lists. */
   generation = 0;
   readonly #limitBytes: number;
   #maxBytes: number;
@@ -132,7 +132,7 @@ export class HpackDecoder {
     }
   }
 
-  /** For tests: bytes the table holds by the measure of RFC 7541 4.1. */
+  /** The size of the table as defined by RFC 7541 4.1. For tests. */
   get tableBytes(): number {
     return this.#sizeBytes;
   }

@@ -1,8 +1,8 @@
 /**
  * HPACK encoder (RFC 7541). Fields that repeat in every call are {@link ConstantField}s: they enter the dynamic table
- * once and cost one byte from then on. Everything else is a literal without indexing and without Huffman: saving
- * bytes on rare headers is not worth the time.
- * One per connection; blocks must be sent in the order of encoding.
+ * once and then cost one byte. Everything else is a literal without indexing or Huffman coding, because saving bytes on
+ * rare headers is not worth the CPU time.
+ * Each connection has one encoder. Blocks must be sent in the order in which they were encoded.
  */
 import { writeLatin1 } from '@tessera/base';
 import type { Writer } from '@tessera/proto';
@@ -19,15 +19,15 @@ for (let index = STATIC_COUNT; index > 0; index--) {
   STATIC_FIELDS.set(`${field.name}: ${field.value}`, index);
 }
 
-/** A field worth a place in the dynamic table. Made once for a program, a method or an address, never per call. */
+/** A field that is indexed in the dynamic table. Create it once per process, method or address, never per call. */
 export class ConstantField {
   readonly name: string;
   readonly value: string;
-  /** Whole field or name in the static table; 0: not there. */
+  /** The static table index of the whole field and of its name, or 0 if there is none. */
   readonly staticField: number;
   readonly staticName: number;
   readonly sizeBytes: number;
-  /** The table that was last asked for it, and its answer: the calls of a turn ask one table again and again. */
+  /** Caches the last table lookup, because consecutive calls usually use the same connection. */
   lastTable: Map<ConstantField, number> | undefined = undefined;
   lastInsertion = 0;
 
@@ -43,13 +43,13 @@ export class ConstantField {
 
 export class HpackEncoder {
   #maxBytes = DEFAULT_TABLE_BYTES;
-  /** The smallest limit since the last block, which must be announced before the current one; -1: nothing new. */
+  /** The smallest limit since the last block, which must be announced before the current limit. -1 if unchanged. */
   #lowestBytes = -1;
   #sizeBytes = 0;
   #inserted = 0;
   /** Sizes of the entries in the table, oldest first. */
   readonly #sizes: number[] = [];
-  /** 1 + number of its insertion; an evicted one must be sent again. */
+  /** Maps a field to its insertion number plus one. An evicted field must be sent again. */
   readonly #sent = new Map<ConstantField, number>();
 
   /** The peer's SETTINGS_HEADER_TABLE_SIZE. More than the default is not used. */
@@ -61,7 +61,7 @@ export class HpackEncoder {
     this.#evict(next);
   }
 
-  /** Must open every block: announces a changed table size. */
+  /** Must be called at the start of every block. Announces a changed table size. */
   begin(writer: Writer): void {
     if (this.#lowestBytes === -1) return;
     if (this.#lowestBytes < this.#maxBytes) writeInteger(writer, 0x20, 0x1f, this.#lowestBytes);

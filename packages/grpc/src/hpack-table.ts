@@ -79,9 +79,9 @@ export const STATIC_TABLE: readonly (Field | undefined)[] = [
 export const STATIC_COUNT = STATIC_TABLE.length - 1;
 
 /**
- * Bits of the code of each byte. The code is canonical: codes of one length count up in the order of their bytes,
- * and each length goes on where the one before ended, so the lengths say it all. The end-of-string symbol has 30 bits
- * and comes last.
+ * The code length in bits for each byte. The code is canonical: codes of one length are consecutive in byte order, and
+ * each length continues where the previous one ended, so the lengths determine the codes. The end-of-string symbol has
+ * 30 bits and comes last.
  */
 export const HUFFMAN_LENGTHS: Uint8Array = Uint8Array.from(
   `

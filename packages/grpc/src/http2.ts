@@ -1,9 +1,7 @@
-/**
- * Names of RFC 9113: frame types, flags, settings, error codes; and the error that ends a connection.
- */
+/** The constants of RFC 9113 (frame types, flags, settings and error codes) and the connection error type. */
 
 export const FRAME_HEADER_BYTES = 9;
-/** The largest frame we accept and the smallest limit a peer may set: large frames would only delay other streams. */
+/** The largest frame that we accept, and the smallest limit that a peer may set. Larger frames delay other streams. */
 export const DEFAULT_FRAME_BYTES = 16_384;
 export const DEFAULT_WINDOW_BYTES = 65_535;
 export const DEFAULT_TABLE_BYTES = 4096;
@@ -61,7 +59,7 @@ export function errorName(code: number): string {
   return ERROR_NAMES[code] ?? `error ${code}`;
 }
 
-/** The peer broke the protocol so that the connection cannot go on: ends in GOAWAY with this code. */
+/** A fatal protocol violation by the peer. The connection is closed with a GOAWAY that carries this code. */
 export class ConnectionError extends Error {
   override name = 'ConnectionError';
   readonly code: ErrorCode;

@@ -7,7 +7,10 @@ import { HUFFMAN_LENGTHS } from './hpack-table.ts';
 import { ConnectionError, ErrorCode } from './http2.ts';
 
 const NO_SYMBOL = 0x1ff;
-/** Codes have 5 bits or more, so at most one symbol ends within four bits. Entry: next node << 9 | symbol; -1: refused. */
+/**
+ * Codes have at least 5 bits, so at most one symbol ends within four bits. An entry is `next node << 9 | symbol`, or -1
+ * for invalid input.
+ */
 const MACHINE = buildMachine();
 /** Padding is a proper prefix of the end-of-string code: up to seven ones. */
 const ACCEPTING = buildAccepting();

@@ -5,18 +5,18 @@ import type { Limits, RequestBudget } from './types.ts';
 const MIB = 1024 * 1024;
 
 export const DEFAULT_LIMITS: Limits = {
-  // The store receives raft messages and import requests far above gRPC's usual 4 MiB, yet one message must not
-  // take the memory of a store.
+  // A store receives Raft messages and import requests far above gRPC's usual 4 MiB, but one message must not exhaust
+  // its memory.
   receiveMessageBytes: 256 * MIB,
   sendMessageBytes: 1024 * MIB,
   headerListBytes: 64 * 1024,
   concurrentStreams: 1024,
-  // Two of the largest messages may arrive side by side.
+  // Two messages of the maximum size may arrive concurrently.
   assemblyBytes: 512 * MIB,
   streamBufferBytes: MIB,
   connectionBufferBytes: 256 * MIB,
   totalBufferBytes: 1024 * MIB,
-  // With half of it granted anew at a time: 2 MiB per millisecond of round trip for one stream, 2 GiB/s on a LAN.
+  // The window is replenished in halves, so one stream can send 2 MiB per round trip: 2 GiB/s on a LAN with 1 ms.
   streamWindowBytes: 4 * MIB,
   connectionWindowBytes: 16 * MIB,
   controlFramesPerSecond: 10_000,
@@ -42,7 +42,7 @@ export const HEALTH_BUDGET: RequestBudget = {
   elements: SMALL_MESSAGE_BYTES,
 };
 
-/** Bytes held for peers by all connections of one server or client. */
+/** The bytes that all connections of one server or client buffer for their peers. */
 export class MemoryBudget {
   readonly limitBytes: number;
   usedBytes = 0;
@@ -56,7 +56,7 @@ export class MemoryBudget {
   }
 }
 
-/** Of one connection, for messages that have not arrived whole; part of the budget of all. */
+/** The memory that one connection uses for partially received messages. It counts toward the shared budget. */
 export class AssemblyMemory {
   readonly #limitBytes: number;
   readonly #all: MemoryBudget;
@@ -67,7 +67,7 @@ export class AssemblyMemory {
     this.#all = all;
   }
 
-  /** False, with nothing taken, when either limit would be exceeded. */
+  /** Returns false and reserves nothing if either limit would be exceeded. */
   reserve(count: number): boolean {
     if (this.#usedBytes + count > this.#limitBytes || this.#all.usedBytes + count > this.#all.limitBytes) return false;
     this.#usedBytes += count;
@@ -81,7 +81,7 @@ export class AssemblyMemory {
   }
 }
 
-/** At most `perSecond` events a second; the clock is read only when they are used up. */
+/** Allows at most `perSecond` events per second. The clock is read only when the allowance is used up. */
 export class RateLimit {
   readonly #perSecond: number;
   readonly #clock: Clock;
@@ -95,7 +95,7 @@ export class RateLimit {
     this.#sinceMs = clock.monotonicMs();
   }
 
-  /** False when the event is one too many. */
+  /** Returns false if the event exceeds the limit. */
   take(): boolean {
     if (--this.#left >= 0) return true;
     const nowMs = this.#clock.monotonicMs();
@@ -105,7 +105,7 @@ export class RateLimit {
     return true;
   }
 
-  /** Useful work earns an event: peers that measure round trips ping once for every few messages. */
+  /** Credits one event for useful work, because peers that measure round trips send a ping every few messages. */
   earn(): void {
     if (this.#left < this.#perSecond) this.#left++;
   }

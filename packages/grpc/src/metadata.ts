@@ -19,7 +19,7 @@ export function decodeMetadata(fields: readonly Field[]): Metadata {
   return metadata;
 }
 
-/** Names and values in turn, as they go on the wire. Throws TesseraError on what may not. */
+/** Returns alternating names and values in wire format. Throws TesseraError for an invalid name or value. */
 export function encodeMetadata(metadata: Metadata): string[] {
   const out: string[] = [];
   for (const [name, value] of metadata) {
@@ -43,7 +43,10 @@ function invalidMetadata(name: string, why: string): TesseraError {
 
 const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** NaN when `text` is not a timeout: one to eight digits and a unit. HOT: most clients send another one in each call. */
+/**
+ * Parses one to eight digits and a unit. Returns NaN for anything else.
+ * HOT: most clients send a different value with each call.
+ */
 export function parseTimeoutMs(text: string): number {
   const digits = text.length - 1;
   if (digits < 1 || digits > 8) return Number.NaN;
@@ -63,10 +66,10 @@ export function formatTimeout(timeoutMs: number): string {
   return `${Math.min(99_999_999, Math.ceil(ms / 1000))}S`;
 }
 
-/** A longer text is cut: trailers must fit the peer's limit on header lists. */
+/** Longer messages are truncated, because trailers must fit the peer's limit on header lists. */
 const MAX_MESSAGE_BYTES = 4096;
 
-/** UTF-8 with everything but printable ASCII, and `%`, as %XX. */
+/** Percent-encodes `%` and every UTF-8 byte that is not printable ASCII. */
 export function encodeMessage(message: string): string {
   if (message.length <= MAX_MESSAGE_BYTES && /^[\x20-\x24\x26-\x7e]*$/.test(message)) return message;
   let out = '';
@@ -77,7 +80,7 @@ export function encodeMessage(message: string): string {
   return out;
 }
 
-/** Wrong escapes stay as they are. */
+/** Invalid escapes are left unchanged. */
 export function decodeMessage(text: string): string {
   if (!text.includes('%')) return text;
   const bytes: number[] = [];
@@ -94,7 +97,7 @@ export function parseStatus(text: string): Status {
   return code >= 0 && code <= Status.UNAUTHENTICATED ? (code as Status) : Status.UNKNOWN;
 }
 
-/** Debug data of a GOAWAY, for a message. */
+/** Formats the debug data of a GOAWAY for an error message. */
 export function debugText(bytes: Uint8Array, start: number, end: number): string {
   return latin1(bytes, start, Math.min(end, start + 200)).replace(/[^\x20-\x7e]/g, '?');
 }

@@ -1,4 +1,7 @@
-/** Handlers by the path of their method. A server has one; an owner whose services come and go has several (`ServerOptions.route`). */
+/**
+ * Maps method paths to handlers. A server has one table. An owner that starts and stops services at run time uses
+ * additional tables through `ServerOptions.route`.
+ */
 import { assert } from '@tessera/base';
 import type { AnyMethod, MethodEntry, Methods, StreamHandler, UnaryHandler } from './types.ts';
 

@@ -1,4 +1,4 @@
-/** A stream, as its connection (a `C`) drives it. */
+/** The interface through which a connection of type `C` drives a stream. */
 import type { QueuedStream } from './backlog.ts';
 import type { GrpcError } from './status.ts';
 
@@ -8,18 +8,18 @@ export interface OpenStream<C> extends QueuedStream {
   remoteEnded: boolean;
   sendWindow: number;
   receiveWindow: number;
-  /** What content-length leaves; undefined when there was none. */
+  /** The bytes that remain according to content-length, or undefined without that header. */
   bodyLeft: number | undefined;
-  /** Takes bytes of a DATA frame. */
+  /** Receives payload bytes of a DATA frame. */
   receive(bytes: Uint8Array, start: number, end: number): void;
   /** Accounts for a DATA frame of `count` bytes. */
   consumed(count: number): void;
-  /** The peer's END_STREAM. */
+  /** Called when the peer sends END_STREAM. */
   remoteEnd(): void;
-  /** The peer reset the stream, or broke the protocol on it. The stream is off the connection already. */
+  /** Called when the peer resets the stream or violates the protocol on it. The stream has already been removed. */
   onReset(code: number, why: string | undefined): void;
-  /** The connection is gone. */
+  /** Called when the connection is lost. */
   onLost(error: GrpcError): void;
-  /** Gives back what the stream holds of the connection's memory. */
+  /** Releases the stream's share of the connection's memory. */
   release(): void;
 }

@@ -1,19 +1,19 @@
 /**
- * The outgoing bytes of a connection: frames are written one after the other into an arena, which leaves in one
- * `socket.write` at the end of the turn and comes back to the pool when the socket has taken it. A fresh arena for each
- * write made a call over TLS cost 2.5 times the CPU.
+ * The output buffer of a connection. Frames are appended to an arena, which is sent with one `socket.write` at the end
+ * of the event-loop iteration and returns to the pool when the write completes. Allocating an arena for each write made
+ * a call over TLS cost 2.5 times as much CPU.
  */
 import { utf8 } from '@tessera/base';
 import type { Socket } from '@tessera/env';
 import { Writer } from '@tessera/proto';
 import { DEFAULT_FRAME_BYTES, Flag, FRAME_HEADER_BYTES, FrameType, writeFrameHeader, writeU32 } from './http2.ts';
 
-/** Holds the answers of a turn in the common case: 64 calls of 1 KiB, or four BatchCommands frames of 128 small values. */
+/** Fits the typical responses of one iteration: 64 calls of 1 KiB, or four BatchCommands frames of 128 small values. */
 const ARENA_BYTES = 128 * 1024;
 /** An arena that grew beyond this for one large message is not kept. */
 const KEPT_ARENA_BYTES = 1024 * 1024;
 const KEPT_ARENAS = 32;
-/** Leaves before the end of the turn: larger writes gain nothing and make the arena grow. */
+/** Output beyond this size is flushed early, because larger writes gain nothing and make the arena grow. */
 const FLUSH_BYTES = 256 * 1024;
 
 class Arena {
@@ -24,7 +24,7 @@ class Arena {
   };
 }
 
-/** Of the thread: arenas carry no state from one use to the next. */
+/** Shared by the whole thread. Arenas carry no state from one use to the next. */
 const pool: Arena[] = [];
 
 export class Output {
@@ -46,7 +46,10 @@ export class Output {
     return this.unsentBytes > FLUSH_BYTES;
   }
 
-  /** Takes what was written from `start` on without a copy: with its arena, which would not be kept after a message so large. */
+  /**
+   * Removes and returns the bytes from `start` onward without copying them. The caller takes over the arena's buffer,
+   * which would be too large for the pool anyway.
+   */
   take(start: number): Uint8Array {
     const { buffer, position } = this.writer;
     this.#arena = undefined;
@@ -54,7 +57,7 @@ export class Output {
     return buffer.subarray(start, position);
   }
 
-  /** Opens a frame: the result goes to {@link closeFrame}; the payload is appended to `writer`. */
+  /** Opens a frame. Append the payload to `writer`, then pass the result to {@link closeFrame}. */
   openFrame(): number {
     const writer = this.writer;
     writer.ensure(FRAME_HEADER_BYTES);
@@ -63,7 +66,7 @@ export class Output {
     return start;
   }
 
-  /** Fills in the header; a payload larger than `maxBytes` is cut into several frames in place. */
+  /** Fills in the header. A payload larger than `maxBytes` is split into several frames in place. */
   closeFrame(start: number, type: number, flags: number, streamId: number, maxBytes: number): void {
     const writer = this.writer;
     const length = writer.position - start - FRAME_HEADER_BYTES;
@@ -74,7 +77,8 @@ export class Output {
   #cut(start: number, length: number, type: number, flags: number, streamId: number, maxBytes: number): void {
     const writer = this.writer;
     const headers = type === FrameType.HEADERS;
-    // END_STREAM belongs on the last DATA but on the first of HEADERS and CONTINUATION, END_HEADERS on the last.
+    // END_STREAM goes on the last DATA frame, but on the first frame of a header block. END_HEADERS goes on the last
+    // frame.
     const lastFlags = headers ? Flag.END_HEADERS : flags;
     const firstFlags = headers ? flags & ~Flag.END_HEADERS : flags & ~Flag.END_STREAM;
     const extra = Math.ceil(length / maxBytes) - 1;
@@ -142,7 +146,7 @@ export class Output {
     writer.position += 4;
   }
 
-  /** Hands what was written to the socket. */
+  /** Writes the buffered frames to the socket. */
   flush(socket: Socket): void {
     const arena = this.#arena;
     if (arena === undefined || arena.writer.position === 0) return;

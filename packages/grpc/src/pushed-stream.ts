@@ -1,4 +1,4 @@
-/** A call that answers with much: whoever sends waits here until the client has taken enough. */
+/** A server-streaming call with backpressure. The sender awaits `ready` until the client has consumed enough. */
 import type { ServerCall, StreamReceiver } from './types.ts';
 
 export class PushedStream implements StreamReceiver {
@@ -6,7 +6,7 @@ export class PushedStream implements StreamReceiver {
   readonly #begin: (request: Uint8Array, stream: PushedStream) => Promise<void>;
   #waiting: (() => void)[] = [];
 
-  /** `begin` never rejects, and finishes the call. */
+  /** `begin` must finish the call and must not reject. */
   constructor(call: ServerCall, begin: (request: Uint8Array, stream: PushedStream) => Promise<void>) {
     this.#call = call;
     this.#begin = begin;
@@ -26,7 +26,7 @@ export class PushedStream implements StreamReceiver {
     this.drained();
   }
 
-  /** False: nobody listens any more. */
+  /** Waits until the call is writable. Returns false if the call is closed. */
   async ready(): Promise<boolean> {
     while (!this.#call.closed && !this.#call.writable) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));

@@ -1,4 +1,4 @@
-/** What we let the peer of a connection send: the account of the connection, and where those of new streams begin. */
+/** Inbound flow control: the connection's receive window and the initial window of new streams. */
 import { DEFAULT_WINDOW_BYTES } from './http2.ts';
 import type { Limits } from './types.ts';
 
@@ -6,12 +6,12 @@ export class ReceiveWindows {
   readonly #limits: Limits;
   #connection: number;
   #owedBytes = 0;
-  /** Of a new stream: ours, but no less than the default until the peer has acknowledged our settings. */
+  /** The window of a new stream. It is at least the protocol default until the peer acknowledges our settings. */
   streamBytes: number;
 
   constructor(limits: Limits) {
     this.#limits = limits;
-    // It can only be enlarged (RFC 9113, 6.9.2).
+    // The connection window can only be enlarged (RFC 9113, 6.9.2).
     this.#connection = Math.max(limits.connectionWindowBytes, DEFAULT_WINDOW_BYTES);
     this.streamBytes = Math.max(limits.streamWindowBytes, DEFAULT_WINDOW_BYTES);
   }
@@ -23,7 +23,7 @@ export class ReceiveWindows {
     return this.#connection >= 0;
   }
 
-  /** How much to grant the connection anew: nothing before half a window is used up. */
+  /** Returns the increment for a WINDOW_UPDATE, or 0 until half of the window is used. */
   grant(): number {
     const owedBytes = this.#owedBytes;
     if (owedBytes <= this.#limits.connectionWindowBytes >> 1) return 0;
@@ -32,7 +32,7 @@ export class ReceiveWindows {
     return owedBytes;
   }
 
-  /** The peer keeps to our settings from here on. Returns by how much that changes the windows of open streams. */
+  /** Called when the peer acknowledges our settings. Returns the adjustment for the windows of open streams. */
   acknowledged(): number {
     const difference = this.#limits.streamWindowBytes - this.streamBytes;
     this.streamBytes += difference;

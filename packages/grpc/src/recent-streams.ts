@@ -1,8 +1,8 @@
-/** The last streams that ended, to tell late frames on them from frames on streams that never were. */
+/** Remembers recently closed streams, to distinguish late frames from frames on streams that never existed. */
 const KEPT = 64;
 
 export class RecentStreams {
-  /** A ring of ids. Negative: we ended it before the peer had ended its side, so that more may be on its way. */
+  /** A ring of stream ids. An id is negative if we closed the stream first, so that more frames may be in flight. */
   readonly #ids = new Int32Array(KEPT);
   #next = 0;
 

@@ -1,33 +1,36 @@
-/** Bytes of one stream that wait for the peer's windows: messages with their prefixes, end to end. Small ones share chunks, large ones are not copied. */
+/**
+ * The length-prefixed messages of one stream that are blocked by flow control. Small messages share chunks, and large
+ * ones are not copied.
+ */
 
 import { keepCompiled } from '@tessera/base';
 
-/** Small messages share a chunk; the first one gets its own, for most queues hold no other. */
+/** Small messages share a chunk. The first gets a chunk of its exact size, because most queues hold only one. */
 const CHUNK_BYTES = 16 * 1024;
-/** Chunks that are used again: as many as four calls have waiting that are sent more whenever they are writable. */
+/** The maximum number of pooled chunks: enough for four calls that keep their queues full. */
 const SPARES_MAX = 256;
 
 /**
- * Of the thread: chunks carry no state from one queue to the next. A call that is sent much more than the peer takes would else have its queue
- * anew again and again, and the runtime collects garbage whenever some 64 MiB were asked for.
+ * A pool shared by the whole thread. Chunks carry no state from one queue to the next. Without it, a call that sends
+ * faster than the peer reads would keep allocating chunks, and V8 collects garbage after about every 64 MiB allocated.
  */
 const spares: Uint8Array[] = [];
 
 interface Chunk {
   readonly bytes: Uint8Array;
-  /** What waits is `[start, end)`; room for more follows. */
+  /** The pending bytes are `[start, end)`. The rest of the chunk is free. */
   start: number;
   end: number;
-  /** It was made here, with the size of all, and nobody else has a view of it. */
+  /** True if the queue allocated the chunk with the standard size and holds the only reference, so it can be pooled. */
   readonly isSpare: boolean;
 }
 
 export class SendQueue {
   readonly #chunks: Chunk[] = [];
-  /** Some of it has left, perhaps a part of a message. */
+  /** True once any bytes have been sent, possibly only part of a message. */
   isCut = false;
 
-  /** A copy of `bytes`. */
+  /** Appends a copy of `bytes`. */
   add(bytes: Uint8Array): void {
     const last = this.#chunks.at(-1);
     if (last !== undefined && last.bytes.length - last.end >= bytes.length) {
@@ -42,18 +45,18 @@ export class SendQueue {
     this.#chunks.push({ bytes: chunk, start: 0, end: bytes.length, isSpare });
   }
 
-  /** `bytes` themselves, which are the queue's from now on. */
+  /** Appends `bytes` without copying. The queue takes ownership. */
   keep(bytes: Uint8Array): void {
     if (bytes.length > 0) this.#chunks.push({ bytes, start: 0, end: bytes.length, isSpare: false });
   }
 
-  /** What comes next, `most` bytes at most; borrowed until {@link passed}. */
+  /** Returns up to `most` of the next bytes. The result is borrowed until {@link passed}. */
   first(most: number): Uint8Array {
     const { bytes, start, end } = this.#chunks[0] as Chunk;
     return bytes.subarray(start, Math.min(end, start + most));
   }
 
-  /** So much of the first chunk has left. */
+  /** Consumes `count` bytes of the first chunk. */
   passed(count: number): void {
     const first = this.#chunks[0] as Chunk;
     first.start += count;

@@ -1,5 +1,5 @@
 /**
- * A call at the server: an HTTP/2 stream whose messages go to a handler and whose answers are framed in place.
+ * The server side of a call: an HTTP/2 stream whose messages go to a handler and whose responses are framed in place.
  * There is one object for each call. The headers, message and trailers of a unary response are adjacent in the output.
  *
  * This is the service boundary. A request message is checked against its budget before a handler sees it, and an
@@ -34,7 +34,7 @@ interface CallEnd {
 
 const END_OK: CallEnd = { status: Status.OK, message: '', pairs: NO_PAIRS };
 
-/** Writes the HEADERS frame that ends a stream. With `open` false it is the whole answer ("Trailers-Only"). */
+/** Writes the HEADERS frame that closes a stream. If `open` is false, it is the whole response ("Trailers-Only"). */
 export function writeTrailers(
   connection: Connection,
   streamId: number,
@@ -87,11 +87,11 @@ export class ServerStream extends Stream implements ServerCall {
   #heldFrom = 0;
   #entry: MethodEntry;
   #receiver: StreamReceiver | undefined = undefined;
-  /** Of a unary call: the message, until the client has ended its side. */
+  /** The request of a unary call, held until the client half-closes the stream. */
   #request: Uint8Array | undefined = undefined;
   cancelled = false;
   #headersSent = false;
-  /** How to end when the queue is empty. */
+  /** The status to send once the queue is empty. */
   #end: CallEnd | undefined = undefined;
 
   constructor(server: CallHost, entry: MethodEntry, head: HeaderList, receivedMs: number) {
@@ -124,7 +124,7 @@ export class ServerStream extends Stream implements ServerCall {
     return this.connection.socket.peerCommonName;
   }
 
-  /** The stream is on its connection. `admission`: undefined where everybody may call everything. */
+  /** Starts the call once its stream is on a connection. `admission` is undefined if there is no access control. */
   start(admission: Admission | undefined): void {
     const connection = this.connection;
     const timeoutMs = this.#head.timeoutMs;
@@ -140,7 +140,7 @@ export class ServerStream extends Stream implements ServerCall {
     }
   }
 
-  // ---- what the client does
+  // ---- events from the client
 
   protected override sizeLimit(length: number): number {
     const limit = super.sizeLimit(length);
@@ -302,14 +302,14 @@ export class ServerStream extends Stream implements ServerCall {
     this.#stop(new GrpcError(Status.DEADLINE_EXCEEDED, 'deadline exceeded'), ErrorCode.CANCEL);
   }
 
-  /** The stream is off its connection without an end of ours. A call that was finished already heard all it will. */
+  /** Handles a reset or a lost connection. A handler that has already finished the call is not notified. */
   #gone(): void {
     if (this.#end !== undefined || this.cancelled) return;
     this.cancelled = true;
     this.#notifyCancelled();
   }
 
-  /** Ends the call against its handler's will. `code` is used when a message is under way and trailers cannot follow. */
+  /** Aborts the call. If a message is partly sent, trailers cannot follow, and the stream is reset with `code`. */
   #stop(error: GrpcError, code: number): void {
     if (this.closed) return;
     this.cancelled = true;
@@ -348,7 +348,7 @@ export class ServerStream extends Stream implements ServerCall {
     this.#failed(error);
   }
 
-  // ---- what the handler does
+  // ---- the handler's API
 
   sendMetadata(metadata: Metadata): void {
     assert(!this.#headersSent, 'response metadata must precede messages and be sent once');
@@ -422,7 +422,7 @@ export class ServerStream extends Stream implements ServerCall {
     if (this.#end === undefined) return;
     const { status, message, pairs } = this.#end;
     writeTrailers(connection, this.id, this.#headersSent, status, message, pairs);
-    // The client need not send the rest of what we did not wait for.
+    // Notify the client that it need not send the rest of its request.
     if (!this.remoteEnded) connection.writeReset(this.id, ErrorCode.NO_ERROR);
     connection.removeStream(this);
     connection.wrote();

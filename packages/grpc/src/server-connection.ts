@@ -1,4 +1,4 @@
-/** The server's end of a connection: preface, requests, refusals, graceful end. */
+/** The server side of a connection. It checks the preface, accepts or rejects requests, and shuts down gracefully. */
 import type { Socket } from '@tessera/env';
 import { Connection } from './connection.ts';
 import { isAcceptedEncoding } from './gzip.ts';
@@ -25,20 +25,22 @@ const PROBE_PING = 0x7072_6f62;
 export class ServerConnection extends Connection {
   readonly server: ServerHost;
   readonly #resets: RateLimit;
-  /** Why calls are refused with UNAUTHENTICATED. */
+  /** If set, every call is rejected with UNAUTHENTICATED and this message. */
   readonly #refusal: string | undefined;
   readonly #admission: Admission | undefined;
   #prefaceHave = 0;
   #lastStreamId = 0;
-  /** The last stream that is served, once we have said so. */
+  /** The last stream that will be served, once the final GOAWAY has announced it. */
   #finalStreamId: number | undefined = undefined;
-  /** `warned`: the client knows, but calls on their way are taken. `final`: later streams are ignored. */
+  /**
+   * `warned`: the first GOAWAY was sent, and calls in flight are still accepted. `final`: later streams are ignored.
+   */
   #drain: 'no' | 'warned' | 'final' = 'no';
 
   readonly #heads: HeadMemo;
 
   readonly #openedMs: number;
-  /** What the socket has taken as of the last sweep, and when it last moved or had nothing to take. */
+  /** The bytes that the socket had sent at the last sweep, and the last time that it made progress or was idle. */
   #takenBytes = 0;
   #movedMs: number;
   #probedMs = 0;
@@ -118,7 +120,7 @@ export class ServerConnection extends Connection {
     }
   }
 
-  /** The method of a well-formed request, or why it is refused. */
+  /** Returns the method of a well-formed request, or the error with which to reject it. */
   #find(head: HeaderList): MethodEntry | GrpcError {
     if (this.#refusal !== undefined) return new GrpcError(Status.UNAUTHENTICATED, this.#refusal);
     const entry = this.server.find(head.path);
@@ -140,7 +142,7 @@ export class ServerConnection extends Connection {
     if (ended) this.endRemote(call);
   }
 
-  /** Answers without a call: a "Trailers-Only" response. */
+  /** Rejects a request with a "Trailers-Only" response, without creating a call. */
   #refuse(streamId: number, ended: boolean, error: GrpcError): void {
     writeTrailers(this, streamId, false, error.status, error.message);
     if (!ended) this.writeReset(streamId, ErrorCode.NO_ERROR);
@@ -167,9 +169,9 @@ export class ServerConnection extends Connection {
     return this.#finalStreamId ?? this.#lastStreamId;
   }
 
-  // ---- the end
+  // ---- shutdown
 
-  /** Tells the client to open no more calls; those on their way until it knows are still taken. */
+  /** Sends GOAWAY so that the client opens no more calls. Calls already in flight are still accepted. */
   drain(): void {
     if (this.#drain !== 'no' || this.dead) return;
     this.#drain = 'warned';
@@ -177,7 +179,7 @@ export class ServerConnection extends Connection {
     this.writePing(DRAIN_PING);
   }
 
-  /** Ends the warning; the connection closes with its last call. */
+  /** Sends the final GOAWAY. The connection closes when its last call finishes. */
   finishDrain(): void {
     if (this.#drain !== 'warned' || this.dead) return;
     this.#drain = 'final';
@@ -210,7 +212,7 @@ export class ServerConnection extends Connection {
     if (this.#drain === 'final') this.#closeIfIdle();
   }
 
-  /** The client sends no more, so it cannot give window, nor cancel: it is gone. */
+  /** A client that has closed its side can neither grant window nor cancel calls, so it is treated as disconnected. */
   protected onRemoteEnd(): void {
     this.flush();
     this.socket.end();
@@ -223,7 +225,7 @@ export class ServerConnection extends Connection {
     this.server.socketClosed(this);
   }
 
-  /** Looks for what is stuck; called several times per `stallMs`. */
+  /** Closes the connection if it is stalled. Called several times per `stallMs`. */
   sweep(nowMs: number): void {
     const { socket, turnMs } = this;
     const { stallMs } = this.host.limits;
@@ -232,10 +234,10 @@ export class ServerConnection extends Connection {
     this.#takenBytes = takenBytes;
     const slow = nowMs - this.#movedMs > stallMs;
     if (this.dead) {
-      // Ended already; the client does not close its side.
+      // The server has closed its side, and the client has not.
       if (slow || nowMs - turnMs > stallMs) socket.destroy();
     } else if (slow) {
-      this.destroy(new GrpcError(Status.UNAVAILABLE, 'the client takes no bytes'));
+      this.destroy(new GrpcError(Status.UNAVAILABLE, 'the client stopped reading'));
     } else if (nowMs - turnMs > stallMs || (this.#prefaceHave < PREFACE.length && nowMs - this.#openedMs > stallMs)) {
       this.#probe(nowMs, stallMs);
     }
@@ -248,7 +250,7 @@ export class ServerConnection extends Connection {
       this.#probedMs = nowMs;
       this.writePing(PROBE_PING);
     } else if (nowMs - this.#probedMs > stallMs) {
-      this.destroy(new GrpcError(Status.UNAVAILABLE, 'the client does not answer'));
+      this.destroy(new GrpcError(Status.UNAVAILABLE, 'the client did not respond to a ping'));
     }
   }
 }

@@ -1,4 +1,6 @@
-/** The gRPC server of one port: methods, connections, graceful end. The owner listens and hands over sockets. */
+/**
+ * The gRPC server for one port: methods, connections and graceful shutdown. The owner listens and passes in sockets.
+ */
 import { type Logger, throttledLog } from '@tessera/base';
 import type { Socket, Timer } from '@tessera/env';
 import { DecompressionQuota } from './decompression-quota.ts';
@@ -19,7 +21,7 @@ import type {
   UnaryHandler,
 } from './types.ts';
 
-/** A client answers the PING of a drain in a round trip; one that does not is not waited for longer. */
+/** Maximum wait for a client to acknowledge the PING of a drain, which normally takes one round trip. */
 const DRAIN_WARNING_MS = 1000;
 const SWEEPS_PER_STALL = 4;
 
@@ -38,7 +40,7 @@ export class GrpcServer extends Host implements GrpcServerFace, ServerHost {
   #sweeper: Timer | undefined = undefined;
   #drained: Promise<void> | undefined = undefined;
   #closed = false;
-  /** Of `drain`, when the last connection has gone. */
+  /** Resolves `drain` when the last connection has closed. */
   #empty: (() => void) | undefined = undefined;
 
   constructor(options: ServerOptions) {
@@ -113,7 +115,7 @@ export class GrpcServer extends Host implements GrpcServerFace, ServerHost {
   }
 
   drain(graceMs: number): Promise<void> {
-    // The last call is gone then, and with it the reason for a timer.
+    // No call remains after the drain, so the deadline timer can stop.
     this.#drained ??= this.#drain(graceMs).then(() => {
       this.wheel.close();
     });

@@ -1,8 +1,8 @@
-/** What HTTP says in terms of gRPC, for answers that do not come from a gRPC server or do not end as they should. */
+/** Maps HTTP outcomes to gRPC status codes, for responses that are not gRPC and for streams that are reset. */
 import { ErrorCode } from './http2.ts';
 import { Status } from './status.ts';
 
-/** As gRPC's document on HTTP to gRPC status codes says. */
+/** Follows gRPC's "HTTP to gRPC Status Code Mapping". */
 export function httpStatus(status: string): Status {
   switch (status) {
     case '400':
@@ -23,7 +23,7 @@ export function httpStatus(status: string): Status {
   }
 }
 
-/** As the gRPC protocol maps codes of RST_STREAM. */
+/** Maps an RST_STREAM code as the gRPC protocol specifies. */
 export function resetStatus(code: number): Status {
   switch (code) {
     case ErrorCode.REFUSED_STREAM:

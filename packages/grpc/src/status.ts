@@ -41,15 +41,17 @@ export type Metadata = ReadonlyMap<string, string | Uint8Array>;
 export const EMPTY_METADATA: Metadata = new Map();
 
 /**
- * A call that did not end with OK. At the server, a handler may throw it to end its call with that status.
- * `code` is `gRPC:<NAME>`, `message` the text of the peer (or ours).
+ * The error of a call whose status is not OK. A server handler may throw it to fail its call with that status. `code`
+ * is `gRPC:<NAME>`, and `message` is the peer's status message or a local description.
  */
 export class GrpcError extends TesseraError {
   override name = 'GrpcError';
   readonly status: Status;
   /** Trailers; empty when the call never reached the peer. */
   readonly metadata: Metadata;
-  /** Client: true when no handler of the peer has seen the call, so that it may be repeated whatever it does. */
+  /**
+   * True on the client if no server handler has seen the call, so that a retry is safe even if it is not idempotent.
+   */
   readonly unprocessed: boolean;
 
   constructor(

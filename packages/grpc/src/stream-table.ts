@@ -1,12 +1,12 @@
 /**
- * The open streams of a connection by id. A Map rehashes each time as many streams have come and gone as it has room
- * for, and once more when few are open; streams come and go with every call.
+ * The open streams of a connection by id. Every call adds and removes a stream, and under such churn a Map rehashes
+ * constantly.
  *
- * Open addressing with linear probing. Ids of one side grow by two, so streams that are open together rarely meet.
- * HOT: no allocation but to grow.
+ * The table uses open addressing with linear probing. Stream ids grow by two, so concurrent streams rarely collide.
+ * HOT: no allocation except to grow.
  */
 
-/** Of the usual connection: a few long streams and some tens of calls. */
+/** Enough for a typical connection, with a few long-lived streams and some tens of calls. */
 const FIRST_SLOTS = 64;
 
 export class StreamTable<S extends { readonly id: number }> {
@@ -40,7 +40,7 @@ export class StreamTable<S extends { readonly id: number }> {
     slots[at] = stream;
   }
 
-  /** False when there is none. */
+  /** Returns false if the stream is not in the table. */
   delete(id: number): boolean {
     const slots = this.#slots;
     const mask = this.#mask;
@@ -51,7 +51,7 @@ export class StreamTable<S extends { readonly id: number }> {
       if (stream.id === id) break;
     }
     this.#size--;
-    // What was probed past the hole moves into it, unless its own place lies behind the hole.
+    // Backward-shift deletion: a later entry moves into the hole unless its home slot is after the hole.
     for (let at = (hole + 1) & mask; ; at = (at + 1) & mask) {
       const stream = slots[at];
       if (stream === undefined) break;
@@ -63,7 +63,7 @@ export class StreamTable<S extends { readonly id: number }> {
     return true;
   }
 
-  /** As of now, the oldest first. */
+  /** Returns a snapshot of the streams, oldest first. */
   all(): S[] {
     return this.#slots.filter((stream) => stream !== undefined).sort((a, b) => a.id - b.id);
   }

@@ -1,10 +1,10 @@
 /**
- * One HTTP/2 stream that carries gRPC messages: cutting what arrives into messages, framing what is sent, and the
- * queue of what the peer's flow control does not let out yet. Server and client calls extend it.
+ * An HTTP/2 stream that carries gRPC messages. It splits incoming data into messages, frames outgoing messages, and
+ * queues the data that flow control blocks. Server and client calls extend it.
  *
- * A message that lies whole in one chunk is a view of it. Any other is assembled in a buffer that grows with what
- * has arrived, never by what the peer announces.
- * HOT: no allocation per message but its view.
+ * A message that is contained in one chunk is a view of that chunk. Any other message is assembled in a buffer that
+ * grows with the bytes received, never with the length that the peer announces.
+ * HOT: no allocation per message except its view.
  */
 
 import { concatBytes, EMPTY_BYTES } from '@tessera/base';
@@ -21,9 +21,9 @@ import type { Encoder } from './types.ts';
 const PREFIX_BYTES = 5;
 const MESSAGE_OFFSET = FRAME_HEADER_BYTES + PREFIX_BYTES;
 const FIRST_ASSEMBLY_BYTES = 64 * 1024;
-/** The first buffer of a message that is not whole is at most so many times larger than what has arrived of it. */
+/** The first assembly buffer of a message is at most this many times larger than the bytes received so far. */
 const ASSEMBLY_FACTOR = 32;
-/** A message of so many bytes is not copied into the queue: it takes the buffer that it was encoded into. */
+/** A message of at least this size is not copied into the queue. It keeps the buffer into which it was encoded. */
 const LARGE_BYTES = 256 * 1024;
 
 const NOT_READING = 'the peer does not read: too many bytes are waiting for it';
@@ -31,15 +31,15 @@ const NOT_READING = 'the peer does not read: too many bytes are waiting for it';
 export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   connection!: Connection;
   id = 0;
-  /** Nothing is delivered to the user any more, and nothing taken from it. The queue may still hold bytes. */
+  /** True once the stream neither delivers nor accepts messages. The queue may still hold bytes. */
   closed = false;
   remoteEnded = false;
   sendWindow = 0;
   receiveWindow = 0;
-  /** Encoding of what arrives, and whether what we send may be gzip. */
+  /** The encoding of incoming messages, and the size from which outgoing messages are compressed. */
   encoding = 'identity';
   gzipFromBytes = Number.POSITIVE_INFINITY;
-  /** What content-length leaves; undefined when there was none. */
+  /** The bytes that remain according to content-length, or undefined without that header. */
   bodyLeft: number | undefined = undefined;
 
   deadlineMs: number | undefined = undefined;
@@ -57,7 +57,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
   #assembly: Uint8Array | undefined = undefined;
   #assemblyHave = 0;
 
-  /** Most calls never have one. */
+  /** Created on demand, because most calls never need a queue. */
   #queue: SendQueue | undefined = undefined;
   queuedBytes = 0;
   /** `writeEnd` is due when the queue is empty. */
@@ -65,15 +65,15 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
 
   protected abstract onMessage(message: Uint8Array): void;
   protected abstract onRemoteEnd(): void;
-  /** What arrives cannot be taken: a limit, bad compression, a cut message. */
+  /** Called when an incoming message exceeds a limit, cannot be decompressed, or is truncated. */
   protected abstract onReceiveFault(error: GrpcError): void;
-  /** A limit stops what we send. */
+  /** Called when an outgoing message exceeds a limit. */
   protected abstract onSendFault(error: GrpcError): void;
   abstract onDrained(): void;
   abstract onReset(code: number, why: string | undefined): void;
   abstract onLost(error: GrpcError): void;
   abstract expired(): void;
-  /** Writes what ends our side: trailers or an empty DATA. */
+  /** Closes the local side with trailers or an empty DATA frame. */
   protected abstract writeEnd(): void;
 
   // ---- receiving
@@ -186,18 +186,18 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     this.onReceiveFault(new GrpcError(status, message));
   }
 
-  /** The peer's END_STREAM. */
+  /** Called when the peer sends END_STREAM. */
   remoteEnd(): void {
     this.remoteEnded = true;
     if (this.closed) return;
     if (this.#assembly !== undefined || this.#prefixHave > 0) {
-      this.#refuse(Status.INTERNAL, 'the last message is cut off');
+      this.#refuse(Status.INTERNAL, 'the last message is truncated');
     } else {
       this.onRemoteEnd();
     }
   }
 
-  /** Bytes of DATA were taken in: grants them anew, half a window at a time. */
+  /** Accounts for received DATA bytes, and replenishes the window once half of it is used. */
   consumed(count: number): void {
     this.#owedBytes += count;
     if (!this.paused && !this.holdsMessages) this.#grant();
@@ -279,7 +279,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
       connection.sendWindow -= total;
       output.closeFrame(start, FrameType.DATA, flags, this.id, connection.peerFrameBytes);
     } else if (host.memory.exhausted) {
-      // A peer that reads what it asks for needs no queue, and does not suffer from peers that do not read.
+      // Fail only calls that need a queue, so that peers that read promptly are not affected by peers that do not.
       writer.position = start;
       this.onSendFault(new GrpcError(Status.RESOURCE_EXHAUSTED, NOT_READING));
       return false;
@@ -294,7 +294,10 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     return true;
   }
 
-  /** One message in pieces, which are the stream's from now on: it waits in the queue, since it is too large for one turn. */
+  /**
+   * Queues one large message, given as chunks, to be sent over several event-loop iterations. Takes ownership of the
+   * chunks.
+   */
   protected sendPieces(pieces: readonly Uint8Array[]): boolean {
     const { host, bufferedBytes } = this.connection;
     const size = pieces.reduce((sum, piece) => sum + piece.length, 0);
@@ -311,7 +314,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     return true;
   }
 
-  /** Copies `bytes` to be sent as DATA as the windows allow: the first of it at the end of the turn. */
+  /** Copies `bytes` into the queue. Sending starts at the end of the event-loop iteration, as flow control allows. */
   protected enqueue(bytes: Uint8Array): void {
     this.#queue ??= new SendQueue();
     this.#queue.add(bytes);
@@ -357,7 +360,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     this.connection.backlog.dequeued(this, count);
   }
 
-  /** Forgets what is queued; true when a part of it has left, so that no trailers can follow. */
+  /** Discards the queue. Returns true if part of it was already sent, in which case no trailers can follow. */
   protected dropQueue(): boolean {
     const cut = this.#queue?.isCut === true;
     this.ending = false;
@@ -365,7 +368,7 @@ export abstract class Stream implements OpenStream<Connection>, WheelEntry {
     return cut;
   }
 
-  /** Gives back what the stream holds of the connection's memory and of the wheel. */
+  /** Releases the stream's share of the connection's memory and cancels its deadline. */
   release(): void {
     this.closed = true;
     this.#dropAssembly();

@@ -10,7 +10,7 @@ export class StreamingCall<Q, QI, R, RI> extends ClientCallStream implements Cli
   /** Sent before there was a connection. */
   #early: Uint8Array[] = [];
   #earlyBytes = 0;
-  /** Somebody waits for `drained`. */
+  /** True if the sender is waiting for `drained`. */
   #starved = false;
   #halfClosed = false;
   #beginning = false;
@@ -102,7 +102,7 @@ export class StreamingCall<Q, QI, R, RI> extends ClientCallStream implements Cli
         this.failed('receiver of a stream failed', cause);
       }
     };
-    // Who opens the stream does not hold it yet, and could not tell that it is this one that ended.
+    // Defer the callback: the caller does not have the stream yet, and could not identify which stream ended.
     if (this.#beginning) this.owner.host.runLater({ runTurn: end });
     else end();
   }

@@ -1,6 +1,4 @@
-/**
- * The answer to a request that is not gRPC, when it has ended: an HTTP status with a line of text.
- */
+/** Responds to a non-gRPC request, once it is complete, with an HTTP status and one line of text. */
 import { Flag, FrameType } from './http2.ts';
 import { Stream } from './stream.ts';
 

@@ -1,9 +1,9 @@
 /**
- * The socket's side of a connection: read events and turns, one write for each, backpressure of the socket, and the
- * ways a connection ends. What the bytes mean is in connection.ts.
+ * The socket layer of a connection: read events, one write per read event or event-loop iteration, socket backpressure,
+ * and shutdown. connection.ts interprets the bytes.
  *
  * Invariant: nothing is processed after `dead`.
- * HOT: per read event one clock read and one write.
+ * HOT: one clock read and one write per read event.
  */
 import { AssertionError, describeError } from '@tessera/base';
 import type { Socket } from '@tessera/env';
@@ -13,10 +13,10 @@ import { ConnectionError, DEFAULT_WINDOW_BYTES, ErrorCode, errorName } from './h
 import { Output } from './output.ts';
 import { GrpcError, Status } from './status.ts';
 
-/** Beyond this the socket is slow, and queued streams keep their bytes until it has taken what it has. */
+/** While the socket buffers more than this, queued streams keep their bytes until it drains. */
 const SOCKET_BUFFER_BYTES = 1024 * 1024;
 
-/** What a connection sends of its queues in one go: other work of the loop must not wait for large answers. */
+/** The most queued bytes that a connection sends at a time, so that large responses do not block the event loop. */
 const PUMPED_BYTES = 256 * 1024;
 
 export abstract class Transport implements Outlet {
@@ -24,19 +24,19 @@ export abstract class Transport implements Outlet {
   readonly socket: Socket;
   readonly output = new Output();
   readonly backlog: Backlog;
-  /** Nothing more is processed: the socket is gone or only being closed. */
+  /** True once the socket is closed or closing. Nothing more is processed. */
   dead = false;
   /** Time of the current or last read event. */
   turnMs: number;
-  /** What the peer lets us send on the connection. */
+  /** The connection-level send window. */
   sendWindow = DEFAULT_WINDOW_BYTES;
-  /** As of the last flush. */
+  /** The socket's buffered bytes at the last flush. */
   socketBufferedBytes = 0;
   #socketPaused = false;
   #reading = false;
   #runQueued = false;
   #delivered = false;
-  /** Where the output ends, counted from the start, that queues may fill now. */
+  /** The output offset, counted from the start of the connection, up to which queues may currently write. */
   #pumpTo = 0;
 
   constructor(host: ConnectionHost, socket: Socket) {
@@ -60,24 +60,24 @@ export abstract class Transport implements Outlet {
     this.flush();
   }
 
-  /** Takes the bytes of one read event. */
+  /** Processes the bytes of one read event. */
   protected abstract feed(chunk: Uint8Array): void;
-  /** The end of a read event that delivered messages. */
+  /** Called at the end of a read event that delivered messages. */
   protected abstract onBatchEnd(): void;
-  /** Flow control: grants what a read event has used up. */
+  /** Replenishes the flow control window that a read event has used. */
   protected abstract grantWindow(): void;
-  /** After every flush at the end of a read event or a turn. */
+  /** Called after the flush at the end of a read event or event-loop iteration. */
   protected abstract onTurnEnd(): void;
   protected abstract onRemoteEnd(): void;
   protected abstract onSocketClosed(): void;
-  /** No call may start any more. */
+  /** Called when the connection can no longer start calls. */
   protected abstract onDead(): void;
-  /** Ends every call of the connection. */
+  /** Fails every call on the connection. */
   protected abstract loseCalls(error: GrpcError): void;
-  /** The newest stream of the peer that we took. */
+  /** Returns the highest peer-initiated stream id that was accepted. */
   protected abstract lastPeerStreamId(): number;
 
-  // ---- turns
+  // ---- read events and flushing
 
   #onData(chunk: Uint8Array): void {
     if (this.dead) return;
@@ -101,15 +101,15 @@ export abstract class Transport implements Outlet {
     this.onTurnEnd();
   }
 
-  /** Something was written: it leaves at the end of the read event, or of the turn. */
+  /** Schedules new output to be sent at the end of the read event or event-loop iteration. */
   wrote(): void {
     if (this.output.full) this.flush();
     this.scheduleTurn();
   }
 
   /**
-   * The end of the read event or of the turn sends what is written and what waits in queues. Code that adds to either
-   * calls this: the peer may be silent, so no read event of the future can be counted on.
+   * Schedules a flush of the output and the queues for the end of the read event or event-loop iteration. Code that
+   * adds to either must call this, because the peer may never cause another read event.
    */
   scheduleTurn(): void {
     if (!this.#reading) this.#later();
@@ -136,12 +136,12 @@ export abstract class Transport implements Outlet {
     this.socketBufferedBytes = this.socket.bufferedBytes;
     const over = this.socketBufferedBytes > this.host.limits.connectionBufferBytes;
     if (over && !this.#socketPaused) {
-      // A peer that takes no answers gets to ask no more. The limit is far above what two busy peers owe each other,
-      // else both could wait for the other to read.
+      // Stop reading from a peer that does not read its responses. The limit is far above what two busy peers buffer
+      // for each other, because otherwise they could deadlock.
       this.#socketPaused = true;
       this.socket.pause();
     }
-    // Not before the next turn, or a fast sender would never leave this one.
+    // Notify writers in the next iteration, or a fast sender would never yield.
     if (this.backlog.anyWritable(this.host.limits.streamBufferBytes)) this.#later();
   }
 
@@ -155,7 +155,7 @@ export abstract class Transport implements Outlet {
     this.runTurn();
   }
 
-  /** A message reached its call: useful work. */
+  /** Records that a message reached its call. */
   delivered(): void {
     this.#delivered = true;
   }
@@ -164,7 +164,7 @@ export abstract class Transport implements Outlet {
     return this.backlog.queuedBytes + this.socketBufferedBytes + this.output.unsentBytes;
   }
 
-  /** Sends what waits in queues, as far as one go may; the next turn goes on. */
+  /** Sends up to `PUMPED_BYTES` of queued data, and continues in the next event-loop iteration. */
   #pump(): void {
     if (this.backlog.queuedBytes === 0) return;
     this.#pumpTo = this.#outputBytes + PUMPED_BYTES;
@@ -176,7 +176,7 @@ export abstract class Transport implements Outlet {
     return this.output.writtenBytes + this.output.unsentBytes;
   }
 
-  /** Whether windows, the socket and the turn let queued bytes go. */
+  /** True if the window, the socket and this iteration's quota allow queued bytes to be sent. */
   get open(): boolean {
     return this.sendWindow > 0 && this.socketBufferedBytes <= SOCKET_BUFFER_BYTES && this.#outputBytes < this.#pumpTo;
   }
@@ -185,9 +185,9 @@ export abstract class Transport implements Outlet {
     if (this.output.full) this.flush();
   }
 
-  // ---- the end
+  // ---- shutdown
 
-  /** Ends the connection with GOAWAY; what is written already still leaves. */
+  /** Sends the pending output and a GOAWAY, then closes the connection. */
   protected goAwayAndClose(code: ErrorCode, lastStreamId: number, message: string): void {
     if (this.dead) return;
     this.output.goAway(lastStreamId, code, message);
@@ -198,7 +198,7 @@ export abstract class Transport implements Outlet {
 
   #fault(error: unknown): void {
     if (error instanceof ConnectionError) {
-      this.host.log.debug?.('connection ended for a protocol error', {
+      this.host.log.debug?.('connection closed after a protocol error', {
         peer: this.socket.peerAddress,
         code: errorName(error.code),
         reason: error.message,
@@ -206,7 +206,7 @@ export abstract class Transport implements Outlet {
       this.goAwayAndClose(error.code, this.lastPeerStreamId(), error.message);
       return;
     }
-    this.host.log.error?.('connection ended for an unexpected error', {
+    this.host.log.error?.('connection closed after an unexpected error', {
       peer: this.socket.peerAddress,
       error: describeError(error),
       stack: error instanceof Error ? error.stack : undefined,
@@ -214,7 +214,7 @@ export abstract class Transport implements Outlet {
     this.goAwayAndClose(ErrorCode.INTERNAL_ERROR, this.lastPeerStreamId(), 'internal error');
   }
 
-  /** Drops the connection without a word. */
+  /** Drops the connection without sending GOAWAY. */
   destroy(error: GrpcError): void {
     this.socket.destroy();
     this.teardown(error);

@@ -1,9 +1,9 @@
 /**
- * The face of the package: what services, stores, PD and clients are written against.
+ * The public interfaces of the package, which services, stores, PD and clients use.
  *
- * Everything is a synchronous callback. A handler gets complete message bytes, may answer at once or later, and
- * never sees a promise or a stream object. All replies made during one read event, and all that are made later in
- * one turn of the loop, leave in one write per connection.
+ * Everything is a synchronous callback. A handler receives the bytes of a complete message, may respond immediately or
+ * later, and never sees a promise or a stream object. All responses made during one read event, or later within one
+ * event-loop iteration, are sent in one write per connection.
  */
 
 import type { Logger } from '@tessera/base';
@@ -11,33 +11,35 @@ import type { Clock, Network, Socket, Tasks, TlsOptions } from '@tessera/env';
 import type { MessageType, Method } from '@tessera/proto';
 import type { GrpcError, Metadata, Status } from './status.ts';
 
-/** What encoding a message needs of its {@link MessageType}: its straight-line writer. */
+/** The part of a {@link MessageType} that encodes a message. */
 export type Encoder<I> = Pick<MessageType<unknown, I>, 'write'>;
 
 // biome-ignore lint/suspicious/noExplicitAny: handlers decode for themselves, so any method will do
 export type AnyMethod = Method<any, any, any, any>;
 
 /**
- * One call at the server. Valid until it is finished or cancelled; afterwards `send` and `finish` do nothing, so a
- * handler that answers late need not ask first.
+ * The server side of a call. After it is finished or cancelled, `send` and `finish` do nothing, so a handler that
+ * responds late need not check first.
  */
 export interface ServerCall {
   /** `/package.Service/Method`. */
   readonly path: string;
-  /** Built on first use: most handlers never look. */
+  /** Built on first use, because most handlers never read it. */
   readonly metadata: Metadata;
-  /** The header of that name; empty when there is none. */
+  /** The `authorization` header, or an empty string if it is absent. */
   readonly authorization: string;
   readonly peerAddress: string;
-  /** Of the verified client certificate; undefined without one. */
+  /** The common name of the verified client certificate, or undefined if there is none. */
   readonly peerCommonName: string | undefined;
   /** Monotonic time of the read event that brought the call. */
   readonly receivedMs: number;
-  /** Monotonic time; undefined when the client set none. At that time the call is cancelled with DEADLINE_EXCEEDED. */
+  /**
+   * The monotonic time at which the call is cancelled with DEADLINE_EXCEEDED. Undefined if the client set no timeout.
+   */
   readonly deadlineMs: number | undefined;
-  /** The client or the connection went away, the deadline passed, or the call was stopped at a limit. */
+  /** True if the client cancelled or disconnected, the deadline passed, or the call exceeded a limit. */
   readonly cancelled: boolean;
-  /** Finished by us or cancelled: nothing more will be sent. */
+  /** True if the call is finished or cancelled. Nothing more will be sent. */
   readonly closed: boolean;
 
   /** Sends response metadata now instead of with the first message; must come before it. At most once. */
@@ -46,19 +48,22 @@ export interface ServerCall {
   send<I>(type: Encoder<I>, message: I): void;
   /** Sends one message that is encoded already; the bytes are copied before this returns. */
   sendBytes(message: Uint8Array): void;
-  /** The same for a large one, in pieces that are the call's from now on: it leaves over some turns, and is not copied before. */
+  /**
+   * Sends one large encoded message, given as chunks, over several event-loop iterations. The call takes ownership of
+   * the chunks and does not copy them up front.
+   */
   sendLarge(pieces: readonly Uint8Array[]): void;
-  /** Ends the call. Absent status: OK. Idempotent: the first one counts. */
+  /** Finishes the call, by default with OK. Only the first call of this method has an effect. */
   finish(status?: Status, message?: string, trailers?: Metadata): void;
-  /** Ends the call as if its handler had thrown `error`, which hears `cancelled`. */
+  /** Fails the call as if its handler had thrown `error`. The receiver's `cancelled` callback is invoked. */
   fail(error: unknown): void;
-  /** `send` and `finish(OK)` in one: headers, message and trailers lie side by side. What unary handlers use. */
+  /** Combines `send` and `finish(OK)`, so that headers, message and trailers are adjacent. Unary handlers use this. */
   reply<I>(type: Encoder<I>, message: I): void;
 
   /**
-   * Bytes of this call that wait for the peer's flow control window, plus what the socket has not taken yet.
-   * A call that goes on sending while its connection is over `limits.connectionBufferBytes` is stopped with
-   * RESOURCE_EXHAUSTED: handlers that push must stop at `writable === false` and go on in `drained`.
+   * The bytes of this call that are blocked by flow control, plus the bytes that the socket has not sent yet. A call
+   * that keeps sending while its connection exceeds `limits.connectionBufferBytes` fails with RESOURCE_EXHAUSTED.
+   * Streaming handlers must therefore stop when `writable` is false and resume in `drained`.
    */
   readonly bufferedBytes: number;
   /** `bufferedBytes` is below `limits.streamBufferBytes`. */
@@ -72,27 +77,27 @@ export interface ServerCall {
 }
 
 /**
- * Answers a unary call, now or later, with `reply` or `finish`. `message` is a view into the received chunk: valid
- * for good, but it keeps up to 64 KiB alive, so copy what is stored.
- * An exception fails the call and nothing else: a GrpcError with its status, any other error with INTERNAL.
+ * Handles a unary call and responds, now or later, with `reply` or `finish`. `message` is a view into the received
+ * chunk. It stays valid, but it keeps up to 64 KiB alive, so copy anything that you store.
+ * An exception fails only this call: a GrpcError with its status, any other error with INTERNAL.
  */
 export type UnaryHandler = (call: ServerCall, message: Uint8Array) => void;
 
 /** The receiving side of a streaming call. One object per call: it keeps the state of the call. */
 export interface StreamReceiver {
-  /** One request message, with the same rights and duties as in {@link UnaryHandler}. */
+  /** Receives one request message. The rules of {@link UnaryHandler} apply. */
   message(bytes: Uint8Array): void;
-  /** The client sends no more. The call is still open for us. */
+  /** Called when the client half-closes the call. The server can still send. */
   halfClosed(): void;
-  /** The call ended without `finish` of ours; no other callback follows. Not called after `finish`. */
+  /** Called when the call is cancelled before `finish`. No other callback follows. */
   cancelled?(): void;
   /** `writable` is true again. */
   drained?(): void;
 }
 
 /**
- * Opens a streaming call (client, server or both sides streaming). A unary method may be registered with it too,
- * when its handler needs to hear of cancellation.
+ * Opens a client-streaming, server-streaming or bidirectional call. A unary method may also be registered this way if
+ * its handler must be notified of cancellation.
  */
 export type StreamHandler = (call: ServerCall) => StreamReceiver;
 
@@ -115,50 +120,55 @@ export interface RequestBudget {
 }
 
 /**
- * Says what serves a call that begins: the `entry` of its method, or something in its place, such as a refusal. Has no
- * message yet.
+ * Selects the handler for a new call, before any message has arrived. Returns the `entry` of its method, or a
+ * substitute such as one that rejects the call.
  */
 export type Admission = (call: ServerCall, entry: MethodEntry) => MethodEntry;
 
-/** Where services register their handlers; assertion failure when the path is taken. */
+/** The registry in which services install their handlers. Registering a path twice fails an assertion. */
 export interface Methods {
   unary(method: AnyMethod, handler: UnaryHandler): void;
   stream(method: AnyMethod, handler: StreamHandler): void;
 }
 
-/** Each limit ends in a clear status; see DESIGN.md of the package. Sizes in bytes. */
+/** Resource limits, with sizes in bytes. See the package's DESIGN.md for the status that each one causes. */
 export interface Limits {
-  /** Largest message accepted, after decompression. More: RESOURCE_EXHAUSTED. Default 256 MiB. */
+  /** Maximum size of a received message after decompression (RESOURCE_EXHAUSTED). Default 256 MiB. */
   readonly receiveMessageBytes: number;
-  /** Largest message sent, before compression. More: RESOURCE_EXHAUSTED. Default 1 GiB. */
+  /** Maximum size of a sent message before compression (RESOURCE_EXHAUSTED). Default 1 GiB. */
   readonly sendMessageBytes: number;
-  /** Largest header list by the measure of RFC 9113 (names + values + 32 each). More: RESOURCE_EXHAUSTED. Default 64 KiB. */
+  /** Maximum size of a header list as RFC 9113 defines it (RESOURCE_EXHAUSTED). Default 64 KiB. */
   readonly headerListBytes: number;
-  /** Open calls of one connection. More are refused (REFUSED_STREAM, safe to retry). Default 1024. */
+  /** Maximum open calls per connection. Further calls get REFUSED_STREAM and are safe to retry. Default 1024. */
   readonly concurrentStreams: number;
-  /** Memory of one connection for messages that have not arrived whole. More: RESOURCE_EXHAUSTED. Default 512 MiB. */
+  /** Maximum memory per connection for partially received messages (RESOURCE_EXHAUSTED). Default 512 MiB. */
   readonly assemblyBytes: number;
-  /** Where a call stops being `writable`. Default 1 MiB. */
+  /** The number of buffered bytes at which a call stops being `writable`. Default 1 MiB. */
   readonly streamBufferBytes: number;
   /**
-   * Unsent bytes of one connection; one message may go beyond it. More: the sending call ends with
-   * RESOURCE_EXHAUSTED, and nothing is read from the connection until its socket takes bytes. Default 256 MiB.
+   * Maximum unsent bytes per connection. One message may exceed it. After that, a call that sends fails with
+   * RESOURCE_EXHAUSTED, and the connection is not read until its socket drains. Default 256 MiB.
    */
   readonly connectionBufferBytes: number;
   /**
-   * The same and `assemblyBytes` over all connections of a server or client. More: RESOURCE_EXHAUSTED. Default 1 GiB.
+   * Maximum total of queued output and partially received messages over all connections of a server or client
+   * (RESOURCE_EXHAUSTED). Default 1 GiB.
    */
   readonly totalBufferBytes: number;
   /** Flow control windows that we grant. Default 4 MiB and 16 MiB. */
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;
-  /** PING, SETTINGS, PRIORITY, empty DATA and the like per second. More: GOAWAY(ENHANCE_YOUR_CALM). Default 10,000. */
+  /**
+   * Maximum control frames (PING, SETTINGS, PRIORITY, empty DATA and similar) per second. Exceeding it causes
+   * GOAWAY(ENHANCE_YOUR_CALM). Default 10,000.
+   */
   readonly controlFramesPerSecond: number;
-  /** Calls reset by the client per second. More: GOAWAY(ENHANCE_YOUR_CALM). Default 2,000. */
+  /** Maximum calls that a client may reset per second. Exceeding it causes GOAWAY(ENHANCE_YOUR_CALM). Default 2,000. */
   readonly resetsPerSecond: number;
   /**
-   * A new connection must send its preface by then, a socket with unsent bytes must take some, and a connection that
-   * says nothing is asked by a PING and must answer by the next. Else it is closed. Default 60 s.
+   * A connection is closed if it does not send its preface within this time, or if its socket has unsent bytes and
+   * makes no progress for this time. An idle connection is pinged after this time, and is closed if it does not respond
+   * within the same time again. Default 60 s.
    */
   readonly stallMs: number;
 }
@@ -170,18 +180,19 @@ export interface ServerOptions {
   readonly limits?: Partial<Limits>;
   /** Returns the budget of a method's request messages. Default: `DEFAULT_BUDGET`, and a small one for health checks. */
   readonly budgetOf?: (path: string) => RequestBudget | undefined;
-  /** Compress answers of this size or more for clients that accept gzip. Absent: never. */
+  /** Compress responses of at least this size for clients that accept gzip. By default, nothing is compressed. */
   readonly gzipFromBytes?: number;
   /**
-   * Asked once per connection; a text refuses every call on it with UNAUTHENTICATED and that message.
-   * Stores and PD use it for `security.cert-allowed-cn`, the list of allowed common names of client certificates.
+   * Called once per connection. If it returns a string, every call on the connection is rejected with UNAUTHENTICATED
+   * and that message. Stores and PD use it for `security.cert-allowed-cn`, the allowed common names of client
+   * certificates.
    */
   readonly authorize?: (socket: Socket) => string | undefined;
-  /** Made once per connection, asked at each call on it. Absent: everybody may call everything. */
+  /** Creates the access check that runs for each call on a connection. By default, all calls are allowed. */
   readonly admit?: ((socket: Socket) => Admission) | undefined;
   /**
-   * Asked at each call whose method is not registered with the server: for services that come and go. Undefined:
-   * UNIMPLEMENTED.
+   * Looks up a method that is not registered with the server, for services that start and stop at run time. If it
+   * returns undefined, the call fails with UNIMPLEMENTED.
    */
   readonly route?: (path: string) => MethodEntry | undefined;
 }
@@ -190,7 +201,7 @@ export interface ServerStats {
   readonly connections: number;
   /** Calls that are open now. */
   readonly openCalls: number;
-  /** Since the start. */
+  /** Total number of calls since the server started. */
   readonly calls: number;
 }
 
@@ -199,18 +210,18 @@ export interface GrpcServerFace extends Methods {
   /** For `ListenOptions.onSocket`. */
   onSocket(socket: Socket): void;
   /**
-   * `callback` runs at the end of every read event that delivered messages, before its answers are flushed: where
-   * services handle as one group what arrived together. In order of registration.
+   * Registers a callback that runs at the end of every read event that delivered messages, before the responses are
+   * flushed. Services use it to batch requests that arrived together. Callbacks run in order of registration.
    */
   onBatchEnd(callback: () => void): void;
   stats(): ServerStats;
-  /** No new calls (GOAWAY), waits for open ones up to `graceMs`, then closes every connection. Never rejects. */
+  /** Sends GOAWAY, waits up to `graceMs` for open calls, then closes every connection. Never rejects. */
   drain(graceMs: number): Promise<void>;
-  /** Drops every connection at once. */
+  /** Drops every connection immediately. */
   close(): void;
 }
 
-/** What a client shows to servers of its cluster. */
+/** The credentials that a client presents to the servers of its cluster. */
 export type Credentials = Pick<ClientOptions, 'tls' | 'token'>;
 
 export interface ClientOptions {
@@ -224,23 +235,26 @@ export interface ClientOptions {
   readonly tls?: TlsOptions | undefined;
   readonly limits?: Partial<Limits>;
   readonly connectTimeoutMs?: number;
-  /** After a failed attempt calls fail at once with UNAVAILABLE until the backoff is over. Default 100 ms to 3 s, doubling. */
+  /**
+   * After a failed connection attempt, calls fail immediately with UNAVAILABLE until the backoff expires. The backoff
+   * doubles from 100 ms to 3 s by default.
+   */
   readonly backoffMinMs?: number;
   readonly backoffMaxMs?: number;
-  /** PING when nothing arrived for so long while calls are open. Default 10 s; 0: never. */
+  /** Send a PING if nothing is received for this time while calls are open. Default 10 s; 0 disables keepalive. */
   readonly keepaliveMs?: number;
-  /** The connection is given up when the PING is not answered by then. Default 3 s. */
+  /** Close the connection if the PING gets no response within this time. Default 3 s. */
   readonly keepaliveTimeoutMs?: number;
-  /** Sent with each call, beside its own. */
+  /** Metadata that is sent with every call, in addition to the call's own. */
   readonly metadata?: Metadata | undefined;
-  /** The same, as `authorization: Bearer`. */
+  /** A token that is sent with every call as `authorization: Bearer`. */
   readonly token?: string | undefined;
   /** Compress requests of this size or more. Absent: never. */
   readonly gzipFromBytes?: number;
 }
 
 export interface CallOptions {
-  /** From now; becomes `grpc-timeout`, and the call ends with DEADLINE_EXCEEDED here as well. */
+  /** Sent as `grpc-timeout`. The client also fails the call locally with DEADLINE_EXCEEDED after this time. */
   readonly timeoutMs?: number | undefined;
   readonly metadata?: Metadata | undefined;
   /** Aborting cancels the call: CANCELLED. */
@@ -250,46 +264,50 @@ export interface CallOptions {
 /** Bytes fields of `response` are views into the received chunk. Exactly one argument is present. Must not throw. */
 export type UnaryDone<Response> = (error: GrpcError | undefined, response: Response | undefined) => void;
 
-/** What hears a streaming call at the client. Throwing cancels the call and is logged. */
+/** The client's callbacks for a streaming call. An exception is logged and cancels the call. */
 export interface ClientReceiver<Response> {
   /** Before the first message; absent metadata is an empty map. */
   headers?(metadata: Metadata): void;
   message(response: Response): void;
-  /** Exactly once, last, and never before the stream was returned: `error` is absent when the status is OK. */
+  /**
+   * The last callback. It runs exactly once, never before the stream is returned. `error` is undefined for status OK.
+   */
   end(error: GrpcError | undefined, trailers: Metadata): void;
   drained?(): void;
 }
 
 export interface ClientCall {
-  /** Ends the call with CANCELLED (its callback runs before this returns). Does nothing on an ended call. */
+  /** Fails the call with CANCELLED and runs its callback synchronously. Does nothing if the call has finished. */
   cancel(): void;
 }
 
 export interface ClientStream<RequestInit> extends ClientCall {
-  /** Ended, by whichever side. `send` then does nothing. */
+  /** True once either side has finished the call. `send` then does nothing. */
   readonly closed: boolean;
-  /** As of {@link ServerCall}. */
+  /** See {@link ServerCall}. */
   readonly bufferedBytes: number;
   readonly writable: boolean;
   send(message: RequestInit): void;
-  /** No more messages from us. */
+  /** Signals that the client sends no more messages. */
   halfClose(): void;
   pause(): void;
   resume(): void;
 }
 
-/** `idle` never tried or lost its connection; `backoff` the last attempt failed and the next may not start yet. */
+/**
+ * `idle`: not connected yet, or the connection was lost. `backoff`: the last attempt failed, and the next must wait.
+ */
 export type ClientState = 'idle' | 'connecting' | 'ready' | 'backoff' | 'closed';
 
 /**
- * A channel to one address: connects at the first call, again after a loss, with backoff after failures. Calls made
- * while connecting wait for it (within their deadline).
+ * A channel to one address. It connects on the first call and reconnects after a connection loss, with backoff after
+ * failures. Calls made while it is connecting wait until their deadline.
  */
 export interface GrpcClientFace {
   readonly state: ClientState;
   /** Rejects with {@link GrpcError}. For tools, tests and cold paths. */
   unary<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, options?: CallOptions): Promise<R>;
-  /** The same with a callback, for hot paths: no promise. */
+  /** Makes a unary call with a callback instead of a promise, for hot paths. */
   call<Q, QI, R, RI>(method: Method<Q, QI, R, RI>, request: QI, options: CallOptions, done: UnaryDone<R>): ClientCall;
   stream<Q, QI, R, RI>(
     method: Method<Q, QI, R, RI>,
@@ -298,6 +316,6 @@ export interface GrpcClientFace {
   ): ClientStream<QI>;
   /** Resolves when connected; rejects with UNAVAILABLE and the reason. */
   connect(): Promise<void>;
-  /** Ends open calls with CANCELLED and closes the connection. */
+  /** Fails open calls with CANCELLED and closes the connection. */
   close(): void;
 }

@@ -65,5 +65,5 @@ export class UnaryCall<Q, QI, R, RI> extends ClientCallStream {
   }
 }
 
-// A process may make its first calls seconds apart. This one is never begun.
+// Keeps the optimized code alive, because a process may make its first calls seconds apart. This call is never started.
 keepCompiled(new UnaryCall(undefined as never, { path: '' } as never, undefined, {}, () => {}));

@@ -1,2 +1,2 @@
-/** The face of the package: the runtime. Messages are imported by their file, as in `@tessera/proto/kvrpcpb`. */
+/** The package's entry point exports the runtime. Import messages by file, as in `@tessera/proto/kvrpcpb`. */
 export * from './runtime/index.ts';

@@ -1,6 +1,7 @@
 /**
- * What follows from a table of {@link ConfigItem}s: reading values from parsed TOML or JSON, checking their bounds, showing
- * them, and the sample file. Pure: the owner parses the text and knows the rules between keys; `fault` is its error class.
+ * Derives everything from a table of {@link ConfigItem}s: reading values from parsed TOML or JSON, checking bounds,
+ * formatting values, and generating the sample file. It does no I/O. The owner parses the file, checks rules that span
+ * several keys, and supplies the error class through `fault`.
  */
 import type { ConfigItem, ConfigItems, ConfigKind, ConfigOf } from './item.ts';
 import { lineWhere } from './toml.ts';
@@ -16,11 +17,14 @@ export interface ChangeableKey {
 }
 
 export interface ConfigTableOptions {
-  /** The error to throw for the value at `path`; `problem` reads "must be a whole number, got true". */
+  /** Creates the error for the value at `path`. `problem` is a phrase such as "must be a whole number, got true". */
   readonly fault: (path: string, problem: string) => Error;
-  /** Another accepted spelling of a name. Default: names stand as they are. */
+  /** Maps an alternative spelling to the canonical name. By default, names are unchanged. */
   readonly normalize?: (name: string) => string;
-  /** A number is a duration in milliseconds. Default: refused, for its unit may have been forgotten. */
+  /**
+   * Accept a plain number as a duration in milliseconds. By default it is rejected, because the unit may be missing by
+   * mistake.
+   */
   readonly bareDurations?: boolean;
   /** Older names of keys. Where a file has both, the current name wins. */
   readonly aliases?: Readonly<Record<string, string>>;
@@ -51,7 +55,10 @@ export class ConfigTable<Items extends ConfigItems> {
     return config as ConfigOf<Items>;
   }
 
-  /** Leaves of nested tables by dotted path, known or not; the table of a map item is a leaf and its names stay. */
+  /**
+   * Flattens nested tables into dotted paths, including unknown ones. A map item is one leaf, and its names are not
+   * normalized.
+   */
   leaves(table: Readonly<Record<string, unknown>>): [path: string, value: unknown][] {
     const { aliases = {} } = this.#options;
     const leaves = this.#leavesBelow(table, '');
@@ -69,8 +76,8 @@ export class ConfigTable<Items extends ConfigItems> {
   }
 
   /**
-   * `message`, which names the key that it is about before any other, behind the place in the file `file` with the content `toml`: "x.toml:7: ...".
-   * As it is when the key comes from `changes`, which win over the file.
+   * Prefixes `message` with the location of the first key that it names, as in "x.toml:7: ...". `toml` is the content
+   * of `file`. The message is unchanged if that key comes from `changes`, which override the file.
    */
   placed(message: string, file: string, toml: string, changes: Readonly<Record<string, unknown>>): string {
     for (const [word] of message.matchAll(/[\w-]+(?:\.[\w-]+)*/g)) {
@@ -84,8 +91,8 @@ export class ConfigTable<Items extends ConfigItems> {
   }
 
   /**
-   * One value as TOML, JSON or a command line gives it, in the units of the configuration. `memoryBytes`: of the machine, for keys that may be a
-   * share of it. Throws `fault`.
+   * Converts a value from TOML, JSON or a command line to the configuration's units. `memoryBytes` is the machine's
+   * memory, for keys that accept a percentage of it. Throws `fault`.
    */
   read(key: keyof Items & string, value: unknown, memoryBytes?: number): unknown {
     const item = this.item(key);
@@ -108,7 +115,7 @@ export class ConfigTable<Items extends ConfigItems> {
     return this.#options.fault(key, `must be ${expected}, got ${JSON.stringify(value)}`);
   }
 
-  /** A value with its units, as files and HTTP show it. */
+  /** Formats a value with its unit, as in config files and the HTTP API. */
   shown(key: keyof Items & string, value: unknown): unknown {
     return shown(this.item(key), value);
   }
@@ -118,7 +125,7 @@ export class ConfigTable<Items extends ConfigItems> {
     return tomlText(this.item(key), value);
   }
 
-  /** Nested JSON of the keys that `wanted` picks, from below `prefix` (such as `schedule.`) on. */
+  /** Returns nested JSON for the keys that `wanted` selects, relative to `prefix` (such as `schedule.`). */
   json(
     config: ConfigOf<Items>,
     wanted: (item: ConfigItem<unknown>) => boolean = () => true,
@@ -136,7 +143,7 @@ export class ConfigTable<Items extends ConfigItems> {
     return root;
   }
 
-  /** Keys that may change while running and have an effect, for people who change them; values as a command line takes them. */
+  /** Lists the keys that can be changed online and have an effect, with values in command-line syntax. */
   changeable(config: ConfigOf<Items>): ChangeableKey[] {
     return this.keys.flatMap((key) => {
       const { kind, about = '', online, inert, oneOf, default: initial } = this.item(key);
@@ -147,11 +154,11 @@ export class ConfigTable<Items extends ConfigItems> {
     });
   }
 
-  /** A file with every key at its default, under `title`; `comment` says what stands above a key. */
+  /** Generates a config file with every key at its default. `comment` returns the comment to print above a key. */
   sample(title: string, comment: (item: ConfigItem<unknown>) => string | undefined): string {
     const lines = [`# ${title}`];
     const tableOf = (key: string): string => key.slice(0, Math.max(0, key.lastIndexOf('.')));
-    // TOML has each table once, wherever its keys stand here.
+    // TOML allows each table only once, so group the keys by table.
     const byTable = Map.groupBy(this.keys, tableOf);
     let section = '';
     for (const key of [...byTable.values()].flat()) {

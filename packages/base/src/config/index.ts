@@ -1,4 +1,4 @@
-/** The configuration of a product from one table of its keys. `store` and `pd` each have their table and rules. */
+/** Table-driven configuration. `store` and `pd` each define their own table of keys and validation rules. */
 export { ConfigTable, type ConfigTableOptions } from './config-table.ts';
 export * from './item.ts';
 export { readToml, TomlFault, type TomlTable } from './toml.ts';

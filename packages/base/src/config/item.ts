@@ -1,6 +1,6 @@
 /**
- * One key of a product's configuration, described: its kind, default, bounds and what may be done with it. A product has
- * one table of these by dotted path (`section.key`), and everything else follows from it.
+ * Describes one configuration key: its kind, default, bounds and properties. Each server has one table of these,
+ * indexed by dotted path (`section.key`), from which parsing, validation and documentation are derived.
  */
 
 export type ConfigKind = 'text' | 'flag' | 'integer' | 'float' | 'duration' | 'size' | 'list' | 'map';
@@ -15,13 +15,13 @@ export interface ConfigItem<T> {
   readonly oneOf?: readonly string[];
   /** A size that is written as a number of bytes, without a unit. */
   readonly bare?: boolean;
-  /** Other words for those of `oneOf`, by the word in lower case. With it, upper and lower case are the same. */
+  /** Maps lower-case aliases to values of `oneOf`. If it is set, the value is case-insensitive. */
   readonly spellings?: Readonly<Record<string, string>>;
   /** A size that may be a share of the machine's memory, such as "45%". */
   readonly ofMemory?: boolean;
   /** May be changed while running. */
   readonly online?: boolean;
-  /** Accepted, because files of a TiKV cluster have it, but without effect yet. */
+  /** True if the key is accepted for compatibility with TiKV's config files but has no effect. */
   readonly inert?: boolean;
 }
 
@@ -34,7 +34,7 @@ function item<T>(kind: ConfigKind, common: Extra = {}) {
 
 export const text = item<string>('text');
 export const flag = item<boolean>('flag');
-/** Numbers are not negative unless `min` says so. */
+/** Numbers must not be negative unless `min` allows it. */
 export const integer = item<number>('integer', { min: 0 });
 export const float = item<number>('float', { min: 0 });
 /** Milliseconds. */
@@ -42,7 +42,7 @@ export const duration = item<number>('duration', { min: 0 });
 /** Bytes. */
 export const size = item<number>('size', { min: 0 });
 export const list = item<readonly string[]>('list');
-/** Texts by name. */
+/** A map from names to strings. */
 export const map = item<Readonly<Record<string, string>>>('map');
 
 /** The settings that a table describes, by dotted path: durations in milliseconds, sizes in bytes. */

@@ -1,4 +1,4 @@
-/** TOML as people write it: its values, the line of a fault with what to write instead, and the line that sets a key. */
+/** Parses TOML, reports syntax errors with a line number and a hint, and finds the line that sets a key. */
 import { parse, TomlError } from 'smol-toml';
 
 export type TomlTable = Readonly<Record<string, unknown>>;
@@ -36,7 +36,7 @@ function parseToml(text: string): TomlTable {
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
     const line = text.split('\n')[error.line - 1] ?? '';
-    // The library's message goes on with a picture of the place.
+    // Keep only the first line. The rest of the library's message is a source excerpt.
     const [said = ''] = error.message.replace('Invalid TOML document: ', '').split('\n');
     // The patterns of the hints are not linear, so a very long line gets the library's message.
     throw new TomlFault(error.line, (line.length <= 1000 ? hintFor(line) : undefined) ?? said);
@@ -51,7 +51,7 @@ const SPACES: Readonly<Record<string, string>> = {
   '\ufeff': 'a byte-order mark',
 };
 
-/** What a word processor, a web page or another format made of the line. */
+/** Returns a hint for typical mistakes in text that was pasted from a word processor, a web page or another format. */
 function hintFor(line: string): string | undefined {
   const bare = line.replace(/"(?:[^"\\]|\\.)*"|'[^']*'/g, '""').replace(/#.*/, '');
   if (/^\s*(?:`{3}|~{3})/.test(line)) return 'a line of a web page or a chat around the file: remove it';
@@ -75,14 +75,15 @@ function hintFor(line: string): string | undefined {
 }
 
 /**
- * The line (from 1) of the statement from which on `holds` is true of the document; undefined when it never is. `holds` must not become false
- * again further down. Found by reading beginnings of the text, so that whatever TOML allows is understood.
+ * Returns the 1-based line of the first statement after which `holds` is true of the document, or undefined if there is
+ * none. `holds` must stay true for the rest of the file. The search parses prefixes of the text, so it supports all
+ * TOML syntax.
  */
 export function lineWhere(text: string, holds: (document: TomlTable) => boolean): number | undefined {
   const lines = text.split('\n');
   let budget = SEARCH_LENGTH_MAX;
   const holdsAfter = (count: number): boolean => {
-    // A value over several lines is readable only at its end.
+    // A multi-line value parses only once its last line is included.
     for (let end = count; end <= lines.length && budget > 0; end++) {
       const beginning = lines.slice(0, end).join('\n');
       budget -= beginning.length;

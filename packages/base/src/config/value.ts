@@ -1,4 +1,4 @@
-/** One value: from what TOML, JSON or a command line gives, and back to what they show. */
+/** Converts a single config value from TOML, JSON or a command line, and formats it for output. */
 import { formatDurationMs, formatExactSize, parseDurationMs, parseSize } from '../units.ts';
 import type { ConfigItem, ConfigKind } from './item.ts';
 
@@ -27,7 +27,7 @@ const isNatural = (value: unknown): value is number => Number.isSafeInteger(valu
 export interface Conversion {
   /** A number is a duration in milliseconds. */
   readonly bareDurations: boolean;
-  /** What a share of the memory is a share of. */
+  /** The total memory to which a percentage refers. */
   readonly memoryBytes: number | undefined;
 }
 
@@ -76,7 +76,7 @@ function shareOf(memoryBytes: number | undefined, text: string): number | undefi
   return Math.floor((memoryBytes * percent) / 100);
 }
 
-/** What `value`, of the right kind, must be and is not. */
+/** Returns the constraint that `value` violates, or undefined. The value must already have the right kind. */
 export function outOfBounds(item: ConfigItem<unknown>, value: unknown): string | undefined {
   if (item.oneOf !== undefined && !item.oneOf.includes(String(value))) return `one of ${item.oneOf.join(', ')}`;
   if (typeof value !== 'number') return undefined;
@@ -85,7 +85,7 @@ export function outOfBounds(item: ConfigItem<unknown>, value: unknown): string |
   return undefined;
 }
 
-/** A value as files and HTTP show it. */
+/** Formats a value as in config files and the HTTP API. */
 export function shown(item: ConfigItem<unknown>, value: unknown): unknown {
   return item.bare === true ? value : withUnit(item, value);
 }

@@ -1,6 +1,6 @@
 /**
- * A file system in memory that knows what would survive a power cut: file contents as of the last `sync`, directory
- * entries as of the last `syncDirectory`. `afterCrash()` returns that disk; nothing unsynced survives, not even by luck.
+ * An in-memory file system that tracks what would survive a power loss: file contents as of the last `sync`, and
+ * directory entries as of the last `syncDirectory`. `afterCrash()` returns that state. Unsynced data never survives.
  */
 import { posix } from 'node:path';
 import { DiskError } from '../faults.ts';
@@ -10,10 +10,10 @@ class Inode {
   bytes = new Uint8Array(0);
   sizeBytes = 0;
   modifiedMs = 0;
-  /** As of the last sync: as long as `#durableBytes`, zeros after that. */
+  /** The contents at the last sync: `#durableBytes` bytes, followed by zeros. */
   #durable = new Uint8Array(0);
   #durableBytes = 0;
-  /** Where `bytes` may differ from what is durable: a sync of a large file copies no more than was written. */
+  /** The range in which `bytes` may differ from the durable contents. A sync copies only this range. */
   #dirtyFrom = 0;
   #dirtyTo = 0;
 
@@ -29,7 +29,7 @@ class Inode {
 
   resize(sizeBytes: number): void {
     this.bytes = withCapacity(this.bytes, this.sizeBytes, sizeBytes);
-    // What a truncation cut off must read as zeros when the file grows again.
+    // A truncated range must read as zeros if the file grows again.
     if (sizeBytes < this.sizeBytes) this.bytes.fill(0, sizeBytes, this.sizeBytes);
     this.touch(Math.min(sizeBytes, this.sizeBytes), Math.max(sizeBytes, this.sizeBytes));
     this.sizeBytes = sizeBytes;
@@ -45,7 +45,7 @@ class Inode {
     this.#dirtyTo = 0;
   }
 
-  /** A file of its own with what is durable of this one. */
+  /** Returns a new inode with the durable contents of this one. */
   survivor(): Inode {
     const copy = new Inode();
     copy.bytes = this.#durable.slice(0, this.#durableBytes);
@@ -56,7 +56,7 @@ class Inode {
   }
 }
 
-/** `bytes`, or a longer copy of their first `used`. */
+/** Returns `bytes` if it is large enough, and otherwise a larger array with a copy of the first `used` bytes. */
 function withCapacity(bytes: Uint8Array<ArrayBuffer>, used: number, needed: number): Uint8Array<ArrayBuffer> {
   if (needed <= bytes.length) return bytes;
   const grown = new Uint8Array(Math.max(needed, bytes.length * 2));
@@ -75,18 +75,18 @@ export interface MemoryDiskOptions {
   readonly clock?: Clock;
   /** Runs before every operation, with the names that {@link DiskError} uses; may throw one to inject a fault. */
   readonly before?: (operation: string, path: string) => void;
-  /** A small disk: what would make its files larger than this, all together, fails with ENOSPC. */
+  /** Limits the total size of all files. An operation that would exceed it fails with ENOSPC. */
   readonly quota?: DiskQuota;
 }
 
-/** Shared by a disk and what a crash leaves of it; may change at any time, also to less than what is used. */
+/** Shared by a disk and its `afterCrash` copies. It may change at any time, even to less than the space in use. */
 export interface DiskQuota {
   totalBytes: number;
 }
 
 const TOTAL_BYTES = 2 ** 40;
 
-/** Bytes of all files below `directory`; one with several names counts once. */
+/** Returns the total size of the files under `directory`. A file with several hard links counts once. */
 function usedBytes(directory: Directory, seen = new Set<Inode>()): number {
   let sum = 0;
   for (const entry of directory.entries.values()) {
@@ -108,7 +108,7 @@ export class MemoryDisk implements Disk {
     this.#root = root;
   }
 
-  /** What a power cut now would leave, as a disk of its own with the same options. Locks are gone. */
+  /** Returns a new disk, with the same options, in the state that a power loss would leave. Locks are released. */
   afterCrash(): MemoryDisk {
     // Hard links: one inode stays one inode.
     const copies = new Map<Inode, Inode>();
@@ -290,7 +290,7 @@ function namesOf(path: string): string[] {
 }
 
 interface FileOptions extends MemoryDiskOptions {
-  /** Throws when the disk has no room for so many bytes more. */
+  /** Throws ENOSPC if the disk cannot hold `bytes` more. */
   needSpace(operation: string, bytes: number): void;
 }
 

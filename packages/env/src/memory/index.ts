@@ -12,7 +12,7 @@ export { ManualClock } from './manual-clock.ts';
 export { MemoryNetwork } from './network.ts';
 export { withTime } from './with-time.ts';
 
-/** Deferred work runs as microtasks: before anything real, in order of submission. */
+/** Runs deferred work as microtasks, in order of submission and before any real I/O. */
 export const microtasks: Tasks = { defer: queueMicrotask };
 
 export interface MemoryEnv extends Env {
@@ -21,7 +21,7 @@ export interface MemoryEnv extends Env {
   readonly network: MemoryNetwork;
 }
 
-/** A whole world. Give it the parts that outlive a restart, such as `disk` and `network`. */
+/** Creates a complete environment. Pass in the parts that outlive a restart, such as `disk` and `network`. */
 export function createMemoryEnv(parts: Partial<MemoryEnv> & { seed?: number; log?: Logger } = {}): MemoryEnv {
   const clock = parts.clock ?? new ManualClock();
   const tasks = parts.tasks ?? microtasks;

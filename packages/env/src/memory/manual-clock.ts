@@ -1,4 +1,7 @@
-/** A clock that stands still until a test advances it. Timers run inside `advance`, in order of due time, then of setting. */
+/**
+ * A clock that moves only when a test advances it. Timers run inside `advance`, ordered by due time and then by
+ * creation.
+ */
 import { Heap } from '@tessera/base';
 import type { Clock, Timer } from '../ports.ts';
 
@@ -14,7 +17,7 @@ export class ManualClock implements Clock {
   #wallOffsetMs: number;
   #order = 0;
 
-  /** 2026-01-01T00:00:00Z unless told otherwise. */
+  /** The wall clock starts at 2026-01-01T00:00:00Z by default. */
   constructor(wallMs = 1_767_225_600_000) {
     this.#wallOffsetMs = wallMs;
   }
@@ -37,7 +40,7 @@ export class ManualClock implements Clock {
     };
   }
 
-  /** Moves both clocks on and runs every timer that falls due, also those set by timers on the way. */
+  /** Advances both clocks and runs every timer that becomes due, including timers that those callbacks set. */
   advance(durationMs: number): void {
     const targetMs = this.#monotonicMs + durationMs;
     for (;;) {
@@ -57,7 +60,7 @@ export class ManualClock implements Clock {
     return true;
   }
 
-  /** Steps the wall clock, as an operator or NTP does; the monotonic clock does not notice. */
+  /** Steps the wall clock, as an operator or NTP does. The monotonic clock is unaffected. */
   setWallMs(wallMs: number): void {
     this.#wallOffsetMs = wallMs - this.#monotonicMs;
   }

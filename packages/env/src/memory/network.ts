@@ -1,6 +1,6 @@
 /**
- * A network in memory: listeners by port whatever the host, no TLS, HTTP requests handed straight to the handler.
- * Bytes that happen to spell an HTTP/1.1 request on a socket are not looked at.
+ * An in-memory network without TLS. Listeners are identified by port only. HTTP requests go directly to the handler,
+ * and bytes on a socket are never parsed as HTTP/1.1.
  */
 import { assert, copyBytes, describeError, EMPTY_BYTES, utf8 } from '@tessera/base';
 import { NetworkError } from '../faults.ts';

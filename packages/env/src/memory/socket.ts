@@ -109,7 +109,7 @@ export class MemorySocket implements Socket {
     });
   }
 
-  /** Hands what we wrote to the peer, as far as the peer takes it. */
+  /** Delivers the written bytes for as long as the peer accepts them. */
   #deliver(): void {
     const peer = this.#peer;
     let delivered = false;

@@ -1,10 +1,10 @@
-/** Lets a test wait for what needs time to pass, on a clock that only the test moves. */
+/** Lets a test await work that needs time to pass on a manual clock. */
 import type { ManualClock } from './manual-clock.ts';
 
-/** What happens between two steps of the clock runs as microtasks. */
+/** The number of microtasks that may run between two steps of the clock. */
 const TASKS_A_STEP = 500;
 
-/** Settles as `work` does, after as many steps of the clock as that takes. */
+/** Advances the clock in steps until `work` settles, and returns its result. */
 export async function withTime<T>(clock: ManualClock, work: Promise<T>, stepMs = 100): Promise<T> {
   let isDone = false;
   const done = (): void => {

@@ -1,6 +1,6 @@
 /**
- * The disk port for helper threads: calls block the thread, which has nothing else to do. No promise and no hop to the process-wide thread pool,
- * where a helper's long reads would stand before the loop's short ones.
+ * The disk port for helper threads. Calls block the thread, which has nothing else to do. This avoids libuv's
+ * process-wide thread pool, where a helper's long reads would delay the event loop's short ones.
  */
 import {
   closeSync,
@@ -45,7 +45,7 @@ class BlockingFile implements DiskFile {
     this.#open = descriptor;
   }
 
-  /** After the close the number may be another file's. */
+  /** Throws after `close`, because the descriptor number may have been reused for another file. */
   get #descriptor(): number {
     if (this.#open === undefined) throw new DiskError('use after close', this.path, 'EBADF');
     return this.#open;
@@ -55,7 +55,7 @@ class BlockingFile implements DiskFile {
     return named('read', this.path, () => this.#readAll(target, position));
   }
 
-  /** Nobody else waits for this thread. */
+  /** Always reads synchronously, because blocking this thread delays nothing else. */
   readNow(target: Uint8Array, position: number): boolean {
     try {
       return this.#readAll(target, position) === target.length;

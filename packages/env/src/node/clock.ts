@@ -1,6 +1,6 @@
 /** The real clock, randomness and event loop. */
 import { randomFillSync } from 'node:crypto';
-// The global of that name is a getter, which each look at the clock would call.
+// The global `performance` is a getter, which would run on every clock read.
 import { performance } from 'node:perf_hooks';
 import type { Clock, Random, Tasks, Timer } from '../ports.ts';
 
@@ -8,8 +8,8 @@ import type { Clock, Random, Tasks, Timer } from '../ports.ts';
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 /**
- * setTimeout counts from the start of the current turn, so it may fire early after a long turn; leases depend on
- * "not before", so a timer that wakes early sleeps again.
+ * setTimeout counts from the start of the current event-loop iteration, so it may fire early after a long iteration.
+ * Leases require that timers never fire early, so this timer re-arms itself if it does.
  */
 class NodeTimer implements Timer {
   readonly #dueMs: number;

@@ -1,7 +1,10 @@
-/** How many files and sockets this process may have open at a time. */
+/** The limit on open file descriptors for this process. */
 import { readFileSync } from 'node:fs';
 
-/** The limit in force (Node raises the soft one to the hard one when it starts); undefined where the system does not say. */
+/**
+ * Returns the current limit, or undefined if it is unavailable. Node raises the soft limit to the hard limit at
+ * startup.
+ */
 export function descriptorsMax(limits: () => string = readLimits): number | undefined {
   let text: string;
   try {

@@ -37,7 +37,7 @@ class NodeFile implements DiskFile {
     return named('read', this.path, this.#readAll(target, position));
   }
 
-  /** The kernel may return fewer bytes than asked for anywhere, not only at the end. */
+  /** Loops because the kernel may return a short read anywhere, not only at the end of the file. */
   async #readAll(target: Uint8Array, position: number): Promise<number> {
     let done = 0;
     while (done < target.length) {
@@ -101,7 +101,7 @@ async function removeEntry(path: string): Promise<void> {
     await unlink(path);
   } catch (error) {
     const errno = errnoOf(error, '');
-    // Linux says EISDIR for a directory, POSIX (and macOS) EPERM.
+    // For a directory, Linux returns EISDIR, and POSIX (including macOS) specifies EPERM.
     if (errno !== 'EISDIR' && errno !== 'EPERM') throw error;
     await rmdir(path);
   }

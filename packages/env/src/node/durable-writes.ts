@@ -1,19 +1,21 @@
 /**
- * Writes that are their own sync, through descriptors of their own: O_DSYNC, and past the page cache (O_DIRECT) where memory and
- * place suit the device. HOT: every commit waits for one.
+ * Writes that are durable without a separate sync. They use dedicated descriptors with O_DSYNC, plus O_DIRECT if the
+ * buffer and the file offset are aligned. HOT: every commit waits for one.
  *
- * Past the page cache a write saves the copy into it and the search for dirty pages: of 4 to 8 KiB a quarter to a third of the CPU,
- * of 1 MiB three quarters and half the time.
+ * O_DIRECT avoids the copy into the page cache and the search for dirty pages. For 4 to 8 KiB it saves a quarter to a
+ * third of the CPU time. For 1 MiB it saves three quarters of the CPU time and half of the latency.
  */
 import { constants, write } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { errnoOf } from '../faults.ts';
 
-/** What every device takes; one that wants more says EINVAL, and its files are written through the page cache then. */
+/**
+ * The assumed alignment. A device that needs more returns EINVAL, and the file is then written through the page cache.
+ */
 const SECTOR_BYTES = 512;
 const WASM_PAGE_BYTES = 65_536;
 
-/** What is used of the global, which Node's types leave out. */
+/** The part of the global that this file uses. Node's types omit it. */
 declare const WebAssembly: {
   readonly Memory: new (limits: { readonly initial: number }) => { readonly buffer: ArrayBuffer };
 };
@@ -21,7 +23,10 @@ declare const WebAssembly: {
 /** Buffers of {@link deviceMemory}. */
 const aligned = new WeakSet<ArrayBufferLike>();
 
-/** Memory that begins at a page, which no other allocation promises. An address space with a limit may have none: then any memory. */
+/**
+ * Allocates page-aligned memory, which only WebAssembly guarantees. Falls back to ordinary memory if that fails, as it
+ * may when the address space is limited.
+ */
 export function deviceMemory(bytes: number): Uint8Array {
   try {
     const { buffer } = new WebAssembly.Memory({ initial: Math.ceil(bytes / WASM_PAGE_BYTES) });
@@ -61,7 +66,7 @@ export class DurableWrites {
     }
   }
 
-  /** The same file once more. By descriptor: its name may have changed. Not everywhere can one be opened again. */
+  /** Reopens the file through its descriptor, because it may have been renamed. Not every system supports this. */
   #open(flags: number): Promise<FileHandle | 'unavailable'> {
     return open(`/proc/self/fd/${this.#handle.fd}`, constants.O_WRONLY | flags).catch(() => 'unavailable' as const);
   }
@@ -72,7 +77,10 @@ export class DurableWrites {
   }
 }
 
-/** False: not to be written like this (EINVAL); what part of it was does not matter, all of it is written again. Half the CPU of a file handle's `write`. */
+/**
+ * Writes all bytes. Returns false on EINVAL, in which case the caller writes all of them again with other flags. The
+ * callback API uses half the CPU time of a file handle's `write`.
+ */
 function writeAll(descriptor: number, bytes: Uint8Array, position: number): Promise<boolean> {
   return new Promise((resolve, reject) => {
     let done = 0;

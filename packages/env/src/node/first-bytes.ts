@@ -1,6 +1,6 @@
 /**
- * Which protocol a new connection speaks, from its first bytes. A connection that shows none within the time-out is
- * dropped: silence must not hold a descriptor for ever.
+ * Detects the protocol of a new connection from its first bytes. A connection that is still undecided at the timeout is
+ * dropped, so that an idle peer cannot hold a descriptor forever.
  */
 import type { Socket as NetSocket } from 'node:net';
 
@@ -9,7 +9,7 @@ const HTTP1_METHODS = ['GET ', 'POST ', 'PUT ', 'DELETE ', 'HEAD ', 'OPTIONS ', 
 
 export type Protocol = 'http1' | 'other';
 
-/** Undefined while `text` is a proper start of more than one answer. */
+/** Returns undefined if more bytes are needed to decide. */
 export function protocolOf(text: string): Protocol | undefined {
   if (text.startsWith(HTTP2_PREFACE)) return 'other';
   if (HTTP1_METHODS.some((method) => text.startsWith(method))) return 'http1';
@@ -18,8 +18,8 @@ export function protocolOf(text: string): Protocol | undefined {
 }
 
 /**
- * Calls `decided` once, with the socket paused and its first bytes put back; never when the socket dies or stays
- * silent for `timeoutMs`. Returns nothing to cancel: destroying the socket is enough.
+ * Calls `decided` once, with the socket paused and its first bytes put back. It is not called if the socket closes or
+ * `timeoutMs` passes first. To cancel, destroy the socket.
  */
 export function awaitFirstBytes(socket: NetSocket, timeoutMs: number, decided: (protocol: Protocol) => void): void {
   let seen: Buffer = Buffer.alloc(0);
@@ -27,7 +27,7 @@ export function awaitFirstBytes(socket: NetSocket, timeoutMs: number, decided: (
     clearTimeout(timer);
     socket.off('data', onData).off('end', onEnd).off('close', finish).off('error', ignore);
   };
-  // An error always ends in 'close'; without a listener it would end the process.
+  // An error is always followed by 'close'. Without a listener it would crash the process.
   const ignore = (): void => {};
   const onEnd = (): void => {
     socket.destroy();

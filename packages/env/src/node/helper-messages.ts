@@ -1,4 +1,7 @@
-/** What a helper thread and its pool say to one another, and how errors get across: an Error loses its class and fields in a clone. */
+/**
+ * The messages between a helper thread and its pool. Errors are serialized explicitly, because structured cloning loses
+ * their class and fields.
+ */
 import { TesseraError } from '@tessera/base';
 import { DiskError } from '../faults.ts';
 import type { RemoteDisk } from '../ports.ts';
@@ -46,7 +49,10 @@ export function sendError(error: unknown, depth = 0): SentError {
   };
 }
 
-/** A DiskError comes out as one, others with a code as a TesseraError, the rest as an Error with the stack it had there. */
+/**
+ * Restores a DiskError as a DiskError, another coded error as a TesseraError, and the rest as an Error with its
+ * original stack.
+ */
 export function receiveError(sent: SentError): Error {
   const cause = sent.cause === undefined ? undefined : receiveError(sent.cause);
   const { operation, path, errno } = sent.details;

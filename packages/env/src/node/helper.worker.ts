@@ -7,19 +7,19 @@ import { Cancellation, type Job, openRemoteDisk } from '../helpers.ts';
 import { type FromHelper, receiveError, sendError, type ToHelper } from './helper-messages.ts';
 import { ThreadProfiler } from './thread-profiler.ts';
 
-if (parentPort === null) throw new Error('this module is the entry of a thread');
+if (parentPort === null) throw new Error('this module must run as a worker thread');
 const pool = parentPort;
-/** The question that waits for its answer: a job asks one at a time. */
+/** The pending `ask` request. A job has at most one in flight. */
 let waiting: PromiseWithResolvers<unknown> | undefined;
 const profiler = new ThreadProfiler('helper');
 let isIdle = true;
 
-/** Where cores are scarce the loop goes first: a third of its share is left. Only Linux has priorities of threads. */
+/** Under CPU contention a helper gets about a third of the event loop's share. Only Linux has per-thread priorities. */
 const NICENESS = 5;
 try {
   setPriority(Number(basename(readlinkSync('/proc/thread-self'))), NICENESS);
 } catch {
-  // As it is.
+  // Keep the default priority.
 }
 
 function send(message: FromHelper): void {
@@ -27,7 +27,7 @@ function send(message: FromHelper): void {
 }
 
 function ask(question: unknown): Promise<unknown> {
-  if (waiting !== undefined) throw new Error('a job asks one question at a time');
+  if (waiting !== undefined) throw new Error('a job may have only one ask() in flight');
   waiting = Promise.withResolvers();
   send({ kind: 'ask', question });
   return waiting.promise;
@@ -44,7 +44,7 @@ async function run(message: ToHelper & { kind: 'run' }): Promise<void> {
       get cancelled(): boolean {
         return cancellation.cancelled;
       },
-      // Nobody else is here, but the pool may want to know what goes on.
+      // The thread is not shared, so there is no need to yield, but the pool may have sent a profiling command.
       pause: () => {
         for (let next = receiveMessageOnPort(pool); next !== undefined; next = receiveMessageOnPort(pool)) {
           hear(next.message as ToHelper);

@@ -1,6 +1,7 @@
 /**
- * Helper threads: one pool for all stores of a process, started when needed. A thread runs one job at a time; urgent jobs (flushes) go first, and one
- * thread takes nothing else, so that they never wait for a compaction. A thread that dies fails its job and is replaced by the next one.
+ * The pool of helper threads, which all stores of a process share. Threads start on demand and run one job at a time.
+ * Urgent jobs (flushes) are scheduled first, and one thread is reserved for them, so that they never wait for a
+ * compaction. A thread that dies fails its job and is replaced when another is needed.
  */
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
@@ -13,11 +14,16 @@ import { type FromHelper, receiveError, sendError, type ToHelper } from './helpe
 import type { ProfileOrder } from './thread-profiler.ts';
 import { startOfThread } from './thread-start.ts';
 
-/** Jobs that wait, over all stores: two or three a store is usual. Beyond this something hands in work without end. */
+/**
+ * Maximum number of queued jobs over all stores. Two or three per store is normal, so reaching this indicates a bug.
+ */
 const WAITING_MAX = 1024;
-/** A job needs inputs of half a megabyte a run and one table's index; the arenas are shared and do not count. */
+/** A job needs half a megabyte of input per sorted run and the index of one SST file. Shared arenas do not count. */
 const HEAP_MEGABYTES_MAX = 512;
-/** V8 lets as much garbage lie outside of the heap as two thirds of this, too: chunks that were read and written. Half would collect twice as often for it. */
+/**
+ * V8 also tolerates off-heap garbage (I/O chunks) of two thirds of this size. Halving it would double those
+ * collections.
+ */
 const YOUNG_MEGABYTES_MAX = 12;
 
 interface Waiting {
@@ -34,7 +40,7 @@ interface Waiting {
 class Helper {
   readonly #worker: Worker;
   #job: Waiting | undefined;
-  /** Orders under way: answers come in their order. */
+  /** Callbacks of the profiling commands in flight. Responses arrive in the same order. */
   readonly #profiles: ((profile: ThreadProfile | undefined) => void)[] = [];
   readonly #free: (helper: Helper) => void;
   readonly #gone: (helper: Helper) => void;
@@ -58,14 +64,14 @@ class Helper {
 
   run(job: Waiting): void {
     this.#job = job;
-    // A process does not end while a job runs, and is not kept alive by an idle thread.
+    // A running job keeps the process alive, and an idle thread does not.
     this.#worker.ref();
     const { module, disk, input, cancellation } = job;
     const buffer = cancellation.flag.buffer as SharedArrayBuffer;
     try {
       this.#send({ kind: 'run', module, disk, input, cancellation: buffer });
     } catch (error) {
-      // The input is no plain data.
+      // The input cannot be cloned.
       this.#finish(() => job.reject(error));
     }
   }
@@ -74,7 +80,9 @@ class Helper {
     this.#worker.postMessage(message);
   }
 
-  /** Undefined when it has nothing to tell, or ends before. A busy thread obeys at its next pause. */
+  /**
+   * Resolves with undefined if there is no profile or the thread exits first. A busy thread responds at its next pause.
+   */
   profile(order: ProfileOrder): Promise<ThreadProfile | undefined> {
     const told = Promise.withResolvers<ThreadProfile | undefined>();
     this.#profiles.push(told.resolve);
@@ -115,7 +123,7 @@ class Helper {
     const job = this.#job;
     this.#job = undefined;
     this.#gone(this);
-    job?.reject(new HelperDied('a helper thread ended in the middle of its job', cause));
+    job?.reject(new HelperDied('a helper thread exited before it finished its job', cause));
   }
 }
 
@@ -125,7 +133,7 @@ export class NodeHelpers implements Helpers {
   readonly #helpers: Helper[] = [];
   readonly #waiting: Waiting[] = [];
 
-  /** With `size` threads at most, two or more: one is for urgent jobs. */
+  /** `size` is the maximum number of threads. It is raised to two, because one is reserved for urgent jobs. */
   constructor(size: number) {
     this.#size = Math.max(2, size);
   }
@@ -139,12 +147,12 @@ export class NodeHelpers implements Helpers {
     if (remote === undefined) return this.#inline.run(job, input, call);
     return new Promise<O>((resolve, reject) => {
       if (this.#waiting.length >= WAITING_MAX) {
-        reject(new TesseraError('KV:Helper:Busy', `${WAITING_MAX} jobs wait for a helper thread`));
+        reject(new TesseraError('KV:Helper:Busy', `the helper thread queue is full (${WAITING_MAX} jobs)`));
         return;
       }
       const { cancellation, urgent = false } = call;
       this.#waiting.push({
-        ...{ module: job.module, disk: remote, input, cancellation, urgent, reject },
+        module: job.module, disk: remote, input, cancellation, urgent, reject,
         answer: (question) => call.answer(question),
         resolve: (result) => resolve(result as O),
       });
@@ -152,7 +160,7 @@ export class NodeHelpers implements Helpers {
     });
   }
 
-  /** Of the threads that live. */
+  /** Sends a profiling command to every live thread. */
   async profile(order: ProfileOrder): Promise<readonly (ThreadProfile | undefined)[]> {
     const profiles = await Promise.all(this.#helpers.map((helper) => helper.profile(order)));
     return profiles.map((profile, i) => profile && { ...profile, thread: `${profile.thread}-${i + 1}` });
@@ -167,7 +175,7 @@ export class NodeHelpers implements Helpers {
     }
   }
 
-  /** The place of the job that may run now, -1 when none: urgent ones first, others only while a thread is left for urgent ones. */
+  /** Returns the index of the next job to run, or -1. Urgent jobs go first. Other jobs must leave one thread free. */
   #next(): number {
     const busy = this.#helpers.filter((helper) => helper.busy).length;
     if (busy >= this.#size) return -1;
@@ -190,13 +198,16 @@ export class NodeHelpers implements Helpers {
   }
 }
 
-/** More would only wait for the disk. */
+/** More threads would only wait for the disk. */
 const HELPERS_MAX = 4;
 
-/** Shared by all that run in this thread. One core is the loop's. */
+/** The pool for all stores on this thread. One core is left for the event loop. */
 export const nodeHelpers: NodeHelpers = new NodeHelpers(Math.min(HELPERS_MAX, availableParallelism() - 1));
 
-/** For one of `loops` threads that each run a store: their pools together are about as many threads as there are cores, but two at least for each. */
+/**
+ * Creates the pool for one of `loops` store threads. Together the pools have about one thread per core, but each has at
+ * least two.
+ */
 export function helpersOfOne(loops: number): NodeHelpers {
   return new NodeHelpers(Math.min(HELPERS_MAX, Math.floor(availableParallelism() / loops)));
 }

@@ -9,9 +9,9 @@ import { nodeHttp } from './http.ts';
 import { plainBytes } from './plain-bytes.ts';
 import { commonName, joinAddress } from './socket.ts';
 
-/** Scrapers come back every 15 s; shorter would make each of them connect anew. */
+/** Metrics scrapers return every 15 s. A shorter timeout would make them reconnect each time. */
 const KEEP_ALIVE_MS = 30_000;
-/** A whole request with its body; PD's bodies are a few KiB. */
+/** The timeout for a whole request, including its body. PD's request bodies are a few KiB. */
 const REQUEST_MS = 60_000;
 
 export interface HttpServerOptions {
@@ -21,7 +21,7 @@ export interface HttpServerOptions {
   readonly log: Logger;
 }
 
-/** Addresses hold keys in hex, of 8 KiB by default, and sometimes two. */
+/** A URL may contain two hex-encoded keys, each up to 8 KiB by default. */
 const HEADER_BYTES_MAX = 128 * 1024;
 
 export function createHttpServer(options: HttpServerOptions): Server {
@@ -46,15 +46,15 @@ export function createHttpServer(options: HttpServerOptions): Server {
 }
 
 async function serve(request: IncomingMessage, response: ServerResponse, options: HttpServerOptions): Promise<void> {
-  // The client may leave at any moment; without listeners that would end the process.
+  // The client may disconnect at any time. Without a listener, that would crash the process.
   response.on('error', () => {});
-  // Both while the connection is there for sure.
+  // Read these now, while the socket is certain to be open.
   const peerCommonName = commonName(request.socket);
   const { remoteAddress = '', remotePort = 0 } = request.socket;
   const body = await readBody(request, options.maxBodyBytes);
   if (body === 'gone') return;
   if (body === 'too large') {
-    // The rest is read and dropped, until REQUEST_MS: closing now would reset the connection under the answer.
+    // Read and discard the rest, for up to REQUEST_MS. Closing now would reset the connection and lose the response.
     request.resume();
     send(response, { status: 413, body: `body over ${options.maxBodyBytes} bytes\n` });
     return;

@@ -1,6 +1,6 @@
 /**
- * Node's HTTP modules, loaded when one is first needed. An `import` of node:http reads each of its exports, and three of them load
- * all of undici for it: 30 ms of CPU in every program that starts.
+ * Loads Node's HTTP modules on first use. An `import` of node:http reads all its exports, three of which load undici.
+ * That would add 30 ms of CPU time to every process start.
  */
 export function nodeHttp(): typeof import('node:http') {
   return process.getBuiltinModule('node:http');

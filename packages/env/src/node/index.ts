@@ -22,9 +22,9 @@ export { warnProgram } from './warning.ts';
 export interface NodeEnvOptions {
   readonly log: Logger;
   readonly network?: NodeNetworkOptions;
-  /** Threads of this process that run a store each: they share the cores. Default 1. */
+  /** The number of store threads in this process, which share the cores. Default 1. */
   readonly loops?: number;
-  /** Where the threads spend their time may be asked. Off where the process is not ours. */
+  /** Enables profiling. Leave it off when Tessera runs inside an application's process. */
   readonly profiles?: boolean;
 }
 

@@ -1,8 +1,9 @@
 /**
- * A listening port: accepts, does TLS, finds out which protocol a connection speaks and hands it on.
+ * A listening port. It accepts connections, terminates TLS, detects the protocol and dispatches each connection.
  *
- * Plain TCP is decided by the first bytes, TLS by ALPN; HTTP/1.1 goes to node:http, the rest to `onSocket`. A connection
- * that is silent, or never finishes its handshake, is dropped after `silenceTimeoutMs`.
+ * The first bytes determine the protocol on plain TCP, and ALPN determines it on TLS. HTTP/1.1 goes to node:http, and
+ * the rest to `onSocket`. A connection that sends nothing or does not finish its handshake is dropped after
+ * `silenceTimeoutMs`.
  */
 import type { Server as HttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server as NetServer, type Socket as NetSocket } from 'node:net';
@@ -16,7 +17,7 @@ import { joinAddress, NodeSocket } from './socket.ts';
 import { contextOptions, MaterialReloader } from './tls-material.ts';
 
 const DEFAULT_MAX_BODY_BYTES = 16 * 1024 * 1024;
-/** Finds peers that vanished without a word; the kernel's default of two hours is too long to hold a descriptor. */
+/** Detects peers that vanished without closing. The kernel's default of two hours is too long to hold a descriptor. */
 const TCP_KEEP_ALIVE_MS = 60_000;
 export const TCP_OPTIONS = {
   noDelay: true,
@@ -31,7 +32,7 @@ class NodeListener implements Listener {
   readonly #silenceTimeoutMs: number;
   readonly #http: HttpServer | undefined;
   readonly #server: NetServer;
-  /** Accepted, nothing heard yet. Nobody else owns these. */
+  /** Accepted connections whose protocol is not known yet. The listener owns them. */
   readonly #undecided = new Set<NetSocket>();
   #port = 0;
 
@@ -61,7 +62,7 @@ class NodeListener implements Listener {
       requestCert: tls.requireClientCertificate === true,
       rejectUnauthorized: tls.requireClientCertificate === true,
       handshakeTimeout: this.#silenceTimeoutMs,
-      // The first of ours that the client offers. Browsers offer both and want pages; gRPC clients offer h2 alone.
+      // The first entry that the client offers wins. Browsers offer both and need HTTP/1.1. gRPC clients offer only h2.
       ALPNProtocols: [...(this.#http === undefined ? [] : ['http/1.1']), ...(tls.alpn ?? [])],
     });
     const reloader = new MaterialReloader(tls.material, initial, this.#log);
@@ -111,7 +112,7 @@ class NodeListener implements Listener {
       this.#server.once('error', refused);
       this.#server.listen({ host, port }, () => {
         this.#server.off('error', refused);
-        // Out of descriptors, for example: that one connection is lost, the next is tried again.
+        // An accept error, such as running out of descriptors, loses one connection. The listener continues.
         this.#server.on('error', (error) => this.#log.warn?.('cannot accept a connection', { error }));
         this.#port = (this.#server.address() as AddressInfo).port;
         resolve(this);
@@ -127,8 +128,8 @@ class NodeListener implements Listener {
     this.#server.close();
     for (const socket of this.#undecided) socket.destroy();
     if (this.#http === undefined) return;
-    this.#http.close(); // ends idle connections
-    this.#http.keepAliveTimeout = 1; // and those that are busy now, soon after their answer
+    this.#http.close(); // closes idle connections
+    this.#http.keepAliveTimeout = 1; // closes busy connections soon after their response
   }
 }
 
@@ -138,7 +139,7 @@ export async function listen(options: ListenOptions, silenceTimeoutMs: number, l
     listener = new NodeListener(options, silenceTimeoutMs, log);
   } catch (error) {
     if (error instanceof AssertionError) throw error;
-    // Unusable TLS material; its reason is the cause.
+    // The TLS material is unusable. The cause has the details.
     throw new NetworkError('listen on', joinAddress(options.host, options.port), errnoOf(error, 'EIO'), error);
   }
   return await listener.start();

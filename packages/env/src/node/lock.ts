@@ -1,11 +1,13 @@
 /**
- * One holder per data directory, released by the kernel when the process dies however it dies.
+ * An exclusive lock on a data directory, which the kernel releases however the process exits.
  *
- * Node offers no flock. The usual substitutes are guesses: a file with a pid mistakes a reused pid for its owner and
- * knows nothing of other pid namespaces, an abstract socket is blind across network namespaces, and two containers on one
- * volume are exactly the case that destroys data. SQLite, which is part of Node, takes real POSIX locks on the inode,
- * and keeps its own table for holders within one process (worker threads). So `LOCK` is an empty SQLite file in an
- * exclusive transaction that never writes. Nobody else may open the file: closing any descriptor of it drops POSIX locks.
+ * Node has no flock, and the usual substitutes are unreliable. A pid file mistakes a reused pid for its owner and
+ * ignores pid namespaces, and an abstract socket is invisible across network namespaces. Both fail for two containers
+ * that share a volume, which is the case that destroys data.
+ *
+ * SQLite, which is part of Node, takes real POSIX locks on the inode, and also tracks holders within one process
+ * (worker threads). `LOCK` is therefore an empty SQLite file with an exclusive transaction that never writes. No other
+ * code may open the file, because closing any descriptor of it drops the POSIX lock.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,8 +19,8 @@ const SQLITE_READONLY = 8;
 const SQLITE_FULL = 13;
 
 /**
- * Loaded when the first directory is locked: a client needs none. Node 22 has all that is needed here, but warns that the module may
- * change, which tells a user of a database nothing.
+ * Loads node:sqlite on first use, because a client never locks a directory. Node 22 has the required features, but it
+ * warns that the module is experimental. The warning is suppressed because users cannot act on it.
  */
 function sqlite(): typeof import('node:sqlite') {
   const { emitWarning } = process;
@@ -33,7 +35,7 @@ function sqlite(): typeof import('node:sqlite') {
 /** Keeps holders reachable: a collected database would close itself and drop its lock. */
 const held = new Set<DatabaseSync>();
 
-/** Rejects with errno `ELOCKED` when another holder lives. The directory must exist. */
+/** Throws a DiskError with errno `ELOCKED` if the directory is already locked. The directory must exist. */
 export function lockDirectory(directory: string): { release(): Promise<void> } {
   const path = join(directory, 'LOCK');
   let database: DatabaseSync | undefined;

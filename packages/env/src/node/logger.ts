@@ -24,7 +24,7 @@ export interface NodeLoggerOptions {
 
 export interface NodeLogger extends Logger {
   readonly level: LogLevel;
-  /** Takes effect at once, for children too. */
+  /** Takes effect immediately, also for child loggers. */
   setLevel(level: LogLevel): void;
   child(fields: LogFields): NodeLogger;
 }
@@ -33,7 +33,7 @@ const RANKS: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, 
 /** Names a JSON line uses itself; a field of the same name gets a trailing underscore. */
 const RESERVED = new Set(['level', 'time', 'caller', 'message']);
 
-/** Loaded with the first logger: most calls of `ctl` have none. */
+/** Loads pino when the first logger is created. Most `ctl` commands never create one. */
 function loadPino(): typeof import('pino') {
   return createRequire(import.meta.url)('pino');
 }
@@ -57,7 +57,7 @@ function openDestination(target: NodeLoggerOptions['destination']): DestinationS
   if (typeof target === 'object') return target;
   // Synchronous: the last lines before a crash are the ones that matter, and lines are few.
   const stream = target === undefined ? loadPino().destination({ dest: 2, sync: true }) : openLogFile(target);
-  // A full disk must not stop a store because it cannot complain about it.
+  // A failure to write the log, for example on a full disk, must not stop a store.
   stream.on('error', () => {});
   return stream;
 }
@@ -130,7 +130,7 @@ class PinoLogger implements NodeLogger {
   }
 }
 
-/** Values as JSON can carry them; absent ones are left out. */
+/** Converts the values to JSON-compatible ones and omits undefined fields. */
 function plainFields(fields: object): Record<string, unknown> {
   const plain: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(fields)) {
@@ -143,7 +143,7 @@ function plainValue(value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString();
   if (value instanceof Uint8Array) return toHex(value);
   if (value instanceof Error) {
-    // A fault with a code explains itself; anything else is a mistake of ours, and its stack is what we need.
+    // An error with a code is expected, and its message suffices. Any other error is a bug, so log its stack.
     return errnoOf(value, '') === '' ? (value.stack ?? value.message) : describeError(value);
   }
   return value;

@@ -1,19 +1,21 @@
-/** Where an event loop spends its time, at all times: asked by a thread of its own (loop-sampler.worker.ts), which the loop hardly feels. */
+/**
+ * Continuous low-overhead profiling of an event loop. A dedicated thread (loop-sampler.worker.ts) takes the samples.
+ */
 import { threadId, Worker } from 'node:worker_threads';
 import type { CallNode, LoopSampler, ThreadProfile } from '../profiler.ts';
 import { startOfThread } from './thread-start.ts';
 
 export interface SamplerData {
-  /** Of the loop; 0: the main thread. */
+  /** The thread of the sampled event loop. 0 is the main thread. */
   readonly threadId: number;
   readonly intervalMs: number;
 }
 
 export type ToSampler = 'take' | 'close';
-/** What was seen since the last time. */
+/** The samples since the previous `take`. */
 export type FromSampler = CallNode;
 
-/** The thread holds the stacks of a minute. */
+/** The thread holds about one minute of stack samples. */
 const HEAP_MEGABYTES_MAX = 32;
 const YOUNG_MEGABYTES_MAX = 1;
 
@@ -37,7 +39,7 @@ export class NodeLoopSampler implements LoopSampler {
       if (this.#takers.length === 0) this.#worker.unref();
     });
     this.#worker.once('error', (error) => this.#end(error));
-    this.#worker.once('exit', () => this.#end(new Error('nobody looks at the event loop any more')));
+    this.#worker.once('exit', () => this.#end(new Error('the event loop sampler thread has exited')));
     this.#worker.unref();
   }
 
@@ -56,7 +58,7 @@ export class NodeLoopSampler implements LoopSampler {
   }
 
   #send(message: ToSampler): void {
-    // The process waits for an answer, and not for a thread that nobody asks.
+    // Keep the process alive only while a request to the thread is pending.
     this.#worker.ref();
     this.#worker.postMessage(message);
   }

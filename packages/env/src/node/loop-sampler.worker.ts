@@ -1,6 +1,6 @@
 /**
- * The thread that looks at an event loop (loop-sampler.ts): a few times a second it has V8 interrupt the loop between two steps of its JavaScript,
- * where any code may run, and tell where it stands. V8's own profiler would look through the whole heap first.
+ * The sampling thread of loop-sampler.ts. A few times per second it has V8 interrupt the event loop at a point where
+ * JavaScript may run, and captures the stack. V8's own profiler would scan the whole heap first.
  */
 import { Session } from 'node:inspector';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,11 +8,13 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { CallNode } from '../profiler.ts';
 import type { FromSampler, SamplerData, ToSampler } from './loop-sampler.ts';
 
-if (parentPort === null) throw new Error('this module is the entry of a thread');
+if (parentPort === null) throw new Error('this module must run as a worker thread');
 const owner = parentPort;
 const { threadId, intervalMs } = workerData as SamplerData;
 
-/** Runs in the loop's thread, so it leaves everything as it was. The first two frames are its own; an idle loop has no others. */
+/**
+ * Runs on the sampled thread, so it must restore all state. It drops its own two frames. An idle loop has no others.
+ */
 const STACK = `(() => {
   const { prepareStackTrace, stackTraceLimit } = Error;
   Error.stackTraceLimit = 100;
@@ -25,7 +27,10 @@ const STACK = `(() => {
 })()`;
 const QUESTION = { method: 'Runtime.evaluate', params: { expression: STACK, silent: true } } as const;
 
-/** After each look at an idle loop the next one comes twice as late, up to so many intervals, and counts for as many samples: sums stay right. */
+/**
+ * After each idle sample the interval doubles, up to this factor. Samples are weighted by the factor, so totals stay
+ * correct.
+ */
 const INTERVALS_MAX = 4;
 
 /** Innermost first. */
@@ -77,7 +82,7 @@ function add(frames: Told, samples: number): void {
 const session = new Session();
 session.connectToMainThread();
 
-/** Asks the loop of the main thread. */
+/** Samples the event loop of the main thread. */
 function askMain(): Promise<unknown> {
   return new Promise((resolve, reject) => {
     session.post(QUESTION.method, QUESTION.params, (error, answer) => {
@@ -87,7 +92,7 @@ function askMain(): Promise<unknown> {
   });
 }
 
-/** Asks the loop of another thread: the main one hands on the question. */
+/** Returns a function that samples another thread's event loop. The main thread relays the requests. */
 async function throughMain(): Promise<() => Promise<unknown>> {
   const attached = Promise.withResolvers<string>();
   session.on('NodeWorker.attachedToWorker', ({ params: { sessionId, workerInfo } }) => {
@@ -113,14 +118,14 @@ owner.on('message', (message: ToSampler) => {
     root = newRoot();
     return;
   }
-  // With a session open the process would say that it waits for a debugger.
+  // With an open session, the process would print that it is waiting for a debugger.
   session.disconnect();
   process.exit();
 });
 
 const ask = threadId === 0 ? askMain : await throughMain();
 for (let intervals = 1; ; ) {
-  // Not in step with the loop's own timers.
+  // The jitter avoids sampling in step with the loop's own timers.
   await sleep(intervals * intervalMs * (0.5 + Math.random()));
   const told = await ask();
   const frames = typeof told === 'string' ? (JSON.parse(told) as Told) : [];

@@ -1,11 +1,14 @@
-/** The machine as Node and, on Linux, /proc tell of it, with the names that TiDB's tables `cluster_hardware`, `cluster_load` and `cluster_systeminfo` know. */
+/**
+ * Host information from Node and, on Linux, /proc. The names are those of TiDB's `cluster_hardware`, `cluster_load` and
+ * `cluster_systeminfo` tables.
+ */
 import { readFile, statfs } from 'node:fs/promises';
 import { arch, cpus, freemem, loadavg, networkInterfaces, totalmem } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Machine, MachineItem } from '../machine.ts';
 
 const LOAD_MS = 1000;
-/** Go's names. */
+/** Maps Node's architecture names to Go's. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' };
 const KERNEL_SETTINGS = [
   'fs/file-max',

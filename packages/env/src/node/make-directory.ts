@@ -1,6 +1,6 @@
 /**
- * A directory and its parents. Node's own recursive calls never end, nor does the process on a signal, where the system says that a name is not
- * there although its parent is: under /proc, or in a working directory that was removed.
+ * Creates a directory and its parents. Node's recursive mkdir loops forever, and blocks exit on a signal, if the system
+ * returns ENOENT although the parent exists. That happens under /proc and in a deleted working directory.
  */
 import { mkdirSync, statSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';
@@ -13,7 +13,7 @@ export async function makeDirectory(path: string): Promise<void> {
   } catch (error) {
     const parent = dirname(path);
     if (errnoOf(error, '') !== 'ENOENT' || parent === path) {
-      // Others may have made it, and what is there needs no right to write.
+      // Another process may have created it, and an existing directory needs no write permission.
       if ((await stat(path).catch(() => undefined))?.isDirectory() === true) return;
       throw error;
     }
@@ -24,7 +24,7 @@ export async function makeDirectory(path: string): Promise<void> {
   }
 }
 
-/** The same, for threads that may wait. */
+/** The synchronous version of {@link makeDirectory}, for threads that may block. */
 export function makeDirectorySync(path: string): void {
   try {
     mkdirSync(path);

@@ -4,7 +4,9 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Memory } from '../ports.ts';
 
-/** The share of one of `loops` threads that each run a store: nobody can say which of them has a page. */
+/**
+ * Returns an equal share for each of `loops` store threads, because resident pages cannot be attributed to a thread.
+ */
 export function nodeMemory(loops: number): Memory {
   const confined = process.constrainedMemory();
   const machine = totalmem();
@@ -30,14 +32,17 @@ function collector(): Collect {
   return runInNewContext('gc') as Collect;
 }
 
-/** An eighth of what makes the runtime mark its whole heap: much of it is copied twice, into messages and entries, and it is counted as free a collection later. */
+/**
+ * An eighth of the allocation that triggers a full GC. The margin is needed because much of the data is copied twice,
+ * into messages and log entries, and is counted as freed only one collection later.
+ */
 const RECEIVED_BYTES = 8 * 1024 * 1024;
 let receivedBytes = 0;
 
 /**
- * HOT: so many bytes came from a socket. They lie outside of the heap, in memory of their own for each chunk, and the runtime marks all of the heap
- * whenever some 64 MiB of such memory were asked for: 50 ms of CPU and more for a store that is sent much. Most of them are garbage by then, which a
- * look through the young objects alone finds in a millisecond.
+ * HOT: records bytes received from a socket. Each chunk is a separate off-heap allocation, and V8 marks the whole heap
+ * after about 64 MiB of those, which costs a busy store 50 ms of CPU time or more. Most chunks are garbage by then, and
+ * a minor GC frees them in a millisecond.
  */
 export function received(bytes: number): void {
   receivedBytes += bytes;

@@ -1,4 +1,4 @@
-/** What both implementations of the disk on Node share: flags of `open`, order of names. */
+/** The `open` flags and the file name order that both Node implementations of the disk port share. */
 import { constants } from 'node:fs';
 import type { OpenMode } from '../ports.ts';
 
@@ -10,7 +10,7 @@ export const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
   reuse: constants.O_RDWR,
 };
 
-/** Order of the names' bytes; JavaScript's own order is that of UTF-16 units. */
+/** Sorts names by their UTF-8 bytes. JavaScript's default order compares UTF-16 code units. */
 export function sortedNames(names: readonly string[]): string[] {
   return names
     .map((name) => Buffer.from(name))

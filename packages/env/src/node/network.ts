@@ -13,11 +13,11 @@ import { clientTlsOptions } from './tls-material.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
-/** An answer of PD with ten thousand regions is a few MiB. */
+/** A PD response with ten thousand regions is a few MiB. */
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 
 export interface NodeNetworkOptions {
-  /** How long a new connection may stay silent, take for its TLS handshake, or for its HTTP/1.1 headers. Default 10 s. */
+  /** The time that a new connection has to send its first bytes, TLS handshake or HTTP/1.1 headers. Default 10 s. */
   readonly silenceTimeoutMs?: number;
 }
 
@@ -66,7 +66,7 @@ function request(url: string, init: HttpClientRequest = {}): Promise<FullRespons
       reject(new NetworkError(`${init.method ?? 'GET'} ${target.pathname} at`, target.host, errno, error));
     };
     const timeoutMs = init.timeoutMs ?? REQUEST_TIMEOUT_MS;
-    // Node sends the body of a DELETE without saying that there is one.
+    // Node does not set content-length for the body of a DELETE request.
     const length = init.body === undefined ? {} : { 'content-length': String(Buffer.byteLength(init.body)) };
     const options = {
       method: init.method ?? 'GET',

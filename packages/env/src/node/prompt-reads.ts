@@ -1,26 +1,30 @@
 /**
- * Reads on the caller's thread, for bytes that the page cache probably holds: a call of the system takes a few microseconds then, a way
- * through libuv's pool with its promise ten times as long. Nothing in Node tells beforehand whether a read will wait for the device. So each
- * read is timed. A short wait is paid from what the reads before it have spared the thread. Any other closes this way for a hundred times as long:
- * wrong guesses take at most a hundredth of the thread more than right ones have given.
+ * Synchronous reads on the calling thread, for data that is probably in the page cache. Such a read takes a few
+ * microseconds, and going through libuv's thread pool takes ten times as long.
+ *
+ * Node cannot predict whether a read will block on the device, so each read is timed. Fast reads earn credit, which
+ * pays for short stalls. A stall that exceeds the credit disables synchronous reads for 100 times its duration. Wrong
+ * guesses therefore cost at most 1% of the thread's time beyond what correct guesses saved.
  */
 import { readFileSync, readSync } from 'node:fs';
 
-/** Longer than any call that finds its bytes in the page cache, shorter than most devices take. The copy comes on top. */
+/** Longer than any page cache hit, and shorter than a read from most devices. The time for the copy is added to it. */
 const SLOW_MS = 0.1;
 const COPIED_BYTES_PER_MS = 4 * 1024 * 1024;
 const CLOSED_FACTOR = 100;
-/** What the way through the pool costs the caller's thread alone, at least. */
+/** The minimum CPU time that a read through the thread pool costs the calling thread. */
 const SPARED_MS = 0.015;
-/** Waits in a row hold up others, however much was spared before. */
+/** Caps the credit, because consecutive stalls delay other requests regardless of earlier savings. */
 const CREDIT_MS_MAX = 2;
 
-/** What {@link PromptReads} needs of the system. */
+/** The system calls that {@link PromptReads} needs. */
 export interface PromptReadsSystem {
   nowMs(): number;
-  /** As `fs.readSync`. */
+  /** Behaves like `fs.readSync`. */
   read(descriptor: number, target: Uint8Array, offset: number, length: number, position: number): number;
-  /** What this thread has read from devices so far, or undefined where the system does not tell. */
+  /**
+   * Returns the bytes that this thread has read from storage devices, or undefined if the system does not report them.
+   */
   deviceBytes(): number | undefined;
 }
 
@@ -47,7 +51,10 @@ export class PromptReads {
     this.#system = system;
   }
 
-  /** False: `target` may hold anything, and the caller reads in the slow way, which also tells of errors. */
+  /**
+   * Returns false if the caller must use the asynchronous path, which also reports errors. `target` may then hold
+   * anything.
+   */
   tryRead(descriptor: number, target: Uint8Array, position: number): boolean {
     const beganMs = this.#system.nowMs();
     if (beganMs < this.#closedUntilMs || descriptor < 0) return false;
@@ -66,7 +73,7 @@ export class PromptReads {
     return count === target.length;
   }
 
-  /** Or the thread only had no processor meanwhile. */
+  /** Distinguishes a wait for the device from the thread having been descheduled. */
   #waitedForDevice(): boolean {
     const before = this.#deviceBytes;
     this.#deviceBytes = this.#system.deviceBytes();

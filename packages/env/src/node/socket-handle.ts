@@ -1,16 +1,17 @@
 /**
- * Plain TCP past Node's streams. For each read these ask for 64 KiB of memory and then for a buffer of the right size; for each write they make a request
- * object and a tick. Together that is 2 to 13 % of what a get costs.
+ * Plain TCP that bypasses Node's streams. For each read, a stream allocates 64 KiB and then a buffer of the right size.
+ * For each write, it creates a request object and a tick. Together these are 2 to 13 % of the cost of a get.
  *
- * Node offers reads into a given buffer (`onread`) only to sockets that it has yet to make, and does not tell a socket's descriptor. Both need `_handle`,
- * which is not documented. Where it is missing or the runtime is not Node, everything here answers undefined and the streams do the work.
+ * Node supports reading into a given buffer (`onread`) only for sockets that it has yet to create, and does not expose
+ * a socket's descriptor. Both therefore need the undocumented `_handle`. If it is missing or the runtime is not Node,
+ * these functions return undefined and the caller falls back to streams.
  */
 import { writeSync } from 'node:fs';
 import { Socket as NetSocket, type SocketConstructorOpts } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { plainBytes } from './plain-bytes.ts';
 
-/** As much as Node reads at once. */
+/** The same read size as Node's. */
 const READ_BYTES = 64 * 1024;
 const IS_NODE = !('bun' in process.versions || 'deno' in process.versions);
 
@@ -18,13 +19,16 @@ interface WithHandle {
   _handle?: { readonly fd?: number; readonly useUserBuffer?: unknown } | null;
 }
 
-/** Undefined for TLS, and on Windows, where a socket is no file. */
+/** Returns undefined for TLS, and on Windows, where sockets are not file descriptors. */
 export function descriptorOf(socket: NetSocket): number | undefined {
   const fd = IS_NODE && !(socket instanceof TLSSocket) ? (socket as WithHandle)._handle?.fd : undefined;
   return fd !== undefined && fd >= 0 ? fd : undefined;
 }
 
-/** How many of the bytes the kernel takes without waiting. None after a failure, which the stream will meet as well and report. */
+/**
+ * Writes without blocking and returns the bytes accepted. Returns 0 on an error, which the stream then hits and
+ * reports.
+ */
 export function writeNow(descriptor: number, bytes: Uint8Array): number {
   try {
     return writeSync(descriptor, bytes);
@@ -33,10 +37,10 @@ export function writeNow(descriptor: number, bytes: Uint8Array): number {
   }
 }
 
-/** All sockets of a thread read into it: a chunk is copied out before the next read. */
+/** The read buffer of all sockets on this thread. Each chunk is copied out before the next read. */
 let scratch: Uint8Array | undefined;
 
-// HOT: memory of its own. Were chunks to share it, whoever keeps a view of a short one would keep many others alive.
+// HOT: each chunk gets its own allocation. With a shared one, a view of a small chunk would keep many others alive.
 function chunkOf(from: Uint8Array, length: number): Uint8Array {
   const chunk = plainBytes(Buffer.allocUnsafeSlow(length));
   chunk.set(from.subarray(0, length));
@@ -44,8 +48,8 @@ function chunkOf(from: Uint8Array, length: number): Uint8Array {
 }
 
 /**
- * A paused socket in the place of `socket`, which is paused and has no listeners. It gives what it reads to `onChunk` instead of emitting it, beginning
- * with what `socket` had read already.
+ * Replaces `socket`, which must be paused and have no listeners, with a new paused socket. The new socket passes data
+ * to `onChunk` instead of emitting it, starting with any bytes that `socket` has already read.
  */
 export function withDirectReads(socket: NetSocket, onChunk: (chunk: Uint8Array) => void): NetSocket | undefined {
   const handle = (socket as WithHandle)._handle;

@@ -15,10 +15,10 @@ export function joinAddress(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Of the verified certificate of the peer; the socket must not be destroyed yet. */
+/** Returns the common name of the peer's verified certificate. The socket must not be destroyed yet. */
 export function commonName(socket: NetSocket): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
-  // Null on a socket that is gone, whatever the types say.
+  // The result is null on a closed socket, despite the declared type.
   const certificate = socket.getPeerCertificate() as ReturnType<TLSSocket['getPeerCertificate']> | null;
   const name: string | string[] | undefined = certificate?.subject?.CN;
   return Array.isArray(name) ? name[0] : name;
@@ -32,13 +32,13 @@ export class NodeSocket implements Socket {
   #events: SocketEvents | undefined;
   #error: Error | undefined;
   #closed = false;
-  /** Undefined: all writes go through the stream. */
+  /** If undefined, all writes go through the stream. */
   readonly #descriptor: number | undefined;
-  /** Read, and not given to the receiver yet. Nothing more is read meanwhile. */
+  /** Chunks that were read but not delivered yet. Reading stops while there are any. */
   readonly #held: Uint8Array[] = [];
   #paused = true;
 
-  /** `given` must be connected and paused, and is ours from now on. */
+  /** Takes ownership of `given`, which must be connected and paused. */
   constructor(given: NetSocket) {
     this.peerAddress = joinAddress(given.remoteAddress ?? '', given.remotePort ?? 0);
     this.alpnProtocol = (given instanceof TLSSocket && given.alpnProtocol) || undefined;
@@ -82,7 +82,7 @@ export class NodeSocket implements Socket {
   #read(chunk: Uint8Array): void {
     if (this.#paused || this.#held.length > 0) {
       this.#held.push(chunk);
-      // A stream that was resumed and paused in one tick begins to read all the same.
+      // A stream that is resumed and paused in the same tick still starts reading.
       if (this.#events !== undefined) this.#socket.pause();
       return;
     }

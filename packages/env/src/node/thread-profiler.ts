@@ -1,8 +1,10 @@
-/** Profiles of the thread that it runs in, over V8's inspector, which is loaded when first asked for. */
+/** Profiles the current thread through V8's inspector, which is loaded on first use. */
 import type { Session } from 'node:inspector';
 import type { CallNode, ThreadProfile } from '../profiler.ts';
 
-/** A sample costs 0.1 ms. With an eighth of this, TiKV's `memory.profiling-sample-per-bytes`, that is two per cent of a busy thread. */
+/**
+ * A sample costs 0.1 ms. TiKV's `memory.profiling-sample-per-bytes`, an eighth of this, would cost a busy thread 2%.
+ */
 export const HEAP_SAMPLE_BYTES = 4 * 1024 * 1024;
 const IDLE = '(idle)';
 
@@ -31,7 +33,7 @@ interface SamplingNode {
   readonly children: readonly SamplingNode[];
 }
 
-/** What a pool asks its threads for. */
+/** A profiling command that a pool sends to its threads. */
 export type ProfileOrder =
   | { readonly kind: 'begin'; readonly title: string; readonly samplesPerSecond: number }
   | { readonly kind: 'end'; readonly title: string }
@@ -40,7 +42,7 @@ export type ProfileOrder =
 export class ThreadProfiler {
   readonly #thread: string;
   readonly #recordings = new Map<string, Session>();
-  /** Recordings of an idle thread, which would tell nothing: they begin with its next work. */
+  /** Recordings that were requested while the thread was idle. They start with its next job. */
   readonly #awaited = new Map<string, number>();
   #heapSession: Session | undefined;
 
@@ -48,13 +50,15 @@ export class ThreadProfiler {
     this.#thread = thread;
   }
 
-  /** From now on, or from the first order on: what was allocated before is in no heap profile. */
+  /**
+   * Starts heap sampling, which otherwise starts with the first command. Earlier allocations appear in no heap profile.
+   */
   sampleHeap(): Session {
     this.#heapSession ??= sampleHeap();
     return this.#heapSession;
   }
 
-  /** Undefined: nothing to tell. */
+  /** Executes a command. Returns undefined if it produces no profile. */
   obey(order: ProfileOrder, isIdle = false): ThreadProfile | undefined {
     const heapSession = this.sampleHeap();
     if (order.kind === 'heap') return this.#heap(heapSession);
@@ -64,7 +68,7 @@ export class ThreadProfiler {
     return undefined;
   }
 
-  /** The thread is idle no more. */
+  /** Called when the thread starts a job. */
   work(): void {
     for (const [title, samplesPerSecond] of this.#awaited) this.#begin(title, samplesPerSecond);
     this.#awaited.clear();
@@ -78,7 +82,7 @@ export class ThreadProfiler {
     this.#recordings.set(title, session);
   }
 
-  /** A thread that began later than the recording knows nothing of it. */
+  /** Returns undefined if this thread started after the recording did. */
   #end(title: string): ThreadProfile | undefined {
     this.#awaited.delete(title);
     const session = this.#recordings.get(title);

@@ -16,7 +16,7 @@ export function contextOptions(material: TlsTexts): SecureContextOptions {
 export function clientTlsOptions(tls: TlsOptions, host: string) {
   return {
     ...contextOptions(tls.material()),
-    // SNI carries names only; an address is verified against the certificate all the same.
+    // SNI carries only host names. An IP address is still verified against the certificate.
     servername: tls.serverName ?? (isIP(host) === 0 ? host : ''),
     ...(tls.alpn === undefined ? {} : { ALPNProtocols: [...tls.alpn] }),
   };
@@ -26,8 +26,8 @@ const same = (a: Pem, b: Pem): boolean =>
   a === b || (a instanceof Uint8Array && b instanceof Uint8Array && equalBytes(a, b));
 
 /**
- * Takes effect for connections accepted from now on when the material has changed. Material that cannot be read or
- * used is logged, once for each version, and the old stays.
+ * Applies changed TLS material to new connections. If the new material is unreadable or invalid, the error is logged
+ * once per version and the old material stays in use.
  */
 export class MaterialReloader {
   readonly #source: () => TlsTexts;

@@ -1,2 +1,2 @@
-/** Environment variables of this process, as they are when they are asked for. */
+/** A live view of this process's environment variables. */
 export const nodeVariables: Readonly<Record<string, string | undefined>> = process.env;

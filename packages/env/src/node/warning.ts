@@ -1,4 +1,4 @@
-/** Tells a program that its author should look at something, in Node's way: once on standard error, or to whoever listens for warnings. */
+/** Emits a process warning for the application's author. Node prints it to standard error and notifies listeners. */
 export function warnProgram(text: string): void {
   process.emitWarning(text, 'TesseraWarning');
 }

@@ -1,4 +1,4 @@
-/** A job for the tests of helpers: does as its input says. */
+/** A job for helper thread tests. Its input selects its behaviour. */
 import { TesseraError } from '@tessera/base';
 import type { Job } from '../helpers.ts';
 

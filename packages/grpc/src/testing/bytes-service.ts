@@ -1,4 +1,4 @@
-/** A service whose messages are plain bytes: what tests of the transport need of a protocol. */
+/** A service whose messages are plain bytes, for transport tests. */
 import type { MessageType, Method, Writer } from '@tessera/proto';
 
 export const BYTES: MessageType<Uint8Array, Uint8Array> = {

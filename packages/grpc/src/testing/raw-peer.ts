@@ -1,6 +1,6 @@
 /**
- * The other end of a connection, by hand: writes any frames, well-formed or not, and reads what comes back. Everything
- * happens synchronously, so that a test says exactly which bytes come in one read event.
+ * A scripted peer that writes arbitrary frames, well-formed or not, and parses the responses. Everything is
+ * synchronous, so a test controls exactly which bytes arrive in one read event.
  */
 import { concatBytes, latin1 } from '@tessera/base';
 import type { Socket, SocketEvents } from '@tessera/env';
@@ -10,7 +10,7 @@ import { HpackDecoder } from '../hpack-decoder.ts';
 import { HpackEncoder } from '../hpack-encoder.ts';
 import { Flag, FRAME_HEADER_BYTES, FrameType, PREFACE, readU32, writeFrameHeader, writeU32 } from '../http2.ts';
 
-/** The socket our side gets. */
+/** The socket that the code under test uses. */
 export class TestSocket implements Socket {
   readonly peerAddress = 'test:1';
   readonly alpnProtocol = undefined;
@@ -44,7 +44,7 @@ export class TestSocket implements Socket {
     }
   }
 
-  /** The peer reads again. */
+  /** Simulates the peer resuming its reads. */
   release(): void {
     this.stuck = false;
     this.bufferedBytes = 0;
@@ -78,7 +78,7 @@ export interface SeenFrame {
   readonly flags: number;
   readonly streamId: number;
   readonly payload: Uint8Array;
-  /** Of a whole header block. */
+  /** The decoded fields of a HEADERS frame. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -92,7 +92,7 @@ export class RawPeer {
     this.socket = socket;
   }
 
-  /** A client that has said hello. */
+  /** Returns a client that has completed the HTTP/2 handshake. */
   static client(onSocket: (socket: Socket) => void, settings: readonly (readonly [number, number])[] = []): RawPeer {
     const peer = new RawPeer();
     onSocket(peer.socket);
@@ -101,7 +101,7 @@ export class RawPeer {
     return peer;
   }
 
-  /** All of it in one read event. */
+  /** Delivers all parts in one read event. */
   send(...parts: readonly Uint8Array[]): void {
     this.socket.events?.data(concatBytes(...parts));
   }

@@ -1,4 +1,4 @@
-/** A server on a clock and a task queue that the test turns by hand, with peers that write frames by hand. */
+/** A server with a manual clock, a manually run task queue, and scripted peers. */
 import { type LogFields, type Logger, silentLogger } from '@tessera/base';
 import { ManualClock } from '@tessera/env/memory';
 import { GrpcServer } from '../server.ts';
@@ -26,7 +26,7 @@ export class ServerFixture {
     this.server = new GrpcServer({ clock: this.clock, tasks, log, ...options });
   }
 
-  /** A client that has said hello some turns ago: nothing is due that would send what a test forgot to. */
+  /** Returns a connected client. All deferred tasks have run, so none of them can hide a missing flush. */
   connect(settings: readonly (readonly [number, number])[] = []): RawPeer {
     const peer = RawPeer.client((socket) => this.server.onSocket(socket), settings);
     this.turn();
@@ -39,12 +39,12 @@ export class ServerFixture {
     return peer;
   }
 
-  /** Ends the turn of the loop: what was deferred runs, and what that defers. */
+  /** Runs deferred tasks until none remain. */
   turn(): void {
     while (this.#deferred.length > 0) this.singleTurn();
   }
 
-  /** One turn of those that {@link turn} runs. */
+  /** Runs one event-loop iteration: only the tasks that are already deferred. */
   singleTurn(): void {
     const due = this.#deferred;
     this.#deferred = [];

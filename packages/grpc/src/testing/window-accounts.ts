@@ -1,6 +1,6 @@
 /**
- * The flow control accounts of a peer, kept by the rules of RFC 9113 section 5.2 and apart from ours. After a read event
- * or a turn they tell whether something left that was not allowed to, or stayed that was.
+ * An independent model of a peer's flow control windows (RFC 9113 section 5.2). After a read event or an event-loop
+ * iteration, it checks that no data exceeded a window and that no sendable data was held back.
  */
 import assert from 'node:assert/strict';
 import { Flag, Setting } from '../http2.ts';
@@ -11,7 +11,7 @@ const FIRST_WINDOW_BYTES = 65_535;
 interface Account {
   /** Negative after a smaller initial window. */
   window: number;
-  /** Messages with their prefixes, as given to our side and as they came. */
+  /** Length-prefixed messages, as passed to the code under test and as received by the peer. */
   readonly given: Uint8Array[];
   readonly came: Uint8Array[];
   unsentBytes: number;
@@ -24,7 +24,7 @@ export class WindowAccounts {
   readonly #streams = new Map<number, Account>();
   #connection = FIRST_WINDOW_BYTES;
   #initial = FIRST_WINDOW_BYTES;
-  /** Sent and not acknowledged: our side may have framed data before it heard of them. */
+  /** Initial window sizes that are not acknowledged yet. Data may have been framed before they were received. */
   readonly #nextInitials: number[] = [];
 
   constructor(peer: RawPeer) {
@@ -40,7 +40,7 @@ export class WindowAccounts {
     this.#streams.set(id, account);
   }
 
-  /** Our side was given a message to send. */
+  /** Records a message that the code under test must send. */
   give(id: number, body: Uint8Array): void {
     const account = this.#account(id);
     account.given.push(message(body));
@@ -57,7 +57,7 @@ export class WindowAccounts {
     return account;
   }
 
-  // ---- frames that change the accounts; they must be sent
+  // ---- frames that change the windows; the caller must send them
 
   grant(id: number, count: number): Uint8Array {
     if (id === 0) this.#connection += count;
@@ -77,7 +77,7 @@ export class WindowAccounts {
     this.#initial = bytes;
   }
 
-  /** All that any stream still needs. */
+  /** Returns window updates that cover all unsent data. */
   grantAll(): Uint8Array[] {
     const total = [...this.#streams.values()].reduce((sum, { unsentBytes }) => sum + unsentBytes, 0);
     const frames = [this.grant(0, total + 1 + Math.max(0, -this.#connection))];
@@ -87,9 +87,9 @@ export class WindowAccounts {
     return frames;
   }
 
-  // ---- what came
+  // ---- received frames
 
-  /** Takes in what came; nothing may exceed a window. */
+  /** Processes the received frames and checks that none exceeds a window. */
   read(): void {
     for (const { type, flags, streamId, payload } of this.#peer.take()) {
       if (type === 'SETTINGS' && flags === Flag.ACK) this.#acknowledged();
@@ -110,14 +110,14 @@ export class WindowAccounts {
     }
   }
 
-  /** What has not come yet of all streams. */
+  /** The bytes that have not been received yet, over all streams. */
   get unsentBytes(): number {
     let bytes = 0;
     for (const account of this.#streams.values()) bytes += account.unsentBytes;
     return bytes;
   }
 
-  /** Nothing may wait that the windows let go. */
+  /** Checks that no data is queued that the windows would allow. */
   checkNothingWaits(): void {
     for (const [id, { window, unsentBytes, ending, ended }] of this.#streams) {
       const why = `stream ${id} keeps ${unsentBytes} bytes with windows of ${window} and ${this.#connection}`;
@@ -126,7 +126,7 @@ export class WindowAccounts {
     }
   }
 
-  /** Everything came, byte for byte. */
+  /** Checks that all data was received unchanged. */
   checkAllCame(): void {
     for (const [id, { given, came }] of this.#streams) {
       assert.equal(Buffer.compare(Buffer.concat(came), Buffer.concat(given)), 0, `stream ${id}: other bytes came`);

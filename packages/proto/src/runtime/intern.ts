@@ -1,15 +1,15 @@
 /**
- * Short strings from bytes. They repeat from request to request (column family, request source, resource group), and
- * making a string costs more than all the varints of a request, so the last text of each hash is kept beside its
- * bytes: a table of fixed size, filled by whatever comes, never trusted without comparing every byte.
+ * Interns short decoded strings. Values such as the column family, request source and resource group repeat across
+ * requests, and creating a string costs more than decoding all the varints of a request. A fixed-size, direct-mapped
+ * cache holds the last string and its bytes for each hash. Every byte is compared on a hit.
  *
- * HOT: no allocation when the text is known.
+ * HOT: no allocation on a cache hit.
  */
 const utf8Slice = (
   Buffer.prototype as unknown as { utf8Slice: (this: Uint8Array, start: number, end: number) => string }
 ).utf8Slice;
 
-/** Longer ones (addresses, error texts, SQL) seldom repeat and cost more to compare. */
+/** Longer strings (addresses, error messages, SQL) seldom repeat and cost more to compare. */
 const BYTES_MAX = 32;
 const SLOTS = 256;
 const texts: string[] = new Array<string>(SLOTS).fill('');

@@ -1,10 +1,10 @@
 /**
- * Protobuf reader: a cursor over borrowed bytes. Generated code switches on tags and calls these.
+ * Protobuf reader: a cursor over borrowed bytes. Generated code switches on tags and calls its methods.
  *
- * Reading behind the end of the buffer gives `undefined`, which ends any varint; every read then checks that the
- * cursor is still within `limit`, the end of the message being read. Lengths are checked before they move it.
+ * Reading past the end of the buffer yields `undefined`, which terminates any varint. Every read then checks that the
+ * cursor is still within `limit`, the end of the current message. Lengths are checked before the cursor moves.
  *
- * HOT: no allocation but the views of bytes fields.
+ * HOT: no allocation except the views of bytes fields.
  */
 import { EMPTY_BYTES } from '@tessera/base';
 import { textOf } from './intern.ts';
@@ -14,7 +14,9 @@ export class DecodeError extends Error {
   override name = 'DecodeError';
 }
 
-/** Deeper nesting is refused: recursion must not exhaust the stack. TiKV has the same limit for the expressions of a plan. */
+/**
+ * Deeper nesting is rejected, so that recursion cannot exhaust the stack. TiKV has the same limit for plan expressions.
+ */
 export const MAX_NESTING = 1000;
 
 const RUNS_PAST = 'field runs past the end of its message';
@@ -65,7 +67,7 @@ export class Reader {
     return first;
   }
 
-  /** A method of its own, so that the usual case of one byte is short enough to be compiled into every caller. */
+  /** A separate method keeps the common one-byte case small enough to be inlined into every caller. */
   #longVarint(): number {
     const buffer = this.buffer;
     let position = this.position;
@@ -95,7 +97,7 @@ export class Reader {
     return low;
   }
 
-  /** Bytes six to ten of a varint; gives the position behind them. */
+  /** Reads bytes six to ten of a varint and returns the position after them. */
   #highBits(from: number): number {
     let position = from;
     for (let shift = 3; shift < 32; shift += 7) {
@@ -118,7 +120,7 @@ export class Reader {
     return (this.#varint() | high) !== 0;
   }
 
-  /** uint64 held as a number: ids, terms, sizes. Values from 2^53 are refused, never rounded. */
+  /** Reads a uint64 as a number, for ids, terms and sizes. Values of 2^53 and above are rejected, never rounded. */
   uint64(): number {
     const low = this.#varint() >>> 0;
     if (high === 0) return low;
@@ -126,7 +128,7 @@ export class Reader {
     return high * TWO_32 + low;
   }
 
-  /** int64 held as a number; refused outside the safe integers. */
+  /** Reads an int64 as a number. Values outside the safe integers are rejected. */
   int64(): number {
     const low = this.#varint() >>> 0;
     const value = high * TWO_32 + low;
@@ -134,7 +136,7 @@ export class Reader {
     return value;
   }
 
-  /** uint64 held as a number, 2^53-1 standing for everything above: lengths of time. */
+  /** Reads a uint64 as a number, saturating at 2^53-1. Used for durations. */
   uint64Saturating(): number {
     const low = this.#varint() >>> 0;
     return high >>> 0 > 0x1fffff ? Number.MAX_SAFE_INTEGER : high * TWO_32 + low;
@@ -176,7 +178,7 @@ export class Reader {
     return start;
   }
 
-  /** The length before a length-delimited field, checked to lie within the message. */
+  /** Reads the length of a length-delimited field and checks that the field fits in the message. */
   #length(): number {
     const length = this.#varint() >>> 0;
     if (high !== 0 || length > this.limit - this.position) throw new DecodeError(RUNS_PAST);
@@ -225,7 +227,7 @@ export class Reader {
     return start === this.position ? EMPTY_BYTES : this.buffer.subarray(start, this.position);
   }
 
-  /** Goes behind a field of bytes without making a view of it; returns where they begin. */
+  /** Skips a bytes field without creating a view, and returns the offset at which its content starts. */
   passBytes(): number {
     const length = this.#length();
     const start = this.position;
@@ -289,6 +291,6 @@ export class Reader {
       }
       this.skip(tag);
     }
-    throw new DecodeError('group without an end');
+    throw new DecodeError('unterminated group');
   }
 }

@@ -1,14 +1,15 @@
 /**
- * Messages that come again byte for byte are decoded once. A client sends the same context with each request to a region, and to decode it costs
- * more than the rest of the request. As in `intern.ts`, a table of fixed size is filled by whatever comes, and every byte is compared.
+ * Caches decoded messages whose bytes repeat exactly. A client sends the same context with each request to a region,
+ * and decoding it costs more than the rest of the request. As in `intern.ts`, the cache is fixed-size and
+ * direct-mapped, and every byte is compared.
  *
- * A message is kept from its second coming on, so one that never repeats costs no memory of its own.
+ * A decoded message is cached on its second occurrence, so one that never repeats retains no memory.
  */
 import { Reader } from './reader.ts';
 
 /** client-go's context has about 70 bytes. Longer ones name statements or locks, and seldom repeat. */
 const BYTES_MAX = 128;
-/** More regions than that are seldom busy at once; a slot is chosen by the first bytes, which hold the region's id. */
+/** More regions are seldom busy at the same time. The slot is chosen by the first bytes, which hold the region id. */
 const SLOTS = 256;
 
 interface Codec<T> {
@@ -28,7 +29,10 @@ export class RecentMessages<T> {
     this.#codec = codec;
   }
 
-  /** As the codec's `merge` into `earlier`, or into a new message. One that others may get too is frozen, and nobody may change its parts. */
+  /**
+   * Like the codec's `merge`, into `earlier` or a new message. A shared result is frozen, and callers must not modify
+   * its parts.
+   */
   merge(earlier: T | undefined, reader: Reader): T {
     const codec = this.#codec;
     if (earlier !== undefined) {
@@ -50,7 +54,7 @@ export class RecentMessages<T> {
       return codec.read(reader);
     }
     reader.position = limit;
-    // Fields of bytes are views, and the reader's buffer is only borrowed.
+    // Decode from a copy, because bytes fields are views and the reader's buffer is only borrowed.
     return (this.#messages[slot] ??= Object.freeze(codec.read(new Reader(kept.slice(base, base + length)))));
   }
 }

@@ -1,9 +1,9 @@
 /**
- * Protobuf writer: a growable arena with a cursor. Generated code appends straight into it; a transport may own
- * one per connection and send what it holds in one write.
+ * Protobuf writer: a growable arena with a cursor. Generated code appends directly to it. A transport may own one per
+ * connection and send its contents in one write.
  *
- * A nested message reserves one length byte, writes its body and, when the body is 128 bytes or longer, shifts it
- * to make room: most messages of the protocol are short, and a memmove costs less than a size pass.
+ * A nested message reserves one byte for its length, and its body is shifted if it turns out to be 128 bytes or longer.
+ * Most messages of the protocol are short, and a memmove costs less than a separate pass to compute sizes.
  *
  * HOT: no allocation per field.
  */
@@ -26,7 +26,9 @@ const utf8Write = (
 const SHORT_TEXT = 24;
 const SHORT_SLICE = 24;
 
-/** Code that meets both Buffers and plain arrays, such as those from sockets, has to ask for each byte which of them it has. */
+/**
+ * Returns a plain view, because code that sees both Buffers and Uint8Arrays needs a type check on every byte access.
+ */
 function plain(buffer: Buffer): Uint8Array {
   return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
 }
@@ -36,7 +38,7 @@ export class Writer {
   buffer: Uint8Array;
   /** Bytes used so far. */
   position = 0;
-  /** Most writers never need one. */
+  /** Created on demand, because most writers never need it. */
   #arenaView: LastView | undefined;
 
   constructor(capacityBytes = 1024) {
@@ -48,14 +50,17 @@ export class Writer {
     return this.buffer.subarray(0, this.position);
   }
 
-  /** An owned copy of what was written; from Node's pool when it is short, as a buffer of its own costs far more. */
+  /**
+   * Returns an owned copy of the output. A short copy comes from Node's pool, which is far cheaper than a new
+   * allocation.
+   */
   finish(): Uint8Array {
     const copy = plain(Buffer.allocUnsafe(this.position));
     copy.set(this.view());
     return copy;
   }
 
-  /** Makes room for `count` more bytes. */
+  /** Ensures capacity for `count` more bytes. */
   ensure(count: number): void {
     const needed = this.position + count;
     if (needed > this.buffer.length) this.#grow(needed);
@@ -67,7 +72,10 @@ export class Writer {
     this.buffer = grown;
   }
 
-  /** Goes `count` bytes on, which the caller fills through the result: a view of the whole arena, good until the next write. */
+  /**
+   * Advances by `count` bytes, which the caller fills in. Returns a view of the whole arena, valid until the next
+   * write.
+   */
   reserve(count: number): DataView {
     this.ensure(count);
     this.position += count;
@@ -81,7 +89,7 @@ export class Writer {
     else this.#varint32(value);
   }
 
-  /** Any unsigned value below 2^32; room is already made. */
+  /** Writes an unsigned value below 2^32. The caller has ensured the capacity. */
   #varint32(value: number): void {
     const buffer = this.buffer;
     let position = this.position;
@@ -106,7 +114,7 @@ export class Writer {
     this.#varint32(rest);
   }
 
-  /** The counterpart of the reader's `uint64Saturating`: "for ever" leaves as the 2^64-1 that it came as. */
+  /** The counterpart of the reader's `uint64Saturating`: a saturated value is written as 2^64-1 again. */
   unsignedSaturating(value: number): void {
     if (value >= Number.MAX_SAFE_INTEGER) this.big(U64_MAX);
     else this.unsigned(value);
@@ -239,7 +247,9 @@ export class Writer {
     this.#moveEnd(start, 1, length);
   }
 
-  /** The same for a field that is often longer than 127 bytes: up to 16 KiB nothing has to be moved for its length, which takes two bytes. */
+  /**
+   * Like {@link begin} for a field that often exceeds 127 bytes. It reserves two length bytes, enough for up to 16 KiB.
+   */
   beginLong(): number {
     this.ensure(2);
     this.position += 2;
@@ -256,7 +266,7 @@ export class Writer {
     this.buffer[start - 1] = length >> 7;
   }
 
-  /** The length takes more than the `reserved` bytes before `start`. */
+  /** Shifts the body, because its length needs more than the `reserved` bytes before `start`. */
   #moveEnd(start: number, reserved: number, length: number): void {
     const extra = (length < 0x4000 ? 2 : length < 0x200000 ? 3 : length < 0x10000000 ? 4 : 5) - reserved;
     this.ensure(extra);
@@ -268,7 +278,10 @@ export class Writer {
   }
 }
 
-/** What a field of so many bytes takes, with a tag of one byte; an empty one is left out. For who writes lengths before their content. */
+/**
+ * Returns the encoded size of a field with `length` bytes and a one-byte tag, for encoders that write lengths first. An
+ * empty field is omitted.
+ */
 export function fieldBytes(length: number): number {
   if (length === 0) return 0;
   return length + (length < 0x80 ? 2 : length < 0x4000 ? 3 : length < 0x20_0000 ? 4 : length < 0x1000_0000 ? 5 : 6);
@@ -281,7 +294,7 @@ let scratch: Writer | undefined;
 /** Runs `write` over `message` with a shared writer; the result is owned by the caller. */
 export function encodeWith<T>(write: (message: T, writer: Writer) => void, message: T): Uint8Array {
   const writer = scratch ?? new Writer();
-  // Taken while in use: a throw half way leaves no half message behind.
+  // Take the writer while it is in use, so that an exception cannot leave a partial message in it.
   scratch = undefined;
   writer.position = 0;
   write(message, writer);
