@@ -44,7 +44,7 @@ test('text file: a byte of Windows-1252 is refused with its line, its character 
 });
 
 test('text file: binary is refused with the line of the first NUL', () => {
-  assert.equal(refusal(utf8('a\nb\0c')), 'x.toml:2: there is a NUL byte: this is no text file');
+  assert.equal(refusal(utf8('a\nb\0c')), 'x.toml:2: found a NUL byte: this is not a text file');
 });
 
 test('PEM file: lines lose what editors put around them; another content is named', () => {
@@ -53,8 +53,8 @@ test('PEM file: lines lose what editors put around them; another content is name
   assert.deepEqual(decodePemFile(utf8(typed), 'k', 'PRIVATE KEY'), utf8(pem));
   assert.throws(
     () => decodePemFile(utf8(pem), 'k', 'CERTIFICATE'),
-    /^TextFileError: k: there is no CERTIFICATE .* EC PRIVATE KEY$/,
+    /^TextFileError: k: expected a CERTIFICATE block, but found EC PRIVATE KEY$/,
   );
-  assert.throws(() => decodePemFile(utf8('hello'), 'k', 'CERTIFICATE'), /but nothing in PEM$/);
+  assert.throws(() => decodePemFile(utf8('hello'), 'k', 'CERTIFICATE'), /but found no PEM block$/);
   assert.throws(() => decodePemFile(new Uint8Array([0x30, 0x82, 1]), 'k', 'CERTIFICATE'), /binary \(DER/);
 });

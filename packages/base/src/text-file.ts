@@ -29,7 +29,7 @@ export function decodeTextFile(bytes: Uint8Array, file: string): string {
   const marked = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
   checkUtf8(marked ? bytes.subarray(3) : bytes, text, file);
   const nul = text.indexOf('\0');
-  if (nul !== -1) throw new TextFileError(`${file}:${lineAt(text, nul)}: there is a NUL byte: this is no text file`);
+  if (nul !== -1) throw new TextFileError(`${file}:${lineAt(text, nul)}: found a NUL byte: this is not a text file`);
   // Convert the CR line endings of classic Mac OS, which the parsers do not accept.
   return text.includes('\n') ? text : text.replaceAll('\r', '\n');
 }
@@ -88,8 +88,8 @@ export function decodePemFile(bytes: Uint8Array, file: string, kind: 'CERTIFICAT
     .join('\n');
   const kinds = [...text.matchAll(PEM_BLOCK)].map(([, name = '']) => name);
   if (!kinds.some((name) => name.endsWith(kind))) {
-    const found = kinds.length === 0 ? 'nothing in PEM' : kinds.join(', ');
-    throw new TextFileError(`${file}: there is no ${kind} in the file, but ${found}`);
+    const found = kinds.length === 0 ? 'no PEM block' : kinds.join(', ');
+    throw new TextFileError(`${file}: expected a ${kind} block, but found ${found}`);
   }
   return new TextEncoder().encode(text);
 }

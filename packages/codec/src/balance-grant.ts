@@ -33,13 +33,13 @@ export function parseBalanceGrant(json: Uint8Array): BalanceGrant {
 function keyOf(given: Record<string, unknown>, name: string): Uint8Array {
   const value = given[name];
   const key = typeof value === 'string' ? fromHex(value) : undefined;
-  if (key === undefined) throw new Error(`${name} is not a key in hex`);
+  if (key === undefined) throw new Error(`${name} must be a hex-encoded key, got ${JSON.stringify(value)}`);
   return key;
 }
 
 function numberOf(given: Record<string, unknown>, name: string, max: number): number {
   const value = given[name];
   if (typeof value !== 'number' || !(value > 0 && value <= max))
-    throw new Error(`${name} is not a number up to ${max}`);
+    throw new Error(`${name} must be a positive number up to ${max}, got ${JSON.stringify(value)}`);
   return value;
 }

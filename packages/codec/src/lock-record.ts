@@ -189,7 +189,8 @@ function readField(lock: Mutable<LockRecord>, tag: number, r: RecordReader): boo
 /** `bytesMin` is the minimum size of an item. It prevents a corrupt count from allocating memory. */
 function readList<T>(r: RecordReader, bytesMin: number, read: () => T): T[] {
   const count = r.varNumber();
-  if (count * bytesMin > r.left) throw new CodecError('ValueLength', `a lock claims a list of ${count}`);
+  if (count * bytesMin > r.left)
+    throw new CodecError('ValueLength', `a lock record is too short for its list of ${count} items`);
   const items: T[] = [];
   for (let i = 0; i < count; i++) items.push(read());
   return items;

@@ -92,6 +92,6 @@ export class LogEventCursor {
   }
 
   #cutOff(): never {
-    throw new CodecError('ValueLength', 'a log of changes ends within one');
+    throw new CodecError('ValueLength', 'the log backup data ends with a truncated event');
   }
 }

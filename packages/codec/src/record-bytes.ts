@@ -26,7 +26,7 @@ export class RecordReader {
 
   u8(): number {
     const byte = this.bytes[this.#at++];
-    if (byte === undefined) throw new CodecError('ValueLength', 'a record ends too early');
+    if (byte === undefined) throw new CodecError('ValueLength', 'the record is truncated');
     return byte;
   }
 
@@ -53,7 +53,7 @@ export class RecordReader {
       }
       if (byte < 0x80) return u64OfHalves(high, low);
     }
-    throw new CodecError('ValueMeta', 'a variable number has more than 64 bits');
+    throw new CodecError('ValueMeta', 'a varint has more than 64 bits');
   }
 
   /** Reads a varint that must be below 2^53. */
@@ -79,13 +79,13 @@ export class RecordReader {
   /** "Compact bytes": a zig-zag length, then the bytes. */
   compactBytes(): Uint8Array {
     const zigzag = this.varNumber();
-    if (zigzag % 2 !== 0) throw new CodecError('ValueLength', 'bytes of a negative length');
+    if (zigzag % 2 !== 0) throw new CodecError('ValueLength', 'a byte string has a negative length');
     return this.view(zigzag / 2);
   }
 
   #take(length: number): number {
     const at = this.#at;
-    if (length > this.bytes.length - at) throw new CodecError('ValueLength', 'a record ends too early');
+    if (length > this.bytes.length - at) throw new CodecError('ValueLength', 'the record is truncated');
     this.#at = at + length;
     return at;
   }

@@ -125,7 +125,7 @@ export class SharedLocks {
 
 function readHolders(r: RecordReader, holders: Map<bigint, Uint8Array>): void {
   const count = r.varNumber();
-  if (count > r.left) throw new CodecError('ValueLength', `a shared lock claims ${count} holders`);
+  if (count > r.left) throw new CodecError('ValueLength', `a shared lock is too short for its ${count} holders`);
   for (let i = 0; i < count; i++) {
     const bytes = r.compactBytes();
     holders.set(startTsOf(bytes), bytes);

@@ -32,7 +32,8 @@ export function versionedKey(dataKey: Uint8Array, ts: bigint): Uint8Array {
 
 /** Timestamp of a versioned key that ends at `end`. Throws {@link CodecError} when it is too short to have one. */
 export function timestampOfKey(key: Uint8Array, end = key.length): bigint {
-  if (end <= TIMESTAMP_BYTES) throw new CodecError('KeyLength', `${end} bytes hold no versioned key`);
+  if (end <= TIMESTAMP_BYTES)
+    throw new CodecError('KeyLength', `a key of ${end} bytes is too short to have a timestamp`);
   return readU64Desc(key, end - TIMESTAMP_BYTES);
 }
 

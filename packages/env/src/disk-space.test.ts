@@ -14,8 +14,11 @@ import { MemoryDisk } from './memory/disk.ts';
 const MIB = 1024 ** 2;
 const GIB = 1024 ** 3;
 const USUAL: ReserveOptions = {
-  wantedBytes: 5 * GIB, isConfigured: false, leastBytes: 256 * MIB,
-  capacityBytes: 1000 * GIB, roomBytes: 1000 * GIB,
+  wantedBytes: 5 * GIB,
+  isConfigured: false,
+  leastBytes: 256 * MIB,
+  capacityBytes: 1000 * GIB,
+  roomBytes: 1000 * GIB,
 };
 
 test('usage: almost full within the reserve, already full in its second half', () => {

@@ -7,7 +7,7 @@ import { TesseraError } from '@tessera/base';
 /** Human-readable descriptions. Any other error is shown as its errno only. */
 const EXPLANATIONS: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
-  EADDRINUSE: 'the port is taken',
+  EADDRINUSE: 'address already in use',
   EADDRNOTAVAIL: 'this machine does not have that address',
   ECONNREFUSED: 'connection refused',
   ECONNRESET: 'connection reset by peer',
@@ -26,10 +26,10 @@ const EXPLANATIONS: Readonly<Record<string, string>> = {
   ENOTEMPTY: 'directory not empty',
   ENOTFOUND: 'unknown host',
   EPERM: 'operation not permitted',
-  EPIPE: 'the peer is gone',
+  EPIPE: 'broken pipe',
   EROFS: 'read-only file system',
   ETIMEDOUT: 'timed out',
-  EXDEV: 'across file systems',
+  EXDEV: 'source and target are on different file systems',
 };
 
 function explain(errno: string): string {

@@ -126,9 +126,13 @@ export class GrpcClient extends Host implements GrpcClientFace, CallOwner, Clien
     if (state === 'closed') return this.#unavailable('the client is closed');
     if (state === 'backoff') return this.#unavailable(this.#lastFailure);
     if (this.#waiting.size < MAX_WAITING) return undefined;
-    return new GrpcError(Status.RESOURCE_EXHAUSTED, `too many pending calls to ${this.#address} (the limit is ${MAX_WAITING})`, {
-      unprocessed: true,
-    });
+    return new GrpcError(
+      Status.RESOURCE_EXHAUSTED,
+      `too many pending calls to ${this.#address} (the limit is ${MAX_WAITING})`,
+      {
+        unprocessed: true,
+      },
+    );
   }
 
   #unavailable(message: string, cause?: unknown): GrpcError {
@@ -225,7 +229,8 @@ export class GrpcClient extends Host implements GrpcClientFace, CallOwner, Clien
     this.#connection = undefined;
     if (this.#closed) return;
     // A connection that the peer drops before sending SETTINGS counts as a failed attempt.
-    if (connection.dead && !connection.settled) this.#failed('the connection was closed before the HTTP/2 handshake', undefined);
+    if (connection.dead && !connection.settled)
+      this.#failed('the connection was closed before the HTTP/2 handshake', undefined);
     else if (this.#waiting.size > 0) this.#ensureConnection();
   }
 

@@ -44,9 +44,9 @@ test('table: a value of another kind or out of bounds is refused with its path',
     ['x.y.wait', 5, 'a duration such as "10s", got 5'],
     ['x.y.room', '1B', 'at least 1KiB, got "1B"'],
     ['x.y.room', -1, 'a size such as "64MiB", got -1'],
-    ['z.many', [1], 'a list of texts, got [1]'],
-    ['z.labels', { a: 1 }, 'a table of texts, got {"a":1}'],
-    ['z.labels', [], 'a table of texts, got []'],
+    ['z.many', [1], 'a list of strings, got [1]'],
+    ['z.labels', { a: 1 }, 'a table of strings, got {"a":1}'],
+    ['z.labels', [], 'a table of strings, got []'],
   ] as const) {
     assert.throws(() => table.read(key, value), { message: `${key}|must be ${problem}` });
   }

@@ -5,15 +5,18 @@ import { readToml, TomlFault } from './toml.ts';
 test('TOML: a fault has its line and what to write instead', () => {
   for (const [line, problem] of [
     ['level = \u201cinfo\u201d', /^\u201c is a typographic quotation mark: write "$/],
-    ['level\u00a0= "info"', /^a no-break space \(U\+00A0\) stands outside of quotes: write a plain one$/],
+    [
+      'level\u00a0= "info"',
+      /^a no-break space \(U\+00A0\) is not allowed outside quotes: replace it with a plain space$/,
+    ],
     ['level = "info"\u00a0', /^a no-break space/],
     ['gr\u00f6\u00dfe = 1', /^\u00f6 \(U\+00F6\) must be in quotes$/],
-    ['```toml', /around the file: remove it$/],
-    ['level = info', /^a text must be in quotes: level = "info"$/],
-    ['data-dir = /var/lib/tikv', /^a text must be in quotes: data-dir = "\/var\/lib\/tikv"$/],
+    ['```toml', /^this line is a Markdown code fence: remove it$/],
+    ['level = info', /^a string must be quoted: level = "info"$/],
+    ['data-dir = /var/lib/tikv', /^a string must be quoted: data-dir = "\/var\/lib\/tikv"$/],
     ['level = "info', /^the closing " is missing$/],
-    ['level: "info"', /^a key and its value are joined by =, not by :$/],
-    ['dir = "C:\\data\\Store"', /^a backslash in "\.\.\." begins an escape/],
+    ['level: "info"', /^use = instead of : between a key and its value$/],
+    ['dir = "C:\\data\\Store"', /^a backslash in "\.\.\." starts an escape sequence/],
     ['level = "info"\n[a]\nb = 1\n[a]', /redefine|already|duplicate/i],
     ['level = ', /./],
   ] as const) {

@@ -54,23 +54,23 @@ const SPACES: Readonly<Record<string, string>> = {
 /** Returns a hint for typical mistakes in text that was pasted from a word processor, a web page or another format. */
 function hintFor(line: string): string | undefined {
   const bare = line.replace(/"(?:[^"\\]|\\.)*"|'[^']*'/g, '""').replace(/#.*/, '');
-  if (/^\s*(?:`{3}|~{3})/.test(line)) return 'a line of a web page or a chat around the file: remove it';
+  if (/^\s*(?:`{3}|~{3})/.test(line)) return 'this line is a Markdown code fence: remove it';
   const quote = /[\u2018-\u201f\u00ab\u00bb\u2032\u2033]/.exec(bare)?.[0];
   if (quote !== undefined) return `${quote} is a typographic quotation mark: write "`;
   const other = /[\u0080-\u{10ffff}]/u.exec(bare)?.[0];
   if (other !== undefined) {
     const code = `U+${(other.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}`;
     if (/[\s\u200b\u00ad]/.test(other))
-      return `${SPACES[other] ?? 'a special space'} (${code}) stands outside of quotes: write a plain one`;
+      return `${SPACES[other] ?? 'a special space'} (${code}) is not allowed outside quotes: replace it with a plain space`;
     return `${other} (${code}) must be in quotes`;
   }
   if (/"[^"]*\\[^"\\bfnrtuUxe]/.test(line))
-    return 'a backslash in "..." begins an escape: write \\\\, or put the text in \'...\'';
-  if (/^\s*[\w.-]+\s*:/.test(bare)) return 'a key and its value are joined by =, not by :';
+    return 'a backslash in "..." starts an escape sequence: write \\\\, or put the string in \'...\'';
+  if (/^\s*[\w.-]+\s*:/.test(bare)) return 'use = instead of : between a key and its value';
   if (bare.includes('"') && !bare.replaceAll('""', '').match(/"{3}/) && bare.replaceAll('""', '').includes('"'))
     return 'the closing " is missing';
   const word = /^\s*([\w.-]+)\s*=\s*([A-Za-z/][^\s"',[\]{}]*)\s*$/.exec(bare);
-  if (word !== null) return `a text must be in quotes: ${word[1]} = "${word[2]}"`;
+  if (word !== null) return `a string must be quoted: ${word[1]} = "${word[2]}"`;
   return undefined;
 }
 

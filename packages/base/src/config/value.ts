@@ -4,14 +4,14 @@ import type { ConfigItem, ConfigKind } from './item.ts';
 
 /** What a value of each kind must be, for messages. */
 export const EXPECTED: Readonly<Record<ConfigKind, string>> = {
-  text: 'a text',
+  text: 'a string',
   flag: 'true or false',
   integer: 'a whole number',
   float: 'a number',
   duration: 'a duration such as "10s"',
   size: 'a size such as "64MiB"',
-  list: 'a list of texts',
-  map: 'a table of texts',
+  list: 'a list of strings',
+  map: 'a table of strings',
 };
 
 /** Tables of TOML and JSON are plain objects; dates of TOML are not. */

@@ -170,7 +170,15 @@ test('ctl balance: grant, show and revoke', async () => {
   assert.match(await ok('balance'), /no grants/);
   assert.match(await ok('balance', 'grant', 'orders', '--start-key', '7480', '--lease-seconds', '600'), /granted/);
   assert.match(await ok('balance', 'show'), /\norders +7480 +\(last\) +6 +600 s/);
-  await fails(1, /moves_per_minute is not a number up to 600/, 'balance', 'grant', 'x', '--moves-per-minute', '601');
+  await fails(
+    1,
+    /moves_per_minute must be a positive number up to 600/,
+    'balance',
+    'grant',
+    'x',
+    '--moves-per-minute',
+    '601',
+  );
   assert.match(await ok('balance', 'revoke', 'orders'), /revoked/);
   await fails(1, /grant orders does not exist/, 'balance', 'revoke', 'orders');
 });

@@ -123,7 +123,7 @@ class Helper {
     const job = this.#job;
     this.#job = undefined;
     this.#gone(this);
-    job?.reject(new HelperDied('a helper thread exited before it finished its job', cause));
+    job?.reject(new HelperDied('a helper thread ended in the middle of its job', cause));
   }
 }
 
@@ -152,7 +152,12 @@ export class NodeHelpers implements Helpers {
       }
       const { cancellation, urgent = false } = call;
       this.#waiting.push({
-        module: job.module, disk: remote, input, cancellation, urgent, reject,
+        module: job.module,
+        disk: remote,
+        input,
+        cancellation,
+        urgent,
+        reject,
         answer: (question) => call.answer(question),
         resolve: (result) => resolve(result as O),
       });

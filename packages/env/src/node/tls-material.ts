@@ -46,7 +46,7 @@ export class MaterialReloader {
     try {
       next = this.#source();
     } catch (error) {
-      if (!this.#broken) this.#log.error?.('TLS material cannot be read; keeping the old', { error });
+      if (!this.#broken) this.#log.error?.('cannot read the TLS files; keeping the old certificates', { error });
       this.#broken = true;
       return;
     }
@@ -60,7 +60,7 @@ export class MaterialReloader {
       server.setSecureContext(options);
       this.#log.info?.('TLS material reloaded');
     } catch (error) {
-      this.#log.error?.('new TLS material is unusable; keeping the old', { error });
+      this.#log.error?.('the new TLS files are invalid; keeping the old certificates', { error });
     }
   }
 }

@@ -69,8 +69,8 @@ test('balance without PD: an invalid grant is rejected with the reason', () => {
   const good = { start_key: '61', end_key: '', moves_per_minute: 6, lease_seconds: 600 };
   const parse = (changes: object) => parseBalanceGrant(utf8(JSON.stringify({ ...good, ...changes })));
   assert.deepEqual(parse({}), { startKey: utf8('a'), endKey: utf8(''), movesPerMinute: 6, leaseMs: 600_000 });
-  assert.throws(() => parse({ start_key: 'table' }), /start_key is not a key in hex/);
-  assert.throws(() => parse({ moves_per_minute: 0 }), /moves_per_minute is not a number up to 600/);
+  assert.throws(() => parse({ start_key: 'table' }), /start_key must be a hex-encoded key, got "table"/);
+  assert.throws(() => parse({ moves_per_minute: 0 }), /moves_per_minute must be a positive number up to 600, got 0/);
   assert.throws(() => parse({ lease_seconds: undefined }), /lease_seconds/);
   assert.throws(() => parseBalanceGrant(utf8('null')), /start_key/);
 });

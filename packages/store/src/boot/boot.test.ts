@@ -332,7 +332,10 @@ test('boot: a port or directory that is in use fails with an error that names it
   withCluster(async (cluster) => {
     await cluster.startPd();
     await cluster.startStore();
-    await assert.rejects(cluster.startStore({ 'storage.data-dir': '/other' }), /127\.0\.0\.1:20160: the port is taken/);
+    await assert.rejects(
+      cluster.startStore({ 'storage.data-dir': '/other' }),
+      /127\.0\.0\.1:20160: address already in use/,
+    );
     await assert.rejects(cluster.startStore({ 'server.addr': '127.0.0.1:0' }), /lock \/store: held by another/);
   }));
 

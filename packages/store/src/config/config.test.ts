@@ -90,7 +90,7 @@ test('config: an invalid value is rejected with its path', () => {
       '[storage]\napi-version = 2',
       'storage.enable-ttl: must be true in API V2, where every value may have a time to live',
     ],
-    ['[pd]\nendpoints = 7', 'pd.endpoints: must be a list of texts, got 7'],
+    ['[pd]\nendpoints = 7', 'pd.endpoints: must be a list of strings, got 7'],
     ['[pd]\nendpoints = []', 'pd.endpoints: must name at least one member'],
     ['[server]\naddr = "nowhere"', 'server.addr: must be host:port, got "nowhere"'],
     ['[server]\naddr = ""', 'server.addr: must be host:port, got ""'],
@@ -242,7 +242,7 @@ test('config: an error in a file names the file and line, and an error in a flag
     told('[server]\n\nadr = 1'),
     /^x\.toml:3: server\.adr: unknown configuration key, did you mean server\.addr\?$/,
   );
-  assert.equal(told('a = 1\nb = x'), 'x.toml:2: a text must be in quotes: b = "x"');
+  assert.equal(told('a = 1\nb = x'), 'x.toml:2: a string must be quoted: b = "x"');
   assert.match(told('[raftstore]\n# many\nraft_heartbeat_ticks = 50'), /^x\.toml:3: raftstore\.raft-heartbeat-ticks: /);
   assert.match(told('[log]\nlevel = "info"', { 'log.level': 'loud' }), /^log\.level: must be/);
 });

@@ -182,7 +182,7 @@ test('config change: an invalid change is rejected as a whole, and the error nam
       { 'rocksdb.max-background-jobs': 1 },
       'failed to update, error: rocksdb.max-background-jobs: can not be changed: it has no effect here',
     ],
-    [{ 'log.level': 7 }, 'failed to update, error: log.level: must be a text, got 7'],
+    [{ 'log.level': 7 }, 'failed to update, error: log.level: must be a string, got 7'],
     ['[]', 'failed to decode, error: expected a JSON object of keys and values'],
     ['{', 'failed to decode, error: expected a JSON object of keys and values'],
   ] as const) {
