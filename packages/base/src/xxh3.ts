@@ -1,7 +1,9 @@
 /**
- * Unseeded 64-bit XXH3, which RocksDB has used for block checksums since version 7 (github.com/Cyan4973/xxHash,
- * doc/xxhash_spec.md). Long inputs, such as blocks, use SIMD (`xxh3-simd.ts`), or 32-bit integers if that is
- * unavailable. Short inputs need few steps and use bigints.
+ * Unseeded 64-bit XXH3, which RocksDB has used for block checksums since version 7.
+ * Specification: github.com/Cyan4973/xxHash, doc/xxhash_spec.md.
+ *
+ * Long inputs, such as blocks, use SIMD (`xxh3-simd.ts`), or 32-bit integers if that is unavailable. Short inputs need
+ * few steps and use bigints.
  */
 import { fromHex } from './bytes.ts';
 import { Xxh3Vectors } from './xxh3-simd.ts';
