@@ -126,8 +126,8 @@ export class MemberMark {
     while (r.position < r.limit) {
       const tag = r.tag();
       switch (tag >>> 3) {
-        case 1: { if (tag !== 8) break; m.node = r.uint64(); continue; }
-        case 2: { if (tag !== 16) break; m.start = r.uint64(); continue; }
+        case 1: { if (tag !== 8) break; m.node = r.uint64Saturating(); continue; }
+        case 2: { if (tag !== 16) break; m.start = r.uint64Saturating(); continue; }
         case 3: { if (tag !== 24) break; m.index = r.uint64(); continue; }
       }
       r.skip(tag);
@@ -140,6 +140,8 @@ export class MemberMark {
     { const v = m.start; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
     { const v = m.index; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
   }
+
+  static shapeOf(): FieldShape { return undefined; }
 
   static read(r: Reader): MemberMark {
     return MemberMark.merge(new MemberMark(), r);
@@ -184,6 +186,13 @@ export class StoredMarks {
   static write(m: StoredMarksInit, w: Writer): void {
     { const v = m.marks; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(10); const at = w.begin(); MemberMark.write(v[i] as MemberMarkInit, w); w.end(at); } } }
     { const v = m.dataLoss; if (v !== undefined && v !== '') { w.tag(18); w.string(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return MemberMark;
+      default: return undefined;
+    }
   }
 
   static read(r: Reader): StoredMarks {
@@ -244,6 +253,7 @@ export class RaftMessages {
   static shapeOf(n: number): FieldShape {
     switch (n) {
       case 2: return eraftpb.Message;
+      case 4: return MemberMark;
       default: return undefined;
     }
   }
@@ -425,7 +435,7 @@ export class MembersResponse {
           continue;
         }
         case 5: { if (tag !== 42) break; const outer = r.enter(); if (m.marks === EMPTY_LIST) m.marks = []; (m.marks as MemberMark[]).push(MemberMark.merge(new MemberMark(), r)); r.leave(outer); continue; }
-        case 6: { if (tag !== 48) break; m.node = r.uint64(); continue; }
+        case 6: { if (tag !== 48) break; m.node = r.uint64Saturating(); continue; }
         case 7: { if (tag !== 56) break; m.term = r.uint64(); continue; }
         case 8: { if (tag !== 64) break; m.lastIndex = r.uint64(); continue; }
         case 9: { if (tag !== 72) break; m.lastTerm = r.uint64(); continue; }
@@ -451,6 +461,7 @@ export class MembersResponse {
     switch (n) {
       case 3: return MemberRecord;
       case 4: return 'varints';
+      case 5: return MemberMark;
       default: return undefined;
     }
   }

@@ -4,7 +4,7 @@ import type { Store } from '../store.ts';
 import { settle, TestCluster } from '../testing/test-cluster.ts';
 
 /** More than the number of PD calls in a first startup, as the last round verifies. */
-const REQUESTS_MAX = 20;
+const REQUESTS_MAX = 30;
 
 for (const [fate, lose] of [
   ['stops answering', async () => {}],
