@@ -1,7 +1,7 @@
 /**
- * Programs that keep a copy of raw pairs fresh by a watch, as the manual tells them to: each change goes into the copy, and where the watch says that it
- * has missed some, which API V1 cannot avoid, the range is read again. In the end every copy must be what the cluster has; a change that was missed in
- * silence would leave a value that nobody corrects.
+ * Clients that keep a cache of raw keys up to date with a watch, as the manual recommends. Each change is applied to
+ * the cache. When the watch reports a gap, which API V1 cannot avoid, the client reads the range again. At the end
+ * every cache must match the cluster, because an unreported gap would leave a stale value.
  */
 import { fromUtf8, type Prng, utf8 } from '@tessera/base';
 import { type Client, ClientError, type RawChange, UndeterminedError, type Watch } from '@tessera/client';
@@ -9,7 +9,7 @@ import { CheckFailure } from './check-failure.ts';
 import type { Load } from './load.ts';
 import { SPLIT_KEYS } from './workload.ts';
 
-/** On both sides of every border. */
+/** Keys on both sides of every region boundary. */
 const KEYS = SPLIT_KEYS.flatMap((key) => [`${key}.`, `${key}~`]).sort();
 
 const isWithin = (key: string, start: string, end: string): boolean => key >= start && (end === '' || key < end);
@@ -18,7 +18,7 @@ class Copy {
   readonly #client: Client;
   readonly #watch: Watch<RawChange>;
   readonly pairs = new Map<string, string>();
-  /** Changes that were taken. */
+  /** The number of changes applied. */
   changes = 0;
   gaps = 0;
   flaw: string | undefined;
@@ -118,7 +118,7 @@ export class Caches implements Load {
     }
   }
 
-  /** Nothing is written any more: who has missed something stays wrong. */
+  /** Writes have stopped, so a cache that missed a change stays wrong. */
   lastCalls(): (() => Promise<boolean>)[] {
     return this.#copies.map((copy) => async () => {
       const real = await readAll(this.#client, '', '').catch(() => undefined);

@@ -1,4 +1,7 @@
-/** A whole product on virtual time where nothing breaks: for tests of what a placement driver and stores do together, in seconds instead of minutes. */
+/**
+ * A whole cluster on virtual time without random faults. Tests of PD and stores together take seconds instead of
+ * minutes.
+ */
 import { must, Prng, silentLogger } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import type { Network } from '@tessera/env';
@@ -68,7 +71,7 @@ export class CalmCluster {
     };
   }
 
-  /** With a client that is connected; one store joins after the other, so that their ids are known. */
+  /** Starts the cluster and connects a client. Stores join one at a time, so their ids are predictable. */
   static async start(options: CalmOptions): Promise<CalmCluster> {
     const cluster = new CalmCluster(options);
     await cluster.wait(cluster.#pd.start());
@@ -85,27 +88,27 @@ export class CalmCluster {
     return must(this.#client, 'the client is connected');
   }
 
-  /** Virtual time goes by, until `done` at most. Answers whether that came true. */
+  /** Advances virtual time by `forMs`, or until `done` is true. Returns whether `done` became true. */
   async pass(forMs: number, done: () => boolean = () => false): Promise<boolean> {
     await this.scheduler.run(this.scheduler.nowMs + forMs, () => this.#failure !== undefined || done());
     if (this.#failure !== undefined) throw this.#failure;
     return done();
   }
 
-  /** Lets time go by until the promise is settled. */
+  /** Advances virtual time until the promise settles. */
   async wait<T>(promise: Promise<T>): Promise<T> {
     let settled = false;
     const settle = (): void => {
       settled = true;
     };
     promise.then(settle, settle);
-    // Code that has not come to its first event yet would be overtaken by time.
+    // Without this event, time could advance before the code has scheduled its first event.
     this.scheduler.after(0, () => undefined);
     if (!(await this.pass(START_MS, () => settled))) throw new Error('nothing came of it within a minute');
     return await promise;
   }
 
-  /** Runs `task` on the client's machine every so often. */
+  /** Runs `task` periodically on the client's machine. */
   every(intervalMs: number, task: () => void): void {
     this.#process.after(intervalMs, 'timer', () => {
       task();
@@ -113,7 +116,7 @@ export class CalmCluster {
     });
   }
 
-  /** PD's HTTP API. */
+  /** Calls PD's HTTP API. */
   async http<T>(path: string, body?: unknown): Promise<T> {
     const init = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
     const url = `http://${hostOf(PD_ID)}:${PD_PORT}/pd/api/v1${path}`;
@@ -131,7 +134,7 @@ export class CalmCluster {
     }
   }
 
-  /** PD is gone from one moment to the next, until {@link pdComesBack}. */
+  /** Kills PD. It stays down until {@link pdComesBack}. */
   pdGoes(): void {
     this.#pd.kill();
   }

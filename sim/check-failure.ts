@@ -1,7 +1,9 @@
-/** A broken promise of the system under test. */
+/** A violated guarantee of the system under test. */
 export class CheckFailure extends Error {
   override name = 'CheckFailure';
-  /** Which promise: two failures of one kind count as the same when a trace is shrunk. */
+  /**
+   * Identifies the guarantee. While a plan is being shrunk, two failures of the same kind count as the same failure.
+   */
   readonly kind: string;
 
   constructor(kind: string, message: string) {

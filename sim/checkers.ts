@@ -1,6 +1,6 @@
 /**
- * What must hold at every moment of a run, checked as it happens: one leader a term, one entry an index, and replicas of one
- * region that have applied the same hold the same.
+ * Invariants that are checked continuously during a run: one leader per term, one entry per log index, and equal data
+ * on replicas with the same applied index.
  */
 import { compareBytes, crc32c, toHex } from '@tessera/base';
 import { CF, runRead } from '@tessera/engine';
@@ -9,7 +9,7 @@ import type { Observer, RaftStore } from '@tessera/raftstore';
 import { CheckFailure } from './check-failure.ts';
 import type { Trace } from './trace.ts';
 
-/** A store as checks see it, whatever it is made of. */
+/** The checkers' view of a store, for both store-only and whole-product runs. */
 export interface StoreView {
   readonly id: number;
   readonly up: boolean;
@@ -17,7 +17,7 @@ export interface StoreView {
   readonly store: RaftStore | undefined;
 }
 
-/** Less than anybody waits for a leader. */
+/** Shorter than any election timeout. */
 const ORDERED_MS = 500;
 const DATA_FAMILIES = [CF.default, CF.lock, CF.write] as const;
 
@@ -29,16 +29,19 @@ export class Checkers {
   readonly #leaders = new Map<string, number>();
   readonly #entries = new Map<string, string>();
   readonly #trace: Trace;
-  /** Told at once: a throw inside of a turn would look like a fault of the store. */
+  /** Failures are reported through this callback, because an exception would look like a fault of the store. */
   readonly #failed: (failure: CheckFailure) => void;
-  /** What replicas that have applied the same have in common. */
+  /** The column families that must be equal on replicas with the same applied index. */
   families: readonly (typeof CF)['default' | 'lock' | 'write'][] = DATA_FAMILIES;
-  /** By region: who leads by an order to take over, which must not go to one that is being demoted: its region would be without a leader. */
+  /**
+   * Maps a region to the peer that became its leader through a transfer. A transfer must not go to a peer that is being
+   * demoted, which would leave the region without a leader.
+   */
   readonly #ordered = new Map<number, number>();
   readonly #leads = new Map<number, number>();
-  /** When who led ceased to. */
+  /** The time at which each region's previous leader stepped down. */
   readonly #leftMs = new Map<number, number>();
-  /** Nothing fails in this run. */
+  /** True if this run injects no faults. */
   calm = false;
   readonly counts = { elections: 0, splits: 0, merges: 0, destroyed: 0, members: 0, comparisons: 0 };
 
@@ -60,7 +63,7 @@ export class Checkers {
         }
         leading.set(region.id, peerId);
         this.#leads.set(region.id, peerId);
-        // Later it may have been elected because nobody led, with the change in its log.
+        // After a longer gap, the peer may have won an ordinary election with the change in its log.
         const isOrdered = this.#trace.nowMs - (this.#leftMs.get(region.id) ?? Number.NEGATIVE_INFINITY) < ORDERED_MS;
         this.#ordered.set(region.id, isOrdered ? peerId : 0);
         const key = `${region.id}/${term}`;
@@ -117,7 +120,7 @@ export class Checkers {
     }
   }
 
-  /** Digests of all replicas that have applied the same index of the same region. */
+  /** Compares the digests of all replicas of a region that have the same applied index. */
   async compareReplicas(stores: Iterable<StoreView>): Promise<void> {
     const found = new Map<string, Promise<string | undefined>[]>();
     for (const { store, up, paused } of stores) {
@@ -126,7 +129,7 @@ export class Checkers {
         if (!peer.initialized || peer.installing) continue;
         const key = `${peer.region.id} at ${peer.applied}`;
         const digests = found.get(key) ?? [];
-        // A store may lose its disk under the comparison.
+        // A store may lose its disk during the comparison.
         digests.push(digestOf(store, peer.region, this.families).catch(() => undefined));
         found.set(key, digests);
       }
@@ -167,7 +170,7 @@ export function checkCover(regions: readonly Region[]): void {
   if (flaw !== undefined) throw new CheckFailure('cover', flaw);
 }
 
-/** Where `regions` do not cover all keys once; undefined when they do. */
+/** Describes a gap or overlap in `regions`, or returns undefined if they cover the key space exactly once. */
 export function coverFlaw(regions: readonly Region[]): string | undefined {
   const sorted = [...regions].sort((a, b) => compareBytes(a.startKey, b.startKey));
   let end: Uint8Array | undefined = new Uint8Array(0);

@@ -1,4 +1,4 @@
-/** The workload through our own client, as a program would use it. */
+/** Runs the workload through Tessera's client, as an application would. */
 import { fromUtf8 } from '@tessera/base';
 import { type Client, ClientError, UndeterminedError } from '@tessera/client';
 import { type Answer, REFUSED, type SimKv, UNKNOWN } from './kv.ts';
@@ -43,7 +43,7 @@ export class ClientKv implements SimKv {
   }
 }
 
-/** Every other error than an undetermined one promises that nothing happened. */
+/** Any error other than an undetermined one guarantees that the call had no effect. */
 async function answerOf<T>(result: Promise<T>): Promise<Answer<T>> {
   try {
     return { kind: 'ok', value: await result };

@@ -1,4 +1,7 @@
-/** A cluster of stores without gRPC and without a placement driver: raft log, engine, raftstore and raw commands, which clients reach directly. */
+/**
+ * A cluster of stores without gRPC or PD. It has the Raft log, engine, raftstore and raw commands, which clients call
+ * directly.
+ */
 import { must, Prng, utf8 } from '@tessera/base';
 import type { Region } from '@tessera/proto/metapb';
 import { newEpoch, newPeer, newRegion, type Observer } from '@tessera/raftstore';
@@ -15,7 +18,7 @@ import { SPLIT_KEYS, Workload } from './workload.ts';
 
 const STORES_MAX = 7;
 
-/** On stores 1 to 3. The first holds all keys of the workload. */
+/** Creates the initial regions on stores 1 to 3. The first region holds all keys of the workload. */
 function firstRegions(count: number): Region[] {
   const bound = (at: number): Uint8Array =>
     at === 0 || at === count ? new Uint8Array(0) : utf8(`~${String(at).padStart(6, '0')}`);
@@ -87,7 +90,7 @@ export class Cluster extends Simulation<SimStore> {
     for (const store of this.stores.values()) this.start(store);
     await this.pass(10_000, () => [...this.stores.values()].every(({ up }) => up));
     this.#first = [];
-    // Beside a guest the first election takes as long as one of TiKV's.
+    // With a simulated TiKV store in the cluster, the first election takes as long as in TiKV.
     const isLed = ({ store }: SimStore): boolean => store?.peers.get(1)?.isLeader === true;
     if (this.scenario.guests === true) await this.pass(10_000, () => [...this.stores.values()].some(isLed));
   }

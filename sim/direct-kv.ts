@@ -1,6 +1,6 @@
 /**
- * Clients that speak to peers without gRPC: a request goes, encoded, to whatever store says it can serve (also one that only
- * believes so, or that stands still just now), through the raw commands of `storage`, and the answer comes back.
+ * Clients that call peers without gRPC. An encoded request goes through the raw commands of `storage` on any store that
+ * claims it can serve it, including a stale leader or a paused store.
  */
 import { fromUtf8, type Prng, utf8 } from '@tessera/base';
 import { Context } from '@tessera/proto/kvrpcpb';
@@ -12,21 +12,21 @@ import type { SimStore } from './sim-store.ts';
 interface Target {
   readonly node: SimStore;
   readonly context: Context;
-  /** First key behind the region; empty: none. */
+  /** The region's exclusive end key. Empty means unbounded. */
   readonly endKey: Uint8Array;
 }
 
-/** Of a request or an answer on its way, usually. */
+/** The typical one-way latency of a request or response. */
 const DELAY_MS = 2;
 const ROWS_MAX = 1000;
 
-/** What all raw responses may say. */
+/** The error fields that all raw responses share. */
 type Raw = { readonly regionError: RegionError | undefined; readonly error?: string };
 
 export class DirectKv implements SimKv {
   readonly #prng: Prng;
   readonly #stores: ReadonlyMap<number, SimStore>;
-  /** Where a request went before: stale routes. */
+  /** The previous target, which is reused to simulate stale routes. */
   #last: Target | undefined;
 
   constructor(prng: Prng, stores: ReadonlyMap<number, SimStore>) {
@@ -106,7 +106,7 @@ export class DirectKv implements SimKv {
     });
   }
 
-  /** Some store that may serve `key`; a peer of it that leads unless `replica`, mostly. */
+  /** Picks a store that may serve `key`. Unless `replica` is set, it is usually a leader. */
   #target(key: Uint8Array, replica: boolean): Target | undefined {
     const last = this.#last;
     if (last !== undefined && this.#prng.chance(0.05)) return last;
@@ -134,7 +134,7 @@ function judgeAnswer<R extends Raw>(response: R | undefined): Answer<R> {
   return response.error === undefined || response.error === '' ? { kind: 'ok', value: response } : UNKNOWN;
 }
 
-/** The write did certainly not happen. */
+/** Returns true if the error guarantees that the write was not applied. */
 function isRefusal(error: RegionError): boolean {
   return (
     error.notLeader !== undefined ||

@@ -1,4 +1,4 @@
-/** Deliberate breakages of what followers of changes are told, as in `mutants.ts`. */
+/** Deliberate bugs in change feeds. See `mutants.ts`. */
 import { LockTable, RegionFeed } from '@tessera/store/feed';
 import type { Mutant } from './mutant.ts';
 

@@ -1,4 +1,4 @@
-/** Seeds that nobody has seen, 50 and more in all test files together. */
+/** Runs previously untested seeds, at least 50 over all test files. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
@@ -6,12 +6,12 @@ import { replayLine, runOnce } from './run.ts';
 import { SCENARIOS, type ScenarioName } from './scenarios.ts';
 
 const SECONDS = 4;
-/** Where next to nothing can fail. */
+/** Scenarios without faults, which are unlikely to find anything. */
 const CALM: ReadonlySet<string> = new Set(['calm', 'cluster-calm']);
 const NAMES = (Object.keys(SCENARIOS) as ScenarioName[]).filter((name) => !CALM.has(name));
 const RUNS = Math.ceil(50 / NAMES.length);
 
-/** Of the scenarios of whole products, or of stores alone; `seed` chooses them. */
+/** Registers tests for the whole-product scenarios or for the store-only ones. `seed` selects the runs. */
 export function testFreshSeeds(product: boolean, seed: number): void {
   const prng = new Prng(seed);
   for (const scenario of NAMES.filter((name) => SCENARIOS[name].product === product)) {

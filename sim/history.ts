@@ -1,37 +1,38 @@
 /**
- * Judges what clients saw. Times are positions in the one order of all calls and answers.
+ * Checks the histories that clients observed. Times are positions in the total order of all calls and responses.
  *
- * Registers (each key by itself, values unique): linearizable, by search after Wing and Gong with the memory of Lowe. A call
- * that fits and changes nothing is placed at once; only changes branch, and few of them (`Search.#branch`). A change without an answer may have happened at any later
- * time, or never; one that was refused is not in the history at all, so a read that sees it is wrong. The search is bounded: a
- * history that needs more steps is 'unknown', and a run in which that is frequent fails.
+ * Registers (one per key, with unique values) must be linearizable. The check is the Wing and Gong search with Lowe's
+ * memoization. A call that fits and changes nothing is linearized immediately, so only some writes cause branching
+ * (`Search.#branch`). A write without a response may have taken effect at any later time, or never. A rejected write is
+ * not in the history, so a read that sees it is an error. The search is bounded: a history that needs more steps is
+ * 'unknown', and a run with many of those fails.
  *
- * Lists that only grow: a read of one snapshot has everything acknowledged before it, nothing begun after it or refused, and any
- * two reads contain one another, in real-time order.
+ * For append-only lists, a snapshot read must contain everything acknowledged before it, and nothing that started after
+ * it or was rejected. Of any two reads, one contains the other, consistent with real-time order.
  */
 
-/** `end` is infinite when the answer never came or said nothing. */
+/** `end` is infinite if the response never arrived or was undetermined. */
 export interface Call {
   readonly start: number;
   end: number;
   readonly client: number;
 }
 
-/** Undefined: nothing there. */
+/** Undefined means that the key does not exist. */
 type Value = string | undefined;
 
 export type RegisterCall = Call &
   (
     | { readonly kind: 'read'; readonly value: Value }
     | { readonly kind: 'write'; readonly value: Value }
-    /** `seen` is what the answer named; a swap happened exactly when that was `expected`. */
+    /** `seen` is the previous value in the response. The swap succeeded if and only if it equals `expected`. */
     | { readonly kind: 'swap'; readonly expected: Value; readonly value: Value; seen: Value }
   );
 
 export type Verdict = { readonly kind: 'good' | 'unknown' } | { readonly kind: 'bad'; readonly flaw: string };
 
 const GOOD: Verdict = { kind: 'good' };
-/** Steps of a search: a second or so. Histories of a run need some hundreds. */
+/** The search limit, which takes about a second. A typical history needs a few hundred steps. */
 const STEPS_MAX = 100_000;
 
 const isOpen = (call: Call): boolean => call.end === Number.POSITIVE_INFINITY;
@@ -43,7 +44,7 @@ export function checkRegister(calls: readonly RegisterCall[], initial?: Value, s
     if (call.kind === 'swap') seen.add(isOpen(call) ? call.expected : call.seen);
     else if (call.kind === 'read' && !isOpen(call)) seen.add(call.value);
   }
-  // A change that nobody saw and nobody was told of need not have happened.
+  // A write that was neither acknowledged nor observed can be assumed not to have happened.
   const relevant = calls.filter((call) => !isOpen(call) || (call.kind !== 'read' && seen.has(call.value)));
   const written = new Set<Value>([initial, undefined]);
   for (const call of relevant) if (call.kind !== 'read') written.add(call.value);
@@ -55,7 +56,7 @@ export function checkRegister(calls: readonly RegisterCall[], initial?: Value, s
   return new Search(relevant, stepsMax).run(initial);
 }
 
-/** What `call` makes of `value` when it comes next; false when it cannot. An open swap that fits nothing stays away. */
+/** Returns the value after `call`, or false if the call cannot come next. An open swap that never fits is omitted. */
 function effect(call: RegisterCall, value: Value): { readonly value: Value } | false {
   switch (call.kind) {
     case 'read':
@@ -70,7 +71,7 @@ function effect(call: RegisterCall, value: Value): { readonly value: Value } | f
   }
 }
 
-/** Calls before `first` are placed, and those in `done`. */
+/** A search state. The calls before `first` and those in `done` are linearized. */
 interface Frame {
   readonly first: number;
   readonly done: ReadonlySet<number>;
@@ -82,7 +83,7 @@ class Search {
   readonly #stepsMax: number;
   readonly #seen = new Set<string>();
   readonly #stack: Frame[] = [];
-  /** By value, the calls that can come only while the register holds it. */
+  /** Maps a value to the calls that require the register to hold it. */
   readonly #readers = new Map<Value, number[]>();
   /** By value, the calls that may write it. */
   readonly #writers = new Map<Value, number[]>();
@@ -112,7 +113,7 @@ class Search {
     return { kind: 'bad', flaw: `not linearizable around ${stuck.map(describeCall).join('; ')}` };
   }
 
-  /** True when everything with an answer is placed. */
+  /** Returns true once every call with a response is linearized. */
   #expand(frame: Frame): boolean {
     const done = new Set(frame.done);
     const first = this.#placeIdle(done, frame.value, frame.first);
@@ -126,25 +127,25 @@ class Search {
   }
 
   /**
-   * Tries each change that may come next. Dozens of writes wait at once for a full disk, so three rules leave out orders that cannot succeed where
-   * the others fail.
+   * Tries each write that may come next. Dozens of writes can be pending at once on a full disk, so three rules prune
+   * orders that cannot succeed if the remaining ones fail.
    */
   #branch({ first, done, value }: Frame): void {
     const isLeft = (at: number): boolean => at >= first && !done.has(at);
     const callAt = (at: number): RegisterCall => this.#calls[at] as RegisterCall;
     const candidates = this.#candidates(done, first);
-    // A write that nobody is left to see may as well lie right before any other write.
+    // A write that no remaining read observes can be placed directly before any other write.
     const unseen = candidates.filter(
       (at) => callAt(at).kind === 'write' && this.#readers.get(callAt(at).value)?.some(isLeft) !== true,
     );
-    // Of writes of one value, the one that ends first may as well come first.
+    // Among writes of the same value, the one that ends first can be placed first.
     const written = new Set<Value>();
     const frames: Frame[] = [];
     for (const at of candidates.sort((a, b) => Math.sign(callAt(a).end - callAt(b).end) || a - b)) {
       const call = callAt(at);
       const next = effect(call, value);
       if (next === false || (call.kind === 'write' && written.has(call.value))) continue;
-      // A value that somebody is left to see stays, unless it can be written again.
+      // A value that a remaining read observes must not be overwritten, unless it can be written again.
       const isAwaited = this.#readers
         .get(value)
         ?.some((other) => other !== at && isLeft(other) && !isOpen(callAt(other)));
@@ -162,7 +163,7 @@ class Search {
     return false;
   }
 
-  /** Calls that may come next: begun before the earliest answer among those not placed. */
+  /** Returns the calls that may come next: those that started before the earliest response of any remaining call. */
   #candidates(done: ReadonlySet<number>, first: number): number[] {
     const found: number[] = [];
     let minEnd = Number.POSITIVE_INFINITY;
@@ -176,7 +177,7 @@ class Search {
     return found.filter((i) => (this.#calls[i] as RegisterCall).start <= minEnd);
   }
 
-  /** Places what has an answer, fits and changes nothing; forgets the placed prefix and returns its length. */
+  /** Linearizes completed calls that fit and change nothing. Drops the linearized prefix and returns its length. */
   #placeIdle(done: Set<number>, value: Value, from: number): number {
     let first = from;
     for (;;) {
@@ -207,7 +208,7 @@ export interface ListRead extends Call {
   readonly values: ReadonlySet<string>;
 }
 
-/** What is wrong, or undefined. */
+/** Returns a description of the violation, or undefined. */
 export function checkList(appends: readonly AppendCall[], reads: readonly ListRead[]): string | undefined {
   const byValue = new Map(appends.map((append) => [append.value, append]));
   for (const read of reads) {

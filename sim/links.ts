@@ -1,22 +1,22 @@
-/** What lies between machines: how long a link takes now, and whether it is cut. Each direction by itself. */
+/** The network links between machines. Each direction has its own latency and partition state. */
 import type { Prng } from '@tessera/base';
 import type { Scheduler } from './scheduler.ts';
 
 interface Link {
   cutUntilMs: number;
   slowUntilMs: number;
-  /** Of a message while it is slow. */
+  /** The message latency while the link is slow. */
   slowMs: number;
 }
 
-/** Rarely a message takes so many times as long: the next ones overtake it. */
+/** A few messages take this many times longer, so that later ones overtake them. */
 const STRAGGLER = 20;
 
 export class Links {
   readonly #scheduler: Scheduler;
   readonly #prng: Prng;
   readonly #links = new Map<string, Link>();
-  /** Of a message on its way: uniform up to this. */
+  /** The usual message latency is uniformly distributed up to this value. */
   usualMs: number;
   stragglers: number;
 

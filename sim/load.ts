@@ -1,12 +1,12 @@
-/** What clients do in a run, and what they saw. */
+/** A workload: the calls that clients make in a run, and the results that they observed. */
 import type { Prng } from '@tessera/base';
 
 export interface Load {
   readonly counts: Readonly<Record<'calls' | 'ok' | 'refused' | 'unknown' | 'unjudged', number>>;
   /** One call of one client. */
   act(prng: Prng, client: number): void;
-  /** What must be served at the end, each until it says true. */
+  /** Returns the calls that must succeed at the end. Each is retried until it returns true. */
   lastCalls(prng: Prng): readonly (() => Promise<boolean>)[];
-  /** Throws what is wrong with what the clients saw. */
+  /** Throws if the observed results violate a guarantee. */
   judge(): void;
 }

@@ -1,6 +1,6 @@
 /**
- * `npm run sim`: runs seeds from one on, N of them or for some minutes of real time (`--help`). A failure prints its replay line and a
- * shrunk trace.
+ * `npm run sim` runs consecutive seeds, for a given count or duration (see `--help`). A failure prints its replay
+ * command and a shrunk trace.
  */
 // biome-ignore lint/style/noRestrictedImports: a program of its own, not a part of a store
 import { spawnSync } from 'node:child_process';
@@ -21,7 +21,7 @@ type RunCommand = Command & { kind: 'run' };
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
-/** The same run in a process of its own, where nothing is left of earlier ones. */
+/** Repeats the run in a fresh process, which has no state from earlier runs. */
 function runApart({ seed, scenario, seconds, keep }: RunOptions): Pick<RunResult, 'summary' | 'trace'> {
   const only = keep === undefined ? [] : ['--keep', formatIds([...keep].sort((a, b) => a - b))];
   const args = [String(seed), '--scenario', scenario, '--seconds', String(seconds), '--trace', '--no-shrink', ...only];

@@ -1,4 +1,7 @@
-/** Scenarios in which regions become one: stores alone that are ordered to, and the product, whose PD merges what is split. */
+/**
+ * Region merge scenarios: store-only runs with merge operators, and whole-product runs in which PD merges split
+ * regions.
+ */
 import { BASE, type Scenario, TXN } from './scenario.ts';
 
 const TXN_MERGING = {

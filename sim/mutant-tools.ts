@@ -1,11 +1,11 @@
-/** What mutants replace in stores (`mutants.ts`), where that takes more than a line. */
+/** The longer method replacements that `mutants.ts` uses. */
 import { utf8 } from '@tessera/base';
 import { BATCH_DELETE_RANGE, BATCH_PUT, BatchCursor, CF, type KvEngine, WriteBatch } from '@tessera/engine';
 import { RaftStore } from '@tessera/raftstore';
 
 type Peer = ReturnType<RaftStore['createPeer']>;
 
-/** Every peer that is made from now on. */
+/** Applies `change` to every peer that is created from now on. */
 export function onPeers(change: (peer: Peer, store: RaftStore) => void): () => void {
   const create = RaftStore.prototype.createPeer;
   RaftStore.prototype.createPeer = function (this: RaftStore, ...given) {
@@ -18,7 +18,7 @@ export function onPeers(change: (peer: Peer, store: RaftStore) => void): () => v
   };
 }
 
-/** A leader keeps this lease though its voters say that they wait for less. */
+/** Makes a leader use this lease even if its voters report a shorter election timeout. */
 export function leaseOf(leaseMs: number): (peer: Peer) => void {
   return (peer) => {
     const keepTime = peer.keepTime.bind(peer);
@@ -47,7 +47,7 @@ export function completeAnyhow(receiver: Receiver): Receiver {
   return receiver;
 }
 
-/** How long a write waits for other writers there: longer than leadership needs to go away and come back. */
+/** How long the mutant delays a batched write. It is long enough for leadership to move away and back. */
 const HELD_MS = 200;
 
 export function holdGathered(peer: Peer, store: RaftStore): void {
@@ -64,7 +64,7 @@ export function holdGathered(peer: Peer, store: RaftStore): void {
   peer.flush = () => {};
 }
 
-/** Lets the peer believe that its term is still the one in which its writes were judged, until it proposes them. */
+/** Makes the peer propose its writes as if it were still in the term in which they were checked. */
 function flushInAnyTerm(peer: Peer, flush: Peer['flush'], judgedIn: number): void {
   const { raft } = peer;
   if (peer.destroyed) return;
@@ -80,7 +80,7 @@ function flushInAnyTerm(peer: Peer, flush: Peer['flush'], judgedIn: number): voi
   Reflect.deleteProperty(raft, 'propose');
 }
 
-/** Every hundredth batch with data gets a row that the others do not have, outside of what clients read. */
+/** Adds a row that other replicas lack to every hundredth data batch, outside the keys that clients read. */
 export function alterSome(engine: KvEngine): KvEngine {
   const write = engine.write.bind(engine);
   let batches = 0;
@@ -94,7 +94,7 @@ export function alterSome(engine: KvEngine): KvEngine {
   return engine;
 }
 
-/** The applied index first, then the data: in memory at once, but a memtable may end between the two. */
+/** Writes the applied index and then the data as two batches, so that a memtable switch can separate them. */
 export function writeApart(engine: KvEngine): KvEngine {
   const write = engine.write.bind(engine);
   engine.write = (batch) => {

@@ -1,4 +1,4 @@
-/** A deliberate breakage, which the checks of the simulator must notice. */
+/** A deliberate bug that the simulator's checks must detect. */
 import type { KvEngine } from '@tessera/engine';
 import type { RaftstoreConfig } from '@tessera/raftstore';
 import type { ScenarioName } from './scenarios.ts';
@@ -6,13 +6,13 @@ import type { SimDiskFaults } from './sim-disk.ts';
 
 export interface Mutant {
   readonly name: string;
-  /** What it breaks. */
+  /** A description of the bug. */
   readonly what: string;
-  /** Where it is looked for. */
+  /** The scenario that should detect it. */
   readonly scenario: ScenarioName;
   readonly config?: Partial<RaftstoreConfig>;
   readonly diskLies?: Pick<SimDiskFaults, 'syncLies' | 'namesLie'>;
   readonly wrapEngine?: (engine: KvEngine) => KvEngine;
-  /** Replaces methods; returns what puts them back. */
+  /** Replaces methods, and returns a function that restores them. */
   apply?(): () => void;
 }

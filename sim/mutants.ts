@@ -1,6 +1,7 @@
 /**
- * Deliberate breakages, to prove that the simulator would notice: each must be caught within some seeds (`npm run sim -- --mutants`). They break
- * stores from outside (configuration, lying disks, replaced methods), so that the code under test has no hooks for them.
+ * Deliberate bugs that test the simulator itself. Each must be detected within a few seeds (`npm run sim --
+ * --mutants`). They are injected from outside, through configuration, faulty disks and replaced methods, so the product
+ * needs no hooks for them.
  */
 import { must } from '@tessera/base';
 import { RegionKv } from '@tessera/raftstore';
@@ -155,7 +156,7 @@ export const MUTANTS: readonly Mutant[] = [
         const { engine } = store;
         const flush = engine.flush.bind(engine);
         store.flushEngine = (done) => store.env.tasks.defer(done);
-        // Those that wait for room would wait for ever.
+        // Writers that wait for memtable space would otherwise wait forever.
         engine.flush = async () => {
           if (engine.signals().immutableMemtables > 0) await flush();
         };

@@ -1,10 +1,10 @@
-/** Proves the simulator: every mutant must be caught within some seeds. */
+/** Mutation testing of the simulator. Every mutant must be detected within a few seeds. */
 import { describeError } from '@tessera/base';
 import type { Mutant } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
 import { failureKind, runOnce } from './run.ts';
 
-/** How many seeds it took; undefined: not caught. */
+/** Returns the number of seeds until the mutant was detected, or undefined if it survived. */
 export async function seedsUntilCaught(
   mutant: Mutant,
   seedsMax: number,
@@ -17,7 +17,7 @@ export async function seedsUntilCaught(
   return undefined;
 }
 
-/** False when some mutant lives. */
+/** Returns false if any mutant survives. */
 export async function runMutants(
   name: string | undefined,
   seedsMax: number,

@@ -1,6 +1,6 @@
 /**
- * Does what the plan says goes wrong. Everything it breaks for a while mends itself after a time drawn with it, so that items of a plan
- * do not need one another.
+ * Injects the faults of the plan. Each temporary fault heals automatically after a random time, so plan items are
+ * independent of each other.
  */
 import type { Prng } from '@tessera/base';
 import type { Links } from './links.ts';
@@ -8,26 +8,26 @@ import type { Fault } from './plan.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimMachine } from './sim-machine.ts';
 
-/** What it may do to the cluster. */
+/** The parts of the cluster that the nemesis can act on. */
 export interface Victims {
   readonly scheduler: Scheduler;
   readonly stores: ReadonlyMap<number, SimMachine>;
   readonly links: Links;
-  /** Machines on the network besides the stores'. */
+  /** Machines on the network other than the stores. */
   readonly others: readonly number[];
   /** Members of the placement driver. */
   readonly pds: readonly SimMachine[];
-  /** Stores that lead something, or think so. */
+  /** Returns the stores that lead a region or believe that they do. */
   leaders(): readonly SimMachine[];
-  /** Ends the process of a machine, with its machine's power or without, to be started again. */
+  /** Stops a machine's process by a power loss (`crash`) or a kill, and restarts it after `restartMs`. */
   stop(store: SimMachine, how: 'crash' | 'kill', restartMs: number): void;
-  /** A store and its disk are gone for good. False: the cluster could not bear it. */
+  /** Permanently removes a store and its disk. Returns false if the cluster could not tolerate the loss. */
   lose(store: SimMachine): boolean;
 }
 
-/** Clocks of two machines drift apart by at most twice this: the lease leaves room for it. */
+/** The clocks of two machines drift apart by at most twice this rate. The leader lease has a margin for it. */
 const DRIFT_MAX = 0.02;
-/** A clock that stands still eats from the same room: never twice within the time of a lease. */
+/** A clock stall uses up the same margin, so two stalls never fall within one lease. */
 const STALL_MS_MAX = 30;
 const STALL_GAP_MS = 3000;
 
@@ -35,14 +35,14 @@ export class Nemesis {
   readonly #victims: Victims;
   readonly #stalledMs = new Map<number, number>();
   readonly #slowed = new Set<number>();
-  /** Power cuts that wait for a region to begin somewhere. */
+  /** Pending power losses, which are triggered when a store creates a region. */
   readonly #cuts: { readonly afterMs: number; readonly restartMs: number }[] = [];
 
   constructor(victims: Victims) {
     this.#victims = victims;
   }
 
-  /** What was done, for the trace; undefined when nothing could be. */
+  /** Injects a fault. Returns a description for the trace, or undefined if the fault was not applicable. */
   act(fault: Fault, prng: Prng): string | undefined {
     const stores = [...this.#victims.stores.values()];
     const leading = this.#victims.leaders();
@@ -83,14 +83,14 @@ export class Nemesis {
     }
   }
 
-  /** A region begins on a store, by a snapshot or by a split. */
+  /** Called when a store creates a region from a snapshot or a split. */
   began(store: SimMachine): void {
     const cut = this.#cuts.shift();
     if (cut === undefined) return;
     this.#victims.scheduler.after(cut.afterMs, () => this.#victims.stop(store, 'crash', cut.restartMs));
   }
 
-  /** Nothing goes wrong any more. */
+  /** Stops injecting faults. */
   rest(): void {
     this.#cuts.length = 0;
   }
@@ -134,7 +134,7 @@ export class Nemesis {
     return `${how} ${all ? 'every PD' : pd.label}, again after ${restartMs} ms`;
   }
 
-  /** As SIGSTOP and SIGCONT do: short, around a lease, around an election, long. */
+  /** Simulates SIGSTOP and SIGCONT. The pause is short, about one lease, about one election timeout, or long. */
   #pause(store: SimMachine, prng: Prng): string {
     const [low, high] = prng.pick([
       [20, 300],
@@ -149,7 +149,7 @@ export class Nemesis {
     return `stop ${store.label} for ${forMs} ms`;
   }
 
-  /** Others use up the processors: of one machine, or of all. */
+  /** Simulates CPU contention on one machine or on all of them. */
   #keepBack(fault: 'stall' | 'starve', store: SimMachine, prng: Prng): string {
     const { scheduler, stores } = this.#victims;
     const machines = prng.chance(0.5) ? [...stores.values()] : [store];
@@ -229,7 +229,7 @@ export class Nemesis {
     }
   }
 
-  /** What is left is used up soon, or not at all. Disks of a cluster often fill up together; PD has one of its own. */
+  /** Leaves a disk little or no free space. The disks of the stores often fill up together. PD has a separate disk. */
   #fill(store: SimMachine, prng: Prng): string {
     const { pds, scheduler, stores } = this.#victims;
     const [pd] = pds;
@@ -241,7 +241,7 @@ export class Nemesis {
       const limitBytes = machine.disk.usedBytes + leftBytes;
       machine.disk.faults.limitBytes = limitBytes;
       scheduler.after(forMs, () => {
-        // Not what was filled again meanwhile.
+        // Keep the limit if the disk was filled again in the meantime.
         if (machine.disk.faults.limitBytes === limitBytes) delete machine.disk.faults.limitBytes;
       });
     }
@@ -283,8 +283,9 @@ export class Nemesis {
 }
 
 /**
- * In the engine's files but its manifest, and in the raft log not where the last batch may be: the last record of a log cannot be told from a
- * torn write, no log with one copy of each entry can. (The engine's own tests flip bits of manifests.)
+ * Flips a bit in an engine file or in the Raft log. It spares the manifest, which the engine's own tests cover. It also
+ * spares the last Raft log batch, because no log with one copy of each entry can distinguish a corrupt last record from
+ * a torn write.
  */
 function rot({ disk, id }: SimMachine, prng: Prng): string | undefined {
   const logs = disk.paths().filter((path) => path.endsWith('.raftlog'));

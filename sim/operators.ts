@@ -1,6 +1,7 @@
 /**
- * What a placement driver would order, drawn at random: splits, merges of neighbours that were brought onto the same stores, members coming and going (learner, promotion, joint swap,
- * demotion before removal), transfers of leadership, stores that are drained. Orders go to a leader, which may refuse them.
+ * Random operators like those of PD: splits, merges of colocated neighbours, membership changes (adding a learner,
+ * promotion, joint consensus, demotion before removal), leader transfers and draining of stores. Each operator goes to
+ * a leader, which may reject it.
  */
 import { concatBytes, fromUtf8, type Prng, utf8 } from '@tessera/base';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
@@ -32,7 +33,7 @@ export interface Led {
 export class Operators {
   readonly #stores: ReadonlyMap<number, SimStore>;
   readonly #splitKeys: readonly Uint8Array[];
-  /** Stores that shall be left: drained or lost. */
+  /** Stores that are drained or lost, from which all peers must be removed. */
   readonly leaving = new Set<number>();
   #nextId = 1000;
   readonly counts = { orders: 0, done: 0 };
@@ -42,7 +43,7 @@ export class Operators {
     this.#splitKeys = splitKeys.map((key) => utf8(key));
   }
 
-  /** Peers that lead, or think so. */
+  /** Returns the peers that are leaders or believe that they are. */
   leaders(): Led[] {
     const found: Led[] = [];
     for (const node of this.#stores.values()) {
@@ -54,7 +55,7 @@ export class Operators {
     return found;
   }
 
-  /** One random order; what was done, for the trace. */
+  /** Issues one random operator and returns a description for the trace. */
   act(order: Exclude<Order, 'drain' | 'join' | 'scatter' | 'swing' | 'resign'>, prng: Prng): string | undefined {
     const leaders = this.leaders();
     if (leaders.length === 0) return undefined;
@@ -72,8 +73,8 @@ export class Operators {
   }
 
   /**
-   * A leader whose reads take long hands over and leads again before they end: what it read in its first term must not be written in its
-   * second. `later`: calls back after so many milliseconds.
+   * Makes a leader with slow reads transfer leadership and regain it before the reads finish. A value read in the first
+   * term must not be written in the second. `later` schedules a callback after the given milliseconds.
    */
   swing(prng: Prng, later: (ms: number, then: () => void) => void): string | undefined {
     const leaders = this.leaders();
@@ -92,7 +93,7 @@ export class Operators {
     return `${text} for ${awayMs} ms, with slow reads`;
   }
 
-  /** Ends what must not last: joint states, peers on stores that are left. */
+  /** Cleans up transient states: joint configurations, and peers on stores that are leaving. */
   tidy(prng: Prng): void {
     for (const led of this.leaders()) {
       const unwanted = led.region.peers.some(({ storeId }) => this.leaving.has(storeId));
@@ -127,7 +128,9 @@ export class Operators {
     return this.#order(led, request, `split at ${keys.map((key) => fromUtf8(key)).join(' ')}`);
   }
 
-  /** Into a neighbour whose members are all there, when both are on the same stores; else a step towards that. */
+  /**
+   * Merges the region into a healthy neighbour on the same stores, or otherwise takes a step toward colocating them.
+   */
   #merge(led: Led, leaders: readonly Led[], prng: Prng): string | undefined {
     const { region } = led;
     const neighbours = leaders.filter(({ region: other }) => meet(region, other) || meet(other, region));
@@ -145,7 +148,7 @@ export class Operators {
     return this.#order(led, request, `merge into region ${target.region.id}`);
   }
 
-  /** Undefined: nothing is left to do; empty: nothing can be done now. */
+  /** Returns undefined if the regions are colocated, and an empty string if no step is possible now. */
   #align(led: Led, target: Region, prng: Prng): string | undefined {
     const { region, self } = led;
     if (isJoint(region)) return this.#changeMembers(led, prng) ?? '';
@@ -214,7 +217,7 @@ export class Operators {
     return this.#change(led, [[ConfChangeType.AddLearnerNode, unwanted ?? prng.pick(voters)]]);
   }
 
-  /** A learner becomes a voter, alone or for another, or goes. */
+  /** Promotes a learner, alone or in exchange for a voter, or removes it. */
   #endLearner(
     led: Led,
     learner: MetaPeer,
@@ -225,7 +228,7 @@ export class Operators {
     const action = prng.float();
     if (this.leaving.has(learner.storeId)) return this.#change(led, [[ConfChangeType.RemoveNode, learner]]);
     if (voters.length > 1 && (unwanted !== undefined || action < 0.4)) {
-      // A leader may be among those that go: it hands over within the joint state.
+      // The demoted peer may be the leader, which then transfers leadership during the joint state.
       const demoted = unwanted ?? (action < 0.1 ? led.self : prng.pick(voters));
       return this.#change(led, [
         [ConfChangeType.AddNode, learner],

@@ -1,4 +1,4 @@
-/** What `npm run sim` is told: its options, and a line that says what is wrong with them. */
+/** Parses and validates the options of `npm run sim`. */
 import { parseArgs } from 'node:util';
 import { LOAD_NAMES, type LoadName } from './balance/loads.ts';
 import { MUTANTS } from './mutants.ts';
@@ -40,7 +40,7 @@ export type Command =
       readonly shrink: boolean;
     };
 
-/** The arguments make no sense; the message says which and why. */
+/** The arguments are invalid. The message names the argument and the problem. */
 export class UsageError extends Error {
   override name = 'UsageError';
 }
@@ -106,7 +106,7 @@ function parse(args: readonly string[]) {
       },
     });
   } catch (error) {
-    // Node's text goes on with advice that does not fit here.
+    // Keep only the first sentence. The rest of Node's message is advice that does not apply here.
     const [text = ''] = (error as Error).message.split(/[.\n]/);
     throw new UsageError(text);
   }

@@ -1,19 +1,19 @@
 /**
- * What is going to happen in a run, drawn before it begins: faults, orders and calls of clients, each with the seed of its own
- * details. Items can be left out without changing what the others mean, so a failing plan can be shrunk.
+ * The plan of a run, which is generated in advance. It consists of faults, operators and client calls, each with its
+ * own seed. Removing an item does not change the others, so a failing plan can be shrunk.
  */
 import type { Prng } from '@tessera/base';
 
-/** What goes wrong. */
+/** The kinds of faults. */
 export type Fault =
   | 'crash'
   | 'crash-at'
   | 'kill'
   | 'storm'
   | 'pause'
-  /** Event loops stand still for 0.1 to 10 seconds, of one store or of all at once. */
+  /** The event loop of one store, or of all stores, stalls for 0.1 to 10 seconds. */
   | 'stall'
-  /** Stores get so little of a processor that each event takes milliseconds. */
+  /** Stores get so little CPU time that each event takes milliseconds. */
   | 'starve'
   | 'isolate'
   | 'one-way'
@@ -24,21 +24,21 @@ export type Fault =
   | 'wall-jump'
   | 'slow-disk'
   | 'disk-full'
-  /** Another program leaves a disk little room, for a while. */
+  /** Another process temporarily uses most of a disk's free space. */
   | 'disk-fills'
   | 'sync-error'
   | 'bit-rot'
   | 'lose'
   | 'pd-down'
   | 'pd-stall'
-  /** A member of PD is cut off: from all, one way, from some; or its links are slow. */
+  /** A PD member is partitioned fully, partly or in one direction, or its links are slow. */
   | 'pd-cut'
-  /** The clock of a member of PD runs at another rate, stands still, or its wall side jumps. */
+  /** A PD member's clock drifts or stalls, or its wall clock jumps. */
   | 'pd-clock'
-  /** The power of a store goes soon after a region has begun on it, by a snapshot or a split. */
+  /** A store loses power soon after it has created a region from a snapshot or a split. */
   | 'cut-begin';
 
-/** What somebody wants of the cluster. */
+/** The kinds of administrative operations. */
 export type Order = 'split' | 'merge' | 'transfer' | 'members' | 'drain' | 'join' | 'scatter' | 'swing' | 'resign';
 
 export type Act = Fault | Order | 'call';
@@ -46,7 +46,7 @@ export type Act = Fault | Order | 'call';
 export type Weights<T extends string> = Readonly<Partial<Record<T, number>>>;
 
 export interface PlanItem {
-  /** Position in the whole plan, from 1: names it in `--keep`. */
+  /** The 1-based position in the full plan, which identifies the item in `--keep`. */
   readonly id: number;
   readonly atMs: number;
   readonly act: Act;
@@ -61,7 +61,7 @@ export interface Rates {
   readonly callEveryMs: number;
 }
 
-/** The first second belongs to the first elections. */
+/** The first second is reserved for the initial elections. */
 const QUIET_MS = 1000;
 
 export function drawPlan(rates: Rates, prng: Prng, seconds: number): PlanItem[] {
@@ -83,7 +83,7 @@ function poolOf<T extends Act>(weights: Weights<T>): Act[] {
   return (Object.keys(weights) as T[]).flatMap((act) => Array<T>(weights[act] ?? 0).fill(act));
 }
 
-/** `1-3,7` */
+/** Formats ids as ranges, such as `1-3,7`. */
 export function formatIds(ids: readonly number[]): string {
   const ranges: string[] = [];
   for (let at = 0; at < ids.length; ) {
@@ -95,7 +95,7 @@ export function formatIds(ids: readonly number[]): string {
   return ranges.join(',');
 }
 
-/** Undefined: not such a list. */
+/** Parses the format of {@link formatIds}. Returns undefined for invalid input. */
 export function parseIds(text: string): ReadonlySet<number> | undefined {
   const ids = new Set<number>();
   for (const range of text.split(',').filter((part) => part !== '')) {

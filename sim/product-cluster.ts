@@ -1,6 +1,6 @@
 /**
- * The whole product: a placement driver, stores and our client, as programs build them, over gRPC on the simulated network. The placement
- * driver makes replicas, moves leaders and splits; the plan only wishes.
+ * A whole-product run: the real PD, stores and client, over gRPC on the simulated network. PD decides on replicas,
+ * leader transfers and splits. The plan only requests them.
  */
 import { concatBytes, must, Prng, silentLogger, utf8 } from '@tessera/base';
 import type { ClientEnv } from '@tessera/client';
@@ -49,9 +49,9 @@ import { SPLIT_KEYS, Workload } from './workload.ts';
 const CLIENT_ID = 200;
 const WITHOUT_TXNS: ReadonlySet<LoadName> = new Set(['raw', 'pd', 'caches']);
 const REPLICAS = 3;
-/** Time for locks that dead clients left, and for garbage, to go. */
+/** The time allowed for resolving the locks of crashed clients and for garbage collection. */
 const SETTLE_SECONDS = 90;
-/** A client gives up a call soon enough to do others in a run. */
+/** A short call timeout lets a client make further calls within a run. */
 const CALL_MS = 3000;
 
 export class ProductCluster extends Simulation<ProductStore> {
@@ -76,7 +76,7 @@ export class ProductCluster extends Simulation<ProductStore> {
     super(options, othersOf(options));
     const { setup, scenario, scheduler } = this;
     this.#storeChanges = WITHOUT_TXNS.has(scenario.load) ? {} : drawTxnConfig(setup);
-    // Compactions that collect garbage do so in each store by itself.
+    // Each store runs its compaction filter independently.
     this.#place = scenario.load === 'logs' ? new SharedPlace() : undefined;
     const collects = scenario.load === 'collector' && this.#storeChanges['gc.enable-compaction-filter'] === true;
     if (collects) this.checkers.families = [CF.lock];
@@ -123,7 +123,7 @@ export class ProductCluster extends Simulation<ProductStore> {
       ...this.#storeChanges,
     };
     const { mutant } = this.options;
-    // The collector writes up to 32 KiB at once, far below any limit of an entry that a config allows.
+    // Garbage collection writes up to 32 KiB at once, far below any entry size limit that a real config allows.
     const entries = this.scenario.load === 'collector' ? { entryBytesMax: 64 * 1024 } : {};
     const sizes = { ...this.#settings, raftstore: { ...this.#settings.raftstore, ...entries, ...mutant?.config } };
     const options = { ...this.#nodeOptions(id), pds: pdEndpoints(this.scenario.pds), place: this.#place };
@@ -179,7 +179,7 @@ export class ProductCluster extends Simulation<ProductStore> {
     return this.#txns;
   }
 
-  /** Until nothing is left of transactions but their versions. */
+  /** Waits until only the committed versions of transactions remain. */
   protected override async inspect(): Promise<void> {
     const load = this.#txns;
     if (load === undefined) return;
@@ -234,7 +234,10 @@ export class ProductCluster extends Simulation<ProductStore> {
     }
   }
 
-  /** As `RegionKv.admin` does it: not while members or the range change; the leader writes down first what only its memory knows. */
+  /**
+   * Transfers the leader as `RegionKv.admin` does: not during a membership or range change, and only after the leader
+   * has persisted its in-memory state.
+   */
   #transfer(regionId: number, to: number): void {
     for (const { store, process } of this.stores.values()) {
       const leader = store?.peers.get(regionId);
@@ -250,7 +253,7 @@ export class ProductCluster extends Simulation<ProductStore> {
     }
   }
 
-  /** The form in which regions know a key of the workload. */
+  /** Converts a workload key to the encoding of region boundaries. */
   #regionKey(key: Uint8Array): Uint8Array {
     const isRaw = this.#txns === undefined;
     if (this.scenario.apiVersion === 2) {
@@ -284,7 +287,7 @@ export class ProductCluster extends Simulation<ProductStore> {
 
   protected override mend(): void {}
 
-  /** Every region has its three replicas, and PD knows that. */
+  /** Requires that every region has three replicas and that PD knows it. */
   protected override moreUnrest(): string | undefined {
     const down = this.pds.find((pd) => !pd.up);
     if (down !== undefined) return `${down.label} is down`;
@@ -322,7 +325,7 @@ function replicasOf({ stores }: Scenario): number {
   return Math.min(REPLICAS, stores[0]);
 }
 
-/** Machines besides the stores' that can be cut off. */
+/** Returns the machines other than stores that can be partitioned. */
 function othersOf({ scenario }: RunOptions): readonly number[] {
   const { load, pds }: Scenario = SCENARIOS[scenario];
   const clients = WITHOUT_TXNS.has(load) ? [] : Array.from({ length: CLIENTS }, (_, at) => machineOfClient(at));

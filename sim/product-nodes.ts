@@ -1,4 +1,4 @@
-/** Whole products on simulated machines: a placement driver and stores, as `createPd` and `createStore` build them. */
+/** PD and stores on simulated machines, built with `createPd` and `createStore`. */
 import { LsmEngine } from '@tessera/engine';
 import type { Clock, Tasks } from '@tessera/env';
 import { createPd, defaultPdConfig, type Pd, type PdConfig, type PdObserver } from '@tessera/pd';
@@ -17,17 +17,17 @@ export const PD_PORT = 2379;
 const PEER_PORT = 2380;
 const STORE_PORT = 20160;
 
-/** The machines of so many members of PD, from {@link PD_ID} on. */
+/** Returns the machine ids of `count` PD members, starting at {@link PD_ID}. */
 export function pdMachines(count = 1): readonly number[] {
   return Array.from({ length: count }, (_, at) => PD_ID + at);
 }
 
-/** Where clients and stores find them. */
+/** Returns the PD endpoints for clients and stores. */
 export function pdEndpoints(count = 1): readonly string[] {
   return pdMachines(count).map((id) => `${hostOf(id)}:${PD_PORT}`);
 }
 
-/** What several members need to find each other. */
+/** Returns the configuration with which several members find each other. */
 export function memberConfig(id: number, count = 1): Partial<PdConfig> {
   if (count === 1) return {};
   const url = (member: number): string => `http://${hostOf(member)}:${PEER_PORT}`;
@@ -37,7 +37,7 @@ export function memberConfig(id: number, count = 1): Partial<PdConfig> {
 
 export interface NodeOptions extends MachineOptions {
   readonly internet: SimInternet;
-  /** It stopped by itself. */
+  /** Called when the node stops because of an error. */
   readonly failed: (node: ProductNode, error: unknown) => void;
 }
 
@@ -49,7 +49,7 @@ abstract class ProductNode extends SimMachine {
     this.options = options;
   }
 
-  /** What is left behind by a process that was closed in good order. */
+  /** Describes any resource that a process leaked after a clean shutdown. */
   protected async leftovers(process: SimProcess): Promise<string | undefined> {
     await process.sleep(2000, 'net');
     const { openFiles } = this.disk;
@@ -121,7 +121,7 @@ export class ProductPd extends ProductNode {
   }
 }
 
-/** Beyond what the config lets a user choose. */
+/** Sizes below the minimums that the configuration allows. */
 export interface SmallSizes {
   readonly memtableBytes: number;
   readonly segmentBytes: number;
@@ -135,7 +135,7 @@ export class ProductStore extends ProductNode {
   readonly #pds: readonly string[];
   readonly #place: SharedPlace | undefined;
   #product: Store | undefined;
-  /** What is inside of it, for the checkers. */
+  /** The node's raftstore, for the checkers. */
   store: RaftStore | undefined;
 
   constructor(
@@ -195,7 +195,7 @@ export class ProductStore extends ProductNode {
   }
 }
 
-/** Which store a port belongs to: how what `createStore` opens inside is found, and made small. */
+/** Maps ports to their stores, in order to find and shrink the components that `createStore` opens internally. */
 export class Worlds {
   readonly #stores = new Map<Clock | Tasks, ProductStore>();
 
@@ -204,7 +204,7 @@ export class Worlds {
     this.#stores.set(tasks, store);
   }
 
-  /** Watches over what is opened from now on; returns what ends that. */
+  /** Intercepts components that are opened from now on. Returns a function that stops the interception. */
   watch(): () => void {
     const openLsm = LsmEngine.open;
     const openLog = RaftLog.open;
@@ -242,7 +242,10 @@ export class Worlds {
   }
 }
 
-/** Two listeners as one: the product hears, and is asked, everything, the checkers what concerns them. None may be forgotten. */
+/**
+ * Combines two observers. The product's gets every callback, and the checkers' gets those that concern it. The return
+ * type ensures that none is omitted.
+ */
 function both(product: Observer, checks: Observer): Required<Observer> {
   return {
     proposalApplied: (proposal) => product.proposalApplied?.(proposal),

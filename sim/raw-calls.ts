@@ -1,12 +1,12 @@
-/** Raw commands as they cross a wire: encoded there and back, so that a client and a store share nothing. */
+/** Raw commands with encoded requests and responses, so that a client and a store share no objects. */
 import { copyBytes } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { RawStorage, Reply } from '@tessera/storage';
 
-/** One answer per call: an encoded response. */
+/** Receives the encoded response, once per call. */
 export type WireAnswer = (response: Uint8Array) => void;
 
-/** What a store needs to serve it. */
+/** The store's side of a call. */
 export interface ServedCall {
   serve(storage: RawStorage, request: Uint8Array, receivedMs: number, answer: WireAnswer): void;
 }

@@ -1,4 +1,4 @@
-/** Runs that failed once, each with what it found; they are run for good. */
+/** Runs that once failed, each with the bug that it found. They remain in the test suite permanently. */
 import type { ScenarioName } from './scenarios.ts';
 
 export interface Regression {

@@ -1,9 +1,12 @@
-/** What a cluster at rest looks like: all stores up, every region led, all its members there and equal, nobody else. */
+/**
+ * Defines a converged cluster: all stores are up, every region has a leader, its replicas are present and equal, and no
+ * stale peers remain.
+ */
 import type { Region } from '@tessera/proto/metapb';
 import { coverFlaw, type StoreView } from './checkers.ts';
 import { isJoint } from './operators.ts';
 
-/** What still differs from that; undefined when nothing does. */
+/** Describes why the cluster has not converged, or returns undefined if it has. */
 export function findUnrest(stores: ReadonlyMap<number, StoreView>, lost: ReadonlySet<number>): string | undefined {
   for (const { id, up } of stores.values()) if (!up && !lost.has(id)) return `store ${id} is down`;
   const regions = new Map<number, Region>();
@@ -20,7 +23,7 @@ export function findUnrest(stores: ReadonlyMap<number, StoreView>, lost: Readonl
   }
   const flaw = coverFlaw([...regions.values()]);
   if (flaw !== undefined) return flaw;
-  // PD gives ids to stores as it likes.
+  // Store ids come from PD and may differ from machine ids.
   const byId = new Map([...stores.values()].map(({ id, store }) => [store?.storeId ?? id, store]));
   for (const region of regions.values()) {
     for (const { id, storeId } of region.peers) {

@@ -1,4 +1,4 @@
-/** One run and what came of it; a stray rejection inside of a store counts as a failure of the run. */
+/** Executes one run and returns its result. An unhandled rejection in a store fails the run. */
 // biome-ignore lint/style/noRestrictedImports: promises that nobody waits for are told of here only
 import process from 'node:process';
 import { forgetTimeouts } from '@tessera/grpc';
@@ -13,7 +13,7 @@ export type { RunOptions } from './simulation.ts';
 
 export interface RunResult {
   readonly failure: unknown;
-  /** Two runs of one seed agree on it. */
+  /** Two runs of the same seed have the same summary. */
   readonly summary: string;
   readonly trace: readonly string[];
   readonly plan: readonly PlanItem[];
@@ -40,7 +40,7 @@ export async function runOnce(options: RunOptions): Promise<RunResult> {
   return { failure, summary, trace: trace.lines, plan, virtualMs: scheduler.nowMs };
 }
 
-/** What two failures must share to count as one: the promise that was broken, or the text without its numbers. */
+/** Identifies a failure by its violated guarantee, or by its message without numbers. */
 export function failureKind(failure: unknown): string {
   if (failure instanceof CheckFailure) return failure.kind;
   return failure instanceof Error

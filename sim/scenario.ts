@@ -1,4 +1,4 @@
-/** What a scenario is, and what most of them share. */
+/** The scenario type and the settings that most scenarios share. */
 import type { RaftstoreConfig } from '@tessera/raftstore';
 import type { Rates } from './plan.ts';
 import { type Mix, USUAL_MIX } from './workload.ts';
@@ -16,42 +16,47 @@ export type LoadName =
   | 'feeds'
   | 'logs'
   | 'tables'
-  /** Copies of raw pairs that watches keep fresh: no transactions. */
+  /** Caches of raw keys that watches keep up to date, without transactions. */
   | 'caches'
-  /** What the members of PD answer, each asked by itself: no transactions. */
+  /** Direct requests to each PD member, without transactions. */
   | 'pd';
 
 export interface Scenario extends Rates {
   readonly about: string;
-  /** PD, stores and client as programs build them, over gRPC; else stores alone. */
+  /** True runs the real PD, stores and client over gRPC. False runs stores alone. */
   readonly product: boolean;
-  /** What clients do; all but `raw` are transactions, of the product only. */
+  /** The workload. All except `raw` need a whole-product run. */
   readonly load: LoadName;
-  /** Of stores and client; of the product only. */
+  /** The API version of stores and client. Whole-product runs only. */
   readonly apiVersion: 1 | 2;
-  /** PD merges regions that are a second old; of the product only. */
+  /** Lets PD merge regions that are a second old. Whole-product runs only. */
   readonly merges: boolean;
-  /** Members of PD; of the product only. Default one. */
+  /** The number of PD members, by default one. Whole-product runs only. */
   readonly pds?: number;
-  /** How many stores, from and up to. */
+  /** The minimum and maximum number of stores. */
   readonly stores: readonly [number, number];
   readonly mix: Mix;
-  /** Keys that are swapped. */
+  /** The number of keys that compare-and-swap uses. */
   readonly chains: number;
   readonly memtableKib: readonly number[];
-  /** Of a message. */
+  /** The possible probabilities of losing a message. */
   readonly loss: readonly number[];
   readonly duplication: readonly number[];
   readonly delayMs: readonly number[];
-  /** Settings in which the stores of one cluster differ: taken in turn. */
+  /** Settings that differ between the stores of one cluster. They are assigned round-robin. */
   readonly paces?: readonly Partial<RaftstoreConfig>[];
-  /** How many there are at the beginning, from and up to; all but the first stay empty. Of stores alone. Default one. */
+  /**
+   * The minimum and maximum initial number of regions, by default one. All but the first stay empty. Store-only runs.
+   */
   readonly regions?: readonly [number, number];
-  /** Once the faults end, the cluster has a leader everywhere so soon, and after no more than so many elections a region, and two. */
+  /**
+   * After the faults end, every region must have a leader within `withinMs`, after at most `elections` elections per
+   * region plus two.
+   */
   readonly settles?: { readonly withinMs: number; readonly elections: number };
-  /** Every third store passes for one of TiKV; of stores alone. Default false. */
+  /** Makes every third store pose as a TiKV store. Store-only runs. Default false. */
   readonly guests?: boolean;
-  /** Chance that the stream of a snapshot breaks during its last checks; of stores alone. Default 0. */
+  /** The probability that a snapshot stream breaks during its last checks. Store-only runs. Default 0. */
   readonly lateBreaks?: number;
 }
 
@@ -73,7 +78,7 @@ export const BASE: Omit<Scenario, 'about' | 'faults'> = {
   delayMs: [2, 10, 40],
 };
 
-/** Stores that are kept from running, and nothing else. */
+/** CPU stalls and starvation as the only faults. */
 export const STALLS = {
   ...BASE,
   stores: [3, 3],
@@ -89,7 +94,7 @@ export const STALLS = {
   settles: { withinMs: 15_000, elections: 1 },
 } as const satisfies Partial<Scenario>;
 
-/** Swaps on one chain, which read from the disk while leadership moves. */
+/** Swaps on one key, which read from disk while leadership moves. */
 export const SWAPPING = {
   ...BASE,
   callEveryMs: 5,
@@ -99,7 +104,7 @@ export const SWAPPING = {
   memtableKib: [1, 2],
 } as const satisfies Partial<Scenario>;
 
-/** Members that lag and come by snapshot. */
+/** Replicas that lag and catch up by snapshot. */
 export const LAGGING = {
   ...BASE,
   stores: [4, 6],
@@ -109,7 +114,7 @@ export const LAGGING = {
   loss: [0, 0.01],
 } as const;
 
-/** Transactions under everything; a seed draws how stores keep locks and collect garbage. */
+/** Transactions under all faults. The seed determines how stores keep locks and collect garbage. */
 export const TXN = {
   ...BASE,
   product: true,
@@ -130,7 +135,7 @@ export const TXN = {
   delayMs: [1, 5],
 } as const;
 
-/** Three members of PD, which have more to bear than the stores. */
+/** Three PD members, which get more faults than the stores. */
 export const PDS = {
   ...BASE,
   product: true,

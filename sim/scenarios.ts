@@ -1,4 +1,4 @@
-/** Scenarios by name: which faults, orders and calls a run draws from, and within which ranges its settings lie. */
+/** The named scenarios. Each defines the faults, operators and calls of a run, and the ranges of its settings. */
 import { MERGE_SCENARIOS } from './merge-scenarios.ts';
 import { PD_SCENARIOS } from './pd/pd-scenarios.ts';
 import { BASE, LAGGING, type Scenario, STALLS, SWAPPING, TXN } from './scenario.ts';
@@ -68,7 +68,7 @@ export const SCENARIOS = {
     callEveryMs: 12,
     mix: { put: 25, get: 50, swap: 15, append: 5, list: 5 },
     loss: [0, 0.01],
-    // A lease of 3.2 s is right beside voters that wait 4 s, and stale beside those that wait 500 ms.
+    // A lease of 3.2 s is safe with voters that wait 4 s, and unsafe with voters that wait 500 ms.
     paces: [{}, { tickMs: 400, heartbeatTicks: 2, leaseMs: 3200 }, { tickMs: 50, leaseMs: 400 }],
   },
   guests: {
@@ -122,7 +122,7 @@ export const SCENARIOS = {
     callEveryMs: 8,
     mix: { put: 15, get: 30, swap: 40, append: 10, list: 5 },
     delayMs: [2, 40, 150],
-    // What a swap reads must come from the disk while leadership moves.
+    // A swap must read from disk while leadership moves.
     memtableKib: [2, 8],
   },
   swaps: {

@@ -1,6 +1,6 @@
 /**
- * Virtual time: everything that happens in a simulation is an event here, in one total order. Between two events all promises
- * that can go on do so, so that code with `await` is as deterministic as callbacks.
+ * Virtual time. Everything in a simulation is an event in one total order. All microtasks run between two events, so
+ * code with `await` is as deterministic as code with callbacks.
  */
 import { Heap, silentLogger } from '@tessera/base';
 import { createNodeEnv } from '@tessera/env/node';
@@ -13,7 +13,7 @@ interface Event {
 
 const { tasks } = createNodeEnv({ log: silentLogger });
 
-/** A macrotask of the real loop: all microtasks have run by then. */
+/** Waits for a macrotask of the real event loop, by which time all microtasks have run. */
 function settled(): Promise<void> {
   return new Promise((resolve) => tasks.defer(resolve));
 }
@@ -22,7 +22,7 @@ export class Scheduler {
   readonly #events = new Heap<Event>((a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order));
   #nowMs = 0;
   #order = 0;
-  /** Events so far: part of what two runs of one seed must agree on. */
+  /** The number of events so far. Two runs of the same seed must agree on it. */
   count = 0;
 
   get nowMs(): number {
@@ -37,7 +37,7 @@ export class Scheduler {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
-  /** Runs events until `untilMs`, or until `done` says so between two of them. */
+  /** Runs events until `untilMs`, or until `done` returns true between two events. */
   async run(untilMs: number, done: () => boolean = () => false): Promise<void> {
     while (!done()) {
       const next = this.#events.peek();

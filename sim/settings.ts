@@ -1,4 +1,4 @@
-/** What a seed draws besides its plan: limits and sizes of stores, small enough to meet their ends. */
+/** The store limits and sizes that a seed determines. They are small enough for a run to reach them. */
 import type { Prng } from '@tessera/base';
 import type { RaftstoreConfig } from '@tessera/raftstore';
 import type { Scenario } from './scenario.ts';
@@ -18,15 +18,16 @@ export function drawSettings(prng: Prng, { memtableKib, product }: Scenario): Se
     segmentBytes,
     raftstore: {
       heartbeatTicks,
-      // In half of the worlds two writers are enough to wait for each other; not drawn, so that seeds stay what they were.
+      // In half of the runs, two writers suffice for batching. This is derived, not drawn, so that existing seeds do
+      // not change.
       batchWritersMin: heartbeatTicks > 2 ? 2 : 16,
-      // In a third of them regions go to sleep as soon as they can.
+      // In a third of the runs, regions hibernate as soon as they can.
       awakePeersMax: segmentBytes === 16 * 1024 ? 0 : 128,
       entryBytesMax: prng.pick([2048, 64 * 1024]),
       messageBytesMax: prng.pick([256, 4096, 1024 * 1024]),
       inflightMax: prng.pick([2, 16, 256]),
       logGcTicks: prng.pick([3, 10]),
-      // One would never end: cutting the log is itself an entry.
+      // A threshold of one would never settle, because log compaction is itself an entry.
       logGcThreshold: prng.pick([2, 5, 30]),
       logGcCountLimit: prng.pick([10, 60, 1000]),
       logBytesMax: prng.pick([64, 256]) * 1024,
@@ -37,7 +38,7 @@ export function drawSettings(prng: Prng, { memtableKib, product }: Scenario): Se
       snapshotIngestBytesMin: prng.pick([0, 0, 4000]),
       snapshotsMax: prng.pick([1, 4]),
       snapshotIdleTicks: 50,
-      // Rows may differ where compactions drop garbage, which only products do.
+      // Replicas may differ if compactions drop garbage, which happens only in whole-product runs.
       consistencyCheckTicks: product ? 0 : prng.pick([0, 5, 20]),
       staleCheckTicks: 30,
       mergeCheckTicks: 2 * heartbeatTicks,

@@ -1,4 +1,7 @@
-/** A directory that all machines see, as a file system or bucket for backups: it is never lost, and a process that dies leaves behind what it had sent. */
+/**
+ * Backup storage that all machines share, like a network file system or a bucket. It never loses data, and the
+ * completed writes of a crashed process remain.
+ */
 import type { Disk, OpenMode } from '@tessera/env';
 import { MemoryDisk } from '@tessera/env/memory';
 import type { SimProcess } from './sim-process.ts';
@@ -7,19 +10,19 @@ const ROOT = '/shared/';
 const CALL_MS = 2;
 
 export class SharedPlace {
-  /** As whoever judges sees it. */
+  /** Direct access for the checkers. */
   readonly disk: Disk = new MemoryDisk();
 
   pathOf(name: string): string {
     return `${ROOT}${name}`;
   }
 
-  /** The machine's own disk, with the place in it. */
+  /** Returns the machine's own disk with the shared storage mounted in it. */
   seenBy(own: Disk, process: SimProcess): Disk {
     const { disk } = this;
     const at = async (path: string): Promise<Disk> => {
       if (!path.startsWith(ROOT)) return own;
-      // Never comes back when the process is dead by then.
+      // Never resolves if the process dies in the meantime.
       await process.sleep(CALL_MS, 'net');
       return disk;
     };

@@ -1,6 +1,6 @@
 /**
- * Makes a failing plan small: leaves out items (faults and orders first, then calls) as long as the run still breaks the same promise. Delta
- * debugging after Zeller, with a limit on runs.
+ * Shrinks a failing plan with Zeller's delta debugging and a limit on the number of runs. It removes items (first
+ * faults and operators, then calls) as long as the run still violates the same guarantee.
  */
 import type { PlanItem } from './plan.ts';
 import { failureKind, type RunOptions, type RunResult, runOnce } from './run.ts';
@@ -39,7 +39,7 @@ export async function shrink(options: RunOptions, failed: RunResult, runsMax: nu
   return { keep, trace: best.trace, runs };
 }
 
-/** Drops pieces, large ones first, while `fails` holds for the rest. */
+/** Removes chunks, largest first, while `fails` holds for the remainder. */
 async function reduce(
   given: readonly PlanItem[],
   fails: (items: readonly PlanItem[]) => Promise<boolean>,

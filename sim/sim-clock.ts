@@ -1,20 +1,20 @@
 /**
- * The clock of one machine. Its monotonic side runs a little fast or slow and may stand still for some milliseconds; its wall side
- * may be anywhere and jump either way. It outlives the processes that look at it.
+ * The clock of one machine, which outlives its processes. The monotonic clock runs slightly fast or slow and may stall
+ * for some milliseconds. The wall clock has an arbitrary offset and may jump in either direction.
  */
 import type { Clock, Timer } from '@tessera/env';
 import type { Scheduler } from './scheduler.ts';
 import type { SimProcess } from './sim-process.ts';
 
-/** A timer takes at least so long: time must pass, whatever is lost in rounding. */
+/** The minimum timer delay, which ensures that time advances despite rounding. */
 const TICK_MS = 0.001;
 const START_WALL_MS = 1_767_225_600_000;
 
 export class MachineClock {
   readonly #scheduler: Scheduler;
-  /** Local milliseconds in one of true time. */
+  /** Local milliseconds per millisecond of true time. */
   #rate: number;
-  /** Local time at `#sinceMs`, from where the rate holds. */
+  /** The local time at `#sinceMs`, from which the current rate applies. */
   #localMs: number;
   #sinceMs: number;
   #wallOffsetMs = 0;
@@ -46,19 +46,19 @@ export class MachineClock {
     this.#rate = rate;
   }
 
-  /** Stands still. */
+  /** Stops the clock for `forMs`. */
   stall(forMs: number): void {
     this.#localMs = this.monotonicMs();
     this.#sinceMs = this.#scheduler.nowMs + forMs;
   }
 
-  /** As an operator or NTP does. */
+  /** Steps the wall clock, as an operator or NTP does. */
   jumpWall(byMs: number): void {
     this.#wallOffsetMs += byMs;
   }
 }
 
-/** What one process sees of it. */
+/** One process's view of the machine's clock. */
 export class SimClock implements Clock {
   readonly #machine: MachineClock;
   readonly #process: SimProcess;
@@ -84,7 +84,7 @@ export class SimClock implements Clock {
     const wait = (): void => {
       process.after(Math.max(TICK_MS, this.#machine.untilMs(dueMs)), 'timer', () => {
         if (!live) return;
-        // The clock was slower than it seemed when the timer was set.
+        // The clock has slowed down since the timer was set.
         if (this.monotonicMs() < dueMs) {
           wait();
           return;

@@ -1,9 +1,10 @@
 /**
- * A disk that lies as real ones do. Until a file is synced, its writes live in a volatile cache; a power cut keeps any
- * of them, in any order, torn at sectors. Names live in a cache too until their directory is synced; a power cut keeps
- * a prefix of the changes, as a journalling file system does. It may fill up, fail a sync, and let bits rot.
+ * A disk with realistic failure modes. Writes stay in a volatile cache until the file is synced. A power loss keeps any
+ * subset of them, in any order, torn at sector boundaries. Directory entries are also cached until their directory is
+ * synced, and a power loss keeps a prefix of those changes, as a journalling file system does. The disk can also fill
+ * up, fail a sync, and suffer bit rot.
  *
- * It is one value under one seed: the same operations and the same seed give the same disk after the cut.
+ * It is deterministic: the same operations and seed produce the same disk after a power loss.
  */
 import { compareBytes, copyBytes, Prng } from '@tessera/base';
 import { type Disk, DiskError, type DiskFile, type FileStat, type OpenMode } from '@tessera/env';
@@ -11,7 +12,7 @@ import { Inode } from './sim-inode.ts';
 
 const TOTAL_BYTES = 2 ** 40;
 
-/** One record of the file system's journal: all of it survives or none. An absent inode removes the name. */
+/** One atomic record of the file system's journal. An undefined inode removes the name. */
 type NameChange = readonly { readonly name: string; readonly inode: Inode | undefined }[];
 
 function applyNames(names: Map<string, Inode>, change: NameChange): void {
@@ -21,48 +22,48 @@ function applyNames(names: Map<string, Inode>, change: NameChange): void {
   }
 }
 
-/** A directory that a power cut takes away goes with all that is in it. */
+/** Removes a directory that a power loss discards, with all its contents. */
 function removeTree(directory: string, directories: Set<string>, names: Map<string, Inode>): void {
   for (const one of [...directories]) if (one === directory || one.startsWith(`${directory}/`)) directories.delete(one);
   for (const name of [...names.keys()]) if (name.startsWith(`${directory}/`)) names.delete(name);
 }
 
 export interface SimDiskFaults {
-  /** The power goes before this operation (counted from 1 over all writes, syncs and name changes). */
+  /** Power is lost before this operation (counted from 1 over all writes, syncs and name changes). */
   powerCutAt?: number;
   /** This operation fails with `code`. */
   failAt?: { readonly operation: number; readonly code: 'ENOSPC' | 'EIO' | 'EMFILE' | 'EROFS' };
-  /** No space: files neither begin nor grow. */
+  /** The disk is full, so files can be neither created nor extended. */
   full?: boolean;
-  /** All files together hold no more: another program has taken the rest. */
+  /** Limits the total size of all files, as if another process had used the remaining space. */
   limitBytes?: number;
   /** The next sync fails. */
   syncFails?: boolean;
-  /** A sync says that it is done and does nothing, for files with this in their path: a lie for mutants. */
+  /** For mutants: a sync of a file whose path contains this string succeeds without doing anything. */
   syncLies?: string;
-  /** And so does the sync of a directory, for names right in it. */
+  /** For mutants: likewise for the sync of a directory, which affects its direct entries. */
   namesLie?: string;
 }
 
 export class SimDisk implements Disk {
   readonly #names: Map<string, Inode>;
   readonly #durableNames: Map<string, Inode>;
-  /** Changes of names, in order, that no directory sync covered. */
+  /** The unsynced name changes, in order. */
   #unsyncedNames: NameChange[] = [];
   readonly #directories: Set<string>;
-  /** Those whose own names no sync covered. */
+  /** Directories whose own entries are not synced. */
   #unsyncedDirectories = new Set<string>();
   readonly #locks = new Set<string>();
   faults: SimDiskFaults = {};
   /** Writes, syncs and name changes so far. */
   operations = 0;
-  /** The power is gone: every operation rejects. */
+  /** True after a power loss. Every operation then rejects. */
   off = false;
-  /** Files that are open, once for each time. */
+  /** The open files, with one entry per handle. */
   readonly openFiles: string[] = [];
-  /** Was rotten: what was read before may still be on its way to whoever asked. */
+  /** True if bit rot has been repaired. Corrupt data that was read earlier may still be in flight. */
   mended = false;
-  /** What takes each flipped bit back. */
+  /** One undo function for each flipped bit. */
   #rot: (() => void)[] = [];
 
   constructor(
@@ -75,7 +76,7 @@ export class SimDisk implements Disk {
     this.#directories = directories;
   }
 
-  /** What the next process sees when this one was killed: all of it, safe or not. */
+  /** Returns the disk that the next process sees after a kill. It has all writes, synced or not. */
   kill(): SimDisk {
     this.off = true;
     const disk = new SimDisk(this.#names, this.#directories, this.#durableNames);
@@ -85,7 +86,10 @@ export class SimDisk implements Disk {
     return disk;
   }
 
-  /** What is left after a power cut now, as a new disk. `namesInOrder` false: a file system that keeps any of the changes of names, not the first. */
+  /**
+   * Returns a new disk in the state after a power loss. If `namesInOrder` is false, any subset of the name changes may
+   * survive, not only a prefix.
+   */
   cutPower(seed: number, namesInOrder = true): SimDisk {
     this.off = true;
     const prng = new Prng(seed);
@@ -104,12 +108,12 @@ export class SimDisk implements Disk {
     return disk;
   }
 
-  /** Flips one bit of a file, under the cache: bit rot. */
+  /** Simulates bit rot by flipping one bit of a file, in both the cache and the durable data. */
   flipBit(path: string, offset: number, bit = 0): void {
     this.#rot.push(this.#inode('rot', path).flip(offset, bit));
   }
 
-  /** Takes all rot back, the last first, where the file is still what it was. */
+  /** Undoes all bit rot in reverse order, except where the file has changed since. */
   mend(): void {
     this.mended ||= this.rotten;
     for (const restore of this.#rot.splice(0).reverse()) restore();
@@ -119,7 +123,7 @@ export class SimDisk implements Disk {
     return this.#rot.length > 0;
   }
 
-  /** Bytes of a file that are safe, for whoever looks for a place to rot; 0 when some are not. */
+  /** Returns the durable size of a file, for choosing an offset to corrupt. Returns 0 if the file has unsynced data. */
   safeBytes(path: string): number {
     const inode = this.#inode('rot', path);
     return inode.clean ? inode.cached.length : 0;
@@ -135,7 +139,7 @@ export class SimDisk implements Disk {
     return inode;
   }
 
-  /** Counts an operation that changes the disk, and makes it fail when its turn has come. */
+  /** Counts an operation that changes the disk, and fails it if a fault is scheduled for it. */
   #change(operation: string, path: string): void {
     this.#alive(operation, path);
     this.operations++;
@@ -158,7 +162,7 @@ export class SimDisk implements Disk {
     }
   }
 
-  /** By all files; one with several names counts once. */
+  /** The total size of all files. A file with several hard links counts once. */
   get usedBytes(): number {
     let sum = 0;
     for (const inode of new Set(this.#names.values())) sum += inode.cached.length;
@@ -199,7 +203,7 @@ export class SimDisk implements Disk {
         target.set(bytes);
         return bytes.length;
       },
-      // Of every second page: the others are not in the page cache.
+      // Only every second page counts as being in the page cache.
       readNow: (target, position) => {
         if (this.off || closed || ((position >>> 12) & 1) === 1) return false;
         const bytes = inode.cached.subarray(position, position + target.length);

@@ -1,4 +1,4 @@
-/** A file without a name: what reads see, what is safe, and the writes between the two. */
+/** A simulated inode: the cached contents, the durable contents, and the unsynced writes between them. */
 import { copyBytes, type Prng } from '@tessera/base';
 
 const SECTOR_BYTES = 512;
@@ -6,11 +6,11 @@ const SECTOR_BYTES = 512;
 interface Write {
   readonly position: number;
   readonly bytes: Uint8Array;
-  /** Instead of bytes: the new size. */
+  /** If set, this is a truncation to the given size instead of a write. */
   readonly truncateTo?: number;
 }
 
-/** Bytes that grow in place. */
+/** A growable byte buffer. */
 class Content {
   #buffer: Uint8Array;
   #size: number;
@@ -42,9 +42,9 @@ class Content {
 }
 
 export class Inode {
-  /** What reads see. */
+  /** The contents that reads return. */
   #cached = new Content(new Uint8Array(0));
-  /** What survives a power cut. */
+  /** The contents that survive a power loss. */
   readonly #durable = new Content(new Uint8Array(0));
   #unsynced: Write[] = [];
 
@@ -74,7 +74,9 @@ export class Inode {
     this.#cached = new Content(this.#durable.bytes);
   }
 
-  /** Bit rot, under the cache too. Returns what takes it back, unless the place was written again meanwhile. */
+  /**
+   * Flips a bit in the cached and durable contents. Returns an undo function, which has no effect after an overwrite.
+   */
   flip(offset: number, bit: number): () => void {
     const flipBoth = (): void => {
       this.#cached.flip(offset, bit);
@@ -89,7 +91,7 @@ export class Inode {
   }
 }
 
-/** Some sectors of a write, at least one of them lost, half of the time. */
+/** With a probability of one half, tears a multi-sector write so that at least one sector is lost. */
 function torn(write: Write, prng: Prng): Write {
   if (write.truncateTo !== undefined || write.bytes.length <= SECTOR_BYTES || prng.chance(0.5)) return write;
   const from = prng.chance(0.5) ? 0 : prng.int(0, Math.ceil(write.bytes.length / SECTOR_BYTES)) * SECTOR_BYTES;

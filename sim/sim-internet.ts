@@ -1,7 +1,7 @@
 /**
- * The network port over simulated links: streams like TCP's between processes on machines `10.0.0.ID`. Bytes arrive in order or not at
- * all; a cut link holds them back until it heals or the connection times out; a killed process resets its connections, a machine without
- * power says nothing.
+ * The network port over simulated links, with TCP-like streams between processes on the machines `10.0.0.ID`. Bytes
+ * arrive in order or not at all. A partition delays them until it heals or the connection times out. A killed process
+ * resets its connections, whereas a machine without power sends nothing.
  */
 import { copyBytes, type Prng, utf8 } from '@tessera/base';
 import {
@@ -39,7 +39,7 @@ export class SimInternet {
     this.prng = prng;
   }
 
-  /** The port of machine `id` for one of its processes. */
+  /** Returns the network port for a process on machine `id`. */
   networkOf(id: number, process: SimProcess): Network {
     return {
       listen: async (options) => {
@@ -59,7 +59,7 @@ export class SimInternet {
     };
   }
 
-  /** A process is gone; with `reset` its machine tells those it was connected to. */
+  /** Called when a process exits. With `reset`, its machine resets the process's connections. */
   ended(process: SimProcess, reset: boolean): void {
     for (const socket of this.#sockets.get(process) ?? []) if (reset) socket.reset();
     this.#sockets.delete(process);
@@ -80,7 +80,7 @@ export class SimInternet {
       const open = this.links.reaches(from.id, to) && this.links.reaches(to, from.id);
       const listening = this.#listening.get(`${to}:${port}`);
       const alive = listening?.process.alive === true;
-      // A machine without power does not even refuse.
+      // A machine without power does not even refuse connections.
       if (!open || (!alive && this.prng.chance(0.5))) {
         this.scheduler.after(RETRANSMIT_MS, attempt);
         return;
@@ -116,7 +116,7 @@ export class SimInternet {
     this.#sockets.get(process)?.delete(socket);
   }
 
-  /** Sockets that a process has neither ended nor lost: what it has ended is the kernel's to finish. */
+  /** Counts the sockets that a process still has open. The kernel finishes the ones that it has closed. */
   openSockets(process: SimProcess): number {
     return [...(this.#sockets.get(process) ?? [])].filter(({ finished }) => !finished).length;
   }

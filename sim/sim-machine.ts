@@ -1,6 +1,6 @@
 /**
- * A machine with one process on it: its disk and its clock outlive the process. Whoever runs on it says how to start; how it ends is
- * decided here.
+ * A machine that runs one process. Its disk and clock outlive the process. Subclasses implement startup, and this class
+ * implements crashes and kills.
  */
 import { type Prng, silentLogger } from '@tessera/base';
 import { type Env, InlineHelpers, type Network } from '@tessera/env';
@@ -16,7 +16,7 @@ export interface MachineOptions {
   readonly prng: Prng;
   readonly clock: MachineClock;
   readonly diskSpeed: DiskSpeed;
-  /** Lies of mutants. */
+  /** Disk faults for mutants. */
   readonly diskLies?: Pick<SimDiskFaults, 'syncLies' | 'namesLie'>;
 }
 
@@ -44,15 +44,15 @@ export abstract class SimMachine {
     return this.#disk;
   }
 
-  /** For people. */
+  /** A display name. */
   get label(): string {
     return `store ${this.id}`;
   }
 
-  /** Serves. */
+  /** True if the process is serving. */
   abstract get up(): boolean;
 
-  /** Nothing runs and nothing is being started. */
+  /** True if no process is running or starting. */
   get down(): boolean {
     return this.process === undefined;
   }
@@ -61,7 +61,7 @@ export abstract class SimMachine {
     return this.process?.paused === true;
   }
 
-  /** Ports of a new process. */
+  /** Creates a new process and its ports. */
   protected boot(network: (process: SimProcess) => Network): { readonly process: SimProcess; readonly env: Env } {
     const process = new SimProcess(this.#scheduler);
     this.process = process;
@@ -78,7 +78,7 @@ export abstract class SimMachine {
     return { process, env };
   }
 
-  /** Forgets what the process was made of; it must not act any more. */
+  /** Discards the components of the process, which must not act any more. */
   protected abstract ended(process: SimProcess, how: 'crash' | 'kill'): void;
 
   #end(how: 'crash' | 'kill'): void {
@@ -90,7 +90,7 @@ export abstract class SimMachine {
     this.ended(process, how);
   }
 
-  /** The power goes: what was not synced is lost, partly, in any order. */
+  /** Simulates a power loss. An arbitrary subset of the unsynced writes is lost. */
   crash(): void {
     const { full, limitBytes } = this.#disk.faults;
     this.#end('crash');
@@ -100,7 +100,7 @@ export abstract class SimMachine {
     if (limitBytes !== undefined) this.#disk.faults.limitBytes = limitBytes;
   }
 
-  /** The process goes, the machine does not: the next one finds all that was written, safe or not. */
+  /** Kills the process but not the machine. The next process sees all writes, synced or not. */
   kill(): void {
     const { faults } = this.#disk;
     this.#end('kill');
@@ -109,12 +109,12 @@ export abstract class SimMachine {
     delete this.#disk.faults.powerCutAt;
   }
 
-  /** The power goes in the middle of some disk operation from now on. */
+  /** Schedules a power loss during a future disk operation. */
   crashAtOperation(operations: number): void {
     this.#disk.faults.powerCutAt = this.#disk.operations + operations;
   }
 
-  /** The disk of a store that failed by itself: was the power cut? */
+  /** Indicates whether a store that stopped with an error had lost power. */
   get powerIsGone(): boolean {
     return this.#disk.off;
   }

@@ -1,6 +1,6 @@
 /**
- * The network between stores without gRPC: delays, loses, repeats and reorders messages, cuts links in one direction, makes
- * links slow. What arrives was encoded and decoded, so nothing is shared between stores.
+ * The network between stores in runs without gRPC. It delays, loses, duplicates and reorders messages, partitions links
+ * in one direction, and slows links down. Messages are encoded and decoded, so stores share no objects.
  */
 import { copyBytes, type Prng } from '@tessera/base';
 import { RaftMessage } from '@tessera/proto/raft_serverpb';
@@ -12,7 +12,7 @@ import type { SimStore } from './sim-store.ts';
 export interface NetFaults {
   loss: number;
   duplication: number;
-  /** Of the stream of a snapshot: it breaks while the receiver does its last checks. */
+  /** The probability that a snapshot stream breaks during the receiver's last checks. */
   lateBreaks: number;
 }
 
@@ -86,14 +86,14 @@ export class SimNet {
     };
     try {
       for await (const chunk of chunks) {
-        // Some streams break in the middle; the delay of a link is that of a window, not of each chunk.
+        // Some streams break midway. The link's latency applies per window, not per chunk.
         if (this.#prng.chance(this.faults.loss / 4)) return broken();
         if (this.#prng.chance(0.1)) await this.#scheduler.sleep(this.#links.delayMs(from, to));
         if (!reaches()) return broken();
         await receiver.chunk(chunk);
       }
     } catch {
-      // The sender's disk, or the receiver's.
+      // The sender's or the receiver's disk failed.
       return broken();
     }
     await this.#scheduler.sleep(this.#links.delayMs(from, to));

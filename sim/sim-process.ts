@@ -1,9 +1,9 @@
 /**
- * One incarnation of a process: everything that enters it (timers, deferred work, finished disk operations, what the network brings)
- * passes here, so that it can be stopped like SIGSTOP does and killed like SIGKILL does.
+ * One incarnation of a process. All its events (timers, deferred tasks, disk completions and network input) pass
+ * through here, so that it can be paused as by SIGSTOP and killed as by SIGKILL.
  *
- * Stopped, it sees nothing and its clock runs on. When it goes on, what waited comes in an order that keeps each source's
- * own order only: a request that waited in a socket may well be served before the timer that is long overdue.
+ * A paused process receives no events, and its clock keeps running. When it resumes, pending events are ordered only
+ * within each source, so a request that waited in a socket may be served before a long-overdue timer.
  */
 import type { Prng } from '@tessera/base';
 import type { Scheduler } from './scheduler.ts';
@@ -21,10 +21,10 @@ export class SimProcess {
   alive = true;
   #paused = false;
   #held: Held[] = [];
-  /** Of a starved process: what is due and has not had its turn. */
+  /** The events of a starved process that are due but have not run yet. */
   #queue: Held[] = [];
   #serving = false;
-  /** What each event takes of the time of its only thread: more than nothing when others use up the processors. */
+  /** The thread time that each event takes. It is non-zero under CPU contention. */
   eventMs = 0;
   /** Timers that are set and neither fired nor cancelled. */
   timers = 0;
@@ -51,7 +51,7 @@ export class SimProcess {
       this.#queue.push({ source, run });
       this.#serve();
     }
-    // An operation of a dead process ends too: its disk rejects it.
+    // A disk operation of a dead process still completes, with a rejection.
     else if (this.alive || source === 'disk') run();
   }
 

@@ -1,4 +1,4 @@
-/** One end of a simulated connection. What its owner hears, it hears through its process. */
+/** One end of a simulated connection. All events reach the owner through its process. */
 import { assert, copyBytes, type Prng } from '@tessera/base';
 import { NetworkError, type Socket, type SocketEvents } from '@tessera/env';
 import type { Links } from './links.ts';
@@ -9,7 +9,7 @@ export function hostOf(id: number): string {
   return `10.0.0.${id}`;
 }
 
-/** What a socket needs of the network that it is a part of. */
+/** The part of the network that a socket needs. */
 interface Internet {
   readonly scheduler: Scheduler;
   readonly links: Links;
@@ -22,19 +22,19 @@ export interface Endpoint {
   readonly process: SimProcess;
 }
 
-/** Undefined bytes: the end of the stream. */
+/** Undefined bytes mark the end of the stream. */
 interface Segment {
   readonly bytes: Uint8Array | undefined;
   readonly arrivesMs: number;
 }
 
-/** Between two attempts to get something over a cut link, as TCP would. */
+/** The retransmission interval on a partitioned link. */
 export const RETRANSMIT_MS = 250;
-/** What a kernel takes without telling the owner to wait. */
+/** The size of the kernel's send buffer, which accepts bytes without backpressure. */
 const KERNEL_BYTES = 256 * 1024;
-/** A connection whose bytes do not get through for so long is given up. */
+/** A connection times out if its bytes are not delivered within this time. */
 const GIVE_UP_MS = 15_000;
-/** Some chunks come in two pieces. */
+/** The probability that a chunk is delivered in two parts. */
 const SPLIT_CHANCE = 0.1;
 
 export class SimSocket implements Socket {
@@ -43,20 +43,20 @@ export class SimSocket implements Socket {
   readonly peerCommonName = undefined;
   readonly #net: Internet;
   readonly #self: Endpoint;
-  /** Once its process is gone, the other machine says nothing: it has no power. */
+  /** True if the other machine loses power when its process dies, so that it sends nothing. */
   readonly #peerFellSilent: boolean;
   #peer!: SimSocket;
   #events: SocketEvents | undefined;
-  /** On their way, in order. */
+  /** The segments in flight, in order. */
   readonly #wire: Segment[] = [];
   #underWay = false;
   #stuckSinceMs: number | undefined;
-  /** Arrived and not taken by the owner. */
+  /** Segments that have arrived and that the owner has not read. */
   readonly #inbox: (Uint8Array | undefined)[] = [];
   #inFlightBytes = 0;
   #paused = false;
   #finished = false;
-  /** The other side's end has been told. */
+  /** True once the peer's end of stream has been delivered. */
   #ended = false;
   #closed = false;
 
@@ -75,7 +75,7 @@ export class SimSocket implements Socket {
     return [client, server];
   }
 
-  /** Its owner sends nothing more. */
+  /** True once the owner has closed its sending side. */
   get finished(): boolean {
     return this.#finished;
   }
@@ -129,7 +129,7 @@ export class SimSocket implements Socket {
     this.reset();
   }
 
-  /** Tells the other side that this one is gone, if the link lets it. */
+  /** Sends a reset to the peer, unless the link is partitioned. */
   reset(): void {
     const { links, scheduler } = this.#net;
     const peer = this.#peer;
@@ -139,7 +139,7 @@ export class SimSocket implements Socket {
     });
   }
 
-  // ---- the way over
+  // ---- transmission
 
   #push(bytes: Uint8Array | undefined): void {
     const { links, scheduler } = this.#net;
@@ -149,7 +149,7 @@ export class SimSocket implements Socket {
     this.#pump();
   }
 
-  /** One segment at a time: a late one holds up those behind it. */
+  /** Delivers one segment at a time, so a late segment delays those after it. */
   #pump(): void {
     const [next] = this.#wire;
     if (this.#underWay || next === undefined) return;
@@ -188,7 +188,7 @@ export class SimSocket implements Socket {
     this.#pump();
   }
 
-  /** Hands over what has arrived. */
+  /** Delivers the received segments to the owner. */
   #take(): void {
     while (this.#inbox.length > 0 && !this.#paused && !this.#closed && this.#events !== undefined) {
       const bytes = this.#inbox.shift();
@@ -209,7 +209,7 @@ export class SimSocket implements Socket {
     this.#peer.#closeIfOver();
   }
 
-  /** Both directions are through. */
+  /** Closes the socket once both directions have ended. */
   #closeIfOver(): void {
     if (this.#ended && this.#peer.#ended) this.#later(() => this.#close(undefined));
   }

@@ -24,7 +24,7 @@ export interface SimStoreOptions extends MachineOptions {
   readonly segmentBytes: number;
   readonly transport: (id: number) => Transport;
   readonly observer: (store: SimStore) => Observer;
-  /** Lies of mutants. */
+  /** Lets a mutant wrap the engine. */
   readonly wrapEngine?: (engine: KvEngine) => KvEngine;
 }
 
@@ -41,7 +41,7 @@ export class SimStore extends SimMachine {
   kv: RegionKv | undefined;
   #engine: KvEngine | undefined;
   #storage: RawStorage | undefined;
-  /** Calls taken by this incarnation and not answered. */
+  /** The number of calls that this incarnation has accepted and not responded to. */
   #pending = 0;
   #heldSnapshots: () => number = () => 0;
 
@@ -54,7 +54,7 @@ export class SimStore extends SimMachine {
     return this.store !== undefined && !this.store.stopped;
   }
 
-  /** Resolves when it serves, or when the power went meanwhile; rejects when it cannot start. */
+  /** Resolves when the store is serving, or if it loses power first. Rejects if it cannot start. */
   async start(bootstrap: readonly Region[] = []): Promise<void> {
     const { process, env } = this.boot(() => NO_NETWORK);
     this.#pending = 0;
@@ -96,7 +96,7 @@ export class SimStore extends SimMachine {
     this.#storage = new RawStorage({ kv: this.kv, clock, tasks, log, api: 'V1', maxKeySizeBytes: 4096 });
   }
 
-  /** A request came in over the network. */
+  /** Handles a request from the network. */
   serve(call: ServedCall, request: Uint8Array, answer: WireAnswer): void {
     const { process, store } = this;
     if (this.#storage === undefined || process?.alive !== true || store?.stopped !== false) return;
@@ -118,7 +118,7 @@ export class SimStore extends SimMachine {
     store?.close();
   }
 
-  /** Ends it in good order. Resolves with what is left behind; undefined when nothing is. */
+  /** Shuts the store down cleanly. Resolves with a description of any leaked resource, or undefined. */
   async close(): Promise<string | undefined> {
     const { store, process } = this;
     const engine = this.#engine;
@@ -126,7 +126,7 @@ export class SimStore extends SimMachine {
     if (store === undefined || engine === undefined || raftLog === undefined || process === undefined) return undefined;
     store.close();
     await store.finished();
-    // What was deferred before the end, and reads that a slow disk still holds.
+    // Wait for deferred tasks, and for reads that a slow disk is still serving.
     for (let second = 0; second < 60 && (second === 0 || this.#heldSnapshots() > 0); second++) {
       await process.sleep(1000, 'net');
     }

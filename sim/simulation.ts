@@ -1,6 +1,6 @@
 /**
- * One run, whatever it is made of: first everything goes wrong that the plan says (safety phase), then nothing does any more and the
- * cluster must come back within bounded virtual time, serve, converge and leave nothing behind (liveness phase).
+ * The base class of a run. In the safety phase it injects the faults of the plan. In the liveness phase the faults
+ * stop, and within bounded virtual time the cluster must recover, serve requests, converge and shut down without leaks.
  */
 import { describeError, Prng } from '@tessera/base';
 import { isNoSpace } from '@tessera/env';
@@ -24,7 +24,7 @@ export interface RunOptions {
   readonly scenario: ScenarioName;
   /** Virtual length of the safety phase. */
   readonly seconds: number;
-  /** Items of the plan that happen; absent: all. */
+  /** The plan items to execute. By default, all are executed. */
   readonly keep?: ReadonlySet<number> | undefined;
   readonly mutant?: Mutant | undefined;
 }
@@ -42,13 +42,13 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
   readonly links: Links;
   protected readonly options: RunOptions;
   protected readonly scenario: Scenario;
-  /** For what is drawn while it runs. */
+  /** The generator for random choices during the run. */
   protected readonly prng: Prng;
-  /** For what is drawn before it runs. */
+  /** The generator for random choices during setup. */
   protected readonly setup: Prng;
   readonly #nemesis: Nemesis;
   readonly #restartMs = new Map<SimMachine, number>();
-  /** Stores whose disk is gone for good. */
+  /** Stores that have permanently lost their disk. */
   protected readonly lost = new Set<number>();
   #failure: unknown;
   #calm = false;
@@ -85,28 +85,28 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
   protected abstract bringUp(): Promise<void>;
   protected abstract startMachine(machine: SimMachine): Promise<void>;
   protected abstract order(order: Order, prng: Prng): string | undefined;
-  /** A store shall be left by all its peers; false: the others could not carry it. */
+  /** Starts removing all peers from a store. Returns false if the other stores could not take them over. */
   protected abstract leave(machine: SimMachine): boolean;
-  /** Once a second in the liveness phase. */
+  /** Called once per second in the liveness phase. */
   protected abstract tidy(): void;
-  /** The faults end. */
+  /** Called when the faults end. */
   protected abstract mend(): void;
-  /** What is not at rest besides what all clusters share. */
+  /** Returns any reason, beyond the common checks, why the cluster has not converged. */
   protected moreUnrest(): string | undefined {
     return undefined;
   }
-  /** Looks at what is left when all is at rest. */
+  /** Inspects the final state after the cluster has converged. */
   protected async inspect(): Promise<void> {}
-  /** Ends everything in good order; what is left behind of each. */
+  /** Shuts everything down cleanly, and returns the leaks of each component. */
   protected abstract closeAll(): Promise<readonly (string | undefined)[]>;
   protected abstract describeMore(): object;
 
-  /** A region begins on a machine, by a snapshot or by a split. */
+  /** Called when a machine creates a region from a snapshot or a split. */
   protected began(machine: SimMachine): void {
     this.#nemesis.began(machine);
   }
 
-  /** The run has failed; it ends before the next event. */
+  /** Marks the run as failed. It stops before the next event. */
   fail(error: unknown): void {
     this.#failure ??= error;
   }
@@ -116,7 +116,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Throws what went wrong. Resolves with a text that two runs of one seed share. */
+  /** Throws if the run fails. Resolves with a summary that is identical for two runs of the same seed. */
   async run(): Promise<string> {
     const undo = this.options.mutant?.apply?.();
     try {
@@ -144,7 +144,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     return JSON.stringify({ ...all, ...this.describeMore() });
   }
 
-  /** What every machine is made with. */
+  /** Returns the options that all machines share. */
   protected machineOptions(id: number): MachineOptions {
     const { prng, scheduler } = this;
     const { mutant } = this.options;
@@ -172,7 +172,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     if (text !== undefined) this.trace.note(`#${id} ${text}`);
   }
 
-  /** One at a time: two lost disks may hold the only two copies of what was acknowledged. */
+  /** Only one store may be lost, because two disks may hold the only two copies of an acknowledged write. */
   #lose(machine: SimMachine): boolean {
     if (this.lost.size > 0 || !this.leave(machine)) return false;
     this.lost.add(machine.id);
@@ -195,7 +195,10 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     this.#restartMs.set(machine, this.scheduler.nowMs + restartMs);
   }
 
-  /** A store stops by itself when its disk fails it; anything else is a failure of the run. On a full disk it may only fail to start. */
+  /**
+   * A store may stop only because of a disk failure. Any other stop fails the run. A full disk may only prevent
+   * startup.
+   */
   protected machineFailed(machine: SimMachine, error: unknown, starts = false): void {
     const incarnation = machine.process;
     if (isNoSpace(error) && !starts) this.fail(new CheckFailure('disk', `a full disk ended ${machine.label}`));
@@ -209,7 +212,8 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     this.scheduler.after(0, () => {
       if (machine.process !== incarnation) return;
       this.#counts.diskStops++;
-      // What a failed sync left is not known, so the machine starts anew too; rot is mended by whoever has the sectors elsewhere.
+      // The state after a failed sync is unknown, so the machine reboots too. Bit rot is repaired as if from another
+      // copy.
       if (disk.rotten) disk.mend();
       this.#stop(machine, 'crash', this.prng.int(50, 3000));
     });
@@ -236,7 +240,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     this.scheduler.after(this.#calm ? 1000 : 250, () => this.#watch());
   }
 
-  /** One comparison at a time: a slow disk may take long for it. */
+  /** Runs one comparison at a time, because it can take long on a slow disk. */
   async #compare(): Promise<void> {
     this.#comparing = true;
     await this.checkers.compareReplicas(this.stores.values()).catch((error) => this.fail(error));
@@ -275,13 +279,13 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     };
     for (const call of calls) again(call);
     await this.pass(LIVENESS_MS, () => left === 0);
-    // What clients saw may be why: a lock that was lost, or could not be given back.
+    // The history may show the cause, such as a lock that was lost or could not be released.
     if (left > 0) this.workload.judge();
     if (left > 0) throw new CheckFailure('liveness', `${left} of the last calls were not served`);
     await this.rest('replicas do not converge');
     await this.pass(LIVENESS_MS, () => !this.#comparing);
     await this.wait(this.#compare());
-    // It holds snapshots; none begins any more.
+    // Start no further comparison, because comparisons hold snapshots.
     this.#comparing = true;
   }
 
@@ -294,7 +298,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     if (isLate) throw new CheckFailure('liveness', `${elections} elections of ${regions} regions, ${tookMs} ms`);
   }
 
-  /** How many times as long as others this cluster may take until it is at rest. */
+  /** The factor by which this cluster's convergence timeout is extended. */
   protected readonly slowness: number = 1;
 
   protected async rest(what: string): Promise<void> {

@@ -1,14 +1,14 @@
-/** A disk whose changes and reads take (virtual) time, over one that may lie: what is under way is cut by a crash. */
+/** Adds virtual latency to the reads and writes of a simulated disk. A crash interrupts the operations in flight. */
 import type { Prng } from '@tessera/base';
 import { type Disk, type DiskFile, DiskLayer, type OpenMode } from '@tessera/env';
 import type { SimProcess } from './sim-process.ts';
 
 export interface DiskSpeed {
-  /** Of most operations. */
+  /** The latency of most operations. */
   latencyMs: number;
-  /** Chance of one that takes fifty times as long. */
+  /** The probability that an operation takes fifty times as long. */
   hiccup: number;
-  /** Reads take so much longer: cold blocks under compactions, while syncs are as fast as ever. */
+  /** Extra latency for reads only, as for cold blocks during compactions. */
   readMs?: number;
 }
 

@@ -1,11 +1,14 @@
-/** Engines and raft logs so small that a run of seconds meets what takes real ones hours; and what they have handed out. */
+/**
+ * Engines and Raft logs that are small enough for a run of seconds to reach states that take hours in production. This
+ * file also tracks their snapshots.
+ */
 import type { LsmEngine, LsmOptions } from '@tessera/engine';
 import type { RaftLogOptions } from '@tessera/raft-log';
 
 export function smallLsm(memtableBytes: number): Partial<LsmOptions> {
   return {
     memtableBytes,
-    // Holds hardly anything, so that reads meet the disk.
+    // The cache is tiny, so that reads go to the disk.
     blockCacheBytes: 4 * 1024,
     blockBytes: 512,
     tableBytes: 16 * 1024,
@@ -18,7 +21,7 @@ export function smallLog(segmentBytes: number): Partial<RaftLogOptions> {
   return { segmentBytes, cacheBytes: 16 * 1024, purgeBytes: 3 * segmentBytes };
 }
 
-/** How many snapshots of the engine are held, whenever it is asked. */
+/** Returns a function that reports the number of open engine snapshots. */
 export function countSnapshots(engine: LsmEngine): () => number {
   const take = engine.snapshot.bind(engine);
   let held = 0;

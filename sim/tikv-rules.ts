@@ -1,6 +1,7 @@
 /**
- * In the scenario `guests` every third store passes for one of TiKV: it runs our code, but the others take it for TiKV, and it takes them for that too,
- * so that it says nothing that only ours would. What it is sent is judged here by rules of TiKV that our own stores do without.
+ * In the scenario `guests`, every third store (a "guest") poses as a TiKV store. It runs Tessera's code, but it and the
+ * other stores treat each other as TiKV, so it sends no Tessera extensions. This file checks the messages that it
+ * receives against TiKV rules that Tessera stores do not need.
  */
 import { EntryType } from '@tessera/proto/eraftpb';
 import { AdminCmdType, CmdType, RaftCmdRequest } from '@tessera/proto/raft_cmdpb';
@@ -16,7 +17,7 @@ function isGuest(storeId: number): boolean {
   return storeId % EVERY === 0;
 }
 
-/** What a store knows of the others, whose ids go up to `max`. */
+/** Returns the kinds that a store assumes for the other stores, whose ids go up to `max`. */
 export function kindsFor(storeId: number, max: number): ReadonlyMap<number, StoreKind> {
   const others = Array.from({ length: max }, (_, i) => i + 1).filter((id) => id !== storeId);
   return new Map(others.filter((id) => isGuest(id) || isGuest(storeId)).map((id) => [id, 'tikv']));

@@ -1,4 +1,4 @@
-/** What happened in a run, in order, for people and for the comparison of two runs. */
+/** The ordered log of a run, for debugging and for comparing two runs. */
 import { crc32c, utf8 } from '@tessera/base';
 import type { Scheduler } from './scheduler.ts';
 
@@ -22,7 +22,7 @@ export class Trace {
     this.lines.push(line);
   }
 
-  /** Of all lines, and of how many events there were. */
+  /** A hash of all lines, followed by the number of events. */
   get digest(): string {
     return `${this.#digest.toString(16).padStart(8, '0')}/${this.#scheduler.count}`;
   }

@@ -1,7 +1,6 @@
 /**
- * How the gRPC connections of a run differ from the usual ones: flow control windows that answers and raft messages do not
- * fit into, so that the peer has to grant more before they are through, and stores without BatchCommands, so that each call
- * of a client is a stream of its own.
+ * Variations of a run's gRPC connections. Flow control windows can be smaller than responses and Raft messages, which
+ * then need window updates. Stores can lack BatchCommands, so that each client call uses its own stream.
  */
 import { DEFAULT_LIMITS, GrpcServer } from '@tessera/grpc';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -9,7 +8,7 @@ import type { StoreConfig } from '@tessera/store';
 import type { Scenario } from './scenario.ts';
 
 export interface Wires {
-  /** Of a call. Absent: the usual ones. */
+  /** The stream window. If absent, the default applies. */
   readonly windowBytes?: number;
   readonly unary: boolean;
 }
@@ -21,16 +20,16 @@ const WIRES: readonly Wires[] = [
   { windowBytes: 1000, unary: false },
 ];
 
-/** Between machines that are far from each other, each window costs a round trip: small ones would take minutes to begin with. */
+/** Each window costs a round trip. Above this latency, small windows would make startup take minutes. */
 const FAR_MS = 20;
 
-/** By the seed, not drawn from it, so that seeds stay what they were. */
+/** Derived from the seed without using the generator, so that existing seeds do not change. */
 export function wiresOf(seed: number, { delayMs }: Pick<Scenario, 'delayMs'>): Wires {
   const wires = WIRES[seed % WIRES.length] as Wires;
   return Math.min(...delayMs) >= FAR_MS ? { unary: wires.unary } : wires;
 }
 
-/** Below what a configuration file may say. */
+/** These windows are smaller than a configuration file allows. */
 export function windowConfig({ windowBytes }: Wires): Partial<StoreConfig> {
   return windowBytes === undefined ? {} : { 'server.grpc-stream-initial-window-size': windowBytes };
 }
@@ -40,12 +39,12 @@ export function slownessOf({ windowBytes = 1000 }: Wires): number {
   return windowBytes < 1000 ? 5 : 1;
 }
 
-/** For whatever begins from now on; returns what ends that. */
+/** Applies to all connections that are created from now on. Returns a function that restores the defaults. */
 export function useWires({ windowBytes, unary }: Wires): () => void {
   const usual = { ...DEFAULT_LIMITS };
   const { find } = GrpcServer.prototype;
   if (windowBytes !== undefined) {
-    // HTTP/2 does not let the window of a connection begin below 64 KiB, but it is granted anew by halves of this.
+    // An HTTP/2 connection window cannot start below 64 KiB, but it is replenished in halves of this size.
     Object.assign(DEFAULT_LIMITS, { streamWindowBytes: windowBytes, connectionWindowBytes: 2 * windowBytes });
   }
   if (unary) {

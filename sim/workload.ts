@@ -1,6 +1,6 @@
 /**
- * What clients do, and what they saw: registers, chains of compare-and-swap, lists that grow, pairs written together, scans over
- * all of it. Every answer goes into histories that `judge` reads at the end.
+ * The raw KV workload: registers, compare-and-swap chains, append-only lists, pairs of keys that are written together,
+ * and scans over all of them. Every response is recorded in histories that `judge` checks at the end.
  */
 import { type Prng, toHex, utf8 } from '@tessera/base';
 import { CheckFailure } from './check-failure.ts';
@@ -8,24 +8,27 @@ import { type AppendCall, checkList, checkRegister, type ListRead, type Register
 import type { Answer, SimKv } from './kv.ts';
 import type { Load } from './load.ts';
 
-/** `r`: blind writes and deletes. `c`: swaps. `l`: lists. `p`: pairs, which share a region for good. */
+/**
+ * Key prefixes: `r` for blind writes and deletes, `c` for swaps, `l` for lists, and `p` for pairs, which always share a
+ * region.
+ */
 const REGISTERS = ['r0', 'r1', 'r2'];
 const CHAINS = ['c0', 'c1', 'c2'];
 const LISTS = ['l0/', 'l1/'];
 const PAIRS = ['p0', 'p1'];
 
-/** Where regions may be cut: not within a list or a pair, whose reads want one snapshot. */
+/** The allowed split keys. A list or pair is never split, because its reads need a single snapshot. */
 export const SPLIT_KEYS: readonly string[] = [...CHAINS, ...LISTS, ...PAIRS, ...REGISTERS];
 const END = 's';
 
 export type Operation = 'put' | 'delete' | 'get' | 'swap' | 'append' | 'list' | 'pair' | 'scan';
-/** How often, relative to each other. */
+/** The relative frequency of each operation. */
 export type Mix = Readonly<Partial<Record<Operation, number>>>;
 
 export const USUAL_MIX: Mix = { put: 20, delete: 2, get: 34, swap: 16, append: 12, list: 8, pair: 5, scan: 4 };
 
 const OPEN = Number.POSITIVE_INFINITY;
-/** Registers whose search was given up, of all of a run. */
+/** The maximum fraction of a run's registers whose linearizability search may be abandoned. */
 const UNKNOWN_SHARE_MAX = 0.2;
 
 interface Mutable {
@@ -90,7 +93,7 @@ export class Workload implements Load {
     }
   }
 
-  /** Reads every key and, where that is a blind matter, writes it; scans all of them. */
+  /** Reads every key, writes the keys that allow blind writes, and scans all of them. */
   lastCalls(prng: Prng): (() => Promise<boolean>)[] {
     const touch = async (key: string): Promise<boolean> => {
       if (!(await this.#read(key, LAST_CLIENT, false))) return false;
@@ -120,7 +123,7 @@ export class Workload implements Load {
 
   #write(key: string, client: number, prng: Prng): Promise<boolean> {
     const length = prng.int(4, 200);
-    // Now and then one that the raft log takes in two pieces.
+    // Some values are large enough for the Raft log to write them in two parts.
     return this.#put(key, `${++this.#values}`.padEnd(length > 195 ? length * 50 : length, ' '), client);
   }
 
@@ -184,7 +187,7 @@ export class Workload implements Load {
     if (kind === 'refused') for (const key of keys) this.#forget(key, call);
   }
 
-  /** All of the space: a read of every key, each somewhere within the scan. */
+  /** Scans the whole key space. It counts as a read of each key at some point during the scan. */
   async #scan(client: number, replica: boolean): Promise<boolean> {
     const times = { start: 0, end: OPEN };
     const answer = await this.#call(times, this.#kv.scan('', END, { replica }));
@@ -202,7 +205,7 @@ export class Workload implements Load {
     return true;
   }
 
-  /** Throws what is wrong with what the clients saw. */
+  /** Throws if the observed results violate a guarantee. */
   judge(): void {
     if (this.#flaw !== undefined) throw new CheckFailure('pair', this.#flaw);
     for (const [key, calls] of this.#registers) {

@@ -1,6 +1,6 @@
 /**
- * `npm run check`: everything that can be said about the code without running it, one line and time for each; what a
- * failed one said comes at the end.
+ * `npm run check` runs all static checks. It prints one line with the duration of each, followed by the output of those
+ * that failed.
  */
 import { spawnSync } from 'node:child_process';
 import { delimiter, join } from 'node:path';
@@ -22,7 +22,7 @@ const CHECKS: readonly (readonly [name: string, ...command: string[]])[] = [
   ...(exists(GENERATOR) ? [['generated code is current', 'node', GENERATOR, '--check'] as const] : []),
 ];
 
-// Also when started without npm: the tools and the Node of this workspace, not those of the machine.
+// Use this workspace's tools and Node.js instead of the system's, even when not started through npm.
 const env = { ...process.env, PATH: join(ROOT, 'node_modules', '.bin') + delimiter + process.env['PATH'] };
 const failures: { readonly name: string; readonly output: string }[] = [];
 for (const [name, command = '', ...rest] of CHECKS) {

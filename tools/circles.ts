@@ -1,15 +1,15 @@
 /**
- * Circles of imports between files of one package: `node tools/circles.ts` lists them and fails when there is one.
- * Imports of types count, too: a reader must be able to read one file before the other.
+ * Detects import cycles between the files of a package. `node tools/circles.ts` lists them and fails if there are any.
+ * Type imports count too, so that the files can be read in some order.
  */
 import { posix } from 'node:path';
 import { importsOf, type SourceFile } from './graph.ts';
 import { isTest, readText, sourceFiles } from './house.ts';
 
-/** Groups of files that reach each other through relative imports, each sorted. */
+/** Returns the sorted groups of files that reach each other through relative imports. */
 export function circlesOf(files: readonly SourceFile[]): string[][] {
   const imports = new Map(files.map(({ path, text }) => [path, relativeImports(path, text)]));
-  // Tarjan's algorithm: a file is the root of a circle when nothing that it reaches leads back above it.
+  // Tarjan's algorithm for strongly connected components.
   const order = new Map<string, number>();
   const lowest = new Map<string, number>();
   const open: string[] = [];

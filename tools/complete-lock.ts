@@ -1,9 +1,9 @@
 /**
  * Completes package-lock.json after `npm install`.
  *
- * A registry that does not carry the binaries of every platform makes npm leave those optional packages out of the
- * lock, and `npm ci` then refuses the lock as out of sync. This adds them by name and version; on this platform they are
- * skipped by their `os` and `cpu`, elsewhere npm fetches them.
+ * If a registry lacks the binaries for some platforms, npm omits those optional packages from the lock file, and `npm
+ * ci` then rejects the file as out of sync. This script adds them by name and version. npm skips them on this platform
+ * because of their `os` and `cpu` fields, and fetches them on their own platforms.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 
@@ -23,7 +23,7 @@ const SYSTEMS = ['android', 'darwin', 'freebsd', 'linux', 'win32', 'openharmony'
 const PROCESSORS = ['arm64', 'x64', 'ia32', 'arm', 'ppc64', 'riscv64', 's390x', 'loong64', 'mips64el', 'wasm32'];
 const FILE = 'package-lock.json';
 
-/** What the package's name says of its platform; undefined when it names no system. */
+/** Derives the platform from the package's name. Returns undefined if the name contains no operating system. */
 function platformEntry(name: string, range: string, owner: Entry): Entry | undefined {
   const words = name.split(/[/-]/);
   const os = words.find((word) => SYSTEMS.includes(word));

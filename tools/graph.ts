@@ -1,15 +1,15 @@
 /**
- * The real import graph of the packages: `node tools/graph.ts` fails when it breaks a rule or differs from the picture
- * in ARCHITECTURE.md; `--write` draws the picture anew.
+ * Computes the import graph of the packages. `node tools/graph.ts` fails if the graph violates a rule or differs from
+ * the diagram in ARCHITECTURE.md. `--write` regenerates the diagram.
  *
- * Rules: a package imports only from lower layers; it declares exactly the packages it imports; nobody goes past
- * a package's face (the "exports" of its package.json).
+ * The rules are that a package imports only from lower layers, declares exactly the packages that it imports, and uses
+ * only the entry points of other packages (the "exports" of their package.json).
  */
 import { writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { exists, isTest, type Package, ROOT, readPackages, readText, sourceFiles } from './house.ts';
 
-/** The layers of packages in ARCHITECTURE.md, lowest first. A new package needs a place here. */
+/** The package layers of ARCHITECTURE.md, lowest first. Every new package must be added here. */
 export const LAYERS: readonly (readonly string[])[] = [
   ['base'],
   ['env', 'proto', 'codec'],
@@ -32,12 +32,12 @@ export interface SourceFile {
 }
 
 export interface Graph {
-  /** Package to the packages that its files import, tests left out. */
+  /** Maps each package to the packages that its non-test files import. */
   readonly edges: ReadonlyMap<string, ReadonlySet<string>>;
   readonly problems: readonly string[];
 }
 
-/** What `text` imports, statically or dynamically. Comments are dropped first: they hold examples. */
+/** Returns the static and dynamic imports of `text`. Comments are removed first, because they contain examples. */
 export function importsOf(text: string): string[] {
   const code = text.replace(/^\s*(\/\/.*|\/?\*.*)$/gm, '');
   return [...code.matchAll(/\b(?:from|import)\s*\(?\s*'([^']+)'/g)].map((match) => match[1] as string);
@@ -77,7 +77,7 @@ export function buildGraph(packages: readonly Package[], files: readonly SourceF
   return { edges, problems: [...problems] };
 }
 
-/** Relative imports stay in their package. Tests may use what tests share: `tests/` and the tools made for them. */
+/** Relative imports must stay within their package. Tests may also import from `tests/` and `tools/`. */
 function crossing(path: string, owner: string | undefined, specifier: string): string | undefined {
   const target = posix.join(posix.dirname(path), specifier);
   if (owner === undefined ? !target.startsWith('packages/') : target.startsWith(`packages/${owner}/`)) return undefined;
@@ -112,7 +112,9 @@ function manifestProblems(found: Package, edges: Edges, testEdges: Edges): strin
   return problems;
 }
 
-/** Mermaid, layers as boxes. An arrow that other arrows imply is left out: nearly everything uses `base`. */
+/**
+ * Draws a Mermaid diagram with one box per layer. Transitive edges are omitted, because nearly everything uses `base`.
+ */
 export function drawGraph(edges: Edges): string {
   const reaches = (from: string, to: string, seen = new Set([from])): boolean =>
     [...(edges.get(from) ?? [])].some((next) => next === to || (!seen.has(next) && reaches(next, to, seen.add(next))));
@@ -130,7 +132,7 @@ export function drawGraph(edges: Edges): string {
   return [...lines, '```'].join('\n');
 }
 
-/** `document` with the picture between its markers; undefined when it has none. */
+/** Returns `document` with the diagram between its markers, or undefined if it has no markers. */
 export function placePicture(document: string, picture: string): string | undefined {
   const [begin, end] = [document.indexOf(BEGIN), document.indexOf(END)];
   if (begin < 0 || end < begin) return undefined;

@@ -1,13 +1,13 @@
 /**
- * What the tools know of the house: its root, its packages, its source files. Read from the file system, not from git,
- * so that a checkout without git and files not yet added are seen the same.
+ * The repository's root, packages and source files, for use by the tools. They are read from the file system instead of
+ * git, so that untracked files and checkouts without git are handled too.
  */
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 
 export const ROOT = join(import.meta.dirname, '..');
 
-/** Never ours to judge: borrowed, generated, or built by other toolchains. */
+/** Third-party code, generated code and the output of other toolchains, which the tools do not check. */
 const SKIPPED = ['node_modules', 'packages/proto/src/gen', 'bench/results', 'target', '.git'];
 
 /** Paths below `ROOT` with forward slashes, sorted; `patterns` are globs. */
@@ -20,7 +20,7 @@ export function filesMatching(...patterns: readonly string[]): string[] {
     .sort();
 }
 
-/** Every TypeScript file that is written by hand. */
+/** Returns every TypeScript file that is not generated. */
 export function sourceFiles(): string[] {
   return filesMatching('{packages,tools,tests,bench,sim,examples}/**/*.{ts,tsx}');
 }
@@ -29,7 +29,7 @@ export function readText(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8');
 }
 
-/** Tests, and the folders named `testing` that hold what tests share. */
+/** Returns true for tests and for shared test code in `testing` folders. */
 export function isTest(path: string): boolean {
   return /\.(test|fuzz|bench)\.ts$|\/testing\//.test(path);
 }

@@ -1,6 +1,6 @@
 /**
- * Are the packages of package-lock.json installed? After somebody has added one, everything else that fails says so in other words.
- * `npm ci` is the remedy.
+ * Checks that the packages in package-lock.json are installed. A missing dependency otherwise causes confusing failures
+ * in other checks. Run `npm ci` to fix it.
  */
 import { exists, readText } from './house.ts';
 
@@ -10,7 +10,7 @@ interface Lock {
   >;
 }
 
-/** npm's note of what it has installed. */
+/** npm's record of the installed packages. */
 const NOTE = 'node_modules/.package-lock.json';
 
 /** Packages of `wanted` that `there` lacks or has in another version. */

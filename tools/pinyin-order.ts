@@ -13,7 +13,7 @@ const [path] = process.argv.slice(2);
 if (path === undefined) throw new Error('usage: node tools/pinyin-order.ts ZH_XML');
 const [, rules = ''] = readFileSync(path, 'utf8').split("<collation type='pinyin'>");
 const [pinyin = ''] = rules.split('</collation>');
-// A line has the characters of one syllable in their order, which is behind the #.
+// Each line lists the characters of one syllable in order. The syllable follows the #.
 const characters = [...pinyin.matchAll(/^\s*<\*(.*?)(?:#.*)?$/gm)].flatMap(([, line = '']) => Array.from(line.trim()));
 const lines: string[] = [];
 for (let at = 0; at < characters.length; at += LINE_CHARACTERS) {

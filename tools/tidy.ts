@@ -5,7 +5,7 @@
 import { basename } from 'node:path';
 import { exists, filesMatching, isTest, readPackages, readText, sourceFiles } from './house.ts';
 
-/** Put together from pieces, so that this file may name what it forbids. */
+/** Assembled from fragments, so that this file does not violate its own rule. */
 const UNFINISHED = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X'.repeat(3)].join('|')})\\b`);
 
 /** Lines that no file may have. */
@@ -33,7 +33,7 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
   },
 ];
 
-/** What builds write: absent from a fresh checkout, and named by pages all the same. */
+/** Build output, which is absent from a fresh checkout but may still be referenced by pages. */
 const isBuilt = (path: string): boolean => path.startsWith('dist');
 
 /** Pages of this repository, by name. */
@@ -43,7 +43,9 @@ const PAGES: ReadonlySet<string> = new Set(
     .map((path) => basename(path)),
 );
 
-/** A page that `line` names and nobody finds; pages of others are named with an address. */
+/**
+ * Returns a page that `line` references and that does not exist. External pages are referenced by URL and are ignored.
+ */
 function missingPage(line: string): string | undefined {
   if (/github\.com\/|:\/\//.test(line)) return undefined;
   return line.match(/[\w./-]+\.md\b/g)?.find((path) => !isBuilt(path) && !PAGES.has(basename(path)));
@@ -73,7 +75,7 @@ export function packageProblems(): string[] {
     .map((path) => `${path}: is missing`);
 }
 
-/** An installed address in the lock file would tie everybody to one registry. */
+/** A resolved URL in the lock file would tie every user to one registry. */
 export function lockFileProblems(lockFile: string): string[] {
   return /"resolved": "https?:/.test(lockFile)
     ? ['package-lock.json: npm install with omit-lockfile-registry-resolved']

@@ -1,6 +1,6 @@
 /**
- * Schedulers beside each other on model stores, under the same load and seed: how uneven the stores are, how often they have more than they can
- * bear, and how much is moved for it.
+ * Compares schedulers on model stores under the same load and seed. It measures the imbalance between stores, the time
+ * that they spend over capacity, and the number of moves.
  */
 import { ModelCluster } from '@tessera/pd/testing';
 import { HOUR_MS, LOAD_NAMES, LOADS, type LoadName, type RegionLoad } from './loads.ts';
@@ -9,10 +9,10 @@ const STORES = ['a', 'b', 'c', 'd'];
 const REGIONS = 48;
 const STEP_MS = 1000;
 const SAMPLE_MS = 10_000;
-/** Two days to learn, one that counts. */
+/** The schedulers learn for two days and are evaluated on the third. */
 const LEARN_HOURS = 48;
 const JUDGED_HOURS = 24;
-/** A store bears so much more than its share of the highest peak. */
+/** A store's capacity as a multiple of its share of the highest peak. */
 const SPARE = 1.15;
 
 const PLAIN = ['balance-leader-scheduler', 'balance-region-scheduler', 'balance-hot-region-scheduler'];
@@ -22,17 +22,17 @@ const CONTESTANTS: Readonly<Record<string, readonly string[]>> = {
 };
 
 interface Verdict {
-  /** Of the store with most, times the mean: exceeded in one hundredth of the time. */
+  /** The 99th percentile over time of the busiest store's load divided by the mean load. */
   readonly p99: number;
-  /** Mean over time. */
+  /** The mean of that ratio over time. */
   readonly mean: number;
-  /** Of the time of all stores. */
+  /** The fraction of time that stores spend over capacity. */
   readonly overCapacity: number;
   /** Operators that were started. */
   readonly moves: number;
 }
 
-/** The highest sum of all regions on the day that counts. */
+/** Returns the peak total load of all regions on the evaluated day. */
 function peakOf(load: RegionLoad): number {
   let peak = 0;
   for (let ms = LEARN_HOURS * HOUR_MS; ms < (LEARN_HOURS + JUDGED_HOURS) * HOUR_MS; ms += HOUR_MS / 6) {
@@ -68,7 +68,7 @@ function judge(load: RegionLoad, schedulers: readonly string[], seed: number): V
   };
 }
 
-/** Means over seeds, as a table in Markdown, row by row. */
+/** Prints the means over all seeds as a Markdown table, row by row. */
 export function judgeSchedulers(
   { load, seeds }: { readonly load: LoadName | undefined; readonly seeds: number },
   print: (line: string) => void,

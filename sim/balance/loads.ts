@@ -1,6 +1,6 @@
 /**
- * What regions are asked, as functions of time and a seed: schedulers that are compared see exactly the same. The made ones have the shapes that
- * operators know: days with a peak, at another hour for each sort of data; growth; bursts; and noise in which nothing repeats.
+ * Region loads as functions of time and a seed, so that all compared schedulers see the same load. The synthetic loads
+ * have common shapes: daily peaks at different hours, growth, bursts and aperiodic noise.
  */
 import { Prng } from '@tessera/base';
 import { RECORDED } from './recorded.ts';
@@ -9,7 +9,7 @@ export const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const MINUTE_MS = 60_000;
 
-/** Requests a second of a region, at a time. */
+/** Returns a region's requests per second at a given time. */
 export type RegionLoad = (region: number, atMs: number) => number;
 
 interface MadeLoad {
@@ -17,12 +17,12 @@ interface MadeLoad {
   readonly make: (seed: number) => RegionLoad;
 }
 
-/** In [0, 1), the same for the same numbers: time can be looked at in any order. */
+/** Returns a number in [0, 1) that depends only on the arguments, so that times can be sampled in any order. */
 function drawn(seed: number, region: number, slot: number): number {
   return new Prng(Math.imul(seed, 0x9e3779b1) ^ Math.imul(region, 0x85ebca6b) ^ Math.imul(slot, 0xc2b2ae35)).float();
 }
 
-/** Few regions are asked much: up to eight times as much as the least. */
+/** A skewed base load: the busiest regions get up to eight times as much as the quietest. */
 function weight(seed: number, region: number): number {
   return 300 * 8 ** drawn(seed, region, -1);
 }
@@ -33,17 +33,17 @@ function day(region: number, atMs: number): number {
   return 0.2 + 1.6 * (0.5 + 0.5 * Math.sin(2 * Math.PI * phase)) ** 3;
 }
 
-/** Each minute is up to so much more or less. */
+/** A random factor within `width` of 1 that changes every minute. */
 function noise(seed: number, region: number, atMs: number, width: number): number {
   return 1 + width * (2 * drawn(seed, region, Math.floor(atMs / MINUTE_MS)) - 1);
 }
 
-/** One in fifty stretches of 20 minutes brings five times the load. */
+/** One in fifty 20-minute intervals has five times the load. */
 function burst(seed: number, region: number, atMs: number): number {
   return drawn(seed + 1, region, Math.floor(atMs / (20 * MINUTE_MS))) < 0.02 ? 5 : 1;
 }
 
-/** Goes from one drawn level to the next in half an hour. */
+/** Moves from one random level to the next every half hour. */
 function wander(seed: number, region: number, atMs: number): number {
   const at = atMs / (30 * MINUTE_MS);
   const slot = Math.floor(at);
@@ -51,7 +51,7 @@ function wander(seed: number, region: number, atMs: number): number {
   return (from ?? 1) + ((to ?? 1) - (from ?? 1)) * (at - slot);
 }
 
-/** From hour to hour; the highest is 2. */
+/** The recorded hourly load, scaled to a maximum of 2. */
 function recorded(region: number, atMs: number): number {
   const series = RECORDED[region % RECORDED.length] ?? [];
   const at = atMs / HOUR_MS;

@@ -1,7 +1,8 @@
 /**
- * People who passed four sensors in Melbourne in each hour of 2 to 4 March 2015, a Monday to a Wednesday: a mall, a station, a market and a park by
- * the river, whose days have different peaks. From the Pedestrian Counting System of the City of Melbourne, as the R package tsibble has it. In
- * thousandths of each sensor's highest hour.
+ * Hourly pedestrian counts from four sensors in Melbourne for 2 to 4 March 2015 (Monday to Wednesday). The sensors are
+ * at a mall, a station, a market and a riverside park, which peak at different times. The data comes from the City of
+ * Melbourne's Pedestrian Counting System, through the R package tsibble. Values are in thousandths of each sensor's
+ * busiest hour.
  */
 export const RECORDED: readonly (readonly number[])[] = [
   [

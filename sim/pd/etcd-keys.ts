@@ -1,4 +1,4 @@
-/** Keys of the etcd API as registers: read, written, deleted and swapped at any member, and judged as one linearizable store. */
+/** Reads, writes, deletes and swaps keys through the etcd API on any member, and checks them for linearizability. */
 import { fromUtf8, type Prng, utf8 } from '@tessera/base';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import { CheckFailure } from '../check-failure.ts';
@@ -12,7 +12,7 @@ const OPEN = Number.POSITIVE_INFINITY;
 const EQUAL = etcd.Compare_CompareResult.EQUAL;
 
 export function compareValue(key: string, value: string | undefined): etcd.CompareInit {
-  // A key that is not there was created at revision 0.
+  // A missing key has the create revision 0.
   return value === undefined
     ? { key: utf8(key), result: EQUAL, target: 1, targetUnion: { kind: 'createRevision', value: 0 } }
     : { key: utf8(key), result: EQUAL, target: 3, targetUnion: { kind: 'value', value: utf8(value) } };
@@ -22,7 +22,7 @@ export class EtcdKeys {
   readonly names = NAMES;
   readonly #clients: MemberClients;
   readonly #histories = new Map<string, RegisterCall[]>(NAMES.map((key) => [key, []]));
-  /** By revision: what was acknowledged. */
+  /** The acknowledged writes by revision. */
   readonly #written = new Map<number, string>();
   readonly #lastSeen = new Map<string, string | undefined>();
   #clock = 0;
@@ -98,13 +98,13 @@ export class EtcdKeys {
     return true;
   }
 
-  /** The revision up to which all watches have to come. */
+  /** Makes a final write and returns its revision, which all watches must reach. */
   async lastWrite(member: number): Promise<number | undefined> {
     const answer = await this.#clients.ask(member, etcd.KV.Put, { key: utf8(LAST), value: utf8('x') });
     return answer?.header?.revision;
   }
 
-  /** A write that was acknowledged and that the watch did not show at its revision. */
+  /** Returns an acknowledged write that the watch did not deliver with its revision. */
   missedBy(watcher: Watcher | undefined): string | undefined {
     for (const [revision, text] of this.#written) {
       const seen = watcher?.seen.get(revision);
@@ -113,7 +113,7 @@ export class EtcdKeys {
     return undefined;
   }
 
-  /** Throws what is wrong; else how many histories were too long to be judged. */
+  /** Throws on a violation. Returns the number of histories that were too long to check. */
   judge(): number {
     let unjudged = 0;
     for (const [key, calls] of this.#histories) {

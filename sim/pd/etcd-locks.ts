@@ -1,6 +1,7 @@
 /**
- * A lock as etcd's clients make it: a key that is created once, with a lease that its holder renews. While the last renewal holds by the strictest
- * reading (from when it was sent, by a clock that runs slow), the lease is alive and nobody else has the lock.
+ * A lock as etcd clients implement it: a key that is created once, with a lease that its holder renews. While the last
+ * renewal is certainly valid (measured from when it was sent, on a slow clock), the lease must be alive and no other
+ * client may hold the lock.
  */
 import { type Prng, utf8 } from '@tessera/base';
 import type { ClientStream } from '@tessera/grpc';
@@ -10,11 +11,11 @@ import type { MemberClients } from './member-clients.ts';
 
 const KEY = 'sim/lock';
 const TTL = 5;
-/** Clocks of members run fast by up to two hundredths, and were set anew while a lease ran. */
+/** Allows for member clocks that run up to 2% fast and are adjusted during a lease. */
 const DRIFT = 0.05;
 const ANSWER_MS = 1500;
 
-/** One client has the lock from `takenMs`, when it knew, to `untilMs`, as far as it can be sure. */
+/** The interval from `takenMs` to `untilMs` during which a client is certain that it holds the lock. */
 interface Hold {
   readonly client: number;
   readonly askedMs: number;
@@ -33,7 +34,7 @@ export class EtcdLocks {
     this.#nowMs = nowMs;
   }
 
-  /** Takes the lock, if it is free, renews it for a while, and gives it back or forgets it. */
+  /** Acquires the lock if it is free, renews it for a while, and then releases or abandons it. */
   async hold(prng: Prng, client: number): Promise<boolean> {
     const lease = await this.#lease(prng.int(0, this.#clients.count));
     const hold = lease === undefined ? undefined : await this.#create(prng.int(0, this.#clients.count), client, lease);
@@ -57,7 +58,7 @@ export class EtcdLocks {
     return true;
   }
 
-  /** False: somebody has it, or nobody answers. */
+  /** Returns false if another client holds the lock or the member does not respond. */
   async take(member: number, client: number): Promise<boolean> {
     const lease = await this.#lease(member);
     return lease !== undefined && (await this.#create(member, client, lease)) !== undefined;
@@ -95,7 +96,7 @@ function certainMs(ttlSeconds: number): number {
   return ttlSeconds * 1000 * (1 - DRIFT);
 }
 
-/** One stream for as long as it lasts, as clients do it. */
+/** Renews a lease over one long-lived stream, as real clients do. */
 class Renewals {
   readonly #clients: MemberClients;
   readonly #id: bigint;
@@ -107,7 +108,7 @@ class Renewals {
     this.#id = id;
   }
 
-  /** The seconds that the lease has from now on; 0: it is gone; undefined: no answer. */
+  /** Returns the remaining TTL in seconds, 0 if the lease has expired, or undefined if there is no response. */
   async renew(member: number): Promise<number | undefined> {
     const { promise, resolve } = Promise.withResolvers<number | undefined>();
     this.#answer = resolve;
@@ -120,7 +121,7 @@ class Renewals {
     this.#stream.send({ id: this.#id });
     void this.#clients.sleep(ANSWER_MS).then(() => resolve(undefined));
     const ttl = await promise;
-    // A late answer would be taken for the next one.
+    // A late response would be mistaken for the next one.
     if (ttl === undefined) this.close();
     return ttl;
   }

@@ -1,4 +1,7 @@
-/** Numbers that are given out in runs, each once. Where they are timestamps, each is above all that anybody had before it was asked for. */
+/**
+ * Checks numbers that are allocated in ranges. Each must be unique, and a timestamp must exceed all that were returned
+ * before it was requested.
+ */
 
 export interface Grant {
   readonly last: bigint;
@@ -17,7 +20,7 @@ export class Grants {
     this.#grows = grows;
   }
 
-  /** False: no answer. */
+  /** Returns false if there is no response. */
   async ask(question: () => Promise<Grant | undefined>): Promise<boolean> {
     const floor = this.#highest;
     const grant = await question();

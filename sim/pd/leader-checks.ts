@@ -1,11 +1,11 @@
-/** Members of PD that lead: one a term, and none orders stores about when another one may lead. */
+/** Checks that PD has one leader per term, and that no member issues operators while another may be the leader. */
 import type { PdObserver } from '@tessera/pd';
 import { CheckFailure } from '../check-failure.ts';
 import type { Trace } from '../trace.ts';
 
 export class LeaderChecks {
   readonly #trace: Trace;
-  /** Told at once: a throw inside of a turn would look like a fault of PD. */
+  /** Failures are reported through this callback, because an exception would look like a fault of PD. */
   readonly #failed: (failure: CheckFailure) => void;
   #newest = { term: 0, member: 0 };
 

@@ -1,4 +1,4 @@
-/** Channels to the members of PD, each asked by itself: nobody looks for the leader, so that every member's own answers are seen. */
+/** Direct channels to each PD member. They do no leader discovery, so every member's own responses are observed. */
 import type { ClientEnv } from '@tessera/client';
 import type { Timer } from '@tessera/env';
 import { type ClientReceiver, type ClientStream, GrpcClient, GrpcError } from '@tessera/grpc';
@@ -22,7 +22,7 @@ export class MemberClients {
     return this.#clients.length;
   }
 
-  /** Undefined: no answer, or a refusal. What was asked for may have happened all the same. */
+  /** Returns undefined on a timeout or an error. The request may still have taken effect. */
   async ask<Q, QI, R, RI>(member: number, method: Method<Q, QI, R, RI>, request: QI): Promise<R | undefined> {
     try {
       return await this.#client(member).unary(method, request, CALL);
@@ -32,7 +32,7 @@ export class MemberClients {
     }
   }
 
-  /** One message of a stream that is opened for it. */
+  /** Opens a stream for a single request and response. */
   async askStream<Q, QI, R, RI>(member: number, method: Method<Q, QI, R, RI>, request: QI): Promise<R | undefined> {
     const { promise, resolve } = Promise.withResolvers<R | undefined>();
     const stream = this.#client(member).stream(method, { message: resolve, end: () => resolve(undefined) }, CALL);
@@ -50,7 +50,7 @@ export class MemberClients {
     return this.#clients[member % this.count] as GrpcClient;
   }
 
-  /** Never resolves when the clients are closed before. */
+  /** Never resolves if the clients are closed first. */
   sleep(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#env.clock.setTimer(delayMs, () => {

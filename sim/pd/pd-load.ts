@@ -1,6 +1,6 @@
 /**
- * What clients ask the members of PD for, and what they are told: timestamps and ids, which are never given twice; keys of etcd, read,
- * written and swapped; locks that rest on leases; and watches of all of that.
+ * The PD workload. Clients request timestamps and ids, which must be unique. They also read, write and swap etcd keys,
+ * take lease-based locks, and watch all of these keys.
  */
 import type { Prng } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
@@ -29,7 +29,7 @@ export class PdLoad implements Load {
   readonly #busy = new Set<number>();
   #error: unknown;
 
-  /** `nowMs`: true time, which no member knows. */
+  /** `nowMs` returns the true time, which no member knows. */
   constructor(clients: MemberClients, clusterId: bigint, nowMs: () => number) {
     this.#clients = clients;
     this.#header = { clusterId };
@@ -40,7 +40,7 @@ export class PdLoad implements Load {
 
   act(prng: Prng, client: number): void {
     const member = prng.int(0, this.#clients.count);
-    // Nobody has to wait for a timestamp before they ask for the next one.
+    // A client may have several timestamp requests in flight.
     if (prng.chance(0.4)) void this.#count(this.#timestamp(member, prng));
     else if (prng.chance(0.1)) void this.#count(this.#id(member, prng.int(1, 20)));
     else void this.#alone(client, () => this.#work(prng, member, client));
@@ -50,7 +50,7 @@ export class PdLoad implements Load {
     return prng.chance(0.1) ? this.#locks.hold(prng, client) : this.#keys.act(prng, member, client);
   }
 
-  /** One thing at a time of each client: histories that overlap everywhere cannot be judged. */
+  /** Runs one operation at a time per client, because histories with too much overlap cannot be checked. */
   async #alone(client: number, work: () => Promise<boolean>): Promise<void> {
     if (this.#busy.has(client)) return;
     this.#busy.add(client);
@@ -89,7 +89,10 @@ export class PdLoad implements Load {
     });
   }
 
-  /** Each member gives a timestamp or passes the question on; every key is read; a lock that a client left becomes free; all watches arrive. */
+  /**
+   * Each member must return a timestamp or forward the request, every key must be readable, abandoned locks must become
+   * free, and all watches must catch up.
+   */
   lastCalls(prng: Prng): (() => Promise<boolean>)[] {
     const any = (): number => prng.int(0, this.#clients.count);
     let lastRevision: number | undefined;

@@ -1,19 +1,22 @@
-/** Follows all keys of a run from the first revision on, at one member after the other: it hears of every change once, in order. */
+/**
+ * Watches all keys of a run from the first revision, moving from member to member. It must receive every change once,
+ * in order.
+ */
 import { fromUtf8, utf8 } from '@tessera/base';
 import type { ClientStream } from '@tessera/grpc';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import type { MemberClients } from './member-clients.ts';
 
-/** All that begin with `sim/`. */
+/** The range of keys with the prefix `sim/`. */
 const KEYS = [utf8('sim/'), utf8('sim0')] as const;
 const AGAIN_MS = 200;
-/** A stream to a member that was cut off may say nothing for long. */
+/** The time after which to switch members, because a stream to a partitioned member may stall. */
 const STAY_MS = 4000;
 
 export class Watcher {
   /** By revision: what was put, or `key gone`. */
   readonly seen = new Map<number, string>();
-  /** Of the last change. */
+  /** The revision of the last change. */
   revision = 0;
   flaw: string | undefined;
   readonly #clients: MemberClients;
@@ -61,7 +64,7 @@ export class Watcher {
   }
 }
 
-/** What is wrong with one of them, or where two differ. */
+/** Returns the first violation of any watcher, or a difference between two of them. */
 export function watchesAgree(watchers: readonly Watcher[]): string | undefined {
   const flaw = watchers.find((one) => one.flaw !== undefined)?.flaw;
   if (flaw !== undefined) return flaw;

@@ -1,6 +1,7 @@
 /**
- * Money goes round between accounts, each client counts its transfers in the same transaction. At every snapshot all accounts sum up to
- * nothing, every counter has at least what was acknowledged before the snapshot was taken, and a snapshot read again is the same.
+ * Bank transfers. Each client also increments its own counter in the same transaction. In every snapshot the balances
+ * sum to zero, and every counter is at least the number of transfers acknowledged before the snapshot. Reading a
+ * snapshot again returns the same values.
  */
 import type { Prng } from '@tessera/base';
 import { CLIENTS } from '../simulation.ts';

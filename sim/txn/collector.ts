@@ -1,6 +1,7 @@
 /**
- * Garbage collection under load: the safe point moves behind everybody, as far as old snapshots that somebody holds let it. Whoever reads at
- * or above it reads what was acknowledged; what is below and replaced disappears; the newest never does.
+ * Garbage collection under load. The safe point trails all transactions and advances as far as held snapshots allow. A
+ * read at or after the safe point must see all acknowledged writes. Superseded versions before it must disappear, and
+ * the newest version must never disappear.
  */
 import { type Prng, utf8 } from '@tessera/base';
 import { sleep } from '@tessera/env';
@@ -13,7 +14,10 @@ import type { TxnRecord } from './txn-history.ts';
 import { AUDITOR, type LoadOptions, TxnLoad } from './txn-load.ts';
 
 const KEYS = ['ga', 'gb', 'gc', 'gd', 'ge', 'gf'];
-/** So far behind the safe point stays: longer than a transaction of {@link Collector} takes, or it could miss what was collected. */
+/**
+ * The lag of the safe point. It exceeds the duration of a {@link Collector} transaction, which could otherwise miss
+ * versions.
+ */
 const BEHIND_MS = 8000;
 const HOLDS_MAX = 3;
 const HOLD_SECONDS = 1000n;
@@ -36,13 +40,13 @@ export class Collector extends TxnLoad {
   readonly #holds: Hold[] = [];
   #values = 0;
   #names = 0;
-  /** Somebody may have been told to collect below it. */
+  /** The highest safe point that may have been published. */
   #safePoint = 0n;
   #collected = 0n;
   #judged = 0;
   #waitedSeconds = 0;
 
-  /** `walks`: stores collect by walking their regions, not in compactions. */
+  /** `walks` is true if stores collect garbage by scanning their regions instead of in compactions. */
   constructor(options: LoadOptions, walks: boolean) {
     super(options);
     this.#walks = walks;
@@ -81,7 +85,7 @@ export class Collector extends TxnLoad {
       return wanted;
     });
     const hold = { name, ts, values: new Map(), busy: true };
-    // From now on it holds, whether or not it can be read at once.
+    // The hold is in effect from now on, even if this first read fails.
     hold.values = new Map((await this.readAt(prng, client, KEYS, ts)).values);
     hold.busy = false;
     this.#holds.push(hold);
@@ -106,7 +110,7 @@ export class Collector extends TxnLoad {
     }
   }
 
-  /** Its name is forgotten at once: what PD has of it may stay, which holds the safe point only longer. */
+  /** Forgets the hold immediately. If PD keeps its entry, the safe point is only held back longer. */
   async #release(client: number, at: number): Promise<void> {
     const hold = this.#holds[at];
     if (hold === undefined || hold.busy) return;
@@ -126,7 +130,7 @@ export class Collector extends TxnLoad {
       if (wanted > this.#safePoint) this.#safePoint = wanted;
       const held = [...this.#holds];
       const { safePoint } = await ended(own.gc({ safePoint: wanted, timeoutMs: 5000 }));
-      // Some may have been let go meanwhile.
+      // Some holds may have been released in the meantime.
       for (const hold of held.filter((one) => this.#holds.includes(one))) {
         if (safePoint > hold.ts) this.flaw(`the safe point ${safePoint} is past the held ${hold.ts}`);
       }
@@ -138,7 +142,7 @@ export class Collector extends TxnLoad {
     return [...super.lastCalls(prng), ...this.lastWork(() => this.#end(prng)).slice(0, 1)];
   }
 
-  /** Holds hold to the end; then they are gone, and with them all that they held. */
+  /** Checks that the holds were honoured to the end, and then that the versions they protected are collected. */
   async #end(prng: Prng): Promise<void> {
     this.#judgeReads();
     await this.#advance(AUDITOR, 0);
@@ -155,7 +159,7 @@ export class Collector extends TxnLoad {
     if (this.#collected < ts) throw new TxnAborted('somebody is in the way of the safe point');
   }
 
-  /** A region that changed hands while its stores collected is looked at again only when the safe point moves. */
+  /** A region that moved during garbage collection is scanned again only when the safe point advances. */
   override meetLocks(prng: Prng, dump: MvccDump): void {
     super.meetLocks(prng, dump);
     if (++this.#waitedSeconds % AGAIN_SECONDS !== 0) return;
@@ -165,12 +169,12 @@ export class Collector extends TxnLoad {
     void again?.();
   }
 
-  /** Locks, and versions that must disappear where stores look for them. */
+  /** Reports remaining locks, and remaining garbage if the stores scan for it. */
   override unsettled(dump: MvccDump): string | undefined {
     return super.unsettled(dump) ?? (this.#walks ? findGarbage(dump, this.#collected) : undefined);
   }
 
-  /** Versions have gone, so there is no telling from those that are left: every read is judged by what was acknowledged. */
+  /** Collected versions cannot be inspected, so every read is checked against the acknowledged writes instead. */
   override inspect(dump: MvccDump): void {
     const broken = findMvccFlaw(dump, this.allowances);
     if (broken !== undefined) throw new CheckFailure('mvcc structure', broken);
@@ -178,7 +182,7 @@ export class Collector extends TxnLoad {
     this.judge();
   }
 
-  /** Those that were not before; later ones below the safe point may miss what is collected. */
+  /** Checks the reads that have not been checked yet. Later reads before the safe point may miss collected versions. */
   #judgeReads(): void {
     const { records } = this.history;
     const flaw = findReadFlaw(records, KEYS, records.slice(this.#judged), this.#safePoint);
@@ -205,7 +209,10 @@ export function findGarbage(dump: MvccDump, safePoint: bigint): string | undefin
   return undefined;
 }
 
-/** Reads of `readers`, at `from` or above, that miss what was acknowledged before their timestamp, or show what cannot be there. */
+/**
+ * Finds a read by `readers`, at or after `from`, that misses an earlier acknowledged write or returns an impossible
+ * value.
+ */
 export function findReadFlaw(
   records: readonly TxnRecord[],
   keys: readonly string[],
@@ -240,7 +247,7 @@ function flawOfRead(
     (writer) =>
       writer.writes.get(key) === value &&
       (writer === last ||
-        // Nobody was told of it: it may have been committed at any time since its start.
+        // The outcome is unknown, so the transaction may have committed at any time since its start.
         (writer.fate === 'unknown' && writer.startTs < ts)),
   );
   if (candidates.length > 0 || (last === undefined && value === undefined)) return undefined;

@@ -1,4 +1,6 @@
-/** One commit by the bare protocol, request by request, whose coordinator may die or stand still between two of them. */
+/**
+ * Commits a transaction request by request with the bare protocol. The coordinator may crash or pause between requests.
+ */
 import { utf8 } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -11,15 +13,15 @@ export type CommitMode = 'two-phase' | 'async' | 'one-phase';
 export interface CommitTerms {
   readonly startTs: bigint;
   readonly mode: CommitMode;
-  /** The coordinator dies after so many steps. */
+  /** The coordinator crashes after this many steps. */
   readonly diesAfter: number;
-  /** Before this step it does nothing for `stallMs`, and then goes on as if nothing had been. */
+  /** The coordinator pauses for `stallMs` before this step, and then continues unaware of the delay. */
   readonly stallsAt: number;
   readonly stallMs: number;
-  /** How long it takes to begin; and after it has its commit timestamp, to use it. */
+  /** The delay before the commit starts, and the delay between obtaining the commit timestamp and using it. */
   readonly beginsAfterMs: number;
   readonly commitsAfterMs: number;
-  /** Else secondaries are prewritten first: they may be met before their primary exists. */
+  /** If false, secondaries are prewritten first, so other transactions may encounter them before the primary exists. */
   readonly primaryFirst: boolean;
 }
 
@@ -65,8 +67,8 @@ export class Coordinator {
     const secondaries = changes.slice(1).map(({ key }) => key);
     let latestTs = startTs;
     for (const lock of locks.values()) if (lock.forUpdateTs > latestTs) latestTs = lock.forUpdateTs;
-    // The stores choose the timestamp of other commits: of one that locked a key behind such a commit it could be two beyond the oracle's last,
-    // and a transaction that begins after it would not see it. So clients ask first.
+    // In the other modes the stores choose the commit timestamp. After another such commit it could exceed the latest
+    // TSO timestamp by two, and a later transaction would not see the write. Clients therefore fetch a timestamp first.
     const floorTs = mode === 'two-phase' ? 0n : await this.#client.timestamp();
     const shared = {
       primaryLock: primary.key,
@@ -86,7 +88,7 @@ export class Coordinator {
     const minCommitTs = await this.#prewriteAll(changes, shared, secondaries);
     await this.#step();
     const commitTs = minCommitTs > 0n ? minCommitTs : await this.#commitPrimary(primary.key);
-    // Committed: the rest may be left to transactions that meet it.
+    // The transaction is committed. Transactions that encounter the remaining locks can resolve them.
     for (const key of minCommitTs > 0n ? keys : secondaries) {
       if (++this.#steps > this.#terms.diesAfter) break;
       await this.#commitKey(key, commitTs).catch(() => {});
@@ -94,7 +96,7 @@ export class Coordinator {
     return commitTs;
   }
 
-  /** The commit timestamp of an async commit; 0: it takes a second phase. */
+  /** Returns the commit timestamp of an async commit, or 0 if a second phase is needed. */
   async #prewriteAll(
     changes: readonly Change[],
     shared: PrewriteInit,
@@ -120,7 +122,8 @@ export class Coordinator {
       const { response, again } = await this.#client.calls.send(Tikv.KvPrewrite, key, request);
       const [error] = response.errors;
       if (error === undefined) return response.minCommitTs;
-      // What was prewritten already is rolled back by transactions that meet it. But the last lock of an async commit was its commit.
+      // Other transactions roll back the locks that were already prewritten. But in an async commit, a successful first
+      // attempt at the last lock was the commit point.
       if (error.locked === undefined) {
         throw again ? new TxnUnknown('prewrite was sent twice') : new TxnAborted('prewrite met a conflict');
       }
@@ -138,7 +141,7 @@ export class Coordinator {
       await this.#pause(this.#terms.commitsAfterMs);
       const error = await this.#commitKey(primary, commitTs);
       if (error === undefined) return commitTs;
-      // A reader has pushed it: again, above that reader.
+      // A reader pushed the minimum commit timestamp, so retry with a later one.
       if (error.commitTsExpired === undefined) throw new TxnAborted('rolled back by another');
     }
     throw new TxnUnknown('the commit ts is too small');
@@ -149,12 +152,12 @@ export class Coordinator {
     return (await this.#client.calls.call(Tikv.KvCommit, key, request)).error;
   }
 
-  /** The commit timestamp; 0 when the region would not: then it has an async commit's locks, or none. */
+  /** Returns the commit timestamp, or 0 if the region declined. The keys then have async-commit locks or no locks. */
   async #onePhase(primary: Uint8Array, request: PrewriteInit): Promise<bigint> {
     await this.#step();
     const init = { ...request, tryOnePc: true, useAsyncCommit: true };
     const sent = await this.#client.calls.send(Tikv.KvPrewrite, primary, init).catch((error) => {
-      // The region was split since somebody looked.
+      // The region has split since it was looked up.
       if (error instanceof KeysApart) return undefined;
       throw error;
     });

@@ -1,6 +1,7 @@
 /**
- * Counters that are locked, read and raised: the end is the number of acknowledged raises, and perhaps those nobody knows of. Where only
- * leaders move (`calm`), a client that holds a lock keeps it: no other gets it, and its commit goes through.
+ * Counters that clients lock, read and increment. The final value is the number of acknowledged increments, plus
+ * possibly those with an unknown outcome. If only leaders move (`calm`), a client never loses a lock, and its commit
+ * succeeds.
  */
 import type { Prng } from '@tessera/base';
 import { sleep } from '@tessera/env';

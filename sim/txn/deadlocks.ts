@@ -1,6 +1,6 @@
 /**
- * Deadlock storms: transactions lock keys in any order. Every one of them ends, by its commit or by a deadlock that really was one: a chain of
- * transactions of which each wanted what the next one had wanted before.
+ * Deadlock storms, in which transactions lock keys in random order. Every transaction must either commit or fail with a
+ * real deadlock: a cycle in which each transaction requested a key that the next one had requested earlier.
  */
 import { fromUtf8, type Prng } from '@tessera/base';
 import { sleep } from '@tessera/env';
@@ -9,14 +9,14 @@ import { drawStyle } from './styles.ts';
 import { type NotedTxn, TxnLoad } from './txn-load.ts';
 
 const KEYS = ['da', 'db', 'dc', 'dd', 'de'];
-/** In a cluster that is whole again nobody waits so long, be it for the locks of two clients that died one after the other. */
+/** No wait in a healed cluster takes this long, even for the locks of two clients that crashed in succession. */
 const WAIT_MS_MAX = 45_000;
-/** Of the last storms: longer than anybody may take, so that it is the storm that ends them. */
+/** The timeout in the final storms. It exceeds any legitimate wait, so that no timeout can resolve a deadlock. */
 const PATIENCE_MS = 60_000;
 
 export class Deadlocks extends TxnLoad {
   override readonly keys = KEYS;
-  /** What each transaction has asked for, by its start. */
+  /** The keys that each transaction has requested, by start timestamp. */
   readonly #wanted = new Map<bigint, Set<string>>();
   deadlocks = 0;
 
@@ -72,7 +72,7 @@ export class Deadlocks extends TxnLoad {
     }
   }
 
-  /** All clients at once, in a cluster that is whole. */
+  /** Runs all clients concurrently in the healed cluster. */
   override lastCalls(prng: Prng): (() => Promise<boolean>)[] {
     const storms = this.lastWork(async (client) => {
       const begunMs = this.fleet.nowMs;

@@ -1,16 +1,16 @@
 /**
- * Finds what snapshot isolation forbids in transactions that read and append to lists, from what they saw alone (after Elle: Kingsbury and
- * Alvaro, 2020). A list tells the order of its writers; so who overwrote whom (ww), who read whom (wr), and who read what
- * somebody overwrote (rw) is known. Under snapshot isolation every cycle of these has two rw edges next to each other
- * (Fekete et al., 2005): write skew is allowed, anything less is not.
+ * Detects violations of snapshot isolation in list-append transactions from their observations alone, following Elle
+ * (Kingsbury and Alvaro, 2020). A list reveals the order of its writers, which yields the write-write (ww), write-read
+ * (wr) and read-write (rw) dependencies. Under snapshot isolation, every dependency cycle has two adjacent rw edges
+ * (Fekete et al., 2005). This allows write skew and no other anomaly.
  */
 
 export interface ListTxn {
   readonly name: string;
-  /** `unknown`: counts as committed when anybody saw it. */
+  /** An `unknown` transaction counts as committed if any read observed its writes. */
   readonly fate: 'aborted' | 'unknown' | 'committed';
   readonly reads: readonly { readonly key: string; readonly values: readonly string[] }[];
-  /** In the order in which it appended; values are unlike any other. */
+  /** The appends in order. All values are unique. */
   readonly appends: readonly { readonly key: string; readonly value: string }[];
 }
 
@@ -27,7 +27,10 @@ export interface Anomaly {
   readonly text: string;
 }
 
-/** `complete`: the longest read of each list was of its end, so what was acknowledged must be there. */
+/**
+ * `complete` means that the longest read of each list saw its final state, which must contain every acknowledged
+ * append.
+ */
 export function findAnomaly(txns: readonly ListTxn[], complete: boolean): Anomaly | undefined {
   const writers = new Map<string, number>();
   for (const [at, { appends }] of txns.entries())
@@ -45,7 +48,7 @@ export function findAnomaly(txns: readonly ListTxn[], complete: boolean): Anomal
   );
 }
 
-/** Reads of what was aborted (G1a), of what was in between (G1b), twice the same, or in another order than others saw. */
+/** Finds aborted reads (G1a), intermediate reads (G1b), duplicate elements, and reads with incompatible orders. */
 function findOddRead(
   txns: readonly ListTxn[],
   writers: ReadonlyMap<string, number>,
@@ -124,8 +127,8 @@ function findCycle(
 }
 
 /**
- * A cycle of edges of `kinds` without two rw edges in a row. Nodes are transactions, twice: come to by an rw edge, or not. A walk in
- * depth; what it has left once is on no cycle.
+ * Finds a cycle of edges of `kinds` without two consecutive rw edges, by depth-first search. Each transaction is two
+ * nodes, depending on whether it was reached by an rw edge. A finished node is on no cycle.
  */
 function walk(edges: readonly (readonly Edge[])[], kinds: ReadonlySet<EdgeKind>): readonly Edge[] | undefined {
   const done = new Set<number>();

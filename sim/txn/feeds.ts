@@ -1,6 +1,6 @@
 /**
- * Watches under load: programs follow all keys, die, and go on elsewhere from the token of the last change that they took. In the end each has
- * heard of every commit once, in order, with the value that was there before.
+ * Watches under load. Clients watch all keys, crash, and resume from the token of the last change that they processed.
+ * At the end, each must have received every commit once, in order, with the previous value.
  */
 import { fromUtf8, type Prng } from '@tessera/base';
 import { type Change, ClientError, type GapChange, type WatchOptions } from '@tessera/client';
@@ -13,10 +13,10 @@ import { type LoadOptions, TxnLoad } from './txn-load.ts';
 
 const KEYS = ['fa', 'fb', 'fc', 'fd', 'fe', 'ff', 'fg', 'fh'];
 const VALUE_BYTES = [5, 300] as const;
-/** It only follows. */
+/** This client only watches. */
 const READER = CLIENTS - 1;
 const VISIT_MS = [300, 4000] as const;
-/** A visit that begins from far behind must get somewhere. */
+/** A session that resumes with a large backlog needs time to make progress. */
 const LAST_VISIT_MS = 5000;
 const DEATH_EVENTS_MAX = 2000;
 
@@ -29,7 +29,7 @@ interface Seen {
 
 interface Follower {
   readonly order: NonNullable<WatchOptions['order']>;
-  /** Where it began. */
+  /** The timestamp at which the watch started. */
   from: bigint;
   token: string | undefined;
   readonly seen: Seen[];
@@ -56,7 +56,7 @@ export class Feeds extends TxnLoad {
     await this.transact(prng, client, drawStyle(prng, 0.3), async (txn) => {
       for (const key of KEYS.filter(() => prng.chance(0.3))) {
         const value = `${++this.#values}`.padEnd(prng.pick(VALUE_BYTES), '.');
-        // A key that is written blindly would lose the transaction its locks in pessimistic styles.
+        // In pessimistic modes, a blind write would cost the transaction its locks.
         await txn.getForUpdate(key);
         await txn.put(key, prng.chance(0.2) ? undefined : value);
       }
@@ -93,7 +93,7 @@ export class Feeds extends TxnLoad {
     if (left !== undefined) return left;
     for (const { order, from, seen } of this.#followers) {
       const commits = commitsOf(dump, from);
-      // In the order of commits the last one comes last; else any may.
+      // In commit order, the last commit arrives last. Otherwise any commit may.
       const due = order === 'commit' ? commits.slice(-1) : commits;
       const missing = due.find(
         ({ key, commitTs }) => !seen.some((one) => one.key === key && one.commitTs === commitTs),
@@ -124,7 +124,7 @@ function seenOf(change: Exclude<Change, GapChange>): Seen {
   return { key: fromUtf8(key), value, previous: previous === undefined ? undefined : fromUtf8(previous), commitTs };
 }
 
-/** In the order of commits. */
+/** Returns the commits in timestamp order. */
 function commitsOf(dump: MvccDump, after: bigint): Seen[] {
   const commits: Seen[] = [];
   for (const [key, versions] of versionsOf(dump)) {
@@ -143,7 +143,7 @@ function commitsOf(dump: MvccDump, after: bigint): Seen[] {
 function flawOf({ order, seen }: Follower, commits: readonly Seen[]): string | undefined {
   if (order === 'commit') return difference(seen, commits);
   for (const key of KEYS) {
-    // What came behind its token comes again.
+    // Changes after the resume token are delivered again.
     const first = new Map(seen.filter((one) => one.key === key).map((one) => [one.commitTs, one] as const));
     const flaw = difference(
       [...first.values()],

@@ -1,6 +1,6 @@
 /**
- * The programs that run transactions: each on a machine of its own, so that it can be cut off and can die alone, at any event of its
- * process. A dead one is born again with its next call.
+ * The client processes that run transactions. Each has its own machine, so it can be partitioned or crash
+ * independently, at any event of its process. A crashed client restarts with its next call.
  */
 import { Prng, silentLogger } from '@tessera/base';
 import { type Client, type ClientEnv, ClientError, connect } from '@tessera/client';
@@ -11,7 +11,7 @@ import { SimProcess, type Source } from '../sim-process.ts';
 import { TxnAborted } from './region-calls.ts';
 import { TxnClient } from './txn-client.ts';
 
-/** The machine of client 0; the others follow. */
+/** The machine id of client 0. The other clients have consecutive ids. */
 const FIRST_ID = 201;
 const CONNECT_MS = 3000;
 
@@ -19,7 +19,7 @@ export function machineOfClient(client: number): number {
   return FIRST_ID + client;
 }
 
-/** Its program died; nobody hears of it any more. */
+/** The client's process crashed, so the outcome of its call is never reported. */
 export class ClientDied extends Error {
   override name = 'ClientDied';
 }
@@ -52,9 +52,9 @@ class MortalProcess extends SimProcess {
 
 export interface Session {
   readonly env: ClientEnv;
-  /** Our client, as programs use it. */
+  /** Tessera's client, as applications use it. */
   readonly client: Client;
-  /** The protocol without it. */
+  /** A client for the bare protocol. */
   readonly protocol: TxnClient;
 }
 
@@ -69,9 +69,9 @@ export interface FleetOptions {
   readonly internet: SimInternet;
   readonly prng: Prng;
   readonly pdEndpoints: readonly string[];
-  /** Coordinators neither die nor stand still by themselves, and locks live longer than anybody takes. */
+  /** If true, coordinators never crash or pause on their own, and lock TTLs exceed the duration of any transaction. */
   readonly calm: boolean;
-  /** Clients that meet a lock whose primary is not there yet roll its transaction back at once. */
+  /** If true, a client that encounters a lock without a primary rolls that transaction back immediately. */
   readonly eager: boolean;
 }
 
@@ -88,14 +88,14 @@ export class Fleet {
     return this.#options.scheduler.nowMs;
   }
 
-  /** Does `work` as `client`. Rejects with {@link ClientDied} when its program dies meanwhile. */
+  /** Runs `work` as `client`. Rejects with {@link ClientDied} if the client crashes in the meantime. */
   async as<T>(client: number, work: (session: Session) => Promise<T>): Promise<T> {
     const life = this.#lives.get(client) ?? this.#bear(client);
     const done = async (): Promise<T> => await work(await life.session);
     return await Promise.race([done(), life.died]);
   }
 
-  /** The program of `client` dies at its `events`th event from now, if it lives that long. */
+  /** Makes `client` crash after `events` more events. */
   dieAfter(client: number, events: number): void {
     this.#lives.get(client)?.process.dieAfter(events);
   }
@@ -115,7 +115,7 @@ export class Fleet {
     const network = internet.networkOf(machineOfClient(client), process);
     const env = { clock, tasks, network, random: new Prng(prng.u32()), log: silentLogger };
     const life: Life = { process, died, session: this.#connect(env) };
-    // One that cannot begin is not kept.
+    // Discard a client that fails to connect.
     life.session.catch(() => {
       if (this.#lives.get(client) === life) this.#lives.delete(client);
     });
@@ -134,7 +134,7 @@ export class Fleet {
     }
   }
 
-  /** Ends all programs in good order; what one of them leaves behind. */
+  /** Shuts all clients down cleanly. Returns a description of any leaked resource. */
   async close(): Promise<string | undefined> {
     for (const [client, { process, session }] of [...this.#lives]) {
       const open = await session.catch(() => undefined);

@@ -1,6 +1,6 @@
 /**
- * Rows of a table that stores add up. Money goes round between them, and rows come and go: each COUNT and SUM over the table, region by
- * region, is what had committed at its timestamp.
+ * Pushed-down aggregation. Transactions transfer money between the rows of a table, and insert and delete rows. Each
+ * COUNT and SUM over the table's regions must match the commits at its timestamp.
  */
 import { fromLatin1, type Prng, utf8 } from '@tessera/base';
 import { decodeBytes } from '@tessera/codec';
@@ -12,19 +12,19 @@ import { type MvccDump, versionsOf } from './mvcc-dump.ts';
 import { drawStyle, ended } from './styles.ts';
 import { AUDITOR, TxnLoad } from './txn-load.ts';
 
-// A store would load it in the midst of virtual time, at another moment in each run.
+// Load the module now. A store would load it during the run, at a different virtual time in each run.
 await loadPushDown();
 
-/** Ids of tables and rows are eight bytes, and these are texts: all keys and values of the simulator are. */
+/** Table and row ids are eight bytes. These are printable, because all keys and values in the simulator are strings. */
 const TABLE = 't\u0001ledger\u0001_r';
 const ROWS = Array.from('abcdefgh', (letter) => `${TABLE}account${letter}`);
-/** Its end does not follow its start directly: that would be the range of one key. */
+/** The end must not directly follow the start, because that would denote a point range. */
 const RANGE = { start: utf8(TABLE), end: utf8(`${TABLE}b`) };
 const CALL_MS = 3000;
-/** Timestamps kept to be asked for again. */
+/** The number of timestamps that are kept for repeated queries. */
 const TIMES_MAX = 20;
 
-/** A row of format 1 with one column, 2: its id, and a text with its length. */
+/** Encodes a row in format 1 with a single column: the column id 2 and a length-prefixed string. */
 function rowOf(balance: number): string {
   const text = String(balance);
   return `\b\u0004\u0002${String.fromCharCode(2 * text.length)}${text}`;
@@ -76,7 +76,7 @@ export class Ledger extends TxnLoad {
     });
   }
 
-  /** Asks all regions, now or as of a moment that was asked for before. */
+  /** Queries all regions, at the current timestamp or at one that was queried before. */
   async #add(prng: Prng, client: number): Promise<void> {
     const again =
       this.#totals.length > 0 && prng.chance(0.3) ? prng.pick(this.#totals.slice(-TIMES_MAX)).ts : undefined;

@@ -1,4 +1,4 @@
-/** Lists that grow: what every reader saw tells who wrote after whom, and so whether all of it can be snapshots (`elle.ts`). */
+/** The list-append workload. Reads reveal the order of writes, which `elle.ts` checks against snapshot isolation. */
 import type { Prng } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import { CheckFailure } from '../check-failure.ts';
@@ -10,11 +10,11 @@ import { type LoadOptions, TxnLoad } from './txn-load.ts';
 import { raiseZombie } from './zombie.ts';
 
 const LISTS = ['la', 'lb', 'lc', 'ld', 'le', 'lf'];
-/** How far back somebody reads. */
+/** The maximum age of a historical read. */
 const PAST_MS_MAX = 4000;
 
 export interface ListMix {
-  /** Things that one transaction does, up to. */
+  /** The maximum number of operations in one transaction. */
   readonly steps: number;
   readonly appends: number;
 }
@@ -63,24 +63,25 @@ export class Lists extends TxnLoad {
         appends.push({ key, value });
       }
       if (!prng.chance(0.15)) return;
-      // Whatever leads there by then must not let it commit below this read.
+      // Whichever peer leads by then must not let the transaction commit before this read's timestamp.
       await this.readAt(prng, client, LISTS);
       await sleep(env.clock, prng.int(1, 600));
     });
   }
 
-  /** As of some moments ago, or of now. */
+  /** Reads at a recent or the current timestamp. */
   async #readPast(prng: Prng, client: number): Promise<void> {
     const agoMs = prng.int(0, PAST_MS_MAX);
     const past = this.history.acknowledgedTs - (BigInt(agoMs) << 18n);
-    // Stores may choose a commit's timestamp one beyond the oracle's last. Who reads at that of a commit asks first, as who gets it from the
-    // oracle has: else the next such commit could be two beyond, and who begins after it would not see it.
+    // A store may choose a commit timestamp one beyond the latest TSO timestamp. A reader that uses such a timestamp
+    // must first fetch one from TSO, as ordinary readers do. Otherwise the next such commit could be two beyond it, and
+    // a later transaction would not see that commit.
     if (agoMs === 0) await this.fleet.as(client, ({ protocol }) => protocol.timestamp());
     await this.readAt(prng, client, LISTS, past > 0n && prng.chance(0.7) ? past : undefined);
   }
 
   override inspect(dump: MvccDump): void {
-    // Who reads last of all.
+    // A final reader that sees the stored state.
     const reads = [...versionsOf(dump)].map(([key, all]) => ({
       key,
       values: all.findLast(isPut)?.value?.split(' ') ?? [],
@@ -91,10 +92,13 @@ export class Lists extends TxnLoad {
     super.inspect(dump);
   }
 
-  /** Pessimistic transactions lock what they append to in its newest version, and read what they only read as of their start: not one snapshot. */
+  /**
+   * A pessimistic transaction appends to the newest version but reads other keys at its start timestamp, so it does not
+   * use a single snapshot.
+   */
   #listTxn(record: TxnRecord): ListTxn {
     const { name, fate, pessimistic } = record;
-    // What an aborted transaction saw under its locks may have been seen after it had lost them.
+    // An aborted transaction may have made its locking reads after it had lost its locks.
     const counts = record.reads.filter(({ ts }) => (pessimistic ? ts === undefined && fate === 'committed' : true));
     const reads = counts.map(({ key, value }) => ({ key, values: value === undefined ? [] : value.split(' ') }));
     return { name, fate, reads, appends: this.#appends.get(record) ?? [] };

@@ -18,11 +18,11 @@ import type { TxnLoad } from './txn-load.ts';
 
 export interface LoadTerms {
   readonly fleet: Fleet;
-  /** Nothing fails. */
+  /** True if the run injects no faults. */
   readonly calm: boolean;
   readonly config: Partial<StoreConfig>;
   readonly seed: number;
-  /** For backups. */
+  /** The backup storage. */
   readonly place: SharedPlace | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * A log backup while transactions run, regions split, move and merge, and stores die. What it holds in the end is compared with what the stores have: each
- * version up to its checkpoint is in it as it was committed, and nothing else. So any moment can be restored from it.
+ * Runs a log backup during transactions, region splits, moves and merges, and store crashes. At the end the backup must
+ * contain exactly the versions that were committed up to its checkpoint, so that any point in time can be restored.
  */
 import { flushLog, logTasks, pauseLog, readLog, resumeLog, startLog } from '@tessera/backup';
 import { fromUtf8, type Prng, TesseraError } from '@tessera/base';
@@ -74,7 +74,7 @@ export class Logs extends TxnLoad {
   async #start(client: Client): Promise<void> {
     const [running] = await logTasks(client);
     if (running === undefined) {
-      // One that was broken off has left something in its place.
+      // Use a new path, because an interrupted attempt leaves files behind.
       const path = this.#place.pathOf(`log-${this.#attempts++}`);
       await startLog(client, { name: NAME, place: storageOf(path), storage: this.#storage(path) });
     }

@@ -1,18 +1,18 @@
 /**
- * One history through every way to run transactions: each way has keys of its own and goes through the same list of transactions in order,
- * again until one is committed. What each has in the end is what the list says, so all have the same.
+ * Runs the same sequence of transactions in every transaction mode. Each mode has its own keys and retries each
+ * transaction until it commits. At the end, all modes must have the state that the sequence defines.
  */
 import { Prng } from '@tessera/base';
 import { TxnAborted } from './region-calls.ts';
 import { ALL_STYLES, type Style } from './styles.ts';
 import { AUDITOR, type LoadOptions, type NotedTxn, TxnLoad } from './txn-load.ts';
 
-/** Of each way. */
+/** The keys of each mode. */
 const NAMES = ['a', 'b', 'c', 'n'];
 const STEP = 'n';
 const VALUE_BYTES_MAX = 400;
 
-/** A change of one transaction: made from what is there. */
+/** One change of a transaction, computed from the current state. */
 type Change = { readonly name: string; readonly kind: 'append' | 'put' | 'delete' | 'copy'; readonly text: string };
 
 type State = Map<string, string | undefined>;
@@ -54,7 +54,10 @@ export class Modes extends TxnLoad {
     }
   }
 
-  /** The next one of the list, whichever that is: an earlier attempt may have come through unheard. */
+  /**
+   * Runs the next transaction according to the stored step, because an earlier attempt may have committed
+   * unacknowledged.
+   */
   async #goOn(prng: Prng, client: number, style: Style, prefix: string): Promise<void> {
     await this.transact(prng, client, style, async (txn) => {
       const step = Number((await txn.getForUpdate(prefix + STEP)) ?? 0) + 1;
@@ -63,7 +66,7 @@ export class Modes extends TxnLoad {
     });
   }
 
-  /** What the first `steps` transactions leave. */
+  /** Returns the state after the first `steps` transactions. */
   #expected(steps: number): State {
     const state: State = new Map();
     for (let step = 1; step <= steps; step++) {

@@ -1,10 +1,10 @@
-/** The structure of versions and locks that must hold in any cluster at rest, whatever its transactions did. */
+/** Structural invariants of MVCC versions and locks, which hold in any converged cluster regardless of the workload. */
 import { fromUtf8 } from '@tessera/base';
 import { isProtectedRollback, type LockRecord, SHORT_VALUE_BYTES_MAX } from '@tessera/codec';
 import type { KeyDump, MvccDump } from './mvcc-dump.ts';
 
 export interface Allowances {
-  /** Compactions that collect garbage delete values and records in two steps, with a crash in between. */
+  /** The compaction filter deletes values and write records in two steps, and a crash may occur between them. */
   readonly valuesWithoutRecord: boolean;
 }
 
@@ -13,7 +13,7 @@ export function lockedKeys(dump: MvccDump): readonly string[] {
   return [...dump].flatMap(([key, { locks }]) => locks.map(({ startTs }) => `${key} by ${startTs}`));
 }
 
-/** What is wrong with it; undefined when nothing is. */
+/** Returns a description of the first violation, or undefined. */
 export function findMvccFlaw(dump: MvccDump, allowances: Allowances): string | undefined {
   for (const [key, found] of dump) {
     const flaw = flawOfRecords(found) ?? flawOfValues(found, allowances) ?? flawOfLocks(key, found, dump);
@@ -38,7 +38,7 @@ function flawOfRecords({ writes, values }: KeyDump): string | undefined {
     if (kind === 'put' && shortValue !== undefined && values.has(startTs))
       return `the put of ${startTs} has two values`;
     if (gcFence !== undefined && !hasOverlappedRollback) return `${startTs} has a fence and nothing that overlaps`;
-    // One record for each transaction that was here.
+    // A transaction has at most one write record per key.
     if (starts.has(startTs)) return `${startTs} has two records`;
     starts.add(startTs);
   }
@@ -85,8 +85,8 @@ function flawOfLock(key: string, lock: LockRecord, { writes }: KeyDump, dump: Mv
 }
 
 /**
- * The rollback of a transaction that was ended by others is protected at its primary, or is noted in the record that lies at its start:
- * otherwise a late prewrite could bring it back.
+ * If another transaction rolled this one back, the rollback must be protected on the primary key, or flagged in the
+ * write record at its start timestamp. Otherwise a late prewrite could revive the transaction.
  */
 export function isProtected({ writes }: KeyDump, startTs: bigint): boolean {
   return writes.some(

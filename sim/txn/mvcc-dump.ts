@@ -1,4 +1,4 @@
-/** All that the leaders of a cluster at rest have of its transactional data, decoded. */
+/** Decodes all transactional data on the leaders of a converged cluster. */
 import { fromUtf8 } from '@tessera/base';
 import {
   dataEndKey,
@@ -17,11 +17,11 @@ import { coverFlaw, type StoreView } from '../checkers.ts';
 import type { Version, Versions } from './txn-history.ts';
 
 export interface KeyDump {
-  /** Several only where they share the key. */
+  /** A key has several locks only if they are shared locks. */
   locks: readonly LockRecord[];
-  /** Newest first, as they lie. */
+  /** Newest first, as they are stored. */
   readonly writes: { readonly commitTs: bigint; readonly write: WriteRecord }[];
-  /** Long values by the start of their transactions. */
+  /** Long values by the start timestamp of their transactions. */
   readonly values: Map<bigint, Uint8Array>;
 }
 
@@ -34,8 +34,8 @@ interface Part {
 }
 
 /**
- * What all leaders have at one moment: PD goes on splitting, merging and moving while it is read. Undefined: at this moment no set of leaders that
- * have applied all they committed covers the keys once.
+ * Reads all leaders at one instant, because PD keeps splitting, merging and moving regions. Returns undefined if the
+ * fully applied leaders do not currently cover the key space exactly once.
  */
 export async function dumpLeaders(stores: Iterable<StoreView>): Promise<MvccDump | undefined> {
   using snapshots = new DisposableStack();

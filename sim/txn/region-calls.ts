@@ -1,4 +1,4 @@
-/** Transactional requests to the leaders of regions, found through PD and sent again after region errors: the bare protocol. */
+/** Sends bare transactional requests to region leaders, which it looks up in PD. It retries after region errors. */
 
 import { equalBytes } from '@tessera/base';
 import type { Client, ClientEnv, DeadlockError } from '@tessera/client';
@@ -8,20 +8,20 @@ import { GrpcClient } from '@tessera/grpc';
 import type { Method } from '@tessera/proto';
 import type * as errorpb from '@tessera/proto/errorpb';
 
-/** What was asked for did certainly not happen. */
+/** The operation certainly had no effect. */
 export class TxnAborted extends Error {
   override name = 'TxnAborted';
 }
 
-/** It may have happened, or may yet. */
+/** The operation may have taken effect, or still may. */
 export class TxnUnknown extends Error {
   override name = 'TxnUnknown';
 }
 
-/** Nothing was done: another key of the request lies in another region by now. */
+/** The request had no effect, because its keys now span several regions. */
 export class KeysApart extends TxnAborted {}
 
-/** A deadlock was told of. */
+/** The store reported a deadlock. */
 export class TxnDeadlock extends TxnAborted {
   readonly deadlock: DeadlockError;
 
@@ -32,14 +32,14 @@ export class TxnDeadlock extends TxnAborted {
 }
 
 const ATTEMPT_MS = 700;
-/** In all as long as a region may be without a leader. */
+/** Together, the attempts last as long as a region may be without a leader. */
 const ATTEMPTS_MAX = 10;
 export const WAIT_MS = 60;
 
 type Response = { readonly regionError: errorpb.Error | undefined };
 export type WithoutContext<QI> = Omit<QI, 'context'>;
 
-/** `again`: an earlier attempt may have done something. */
+/** `again` is true if an earlier attempt may have taken effect. */
 interface Sent<R> {
   readonly response: R;
   readonly again: boolean;
@@ -77,8 +77,8 @@ export class RegionCalls {
   }
 
   /**
-   * To one region, at its leader; again elsewhere after a region error. Throws TxnUnknown when an attempt may have done something, KeysApart
-   * when the request has to be cut, else TxnAborted.
+   * Sends a request to a region's leader, and retries after region errors. Throws TxnUnknown if an attempt may have
+   * taken effect, KeysApart if the request must be split, and TxnAborted otherwise.
    */
   async send<Q, QI extends object, RI, R extends Response>(
     method: Method<Q, QI, R, RI>,
@@ -101,7 +101,7 @@ export class RegionCalls {
         again ||= !isRefusal(response.regionError);
       } catch (error) {
         if (error instanceof KeysApart) throw error;
-        // Tried again: every command of the protocol may be repeated.
+        // Retry, because every command of the protocol may be repeated.
         again = true;
       }
     }
@@ -130,7 +130,7 @@ export class RegionCalls {
   }
 }
 
-/** Said before anything was proposed. */
+/** Returns true for errors that occur before anything is proposed. */
 function isRefusal({ notLeader, epochNotMatch, regionNotFound, keyNotInRegion }: errorpb.Error): boolean {
   return [notLeader, epochNotMatch, regionNotFound, keyNotInRegion].some((one) => one !== undefined);
 }

@@ -1,4 +1,7 @@
-/** The ways to run a transaction that must all come to the same: our client's and the bare protocol's, each with every way to lock and commit. */
+/**
+ * The transaction modes, which must all give the same results: Tessera's client and the bare protocol, each with every
+ * locking and commit mode.
+ */
 import { fromUtf8, type Prng, utf8 } from '@tessera/base';
 import { type BeginOptions, ClientError, DeadlockError, type Transaction, UndeterminedError } from '@tessera/client';
 import { type CommitMode, type CommitTerms, Coordinator } from './coordinator.ts';
@@ -26,13 +29,16 @@ export const ALL_STYLES: readonly Style[] = DRIVERS.flatMap((driver) =>
 /** A transaction in any of the styles. Rejects with {@link TxnAborted} or, from `commit`, {@link TxnUnknown}. */
 export interface SimTxn {
   readonly startTs: bigint;
-  /** As of the start. */
+  /** Reads at the start timestamp. */
   get(key: string): Promise<string | undefined>;
-  /** The newest, locked when the transaction is pessimistic; else as of the start. */
+  /**
+   * A pessimistic transaction locks the key and reads its newest version. An optimistic one reads at its start
+   * timestamp.
+   */
   getForUpdate(key: string): Promise<string | undefined>;
   /**
-   * As {@link getForUpdate}, but others may lock the key so too; it must not be written after that. The first lock of a transaction is never
-   * shared.
+   * Like {@link getForUpdate}, but takes a shared lock. The key must not be written afterwards. The first lock of a
+   * transaction is never shared.
    */
   getForShare(key: string): Promise<string | undefined>;
   /** `undefined` deletes. */
@@ -42,9 +48,11 @@ export interface SimTxn {
   rollback(): Promise<void>;
 }
 
-/** How long a call of our client may take: soon enough to do others in a run. */
+/** The client's call timeout. It is short enough to allow further calls within a run. */
 const CALL_MS = 3000;
-/** Where nothing fails every call has to succeed, also one that a tiny memtable refuses as busy a few times, 2 s and more apart. */
+/**
+ * Without faults every call must succeed, even if a tiny memtable rejects it as busy several times, 2 s or more apart.
+ */
 const CALM_CALL_MS = 20_000;
 
 export async function beginTxn(
@@ -67,7 +75,7 @@ export async function beginTxn(
   return new ClientTxn(await ended(session.client.begin(options)), timeoutMs);
 }
 
-/** What an answer of our client means: every error but an undetermined one promises that nothing happened. */
+/** Classifies the client's errors. Any error other than an undetermined one guarantees that the call had no effect. */
 export async function ended<T>(answer: Promise<T>): Promise<T> {
   try {
     return await answer;
@@ -125,7 +133,7 @@ class ClientTxn implements SimTxn {
   }
 }
 
-/** Coordinators of the bare protocol may die or stand still between two requests. */
+/** A transaction over the bare protocol, whose coordinator may crash or pause between two requests. */
 class ProtocolTxn implements SimTxn {
   readonly startTs: bigint;
   readonly #client: TxnClient;
@@ -180,7 +188,7 @@ class ProtocolTxn implements SimTxn {
     const slow = (): number => (!this.#client.calm && this.#prng.chance(0.3) ? this.#prng.int(1, 600) : 0);
     const terms: CommitTerms = {
       startTs,
-      // Stores choose no commit timestamp for shared keys.
+      // Stores do not choose commit timestamps for keys with shared locks.
       mode: [...this.#locks.values()].some(({ shared }) => shared) ? 'two-phase' : this.#style.mode,
       diesAfter: at(0.15),
       stallsAt: at(0.15),

@@ -1,6 +1,6 @@
 /**
- * A small client of transactions that follows the rules of the protocol and trusts nothing else: reads that resolve what dead
- * coordinators left, pessimistic locks (fair ones too), two-phase commit, async commit and one-phase commit.
+ * A minimal transactional client that relies only on the protocol. It supports reads that resolve the locks of crashed
+ * coordinators, pessimistic locks (including fair locking), and two-phase, async and one-phase commit.
  */
 import { utf8 } from '@tessera/base';
 import { type Client, type ClientEnv, DeadlockError } from '@tessera/client';
@@ -10,26 +10,26 @@ import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { RegionCalls, TxnAborted, TxnDeadlock, WAIT_MS } from './region-calls.ts';
 
-/** Soon enough for others to find out that a coordinator is dead; or never. */
+/** The short TTL lets other clients detect a crashed coordinator within a run. The long TTL never expires. */
 const LOCK_TTL_MS = 1500;
 const LONG_TTL_MS = 600_000;
 export const RESOLVE_ROUNDS_MAX = 30;
-/** A store that lets a request wait answers before the attempt is given up. */
+/** Short enough that the store responds to a waiting request before the attempt times out. */
 const LOCK_WAIT_MS = 300;
 
 export interface Locked {
-  /** The newest. */
+  /** The newest value. */
   readonly value: Uint8Array | undefined;
-  /** Of the lock as the store has it. */
+  /** The for-update timestamp of the stored lock. */
   readonly forUpdateTs: bigint;
-  /** Others may hold it too. */
+  /** True for a shared lock. */
   readonly shared: boolean;
 }
 
 interface LockTerms {
   readonly startTs: bigint;
   readonly primary: string;
-  /** Also when the key has changed since the request's timestamp. */
+  /** Acquires the lock even if the key has changed since the request's timestamp. */
   readonly fair: boolean;
   readonly shared: boolean;
 }
@@ -40,7 +40,9 @@ export class TxnClient {
   readonly lockTtlMs: number;
   readonly #eager: boolean;
 
-  /** `eager`: a lock whose primary is not there is the end of its transaction, at once. `calm`: nobody shall die. */
+  /**
+   * `eager` immediately rolls back a transaction whose primary lock is missing. `calm` uses locks that do not expire.
+   */
   constructor(env: ClientEnv, client: Client, { eager, calm }: { readonly eager: boolean; readonly calm: boolean }) {
     this.calls = new RegionCalls(env, client);
     this.calm = calm;
@@ -67,7 +69,10 @@ export class TxnClient {
     throw new TxnAborted('a lock stays');
   }
 
-  /** Decides what became of the transaction behind a lock, and says so to the lock's region. `callerStartTs` 0: pushes nobody. */
+  /**
+   * Determines the outcome of a lock's transaction and resolves the lock. A `callerStartTs` of 0 does not push its
+   * commit.
+   */
   async resolve(lock: kvrpcpb.LockInfo, callerStartTs: bigint): Promise<void> {
     if (lock.lockType === kvrpcpb.Op.SharedLock) {
       for (const one of lock.sharedLockInfos) await this.resolve(one, callerStartTs);
@@ -112,7 +117,7 @@ export class TxnClient {
     await this.calls.call(Tikv.KvResolveLock, key, { startVersion, commitVersion, keys: [key] });
   }
 
-  /** An async commit whose coordinator is dead: committed exactly when all its locks are there. 0: rolled back. */
+  /** An abandoned async commit is committed if and only if all its locks exist. Returns 0 if it was rolled back. */
   async #checkSecondaries({ secondaries, lockVersion, minCommitTs }: kvrpcpb.LockInfo): Promise<bigint> {
     let commitTs = minCommitTs;
     for (const key of secondaries) {
@@ -159,7 +164,7 @@ export class TxnClient {
     throw new TxnAborted('a lock stays');
   }
 
-  /** Returns when it is worth another try. */
+  /** Returns when the request should be retried. */
   async #makeWay(key: Uint8Array, error: kvrpcpb.KeyError): Promise<void> {
     const { locked, conflict, deadlock } = error;
     if (deadlock !== undefined) {
@@ -172,7 +177,7 @@ export class TxnClient {
     }
   }
 
-  /** Gives pessimistic locks back. */
+  /** Releases pessimistic locks. */
   async unlock(keys: readonly string[], startVersion: bigint): Promise<void> {
     for (const text of keys) {
       const key = utf8(text);

@@ -1,9 +1,9 @@
-/** What transactions did and were told, and whether that agrees with what the stores have in the end. */
+/** Records the operations and results of transactions, and checks them against the final state of the stores. */
 import type { SimTxn } from './styles.ts';
 
 interface ReadRecord {
   readonly key: string;
-  /** Undefined: it was read under its lock, as of the newest version. */
+  /** Undefined for a locking read of the newest version. */
   readonly ts: bigint | undefined;
   readonly value: string | undefined;
 }
@@ -15,7 +15,7 @@ export class TxnRecord {
   readonly reads: ReadRecord[] = [];
   /** Undefined: deleted. */
   readonly writes = new Map<string, string | undefined>();
-  /** Nothing was sent that could commit it, until its commit begins; then nobody knows, until it is told. */
+  /** `aborted` until the commit starts, then `unknown` until the client receives the result. */
   fate: 'aborted' | 'unknown' | 'committed' = 'aborted';
   commitTs = 0n;
 
@@ -35,16 +35,16 @@ export interface Version {
   readonly value: string | undefined;
 }
 
-/** By key, oldest first; all that there ever were. */
+/** All versions that were ever committed, by key and oldest first. */
 export type Versions = ReadonlyMap<string, readonly Version[]>;
 
 export class TxnHistory {
   readonly records: TxnRecord[] = [];
-  /** The greatest commit timestamp that somebody was told. */
+  /** The highest commit timestamp that was acknowledged to any client. */
   acknowledgedTs = 0n;
   #flaw: string | undefined;
 
-  /** `floor`: what was acknowledged before its timestamp was asked for. */
+  /** `floor` is the highest commit timestamp that was acknowledged before the start timestamp was requested. */
   begin(client: number, { startTs }: Pick<SimTxn, 'startTs'>, pessimistic: boolean, floor: bigint): TxnRecord {
     const record = new TxnRecord(`${this.records.length + 1} of client ${client}`, startTs, pessimistic);
     if (startTs < floor) this.#flaw ??= `transaction ${record.name} began at ${startTs}, after a commit at ${floor}`;
@@ -58,7 +58,7 @@ export class TxnHistory {
     if (commitTs > this.acknowledgedTs) this.acknowledgedTs = commitTs;
   }
 
-  /** What does not agree with `versions`, which no garbage collection has touched. */
+  /** Returns an inconsistency with `versions`, which must not have been garbage-collected. */
   findFlaw(versions: Versions): string | undefined {
     if (this.#flaw !== undefined) return this.#flaw;
     const strange = findStranger(this.records, versions);
@@ -81,7 +81,7 @@ function findStranger(records: readonly TxnRecord[], versions: Versions): string
   return undefined;
 }
 
-/** All or nothing, at one timestamp, and as it was told. */
+/** Checks that a transaction is atomic, has one commit timestamp, and has the outcome that its client received. */
 function flawOfFate(record: TxnRecord, versions: Versions): string | undefined {
   const { writes, startTs, fate, commitTs } = record;
   const found = [...writes].map(([key, value]) => {
@@ -124,7 +124,10 @@ function visibleAt(all: readonly Version[], mayBe: (version: Version) => boolean
   return all.findLast((version) => version.kind !== 'lock' && mayBe(version))?.value;
 }
 
-/** Of two transactions that write one key, the second to commit began after the first had committed, or waited for its lock. */
+/**
+ * If two transactions write a key, the second to commit must have started after the first committed, or waited for its
+ * lock.
+ */
 function flawOfWrites({ writes, startTs, pessimistic }: TxnRecord, versions: Versions): string | undefined {
   if (pessimistic) return undefined;
   for (const key of writes.keys()) {

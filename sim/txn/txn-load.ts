@@ -1,6 +1,6 @@
 /**
- * What all workloads of transactions share: clients that do one thing at a time and may die at it, a history of all that was read, written and
- * told, and the judgement at the end against what the stores have.
+ * The base class of the transactional workloads. Clients run one operation at a time and may crash during it. All
+ * reads, writes and results are recorded, and at the end they are checked against the stores' data.
  */
 import type { Prng } from '@tessera/base';
 import { CheckFailure } from '../check-failure.ts';
@@ -15,18 +15,18 @@ import { TxnHistory, type TxnRecord } from './txn-history.ts';
 
 export interface LoadOptions {
   readonly fleet: Fleet;
-  /** How many commits kill their client, of all. */
+  /** The fraction of commits during which the client crashes. */
   readonly deaths: number;
-  /** Nothing fails but leaders that are told to go: what is locked stays locked. */
+  /** If true, leader transfers are the only disturbance, so no lock may be lost. */
   readonly calm: boolean;
 }
 
-/** Does nothing but the last calls; never dies. */
+/** This client makes only the final calls and never crashes. */
 export const AUDITOR = CLIENTS;
-/** In events of its process: a commit takes about as many. */
+/** Measured in events of the client's process. A commit takes about this many. */
 const DEATH_EVENTS_MAX = 60;
 
-/** A transaction whose reads and writes are noted. */
+/** A transaction whose reads and writes are recorded. */
 export class NotedTxn {
   readonly record: TxnRecord;
   readonly #txn: SimTxn;
@@ -69,13 +69,13 @@ export class NotedTxn {
 }
 
 export abstract class TxnLoad implements Load {
-  /** Everything it may touch; regions are cut at these too. */
+  /** All keys that the workload may access. They are also used as split keys. */
   abstract readonly keys: readonly string[];
   protected readonly fleet: Fleet;
   protected readonly history = new TxnHistory();
   protected readonly calm: boolean;
   readonly #deaths: number;
-  /** Things under way of each client. */
+  /** The number of operations in progress for each client. */
   readonly #busy = new Map<number, number>();
   #flaw: string | undefined;
   readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0, unjudged: 0 };
@@ -86,10 +86,10 @@ export abstract class TxnLoad implements Load {
     this.calm = calm;
   }
 
-  /** One thing that one client does. */
+  /** Runs one operation of one client. */
   protected abstract work(prng: Prng, client: number): Promise<void>;
 
-  /** The first one is what the run fails with. */
+  /** Records a violation. The run fails with the first one. */
   protected flaw(text: string): void {
     this.#flaw ??= text;
   }
@@ -98,7 +98,7 @@ export abstract class TxnLoad implements Load {
     void this.#attempt(client, () => this.work(prng, client));
   }
 
-  /** False: it did not go through, or the client is busy. */
+  /** Returns false if the call failed or the client is busy. */
   async #attempt(client: number, call: () => Promise<void>): Promise<boolean> {
     if (this.#busy.has(client) && client !== AUDITOR) return false;
     this.#busy.set(client, (this.#busy.get(client) ?? 0) + 1);
@@ -135,7 +135,7 @@ export abstract class TxnLoad implements Load {
         await body(new NotedTxn(txn, record), session);
       } catch (error) {
         await txn.rollback().catch(() => {});
-        // Whatever is not known of a lock or a read: nothing was sent that commits.
+        // An unknown result of a lock or a read still means an abort, because no commit was sent.
         throw error instanceof TxnUnknown ? new TxnAborted(error.message) : error;
       }
       record.fate = 'unknown';
@@ -152,7 +152,7 @@ export abstract class TxnLoad implements Load {
     });
   }
 
-  /** Reads `keys` as of `ts`, now when it is undefined; by a reader that is no transaction. */
+  /** Reads `keys` outside a transaction, at `ts` or at the current timestamp. */
   protected async readAt(
     prng: Prng,
     client: number,
@@ -172,7 +172,7 @@ export abstract class TxnLoad implements Load {
     });
   }
 
-  /** Everything is read once more, and every lock is met by somebody who wants it. */
+  /** Reads every key once more and contends for every remaining lock. */
   lastCalls(prng: Prng): (() => Promise<boolean>)[] {
     const read = async (): Promise<void> => void (await this.readAt(prng, AUDITOR, this.keys));
     return [...this.keys.map((key) => () => this.#touch(prng, key)), () => this.#attempt(AUDITOR, read)];
@@ -185,20 +185,20 @@ export abstract class TxnLoad implements Load {
     });
   }
 
-  /** Locks that were left since {@link lastCalls} are met too. */
+  /** Contends for the locks that were left since {@link lastCalls}. */
   meetLocks(prng: Prng, dump: MvccDump): void {
     if (this.#busy.size > 0) return;
     for (const [key, { locks }] of dump) if (locks.length > 0) void this.#touch(prng, key);
   }
 
-  /** As {@link lastCalls}, one thing of each client at once. */
+  /** Like {@link lastCalls}, with one concurrent operation per client. */
   protected lastWork(work: (client: number) => Promise<void>): (() => Promise<boolean>)[] {
     return Array.from({ length: CLIENTS }, (_, client) => () => this.#attempt(client, () => work(client)));
   }
 
   protected readonly allowances: Allowances = { valuesWithoutRecord: false };
 
-  /** What will be over soon, or gone from what the stores have; undefined when nothing is left to wait for. */
+  /** Describes an unfinished operation or leftover data that will soon go away. Returns undefined if there is none. */
   unsettled(dump: MvccDump): string | undefined {
     const [client] = this.#busy.keys();
     if (client !== undefined) return `client ${client} is busy`;
@@ -206,7 +206,7 @@ export abstract class TxnLoad implements Load {
     return locked === undefined ? undefined : `key ${locked} is locked`;
   }
 
-  /** What the stores have when all is over; throws what is wrong with it. */
+  /** Checks the final data of the stores, and throws on a violation. */
   inspect(dump: MvccDump): void {
     const broken = findMvccFlaw(dump, this.allowances);
     if (broken !== undefined) throw new CheckFailure('mvcc structure', broken);

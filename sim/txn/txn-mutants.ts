@@ -1,4 +1,4 @@
-/** Deliberate breakages of transactions, as in `mutants.ts`: from outside, by methods that are replaced. */
+/** Deliberate bugs in transactions, injected by replacing methods. See `mutants.ts`. */
 import { rollbackRecord } from '@tessera/codec';
 import { PdClient } from '@tessera/pd-client';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -7,7 +7,7 @@ import type { Mutant } from '../mutant.ts';
 
 const { ConcurrencyManager, MvccTxn } = txn;
 
-/** Replaces a method of `prototype`; `make` gets the one that was there. */
+/** Replaces a method of `prototype`. `make` receives the original. */
 function replace<T, K extends keyof T>(prototype: T, name: K, make: (before: T[K]) => T[K]): () => void {
   const before = prototype[name];
   prototype[name] = make(before);
@@ -16,7 +16,7 @@ function replace<T, K extends keyof T>(prototype: T, name: K, make: (before: T[K
   };
 }
 
-/** What every store tells its transactions of regions. */
+/** Applies `change` to the observer through which each store notifies its transaction layer of region events. */
 function onObservers(change: (observer: RegionObserver, storage: TxnStorage) => void): () => void {
   const descriptor = Object.getOwnPropertyDescriptor(TxnStorage.prototype, 'observer') as PropertyDescriptor;
   const changed = new WeakSet<object>();

@@ -1,10 +1,13 @@
-/** A transaction that others have ended before its first request arrives: it must not come back to life. */
+/** Checks that a transaction that was rolled back before its first request arrived cannot be revived. */
 import { utf8 } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import type { TxnClient } from './txn-client.ts';
 
-/** What is wrong; undefined when its lock or its prewrite was refused. Another one is ended on the same key in between: rollbacks may be collapsed. */
+/**
+ * Returns a violation, or undefined if the lock or prewrite was rejected. A second transaction is rolled back on the
+ * same key in between, because rollback records may be collapsed.
+ */
 export async function raiseZombie(client: TxnClient, text: string, pessimistic: boolean): Promise<string | undefined> {
   const { calls, lockTtlMs } = client;
   const key = utf8(text);

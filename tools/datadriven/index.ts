@@ -1,24 +1,24 @@
 /**
- * Scenario files: a test and its transcript in one text. Each step is
+ * Data-driven tests, in which one file holds both the commands and their expected output. Each step has this form:
  *
- *   # comments and blank lines
- *   command word key=value list=(1,2,3)
- *   optional lines of input
- *   ----
- *   expected output, up to the next blank line
+ *    # comments and blank lines
+ *    command word key=value list=(1,2,3)
+ *    optional lines of input
+ *    ----
+ *    expected output, up to the next blank line
  *
- * Output that holds blank lines itself stands between two pairs of `----` lines. A command goes on in the next line
- * after a `\`. This is the format of Cockroach's "datadriven", so scenario files of others that use it can be run.
+ * Output that contains blank lines is enclosed in two pairs of `----` lines. A trailing `\` continues a command on the
+ * next line. This is the format of CockroachDB's "datadriven", so other projects' scenario files can be run.
  *
- * `checkScenario` fails with the file, the line and both texts. With REWRITE=1 it writes what it got into the file
- * instead: read the diff before you commit it.
+ * `checkScenario` fails with the file, the line, and the expected and actual output. With REWRITE=1 it writes the
+ * actual output to the file instead. Review the diff before you commit it.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 
 export interface Step {
   readonly file: string;
-  /** Of the command; 1 based. */
+  /** The 1-based line of the command. */
   readonly line: number;
   readonly command: string;
   /** Words without `=`, in order. */
@@ -29,7 +29,7 @@ export interface Step {
   readonly expected: string;
 }
 
-/** A step and where its text lies in the file, for rewriting: lines [start, end) are the expected output. */
+/** A step and its position in the file, for rewriting. Lines [start, end) are the expected output. */
 interface Located {
   readonly step: Step;
   readonly start: number;
@@ -45,7 +45,7 @@ export interface CheckOptions {
   readonly normalise?: (output: string) => string;
 }
 
-/** Runs every step of `file` through `run`, in order, and compares what it answers. */
+/** Passes every step of `file` to `run` in order, and compares the result with the expected output. */
 export function checkScenario(file: string, run: (step: Step) => string, options: CheckOptions = {}): void {
   const normalise = options.normalise ?? ((output: string) => output);
   const lines = readFileSync(file, 'utf8').split('\n');

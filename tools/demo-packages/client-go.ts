@@ -1,4 +1,4 @@
-/** The second opinion on the demo's data: the same records read by client-go, where Go is installed. */
+/** Verifies the demo's data independently by reading the same records with client-go. Requires Go. */
 import { execFile, spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -26,7 +26,7 @@ export async function verifyWithClientGo(pd: string, prefix: string, records: re
     await new Promise<void>((resolve, reject) => {
       const child = spawn(program, [pd, file], { stdio: ['ignore', 'pipe', 'pipe'] });
       let log = '';
-      // client-go logs to standard output; only the verdict is for the reader.
+      // client-go logs to standard output. Show only the verdict.
       createInterface({ input: child.stdout }).on('line', (line) => {
         if (line.startsWith('client-go:')) console.log(line);
       });

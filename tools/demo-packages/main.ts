@@ -14,9 +14,9 @@ import { verifyWithClientGo } from './client-go.ts';
 import { findPackageIndexes, type PackageRecord, parsePackageIndex, readPackageIndex } from './packages-index.ts';
 import { startPlayground } from './playground-process.ts';
 
-/** Keys stand under this prefix, so that a shared cluster is not disturbed. */
+/** All keys have this prefix, so that the demo does not disturb a shared cluster. */
 const PREFIX = 'debian/';
-/** Records a request: large enough to amortise a round trip, small enough for a smooth progress bar. */
+/** Records per request: enough to amortise a round trip, and few enough for a smooth progress bar. */
 const BATCH = 256;
 const IN_FLIGHT = 8;
 

@@ -2,21 +2,21 @@
 import { elementType, joined, type Property, tagOf, wireTypeOf } from './emit-parts.ts';
 import { type FieldPlan, type Scalar, typeReference } from './fields.ts';
 
-/** The requests that come most often: their contexts are shared (`runtime/recent.ts`). */
+/** The most frequent requests, whose decoded contexts are shared (`runtime/recent.ts`). */
 const SHARING_CONTEXTS: ReadonlySet<string> = new Set(
   ['RawGet', 'RawBatchGet', 'RawPut', 'Get', 'BatchGet', 'PessimisticLock', 'Prewrite', 'Commit'].map(
     (name) => `kvrpcpb.${name}Request`,
   ),
 );
 
-/** What `merge` needs at the end of the package's file. */
+/** Emits the declarations that `merge` needs at the end of the package's file. */
 export function emitMergeTables(pkg: string, out: string[]): void {
   if (pkg === 'kvrpcpb') out.push('const RECENT_CONTEXTS = new RecentMessages<Context>(Context);', '');
 }
 
 /**
- * One case a field number, not a tag: dense numbers become a jump table, tags (multiples of eight) a chain of
- * comparisons. A field of another wire type than declared is skipped like an unknown one.
+ * Emits one case per field number instead of per tag. Dense numbers compile to a jump table, whereas tags (multiples of
+ * eight) compile to a chain of comparisons. A field with an unexpected wire type is skipped like an unknown one.
  */
 export function emitMerge(name: string, properties: readonly Property[], pkg: string, out: string[]): void {
   out.push('', `  static merge(m: ${name}, r: Reader): ${name} {`, '    while (r.position < r.limit) {');
@@ -71,7 +71,7 @@ function emitCase(plan: FieldPlan, pkg: string, out: string[]): void {
   else out.push(caseOf(plan, [`${target} = ${plan.element.scalar.read};`]));
 }
 
-/** Numbers come packed or one by one, whatever the .proto file says. */
+/** Accepts both packed and unpacked numbers, regardless of the .proto file. */
 function emitRepeatedScalarCase(plan: FieldPlan, scalar: Scalar, out: string[]): void {
   const target = `m.${plan.name}`;
   const list = `if (${target} === EMPTY_LIST) ${target} = [];`;

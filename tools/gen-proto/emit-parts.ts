@@ -18,7 +18,7 @@ export function wireTypeOf(plan: FieldPlan): number {
   return plan.shape === 'map' || plan.element.kind === 'message' ? 2 : plan.element.scalar.wireType;
 }
 
-/** Short statements stand on one line: the generated files are long enough. */
+/** Joins short statements on one line to keep the generated files short. */
 export function joined(lines: readonly string[], indent: string): string {
   return indent + lines.map((line) => line.trim()).join(' ');
 }

@@ -44,7 +44,7 @@ function emitScope(scope: protobuf.NamespaceBase, pkg: string, out: string[]): v
       emitScope(item, pkg, out);
     }
   }
-  // Last: a table of methods refers to classes, which must be declared by then.
+  // Services come last, because their method tables refer to the message classes.
   for (const item of scope.nestedArray) if (item instanceof protobuf.Service) emitService(item, pkg, out);
 }
 

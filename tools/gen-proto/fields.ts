@@ -1,8 +1,8 @@
-/** How one field of a message looks in TypeScript, and the statements that read and write it. */
+/** The TypeScript type of a message field, and the statements that read and write it. */
 import protobuf from 'protobufjs';
 import { u64Policy } from './u64-policy.ts';
 
-/** What the generated code says for a scalar type. */
+/** The code fragments for a scalar type. */
 export interface Scalar {
   readonly type: string;
   /** The value of an absent proto3 field. */

@@ -12,7 +12,7 @@
 export type U64Policy = 'number' | 'bigint' | 'saturating' | 'clamped';
 
 const BIGINT_NAMES: readonly RegExp[] = [
-  // Timestamps of the oracle: physical milliseconds << 18 exceed 2^53.
+  // TSO timestamps: physical milliseconds << 18 exceed 2^53.
   /(^|_)ts$/,
   /^(start_ts_fallback|gc_fence|flashback_start_ts|read_state_ts|ts_.*)$/,
   /^((start|commit|lock|max|end)_version|resolved_locks|committed_locks)$/,
@@ -21,7 +21,7 @@ const BIGINT_NAMES: readonly RegExp[] = [
   /^(cluster_id|member_id|memberID|targetID|sender_id)$/,
   // Hashes, checksums and sets of bits.
   /^(key_hash|deadlock_key_hash|checksum|crc64xor|artifacts_hash|hashset|mask|sql_mode)$/,
-  // Ids that others draw at random, or make of a server id and a counter.
+  // Ids that other systems generate at random, or compose from a server id and a counter.
   /^(trace_id|span_id|parent_id|connection_id|connID|client_unique_id|test_id|txn_file_chunks)$/,
   // Nanoseconds since 1970.
   /^(begin_unix_ns|client_send_time_ns|tikv_send_time_ns|last_observed_time)$/,
@@ -61,7 +61,7 @@ const BIGINT_FIELDS: ReadonlySet<string> = new Set([
   'encryptionpb.FileInfo.key_id',
   'encryptionpb.KeyDictionary.current_key_id',
   'encryptionpb.KeyDictionary.keys.key',
-  // "For ever" is written as the largest int64.
+  // "Forever" is encoded as the largest int64.
   'pdpb.UpdateServiceGCSafePointRequest.TTL',
   'pdpb.UpdateServiceGCSafePointResponse.TTL',
   'pdpb.UpdateServiceSafePointV2Request.ttl',
@@ -86,11 +86,11 @@ const BIGINT_FIELDS: ReadonlySet<string> = new Set([
 /** Lease, member and alarm ids of etcd are random 64-bit numbers. */
 const ETCD_LEASE_FIELDS = /^etcdserverpb\..*\.(ID|lease)$|^(mvccpb|meta_storagepb)\..*\.lease$/;
 
-/** Lengths of time and upper bounds: a huge one means "no limit". */
+/** Durations and upper bounds, for which a huge value means "no limit". */
 const SATURATING_NAMES: readonly RegExp[] = [
   /(^|_)(ttl|ttls|TTL|ms|ns|nanos|timeout|timeout_s|duration|seconds|secs)$/,
   /(^|_)limit$|^max_(keys_read|warning_count|allowed_packet|mod_revision|create_revision)$/,
-  // client-go says 2^64-1 when it does not know the size.
+  // client-go sends 2^64-1 if it does not know the size.
   /^txn_size$/,
 ];
 

@@ -1,10 +1,10 @@
 /**
- * The JavaScript of the published package, and of the single executable.
+ * Builds the JavaScript of the published package and of the single executable.
  *
- * esbuild joins the modules of the workspace into a few files, because a program that loads hundreds of small ones starts slowly.
- * Threads and helper jobs are modules that are found by their address (`import.meta.url`): each gets a file of its own, under a
- * name made from its path, and the address in the code is replaced by that name. All files share one set of chunks, so a class
- * is the same class from whichever face it comes.
+ * esbuild bundles the workspace into a few files, because loading hundreds of small modules slows down startup. Worker
+ * threads and helper jobs are loaded by URL (`import.meta.url`). Each of them gets its own file, named after its path,
+ * and the URL in the code is rewritten to that name. All files share one set of chunks, so a class has the same
+ * identity through every entry point.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, posix, relative } from 'node:path';
@@ -13,16 +13,16 @@ import { build, type Plugin } from 'esbuild';
 import { filesMatching, isTest, ROOT, readText } from '../house.ts';
 
 const PROGRAM = 'packages/cli/src/main.ts';
-/** CommonJS that is built in asks for Node's own modules with this. */
+/** Bundled CommonJS code uses this to load Node's built-in modules. */
 const REQUIRE = "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);";
 
 export interface Bundle {
   readonly outDir: string;
-  /** Source files of what is offered beside the program, by the name of the built file. */
+  /** The source files of the entry points other than the CLI, by the name of the built file. */
   readonly faces: Readonly<Record<string, string>>;
-  /** Packages that are not built in: they are installed beside it. */
+  /** Packages that are installed separately instead of being bundled. */
   readonly external: readonly string[];
-  /** As esbuild names it. */
+  /** An esbuild target. */
   readonly target: string;
 }
 
@@ -35,7 +35,7 @@ function entryName(path: string): string {
     .replaceAll('/', '-');
 }
 
-/** Modules that are loaded by their address. */
+/** Finds the modules that are loaded by URL. */
 function addressed(): Map<string, string> {
   const found = new Map<string, string>();
   for (const path of filesMatching('packages/*/src/**/*.ts')) {
@@ -50,7 +50,7 @@ function addressed(): Map<string, string> {
   return found;
 }
 
-/** Puts the name of the built file where the code asks for the address of a source file. */
+/** Rewrites the URLs of source files to those of the built files. */
 function builtAddresses(entries: ReadonlyMap<string, string>): Plugin {
   const urlOf = (path: string): string => {
     const name = entries.get(path);
@@ -65,7 +65,7 @@ function builtAddresses(entries: ReadonlyMap<string, string>): Plugin {
         const text = readFileSync(file, 'utf8');
         if (!text.includes('import.meta')) return undefined;
         const contents = text
-          // What is loaded late is built in like the rest, unless it is external.
+          // Lazily loaded modules are bundled too, unless they are external.
           .replaceAll('createRequire(import.meta.url)(', 'require(')
           .replace(/module: import\.meta\.url/g, () => `module: ${urlOf(path)}.href`)
           .replace(/new URL\('(\.[^']+\.ts)', import\.meta\.url\)/g, (_, to: string) =>
@@ -77,7 +77,7 @@ function builtAddresses(entries: ReadonlyMap<string, string>): Plugin {
   };
 }
 
-/** The console as it is served, instead of what builds it. */
+/** Replaces the module that builds the console with the prebuilt console. */
 function builtConsole(built: BuiltConsole): Plugin {
   return {
     name: 'built-console',
@@ -99,7 +99,7 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
     absWorkingDir: ROOT,
     entryPoints: [...entries].map(([path, name]) => ({ in: path, out: name })),
     outdir: outDir,
-    // Beside the entries: what loads a module by its address may stand in any file.
+    // Chunks must be in the same directory as the entries, because any of them may load a module by relative URL.
     chunkNames: 'chunk-[hash]',
     bundle: true,
     splitting: true,
@@ -110,7 +110,7 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
     banner: { js: REQUIRE },
     plugins: [builtConsole(console), builtAddresses(entries)],
     inject: [join(ROOT, 'tools/package/disposable-stack.ts')],
-    // A third smaller. Names stay and lines are short, so that a stack trace still says where.
+    // This saves a third of the size. Names are kept and lines are short, so stack traces remain useful.
     minifyWhitespace: true,
     lineLimit: 160,
     charset: 'utf8',
@@ -121,7 +121,7 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
   writeLicences(outDir, [...Object.keys(metafile.inputs), ...console.inputs]);
 }
 
-/** Built-in packages come with their licences. */
+/** Writes the licences of the bundled packages. */
 function writeLicences(outDir: string, inputs: readonly string[]): void {
   const packages = new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));
   const texts = [...packages].sort().map((path) => {

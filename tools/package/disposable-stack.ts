@@ -1,4 +1,6 @@
-/** Node 22 has `Symbol.asyncDispose`, but not this class. esbuild puts this module wherever built code names it. */
+/**
+ * A polyfill for Node 22, which has `Symbol.asyncDispose` but not this class. esbuild injects it wherever it is used.
+ */
 // @ts-expect-error: the package has no declarations
 import Polyfill from 'core-js-pure/actual/async-disposable-stack/index.js';
 

@@ -1,6 +1,7 @@
 /**
- * `npm run build:executable [FILE]`: the `tessera` program as one file that needs no Node: a copy of the Node that runs this, for its
- * system and processor, with the built program inside (Node's "single executable application").
+ * `npm run build:executable [FILE]` builds `tessera` as one file that runs without Node.js installed. It is a Node
+ * "single executable application": a copy of the running Node binary, for the same platform, with the built code
+ * embedded.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -20,9 +21,9 @@ import { build } from 'esbuild';
 import { ROOT, readText } from '../house.ts';
 import { bundle } from './bundle.ts';
 
-/** Puts the program into the copy of Node, as Node's documentation has it. */
+/** Injects the code into the copy of Node, as Node's documentation describes. */
 const INJECTOR = 'postject@1.0.0-alpha.6';
-/** Marks the place in Node's binary that says whether it carries a program. */
+/** Marks the flag in Node's binary that indicates an embedded application. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 const TARGET = 'node24';
 
@@ -31,10 +32,10 @@ function run(cwd: string, program: string, ...args: readonly string[]): void {
   if (status !== 0) throw new Error(`${program} ${args.join(' ')}: ${error?.message ?? ''}\n${stdout}${stderr}`);
 }
 
-/** The program's files, and what names this build of them. */
+/** Returns the files to embed, and an asset with the hash that identifies this build. */
 async function assetsIn(work: string): Promise<Readonly<Record<string, string>>> {
   const app = join(work, 'app');
-  // Not an optional dependency: it is native code for one Node.
+  // Optional dependencies are not bundled, because they are native addons.
   await bundle({ outDir: app, faces: {}, external: ['@node-rs/crc32', 'lmdb'], target: TARGET });
   // Without it the files would be CommonJS.
   writeFileSync(join(app, 'package.json'), '{ "type": "module" }\n');

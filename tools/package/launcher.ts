@@ -1,7 +1,7 @@
 /**
- * What the single executable runs first: it puts the built program, which it carries, into a cache directory, and starts it there.
- * Threads are modules that are loaded from files, so that memory alone does not do. Each build has a directory of its own, which
- * appears whole or not at all.
+ * The entry point of the single executable. It extracts the embedded code to a cache directory and starts it from
+ * there, because worker threads must be loaded from files. Each build has its own directory, which is created
+ * atomically.
  */
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { enableCompileCache } from 'node:module';
@@ -11,7 +11,7 @@ import { getAsset, getAssetKeys, getRawAsset } from 'node:sea';
 import { pathToFileURL } from 'node:url';
 import { constants, Script } from 'node:vm';
 
-/** The asset that names the build; all others are files of the program. */
+/** The asset that identifies the build. All other assets are code files. */
 const BUILD = 'build';
 
 function unpacked(): string {
@@ -27,7 +27,7 @@ function unpacked(): string {
     renameSync(making, directory);
   } catch (error) {
     rmSync(making, { recursive: true, force: true });
-    // Somebody else was faster.
+    // Another process may have extracted the files first.
     if (!existsSync(directory)) throw error;
   }
   return directory;

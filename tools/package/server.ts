@@ -1,4 +1,4 @@
-/** The face `tessera-kv/server`: the placement driver and the store as functions, for programs that run them themselves. */
+/** The entry point `tessera-kv/server`, for applications that run PD and stores in their own process. */
 export type { Logger } from '@tessera/base';
 export { createNodeEnv } from '@tessera/env/node';
 export {

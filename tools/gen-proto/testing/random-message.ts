@@ -25,7 +25,7 @@ const INT32 = [0, 1, -1, 127, 128, 2 ** 31 - 1, -(2 ** 31), 99_999];
 export function randomMessage(type: protobuf.Type, random: Prng, depth = 0): Canonical {
   const message: Canonical = {};
   const oneofs = new Set<protobuf.OneOf>();
-  // Deep messages are rare and small: a plan of an executor in an executor must end.
+  // Deeper messages get fewer fields, so that recursive types such as executors terminate.
   const density = depth === 0 ? 0.7 : depth === 1 ? 0.4 : 0.15;
   for (const field of type.fieldsArray) {
     if (!field.required && !random.chance(density)) continue;
@@ -60,7 +60,7 @@ function randomKey(field: protobuf.MapField, random: Prng): string {
 export function randomValue(field: protobuf.Field, random: Prng, depth: number): CanonicalValue {
   if (isMessage(field)) return randomMessage(field.resolvedType, random, depth + 1);
   if (field.resolvedType instanceof protobuf.Enum) {
-    // A value from a newer peer must survive; in proto2 protobufjs drops it, as that syntax has it.
+    // An enum value from a newer peer must be preserved. protobufjs drops it in proto2, as that syntax specifies.
     const open = !field.resolvedType.fullName.startsWith('.tipb.');
     return open && random.chance(0.2) ? 4242 : random.pick(Object.values(field.resolvedType.values));
   }

@@ -1,8 +1,9 @@
 /**
- * For tests: every message of the protocol as protobufjs sees it (by reflection) beside our generated class.
+ * For tests: pairs each message type, as protobufjs reflects it, with its generated class.
  *
- * Values travel between the two in a canonical form: a field by its .proto name, left out when it is at its default
- * (and has no presence), 64-bit integers as bigint, bytes as `bytes:<hex>`, maps as sorted entries.
+ * Values are converted between the two through a canonical form. Fields have their .proto names, and a field without
+ * presence is omitted if it has its default value. 64-bit integers are bigints, bytes are `bytes:<hex>`, and maps are
+ * sorted entries.
  */
 import { readdirSync } from 'node:fs';
 import { basename } from 'node:path';
@@ -190,7 +191,7 @@ function peerValue(field: protobuf.Field, value: unknown): CanonicalValue {
   if (value instanceof Uint8Array) return bytesText(value);
   if (!is64(field.type)) return value as CanonicalValue;
   const bits = BigInt((value as { toString(): string }).toString());
-  // Both numbers say "for ever".
+  // Both numbers mean "no limit".
   const isForEver = bits === U64_MAX && fieldInfo(field).policy === 'saturating';
   return isForEver ? BigInt(Number.MAX_SAFE_INTEGER) : bits;
 }
