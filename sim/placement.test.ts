@@ -29,7 +29,12 @@ test('placement: a rule puts one range on one zone; the rest of the data may be 
   await cluster.wait(cluster.client.raw.put('eu:1', 'here'));
   await cluster.http('/config/rule_group', { id: 'eu', index: 1, override: true });
   await cluster.http('/config/rule', {
-    ...{ group_id: 'eu', id: 'data', start_key: '65753a', end_key: '65753b', role: 'voter', count: 3 },
+    group_id: 'eu',
+    id: 'data',
+    start_key: '65753a',
+    end_key: '65753b',
+    role: 'voter',
+    count: 3,
     label_constraints: [{ key: 'zone', op: 'in', values: ['eu'] }],
   });
   const { stores } = await cluster.http<{ stores: StoreJson[] }>('/stores');

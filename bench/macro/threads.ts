@@ -145,8 +145,21 @@ class Host implements AsyncDisposable {
     const ids: number[] = [];
     for (let i = 0; ids.length < this.#loaders.length; i++) {
       const program = new Program([
-        ...['store', '--threads', String(this.#threads), '--pd', `127.0.0.1:${this.#pdPort}`, '--addr', '127.0.0.1:0'],
-        ...['--status-addr', '', '--data-dir', join(directory, `stores${i}`), '--config', configs.store, '-L', 'warn'],
+        'store',
+        '--threads',
+        String(this.#threads),
+        '--pd',
+        `127.0.0.1:${this.#pdPort}`,
+        '--addr',
+        '127.0.0.1:0',
+        '--status-addr',
+        '',
+        '--data-dir',
+        join(directory, `stores${i}`),
+        '--config',
+        configs.store,
+        '-L',
+        'warn',
       ]);
       this.#stores.push(program);
       const [text] = await program.waitFor(ready);

@@ -75,7 +75,10 @@ export async function run(): Promise<Row[]> {
     `${Math.round(median(rates))} keys a second; a change costs the store ${median(extras).toFixed(1)} us more when it is followed (${Math.min(...extras).toFixed(1)} to ${Math.max(...extras).toFixed(1)})`,
   );
   const figures = (cpuUsPerOp: number, of: readonly number[]): Figures => ({
-    ...{ cpuUsPerOp, opsPerSec: Math.round(median(rates)), p50Ms: quantile(of, 0.5), p99Ms: quantile(of, 0.99) },
+    cpuUsPerOp,
+    opsPerSec: Math.round(median(rates)),
+    p50Ms: quantile(of, 0.5),
+    p99Ms: quantile(of, 0.99),
   });
   return [row('watched', figures(median(followed), lags), 'not watched', figures(median(alone), []))];
 }

@@ -49,10 +49,14 @@ function rowOf(handle: number): Uint8Array {
 }
 
 const column = (offset: number): tipb.ExprInit => ({
-  ...{ tp: tipb.ExprType.ColumnRef, fieldType: INT, val: new Uint8Array([128, 0, 0, 0, 0, 0, 0, offset]) },
+  tp: tipb.ExprType.ColumnRef,
+  fieldType: INT,
+  val: new Uint8Array([128, 0, 0, 0, 0, 0, 0, offset]),
 });
 const number = (value: number): tipb.ExprInit => ({
-  ...{ tp: tipb.ExprType.Int64, fieldType: INT, val: new Uint8Array([128, 0, 0, 0, 0, 0, 0, value]) },
+  tp: tipb.ExprType.Int64,
+  fieldType: INT,
+  val: new Uint8Array([128, 0, 0, 0, 0, 0, 0, value]),
 });
 const aggregate = (tp: number, arg: tipb.ExprInit, type = INT): tipb.ExprInit => ({
   tp,
@@ -74,7 +78,8 @@ const SCAN: tipb.ExecutorInit = {
   },
 };
 const aggregation = (aggFunc: tipb.ExprInit[], groupBy: tipb.ExprInit[] = []): tipb.ExecutorInit => ({
-  ...{ tp: tipb.ExecType.TypeAggregation, aggregation: { aggFunc, groupBy } },
+  tp: tipb.ExecType.TypeAggregation,
+  aggregation: { aggFunc, groupBy },
 });
 
 interface Query {
@@ -139,7 +144,13 @@ async function openStorage(): Promise<{ txn: TxnStorage; kv: OneReplica }> {
   const clock = { wallMs: () => Date.now(), monotonicMs: () => 0, setTimer: () => ({ cancel() {} }) };
   const tasks = { defer: (task: () => void) => queueMicrotask(task) };
   const txn = new TxnStorage({
-    ...{ clock, tasks, log: silentLogger, api: 'V1', maxKeySizeBytes: 8192, kv, timestamp: async () => 1n },
+    clock,
+    tasks,
+    log: silentLogger,
+    api: 'V1',
+    maxKeySizeBytes: 8192,
+    kv,
+    timestamp: async () => 1n,
   });
   txn.observer.leaderChanged(kv.region, 1, 1, TERM);
   await new Promise((resolve) => setImmediate(resolve));
@@ -190,11 +201,14 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
   return queries.map(({ name, steps, outputs, evaluate }) => {
     const plan = tipb.DAGRequest.encode({ executors: [SCAN, ...steps], outputOffsets: outputs });
     const ours: Contender = {
-      ...{ name: 'push-down', operations: ROWS },
+      name: 'push-down',
+      operations: ROWS,
       run: () => {
         const rows = new mvcc.MvccRows(kv.readLocal().data, mvcc.readViewOf(undefined, READ_TS));
         const request = openRequest(103, plan, {
-          ...{ ranges: [{ start: keyOf(0), end: keyOf(ROWS + 1) }], reader: rows, pagingSize: 0 },
+          ranges: [{ start: keyOf(0), end: keyOf(ROWS + 1) }],
+          reader: rows,
+          pagingSize: 0,
           world: { nowMs: () => 0, randomU32: () => 0, monotonicMs: () => 0 },
         });
         while (request.step() === undefined);
@@ -202,7 +216,8 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
       },
     };
     const peer: Contender = {
-      ...{ name: 'KvScan', operations: ROWS },
+      name: 'KvScan',
+      operations: ROWS,
       run: () => {
         const { a, b } = scanAll(txn);
         evaluate(a, b);

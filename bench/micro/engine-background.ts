@@ -85,11 +85,24 @@ function fillOurs(directory: string, keys: number): Filled {
 
 function native(directory: string, keys: number): Filled {
   const options = [
-    ...[`--db=${directory}`, `--num=${keys}`, `--key_size=${FILL_KEY_BYTES}`, `--value_size=${FILL_VALUE.length}`],
-    ...[`--batch_size=${FILL_BATCH}`, '--disable_wal=1', '--compression_type=none', '--bloom_bits=10'],
-    ...[`--write_buffer_size=${FILL.memtableBytes}`, `--max_bytes_for_level_base=${FILL.levelBaseBytes}`],
-    ...[`--target_file_size_base=${8 * MIB}`, '--max_background_jobs=2', `--cache_size=${FILL.blockCacheBytes}`],
-    ...['--block_size=16384', '--threads=1', '--seed=1', '--histogram=1', MEMTABLES],
+    `--db=${directory}`,
+    `--num=${keys}`,
+    `--key_size=${FILL_KEY_BYTES}`,
+    `--value_size=${FILL_VALUE.length}`,
+    `--batch_size=${FILL_BATCH}`,
+    '--disable_wal=1',
+    '--compression_type=none',
+    '--bloom_bits=10',
+    `--write_buffer_size=${FILL.memtableBytes}`,
+    `--max_bytes_for_level_base=${FILL.levelBaseBytes}`,
+    `--target_file_size_base=${8 * MIB}`,
+    '--max_background_jobs=2',
+    `--cache_size=${FILL.blockCacheBytes}`,
+    '--block_size=16384',
+    '--threads=1',
+    '--seed=1',
+    '--histogram=1',
+    MEMTABLES,
   ];
   console.error(`  native: ${keys} keys`);
   const fill = nativeRun([`--benchmarks=fillrandom,${SETTLE}`, ...options]);

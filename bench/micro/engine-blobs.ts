@@ -48,7 +48,12 @@ async function updates(valueBytes: number, blobs: LsmOptions['blobs'] & object):
   const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-blobs-'));
   const env = createNodeEnv({ log: silentLogger });
   const engine = await LsmEngine.open({
-    ...{ directory, disk: env.disk, tasks: env.tasks, clock: env.clock, helpers: env.helpers, compression: ['none'] },
+    directory,
+    disk: env.disk,
+    tasks: env.tasks,
+    clock: env.clock,
+    helpers: env.helpers,
+    compression: ['none'],
     ...SIZE_OPTIONS,
     blobs,
   });

@@ -67,8 +67,17 @@ function feedOn(engine: KvEngine, oldValues: boolean, output: FeedStream, due: (
   const defer = (task: () => void): void => void due.push(task);
   const region = { id, startKey: new Uint8Array(0), endKey: new Uint8Array(0) } as unknown as Region;
   const subscription = new Subscription({
-    ...{ output, regionId: id, requestId: 1, kind: 'txn', checkpointTs: 0n, regionVersion: 1, filterLoop: false },
-    ...{ startKey: new Uint8Array(0), endKey: new Uint8Array(0), oldValues, hearsOfGaps: false },
+    output,
+    regionId: id,
+    requestId: 1,
+    kind: 'txn',
+    checkpointTs: 0n,
+    regionVersion: 1,
+    filterLoop: false,
+    startKey: new Uint8Array(0),
+    endKey: new Uint8Array(0),
+    oldValues,
+    hearsOfGaps: false,
   });
   const data = engine.snapshot();
   const snapshot = (): RegionSnapshot =>

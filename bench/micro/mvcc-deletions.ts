@@ -39,7 +39,12 @@ class World {
     const { disk, tasks, clock, helpers } = createNodeEnv({ log: silentLogger });
     const settings = (): object => ({ safePoint: world.safePoint, api: 'V1', nowSeconds: 0 });
     const engine = await LsmEngine.open({
-      ...{ directory: temporaryDirectory(), disk, tasks, clock, helpers, versionedFamilies: [CF.write, CF.default] },
+      directory: temporaryDirectory(),
+      disk,
+      tasks,
+      clock,
+      helpers,
+      versionedFamilies: [CF.write, CF.default],
       policy: { module: mvccPolicy, settings },
     });
     const world = new World(engine);

@@ -38,7 +38,10 @@ interface Follower {
 export class Feeds extends TxnLoad {
   override readonly keys = KEYS;
   readonly #followers: readonly Follower[] = (['commit', 'key'] as const).map((order) => ({
-    ...{ order, from: 0n, token: undefined, seen: [] },
+    order,
+    from: 0n,
+    token: undefined,
+    seen: [],
   }));
   #values = 0;
   #visits = 0;

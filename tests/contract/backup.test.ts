@@ -41,7 +41,8 @@ async function pairsAt(client: Client, ts: bigint): Promise<string[]> {
 async function restoreKilled(client: Client, { storage, ...where }: ReturnType<typeof placeAt>): Promise<void> {
   let isDead = false;
   const dying: typeof storage = {
-    ...{ kind: storage.kind, url: storage.url },
+    kind: storage.kind,
+    url: storage.url,
     write: async (name, bytes) => (isDead ? undefined : await storage.write(name, bytes)),
     read: async (name, offset, length) => await storage.read(name, offset, length),
     exists: async (name) => await storage.exists(name),
@@ -186,8 +187,10 @@ test('backup: raw pairs, and files that are damaged, short or gone are named', a
 
 test('backup: transactions beside raw pairs, where regions begin at keys of either kind', async () => {
   const storeConfig = {
-    ...{ 'coprocessor.region-max-size': '24KB', 'coprocessor.region-split-size': '12KB' },
-    ...{ 'raftstore.split-region-check-tick-interval': '100ms', 'raftstore.region-split-check-diff': '4KB' },
+    'coprocessor.region-max-size': '24KB',
+    'coprocessor.region-split-size': '12KB',
+    'raftstore.split-region-check-tick-interval': '100ms',
+    'raftstore.region-split-check-diff': '4KB',
   };
   await using source = await openEmbedded(join(root, 'mixed'), { storeConfig });
   await write(source, new Prng(21), 20);

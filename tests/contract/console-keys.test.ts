@@ -15,8 +15,10 @@ test('console: keys are listed over all regions of a keyspace, raw pairs and tho
     await using db = await openEmbedded(directory, {
       apiVersion: 2,
       storeConfig: {
-        ...{ 'coprocessor.region-max-size': '24KB', 'coprocessor.region-split-size': '12KB' },
-        ...{ 'raftstore.split-region-check-tick-interval': '100ms', 'raftstore.region-split-check-diff': '4KB' },
+        'coprocessor.region-max-size': '24KB',
+        'coprocessor.region-split-size': '12KB',
+        'raftstore.split-region-check-tick-interval': '100ms',
+        'raftstore.region-split-check-diff': '4KB',
       },
     });
     const prefixOf = (mode: string): Uint8Array => Uint8Array.of(mode === 'raw' ? 0x72 : 0x78, 0, 0, 0);

@@ -13,8 +13,13 @@ test('encryption: helper threads write and read encrypted tables and blob files'
   const root = await mkdtemp(join(tmpdir(), 'tessera-encrypted-threads-'));
   const env = createNodeEnv({ log: silentLogger });
   const options = {
-    ...{ directory: join(root, 'db'), disk: encrypted(env.disk, 9), tasks: env.tasks, helpers: env.helpers },
-    ...{ memtableBytes: 128 * 1024, tableBytes: 32 * 1024, level0CompactionTrigger: 2 },
+    directory: join(root, 'db'),
+    disk: encrypted(env.disk, 9),
+    tasks: env.tasks,
+    helpers: env.helpers,
+    memtableBytes: 128 * 1024,
+    tableBytes: 32 * 1024,
+    level0CompactionTrigger: 2,
     blobs: { mode: 'normal', minBytes: 200 },
   } as const;
   try {

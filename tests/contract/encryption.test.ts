@@ -22,7 +22,12 @@ async function fill(raw: MemoryDisk, isEncrypted: boolean): Promise<void> {
   const disk = isEncrypted ? encrypted(raw, 5) : raw;
   const env = { ...createMemoryEnv(), disk };
   const options = {
-    ...{ directory: '/data/db', disk, tasks: microtasks, wal: true, tableBytes: 4096, memtableBytes: 8192 },
+    directory: '/data/db',
+    disk,
+    tasks: microtasks,
+    wal: true,
+    tableBytes: 4096,
+    memtableBytes: 8192,
     blobs: { mode: 'normal', minBytes: 300, compression: 'none' },
   } as const;
   const engine = await LsmEngine.open(options);

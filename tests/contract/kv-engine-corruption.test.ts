@@ -13,8 +13,15 @@ import { batchOf, randomOps } from './kv-engine.ts';
 import { TornDisk } from './kv-engine-torn-disk.ts';
 
 const optionsOn = (disk: TornDisk, more: Partial<LsmOptions> = {}): LsmOptions => ({
-  ...{ directory: '/db', disk, tasks: microtasks, memtableBytes: 65536, memtablesMax: 1000 },
-  ...{ blockBytes: 256, tableBytes: 2048, levelBaseBytes: 4096, level0CompactionTrigger: 3 },
+  directory: '/db',
+  disk,
+  tasks: microtasks,
+  memtableBytes: 65536,
+  memtablesMax: 1000,
+  blockBytes: 256,
+  tableBytes: 2048,
+  levelBaseBytes: 4096,
+  level0CompactionTrigger: 3,
   ...more,
 });
 

@@ -28,7 +28,10 @@ export const STEPS = 120;
 function randomOptions(random: Prng, torn: TornDisk, isEncrypted: boolean): LsmOptions {
   const disk = isEncrypted ? encrypted(torn, random.u32()) : torn;
   return {
-    ...{ directory: '/db', disk, tasks: microtasks, memtablesMax: 1_000_000 },
+    directory: '/db',
+    disk,
+    tasks: microtasks,
+    memtablesMax: 1_000_000,
     memtableBytes: random.pick([1024, 4096, 65536]),
     blockBytes: random.pick([64, 256, 4096]),
     restartInterval: random.pick([1, 2, 16]),
@@ -217,7 +220,11 @@ export class History {
       if (puts.size === 0) continue;
       const path = `/external-${this.#external++}`;
       const builder = new TableBuilder(cf, {
-        ...{ blockBytes: 128, restartInterval: 4, bloomBitsPerKey: 10, compression: 'none', sampleEveryBytes: 512 },
+        blockBytes: 128,
+        restartInterval: 4,
+        bloomBitsPerKey: 10,
+        compression: 'none',
+        sampleEveryBytes: 512,
       });
       for (const key of [...puts.keys()].sort()) {
         const [k, v] = [fromLatin1(key), fromLatin1(puts.get(key) ?? '')];

@@ -35,7 +35,11 @@ kvEngineContract(
   () =>
     LsmEngine.open({
       ...tiny(),
-      ...{ blockCacheBytes: 0, bloomBitsPerKey: 0, compression: ['zstd'], restartInterval: 1, wal: true },
+      blockCacheBytes: 0,
+      bloomBitsPerKey: 0,
+      compression: ['zstd'],
+      restartInterval: 1,
+      wal: true,
     }),
   { disturb, historySteps: 60 },
 );

@@ -31,8 +31,13 @@ const skip =
 
 function optionsFor(directory: string, compression: Compression): LsmOptions {
   return {
-    ...{ directory: join(root, directory), disk: env.disk, tasks: env.tasks },
-    ...{ compression: [compression], blockBytes: 512, restartInterval: 4, automaticCompaction: false },
+    directory: join(root, directory),
+    disk: env.disk,
+    tasks: env.tasks,
+    compression: [compression],
+    blockBytes: 512,
+    restartInterval: 4,
+    automaticCompaction: false,
   };
 }
 
@@ -95,7 +100,10 @@ for (const { compression, checksum } of THEIRS) {
           '--value_size=60',
           `--checksum_type=${checksum}`,
         ],
-        ...[`--compression_type=${compression}`, '--disable_wal=1', '--bloom_bits=10', '--format_version=5'],
+        `--compression_type=${compression}`,
+        '--disable_wal=1',
+        '--bloom_bits=10',
+        '--format_version=5',
       ],
       { encoding: 'utf8' },
     );

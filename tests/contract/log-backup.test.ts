@@ -252,7 +252,10 @@ test('log backup: files that are damaged, cut off or gone are named', async () =
   // A store writes the last two while a list is read: it may have one of them, or none.
   for (const late of [metas.slice(-2), metas.slice(-2, -1)]) {
     const { flaws } = await readLog({
-      ...{ kind: 'local', url: '', write: async () => {}, remove: async () => {} },
+      kind: 'local',
+      url: '',
+      write: async () => {},
+      remove: async () => {},
       read: async (name) => await log.storage.read(name),
       exists: async (name) => await log.storage.exists(name),
       list: async (prefix) =>

@@ -9,8 +9,16 @@ const warnings: string[] = [];
 const log = { warn: (message: string) => void warnings.push(message), child: () => log };
 const env = createNodeEnv({ log });
 const engine = await LsmEngine.open({
-  ...{ directory, disk: env.disk, tasks: env.tasks, helpers: env.helpers, log, blockCacheBytes: 0, tableBytes: 600 },
-  ...{ blockBytes: 256, automaticCompaction: false, compression: ['none'] },
+  directory,
+  disk: env.disk,
+  tasks: env.tasks,
+  helpers: env.helpers,
+  log,
+  blockCacheBytes: 0,
+  tableBytes: 600,
+  blockBytes: 256,
+  automaticCompaction: false,
+  compression: ['none'],
   blobs: { mode: 'normal', minBytes: 100, fileBytes: 2000, compression: 'none' },
 });
 

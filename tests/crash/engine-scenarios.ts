@@ -42,9 +42,19 @@ export class Subject {
 
   async open(directory = '/db'): Promise<LsmEngine> {
     return await LsmEngine.open({
-      ...{ directory, disk: this.dataDisk, tasks: microtasks, memtableBytes: 1 << 16, memtablesMax: 1000 },
-      ...{ blockBytes: 128, tableBytes: 512, levelBaseBytes: 2048, levelSizeFactor: 2, blockCacheBytes: 0 },
-      ...{ automaticCompaction: false, compression: ['none'], ...this.#options },
+      directory,
+      disk: this.dataDisk,
+      tasks: microtasks,
+      memtableBytes: 1 << 16,
+      memtablesMax: 1000,
+      blockBytes: 128,
+      tableBytes: 512,
+      levelBaseBytes: 2048,
+      levelSizeFactor: 2,
+      blockCacheBytes: 0,
+      automaticCompaction: false,
+      compression: ['none'],
+      ...this.#options,
     });
   }
 
@@ -66,7 +76,11 @@ export class Subject {
     const puts = new Map<string, string>();
     for (const op of randomOps(this.random, 20)) if (op[0] === 'put') puts.set(op[2], op[3]);
     const builder = new TableBuilder(cf, {
-      ...{ blockBytes: 128, restartInterval: 4, bloomBitsPerKey: 10, compression: 'none', sampleEveryBytes: 512 },
+      blockBytes: 128,
+      restartInterval: 4,
+      bloomBitsPerKey: 10,
+      compression: 'none',
+      sampleEveryBytes: 512,
     });
     const keys = [...puts.keys()].sort();
     for (const key of keys) {

@@ -42,8 +42,14 @@ async function makeDisk(): Promise<SimDisk> {
 async function start(disk: SimDisk, config: EncryptionConfig): Promise<{ encryption: Encryption; engine: LsmEngine }> {
   const encryption = await Encryption.open({ ...createMemoryEnv({ seed: 3 }), disk }, '/data', config);
   const engine = await LsmEngine.open({
-    ...{ directory: '/data/db', disk: encryption.disk, tasks: microtasks, blockCacheBytes: 0, memtableBytes: 1 << 16 },
-    ...{ automaticCompaction: false, compression: ['none'], blobs: { mode: 'normal', minBytes: 100 } },
+    directory: '/data/db',
+    disk: encryption.disk,
+    tasks: microtasks,
+    blockCacheBytes: 0,
+    memtableBytes: 1 << 16,
+    automaticCompaction: false,
+    compression: ['none'],
+    blobs: { mode: 'normal', minBytes: 100 },
   });
   return { encryption, engine };
 }

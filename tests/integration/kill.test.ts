@@ -21,8 +21,15 @@ async function startStore(
   port = 0,
 ): Promise<{ store: Program; id: string; port: number }> {
   const store = new Program([
-    ...['store', '--data-dir', join(directory, 'store'), '--pd', pdUrl],
-    ...['--addr', `127.0.0.1:${port}`, '--status-addr', '127.0.0.1:0'],
+    'store',
+    '--data-dir',
+    join(directory, 'store'),
+    '--pd',
+    pdUrl,
+    '--addr',
+    `127.0.0.1:${port}`,
+    '--status-addr',
+    '127.0.0.1:0',
   ]);
   const [, id = '', address = ''] = await store.waitFor(/^ready: store (\d+) ([\d.:]+), /m);
   return { store, id, port: Number(address.split(':').at(-1)) };

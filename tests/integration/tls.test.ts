@@ -27,8 +27,17 @@ test('TLS: placement driver, store and ctl work under one authority, and strange
     const storeFiles = await certificateFiles(authority, directory, 'store');
     const ctlFiles = await certificateFiles(authority, directory, 'ctl');
     const pd = new Program([
-      ...['pd', '--client-urls', 'https://127.0.0.1:0', '--data-dir', join(directory, 'pd')],
-      ...['--cacert', pdFiles.ca, '--cert', pdFiles.cert, '--key', pdFiles.key],
+      'pd',
+      '--client-urls',
+      'https://127.0.0.1:0',
+      '--data-dir',
+      join(directory, 'pd'),
+      '--cacert',
+      pdFiles.ca,
+      '--cert',
+      pdFiles.cert,
+      '--key',
+      pdFiles.key,
     ]);
     const [, pdUrl = ''] = await pd.waitFor(/^ready: pd (https:\/\/[\d.:]+), /m);
     const config = join(directory, 'store.toml');
@@ -37,8 +46,17 @@ test('TLS: placement driver, store and ctl work under one authority, and strange
       `[security]\nca-path = "${storeFiles.ca}"\ncert-path = "${storeFiles.cert}"\nkey-path = "${storeFiles.key}"\n`,
     );
     const store = new Program([
-      ...['store', '--config', config, '--pd', pdUrl, '--addr', '127.0.0.1:0', '--status-addr', '127.0.0.1:0'],
-      ...['--data-dir', join(directory, 'store')],
+      'store',
+      '--config',
+      config,
+      '--pd',
+      pdUrl,
+      '--addr',
+      '127.0.0.1:0',
+      '--status-addr',
+      '127.0.0.1:0',
+      '--data-dir',
+      join(directory, 'store'),
     ]);
     await store.waitFor(/^ready: store 1 /m);
     const tls = ['--ca-path', ctlFiles.ca, '--cert-path', ctlFiles.cert, '--key-path', ctlFiles.key];

@@ -122,9 +122,18 @@ class Seaweed {
     const ports = new Map<string, number>();
     for (const name of names.flatMap((one) => [`${one}.port`, `${one}.port.grpc`])) ports.set(name, await freePort());
     const args = [
-      ...['server', `-dir=${directory}`, '-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-master.telemetry=false'],
-      ...['-volume.max=20', '-filer', '-s3', `-s3.config=${config}`, `-s3.localSocket=${join(directory, 's3.sock')}`],
-      ...['-s3.port.iceberg=0', '-master.volumeSizeLimitMB=64'],
+      'server',
+      `-dir=${directory}`,
+      '-ip=127.0.0.1',
+      '-ip.bind=127.0.0.1',
+      '-master.telemetry=false',
+      '-volume.max=20',
+      '-filer',
+      '-s3',
+      `-s3.config=${config}`,
+      `-s3.localSocket=${join(directory, 's3.sock')}`,
+      '-s3.port.iceberg=0',
+      '-master.volumeSizeLimitMB=64',
       ...[...ports].map(([name, port]) => `-${name}=${port}`),
     ];
     const server = new Seaweed(spawn('weed', args, { stdio: 'ignore', cwd: directory }), ports.get('s3.port') ?? 0);

@@ -40,7 +40,11 @@ function requestOf(recording: Recording): object {
     page: one?.range && shown([one.range])[0],
   });
   return {
-    ...{ file, name, data, ranges: shown(recording.ranges), pagingSize: request?.['paging_size'] ?? 0 },
+    file,
+    name,
+    data,
+    ranges: shown(recording.ranges),
+    pagingSize: request?.['paging_size'] ?? 0,
     ...answerOf(answer),
     stream: answers.map(answerOf),
   };

@@ -79,7 +79,11 @@ async function readAfterCrashes(program: string, isSelected: Selection): Promise
       users = true
       cluster-cn = ["server"]`;
     const pd = new Program([
-      ...['pd', '--client-urls', 'https://127.0.0.1:0', '--peer-urls', 'https://127.0.0.1:0'],
+      'pd',
+      '--client-urls',
+      'https://127.0.0.1:0',
+      '--peer-urls',
+      'https://127.0.0.1:0',
       ...[
         '--data-dir',
         join(directory, 'pd'),
@@ -89,7 +93,13 @@ async function readAfterCrashes(program: string, isSelected: Selection): Promise
     ]);
     const [, pdAddress = ''] = await pd.waitFor(/^ready: pd https:\/\/([\d.:]+), /m);
     const store = new Program([
-      ...['store', '--pd', `https://${pdAddress}`, '--addr', '127.0.0.1:0', '--status-addr', '127.0.0.1:0'],
+      'store',
+      '--pd',
+      `https://${pdAddress}`,
+      '--addr',
+      '127.0.0.1:0',
+      '--status-addr',
+      '127.0.0.1:0',
       ...[
         '--data-dir',
         join(directory, 'store'),

@@ -178,7 +178,9 @@ export class Cluster {
         '--status-addr',
         statusAddress,
       ],
-      ...['--labels', `host=h${i}`, ...configured(directory, `store${i}`, storeConfig)],
+      '--labels',
+      `host=h${i}`,
+      ...configured(directory, `store${i}`, storeConfig),
     ];
     const store = new Member(`store${i}`, place, port, directory, args, statusAddress);
     store.main = this.#options.mainOf?.(store.name);

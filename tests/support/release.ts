@@ -21,7 +21,8 @@ export function hasRelease(commit: string): boolean {
 export function unpackRelease(commit: string, directory: string): string {
   mkdirSync(directory, { recursive: true });
   const archive = execFileSync('git', ['archive', commit, 'packages', 'package.json'], {
-    ...{ cwd: ROOT, maxBuffer: 2 ** 28 },
+    cwd: ROOT,
+    maxBuffer: 2 ** 28,
   });
   execFileSync('tar', ['x', '-C', directory], { input: archive });
   const [from, to] = [join(ROOT, 'node_modules'), join(directory, 'node_modules')];

@@ -18,8 +18,13 @@ const { values } = parseArgs({
   // Behind it: node, the program, `store`.
   args: process.argv.slice(5),
   options: {
-    ...{ pd: text, addr: text, 'status-addr': text, labels: text, 'data-dir': text },
-    ...{ 'log-level': { ...text, short: 'L' }, 'log-file': text },
+    pd: text,
+    addr: text,
+    'status-addr': text,
+    labels: text,
+    'data-dir': text,
+    'log-level': { ...text, short: 'L' },
+    'log-file': text,
   },
 });
 const config = parseStoreConfig('', {
@@ -33,7 +38,9 @@ const log = createNodeLogger({ level: 'info', format: 'text', destination: value
 const stopping = new AbortController();
 process.once('SIGTERM', () => stopping.abort());
 const store = await createStore(createNodeEnv({ log }), config, {
-  ...{ engine: new MemoryEngine(), cpuSeconds: threadCpuSeconds, signal: stopping.signal },
+  engine: new MemoryEngine(),
+  cpuSeconds: threadCpuSeconds,
+  signal: stopping.signal,
 });
 console.log(`ready: store ${store.id} ${store.address}, status ${store.statusAddress}`);
 stopping.signal.addEventListener('abort', () => void store.close().then(() => process.exit()));

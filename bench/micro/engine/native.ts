@@ -96,8 +96,11 @@ function rowsOf(
 
 function options(shape: Shape, db: string, sizes = sizesOf(shape)): string[] {
   return [
-    ...[`--db=${db}`, `--key_size=${rowBytes(shape) - shape.valueBytes}`, `--value_size=${shape.valueBytes}`],
-    ...[`--write_buffer_size=${sizes.memtableBytes}`, `--max_bytes_for_level_base=${sizes.levelBaseBytes}`],
+    `--db=${db}`,
+    `--key_size=${rowBytes(shape) - shape.valueBytes}`,
+    `--value_size=${shape.valueBytes}`,
+    `--write_buffer_size=${sizes.memtableBytes}`,
+    `--max_bytes_for_level_base=${sizes.levelBaseBytes}`,
     ...[
       `--cache_size=${sizes.cacheBytes}`,
       '--disable_wal=1',
@@ -106,7 +109,9 @@ function options(shape: Shape, db: string, sizes = sizesOf(shape)): string[] {
       '--threads=1',
     ],
     MEMTABLES,
-    ...['--block_size=16384', '--max_background_jobs=2', `--target_file_size_base=${8 * MIB}`],
+    '--block_size=16384',
+    '--max_background_jobs=2',
+    `--target_file_size_base=${8 * MIB}`,
     ...(shape.blobs ? BLOB_OPTIONS : []),
   ];
 }
@@ -206,7 +211,9 @@ function churn(shape: Shape, directory: string): Measured {
   const draws = shape.keys * CHURN_ROUNDS;
   const run = dbBench([
     ...options(shape, db),
-    ...[`--num=${shape.keys}`, `--writes=${draws}`, `--batch_size=${BATCH}`],
+    `--num=${shape.keys}`,
+    `--writes=${draws}`,
+    `--batch_size=${BATCH}`,
     `--benchmarks=fillrandom,${SETTLE}`,
   ]);
   const notes = amplification(shape, db, draws, writtenMib(run.output) * MIB);

@@ -20,8 +20,15 @@ export class Ours implements Subject {
   async open(directory: string, shape: Shape, options: SubjectOptions): Promise<void> {
     const { disk, tasks, clock, helpers } = this.#env;
     this.#engine = await LsmEngine.open({
-      ...{ directory, disk, tasks, clock, helpers, compression: ['none'], memtableBytes: options.memtableBytes },
-      ...{ levelBaseBytes: options.levelBaseBytes, blockCacheBytes: options.cacheBytes },
+      directory,
+      disk,
+      tasks,
+      clock,
+      helpers,
+      compression: ['none'],
+      memtableBytes: options.memtableBytes,
+      levelBaseBytes: options.levelBaseBytes,
+      blockCacheBytes: options.cacheBytes,
       blobs: shape.blobs ? { mode: 'normal', minBytes: 1024, compression: 'none' } : {},
     });
   }

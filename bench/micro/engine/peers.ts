@@ -47,7 +47,9 @@ export class RocksBinding implements Subject {
         compression: false,
         walCompression: false,
       },
-      ...{ memtableMemoryBudget: options.memtableBytes * 2, cacheSize: options.cacheBytes, blockSize: 16 * 1024 },
+      memtableMemoryBudget: options.memtableBytes * 2,
+      cacheSize: options.cacheBytes,
+      blockSize: 16 * 1024,
     });
     await this.#db.open();
   }

@@ -7,7 +7,7 @@ test('assert: throws with its message only when the condition is false', () => {
   assert.throws(() => check(false, 'two leaders in one term'), new AssertionError('two leaders in one term'));
 });
 
-test('must: gives the value back, also a falsy one; refuses undefined and null', () => {
+test('must: returns the value, even a falsy one, and rejects undefined and null', () => {
   for (const value of [0, '', false]) assert.equal(must(value, 'there'), value);
   for (const value of [undefined, null]) assert.throws(() => must(value, 'gone'), new AssertionError('gone'));
 });

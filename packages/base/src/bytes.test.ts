@@ -85,7 +85,7 @@ describe('text forms', () => {
     assert.equal(latin1(utf8('xxabyy').subarray(2, 4)), 'ab');
   });
 
-  test('writeLatin1: writes at the offset and says how much', () => {
+  test('writeLatin1: writes at the offset and returns the length', () => {
     const target = new Uint8Array(4).fill(0x2e);
     assert.equal(writeLatin1(target, 'a\u00ff', 1), 2);
     assert.deepEqual(target, new Uint8Array([0x2e, 0x61, 0xff, 0x2e]));

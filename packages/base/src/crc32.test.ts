@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { crc32 as nodeCrc32 } from 'node:zlib';
 import { crc32 } from './crc32.ts';
 
-test('crc32: the value of the standard, and as Node has it in pieces of any length', () => {
+test('crc32: matches the standard check value, and Node for chunks of any length', () => {
   assert.equal(crc32(new TextEncoder().encode('123456789')), 0xcbf43926);
   const bytes = Uint8Array.from({ length: 5000 }, (_, i) => (i * 31) ^ (i >> 3));
   for (const length of [0, 1, 7, 64, 255, 4096]) {

@@ -17,7 +17,7 @@ for (const [name, bytes, checksum] of vectors) {
   test(`crc32c: ${name}`, () => assert.equal(crc32c(bytes), checksum));
 }
 
-test('crc32c: a part, and a checksum continued in pieces, equal the whole', () => {
+test('crc32c: a subrange and an incremental checksum match the one-shot result', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(60), fc.nat(60), (bytes, x, y) => {
       const [start, end] = [Math.min(x, y, bytes.length), Math.min(Math.max(x, y), bytes.length)];
@@ -27,7 +27,7 @@ test('crc32c: a part, and a checksum continued in pieces, equal the whole', () =
   );
 });
 
-test('crc32c: the processor and the tables agree on every length, place and seed', () => {
+test('crc32c: the native and table implementations agree for every length, offset and seed', () => {
   const bytes = Uint8Array.from({ length: 2000 }, (_, i) => i * 31);
   for (const memory of [bytes, new Uint8Array(new SharedArrayBuffer(bytes.length))]) {
     memory.set(bytes);

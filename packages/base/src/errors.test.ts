@@ -17,13 +17,13 @@ test('describeError: joins the causes in one line', () => {
   assert.equal(describeError(new TypeError()), 'TypeError');
 });
 
-test('describeError: ends on a circle of causes', () => {
+test('describeError: terminates on a cycle of causes', () => {
   const error = new Error('loop');
   error.cause = error;
   assert.equal(describeError(error), 'loop');
 });
 
-test('describeError: a cause that a message before it quotes is not said again', () => {
+test('describeError: omits a cause that an earlier message quotes', () => {
   const root = new Error('refused');
   const middle = new Error('connect 1.2.3.4: refused', { cause: root });
   assert.equal(
@@ -32,7 +32,7 @@ test('describeError: a cause that a message before it quotes is not said again',
   );
 });
 
-test('describeError: a fault of the system is said once', () => {
+test('describeError: reports a system error only once', () => {
   const root = Object.assign(new Error("ENOENT: no such file or directory, open '/x'"), {
     code: 'ENOENT',
     syscall: 'open',

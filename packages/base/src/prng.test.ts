@@ -7,7 +7,7 @@ const draw = (seed: number, count: number): number[] => {
   return Array.from({ length: count }, () => prng.u32());
 };
 
-test('prng: a seed gives the same numbers for ever', () => {
+test('prng: the sequence for a seed never changes', () => {
   assert.deepEqual(draw(42, 100), draw(42, 100));
   // Recorded: simulator seeds in bug reports must stay good.
   assert.deepEqual(draw(1, 3), [393_288_148, 2_174_103_013, 3_814_759_091]);
@@ -34,7 +34,7 @@ test('prng: int, float, chance and pick stay in their ranges and reach both ends
   assert.equal(prng.chance(1), true);
 });
 
-test('prng: pick from nothing is refused', () => {
+test('prng: pick throws on an empty list', () => {
   assert.throws(() => new Prng(1).pick([]), RangeError);
 });
 

@@ -24,7 +24,7 @@ test('text file: UTF-8 with and without a byte-order mark, and the line ends of 
   assert.equal(decodeTextFile(new Uint8Array(0), 'x'), '');
 });
 
-test('text file: UTF-16 of either order, marked or not, is refused by its name', () => {
+test('text file: UTF-16 is rejected by name, in either byte order and with or without a mark', () => {
   for (const mark of ['\ufeff', '']) {
     const little = Buffer.from(mark + TEXT, 'utf16le');
     for (const bytes of [little, Buffer.from(little).swap16()]) {
@@ -35,7 +35,7 @@ test('text file: UTF-16 of either order, marked or not, is refused by its name',
   assert.match(refusal(utf32), /^x\.toml: the file is UTF-32/);
 });
 
-test('text file: a byte of Windows-1252 is refused with its line, its character and the fix', () => {
+test('text file: a Windows-1252 byte is rejected with its line, its character and the fix', () => {
   assert.equal(
     refusal(Buffer.from(TEXT, 'latin1')),
     'x.toml:2: byte E9 is not UTF-8; in Windows-1252, which the file may be in, it is "é": save the file as UTF-8',
@@ -43,11 +43,11 @@ test('text file: a byte of Windows-1252 is refused with its line, its character 
   assert.match(refusal(Buffer.from('name = \x93a\x94', 'latin1')), /^x\.toml:1: byte 93 .* it is "“"/);
 });
 
-test('text file: binary is refused with the line of the first NUL', () => {
+test('text file: binary data is rejected with the line of the first NUL', () => {
   assert.equal(refusal(utf8('a\nb\0c')), 'x.toml:2: found a NUL byte: this is not a text file');
 });
 
-test('PEM file: lines lose what editors put around them; another content is named', () => {
+test('PEM file: whitespace around lines is trimmed, and unexpected content is named', () => {
   const pem = '-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----\n';
   const typed = `\ufeff${pem.replaceAll('\n', ' \u00a0\r\n')}`;
   assert.deepEqual(decodePemFile(utf8(typed), 'k', 'PRIVATE KEY'), utf8(pem));

@@ -7,7 +7,7 @@ interface Item {
   readonly n: number;
 }
 
-test('transient map: does what a Map does, whatever comes and goes', () => {
+test('transient map: behaves like a Map under random insertions and deletions', () => {
   for (const [seed, keys] of [
     [1, 40],
     [2, 700],

@@ -130,8 +130,12 @@ function stripesBody(): Code {
     ...set(FROM, addI32(get(FROM), i32(64))),
     ...set(KEY, addI32(get(KEY), i32(8))),
     // At the end of the secret, scramble the accumulators and restart from its beginning.
-    ...[...op(0x46, get(KEY), i32(ROUND_SECRET_BYTES)), 0x04, 0x40],
-    ...[...scramble(), ...set(KEY, i32(0)), 0x0b],
+    ...op(0x46, get(KEY), i32(ROUND_SECRET_BYTES)),
+    0x04,
+    0x40,
+    ...scramble(),
+    ...set(KEY, i32(0)),
+    0x0b,
   ];
   const loop: Code = [0x03, 0x40, ...step, ...op(0x49, get(FROM), get(TO)), 0x0d, 0, 0x0b];
   return [...loadSums, ...loop, ...storeSums];
@@ -162,8 +166,11 @@ function finishBody(): Code {
     return set(hash, add(get(hash), [...a, ...b, 0x10, FOLDED]));
   });
   return [
-    ...[...loadSums, ...stripe(get(FROM), i32(LAST_STRIPE_KEY)), ...storeSums],
-    ...[...set(hash, multiply(op(0xad, get(TO)), i64(PRIME64_1))), ...merge],
+    ...loadSums,
+    ...stripe(get(FROM), i32(LAST_STRIPE_KEY)),
+    ...storeSums,
+    ...set(hash, multiply(op(0xad, get(TO)), i64(PRIME64_1))),
+    ...merge,
     ...set(hash, multiply(xor(get(hash), shiftRight(get(hash), 37n)), i64(PRIME_MX1))),
     ...xor(get(hash), shiftRight(get(hash), 32n)),
   ];
@@ -174,12 +181,17 @@ const section = (id: number, items: readonly Code[]): Code => {
   return [id, ...unsigned(body.length), ...body];
 };
 const signature = (parameters: Code, results: Code): Code => [
-  ...[0x60, parameters.length, ...parameters],
-  ...[results.length, ...results],
+  0x60,
+  parameters.length,
+  ...parameters,
+  results.length,
+  ...results,
 ];
 const exported = (name: string, kind: number, index: number): Code => [
-  ...[name.length, ...Array.from(name, (letter) => letter.charCodeAt(0))],
-  ...[kind, index],
+  name.length,
+  ...Array.from(name, (letter) => letter.charCodeAt(0)),
+  kind,
+  index,
 ];
 /** Encodes a function body. `locals` lists pairs of count and type, excluding the parameters. */
 const body = (locals: readonly Code[], code: Code): Code => {
@@ -194,15 +206,26 @@ const FOLDED = 2;
 function moduleBytes(): Uint8Array {
   const vectors = [VECTOR_LOCALS, V128];
   return Uint8Array.from([
-    ...[0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
+    0x00,
+    0x61,
+    0x73,
+    0x6d,
+    1,
+    0,
+    0,
+    0,
     ...section(1, [
-      ...[signature([I32, I32], []), signature([I32, I32], [I64]), signature([I64, I64], [I64])],
+      signature([I32, I32], []),
+      signature([I32, I32], [I64]),
+      signature([I64, I64], [I64]),
       signature([I32, I32], [I32]),
     ]),
     ...section(3, [[0], [1], [2], [3]]),
     ...section(5, [[0, MEMORY_PAGES]]),
     ...section(7, [
-      ...[exported('stripes', 0, 0), exported('finish', 0, FINISH), exported('finishLow', 0, 3)],
+      exported('stripes', 0, 0),
+      exported('finish', 0, FINISH),
+      exported('finishLow', 0, 3),
       exported('memory', 2, 0),
     ]),
     ...section(10, [

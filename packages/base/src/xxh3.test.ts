@@ -51,13 +51,13 @@ it('xxh3 agrees with the reference library at every length class', () => {
   }
 });
 
-it('xxh3 of a part is that of its copy, wherever it lies', () => {
+it('xxh3 of a subrange equals that of its copy at any offset', () => {
   for (const length of [1, 7, 13, 100, 200, 300, 5000]) {
     assert.equal(xxh3(data, 3, 3 + length), xxh3(data.slice(3, 3 + length)));
   }
 });
 
-it('xxh3 by vectors and by integers agree wherever the input is cut into pieces', () => {
+it('xxh3 with SIMD and with integers agree across chunk boundaries', () => {
   const long = Uint8Array.from({ length: 200_000 }, (_, i) => (i * 31 + (i >> 7)) & 255);
   for (const length of [241, 300, 64_512, 64_513, 64_575, 64_576, 64_577, 129_023, 129_025, 129_088, 199_999]) {
     assert.equal(xxh3(long, 1, 1 + length), xxh3ByIntegers(long.subarray(1, 1 + length)), `${length} bytes`);

@@ -75,7 +75,7 @@ test('memcomparable bytes: the complement orders backwards', () => {
   );
 });
 
-test('memcomparable bytes: malformed input is refused', () => {
+test('memcomparable bytes: malformed input is rejected', () => {
   for (const bad of ['', '00', '6162630000000000ff', '6162630000000000f6', '6162630000000100fa']) {
     assert.throws(() => decodeBytes(hex(bad)), CodecError, bad);
   }
@@ -151,7 +151,7 @@ test('raw values: round trip, and expiry hides at its second', () => {
   assert.equal(liveValueLength('V2', V2_TOMBSTONE, 0), -1);
 });
 
-test('raw values: too short or with unknown flags is refused', () => {
+test('raw values: a value that is too short or has unknown flags is rejected', () => {
   for (const [api, text] of [
     ['V1ttl', '00000000000000'],
     ['V2', ''],

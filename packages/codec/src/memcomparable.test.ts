@@ -8,7 +8,7 @@ function bytesOf(random: Prng, all: readonly number[]): Uint8Array {
   return Uint8Array.from({ length: random.int(0, 20) }, () => random.pick(all));
 }
 
-test('memcomparable: a border parts encoded keys as its key parts the keys, whatever the border is', () => {
+test('memcomparable: any boundary splits encoded keys as its decoded key splits the plain keys', () => {
   const random = new Prng(11);
   const bytes = [0, 1, 0x31, 0xf6, 0xf7, 0xf8, 0xfe, 0xff];
   for (let i = 0; i < 10_000; i++) {

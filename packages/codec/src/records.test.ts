@@ -149,7 +149,7 @@ test('records: what is encoded decodes to the same', () => {
   fc.assert(fc.property(anyWrite, (write) => assert.deepEqual(decodeWriteRecord(encodeWriteRecord(write)), write)));
 });
 
-test('write record: the short way to a value agrees with the long one', () => {
+test('write record: the fast path for short values agrees with full decoding', () => {
   const plain = { ...WRITE_DEFAULTS, kind: 'put' as const };
   fc.assert(
     fc.property(u64(), bytes(255), (startTs, shortValue) => {
@@ -167,7 +167,7 @@ test('write record: the short way to a value agrees with the long one', () => {
   }
 });
 
-test('records: arbitrary and mutilated bytes are refused with a codec error or read, nothing else', () => {
+test('records: arbitrary and corrupt bytes either decode or throw a CodecError', () => {
   const tame = (decode: (b: Uint8Array) => unknown, input: Uint8Array): void => {
     try {
       decode(input);

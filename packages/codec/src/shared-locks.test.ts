@@ -70,7 +70,7 @@ test('shared locks: behave as a set of holders, read from bytes or not', () => {
   );
 });
 
-test('shared locks: bytes that are none are refused with a codec error', () => {
+test('shared locks: invalid bytes throw a CodecError', () => {
   const first = '53 04706b 05 b817';
   for (const bad of [
     '48 69',

@@ -43,7 +43,7 @@ test('deadline wheel: a removed entry never fires, removing twice is harmless', 
   clock.advance(1000);
 });
 
-test('deadline wheel: deadlines further away than the ring wait for their round', () => {
+test('deadline wheel: deadlines beyond one revolution wait for a later one', () => {
   const clock = new ManualClock();
   const wheel = new DeadlineWheel(clock);
   let firedMs = 0;

@@ -29,7 +29,7 @@ test('usage: almost full within the reserve, already full in its second half', (
   assert.equal(usageOfSpace(0, 0), 0, 'nothing is reserved');
 });
 
-test('reserve: 5 GiB, less on a small or crowded disk; what was asked for is kept', () => {
+test('reserve: 5 GiB by default, less on a small or crowded disk, and a configured value is kept', () => {
   assert.equal(reserveOf(USUAL), 5 * GIB);
   assert.equal(reserveOf({ ...USUAL, capacityBytes: 20 * GIB, roomBytes: 20 * GIB }), GIB);
   assert.equal(reserveOf({ ...USUAL, capacityBytes: 2 * GIB, roomBytes: 2 * GIB }), 256 * MIB);

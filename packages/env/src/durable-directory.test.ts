@@ -4,7 +4,7 @@ import { makeDurableDirectory } from './durable-directory.ts';
 import { DiskError } from './faults.ts';
 import { MemoryDisk } from './memory/disk.ts';
 
-test('durable directory: its name and the names of new parents survive a power cut, old ones are left alone', async () => {
+test('durable directory: the directory and its new parents survive a power loss, and existing ones are untouched', async () => {
   const disk = new MemoryDisk();
   await makeDurableDirectory(disk, '/a/b/c/');
   await disk.makeDirectory('/plain');
@@ -14,7 +14,7 @@ test('durable directory: its name and the names of new parents survive a power c
   assert.equal(await after.stat('/plain'), undefined);
 });
 
-test('durable directory: one that is there only since a start that was killed before its sync survives too', async () => {
+test('durable directory: a directory that a killed process left unsynced is made durable', async () => {
   const disk = new MemoryDisk();
   await disk.makeDirectory('/made');
   await disk.makeDirectory('/parent');
@@ -25,7 +25,7 @@ test('durable directory: one that is there only since a start that was killed be
   assert.ok(await after.stat('/parent/below'));
 });
 
-test('durable directory: a parent that may not be read does not keep a store from its directory', async () => {
+test('durable directory: an unreadable parent does not prevent a store from using its directory', async () => {
   const disk = new MemoryDisk();
   await makeDurableDirectory(disk, '/locked/mine');
   const sync = disk.syncDirectory.bind(disk);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ManualClock } from './memory/manual-clock.ts';
 import { sleep } from './sleep.ts';
 
-test('sleep: resolves when the clock says so', async () => {
+test('sleep: resolves after the delay', async () => {
   const clock = new ManualClock();
   let awake = false;
   const sleeping = sleep(clock, 10).then(() => {

@@ -176,7 +176,7 @@ test('bad input: calls that cannot be served get a gRPC status', () => {
   victim.checkAnswer(peer, trailersOnly(11, 13, 'the last message is truncated'));
 });
 
-test('bad input: a message over the limit is refused by its length, before it arrives', () => {
+test('bad input: an oversized message is rejected by its length prefix, before it arrives', () => {
   const victim = new Victim({ receiveMessageBytes: 1000 });
   const peer = victim.connect();
   const prefix = Buffer.concat([Uint8Array.of(0), u32(1001)]);
@@ -284,7 +284,7 @@ test('bad input: floods of control frames', () => {
   }
 });
 
-test('bad input: pings at an ordinary pace are answered for ever', () => {
+test('bad input: pings at an ordinary rate are always acknowledged', () => {
   const victim = new Victim({ controlFramesPerSecond: 1000 });
   const peer = victim.connect();
   for (let second = 0; second < 20; second++) {
@@ -313,7 +313,7 @@ test('bad input: rapid reset, by the client or provoked from us', () => {
   provoked.checkEnded(second, 11);
 });
 
-test('bad input: more open calls than allowed are refused, safely to repeat', () => {
+test('bad input: calls over the concurrency limit get a retryable REFUSED_STREAM', () => {
   const victim = new Victim({ concurrentStreams: 10 });
   const peer = victim.connect();
   flood(victim, peer, (i) => peer.request(2 * i + 1, TEST.both.path), 11);
@@ -347,7 +347,7 @@ test('bad input: a stream window that overflows resets the stream', () => {
   victim.checkAnswer(peer, 'RST_STREAM 1 3');
 });
 
-test('bad input: a client that grants no window: answers wait up to a limit, then its calls end', () => {
+test('bad input: if a client grants no window, responses queue up to a limit and then its calls fail', () => {
   const victim = new Victim({ connectionBufferBytes: 100_000 });
   const peer = victim.connect([[Setting.INITIAL_WINDOW_SIZE, 0]]);
   const body = dataFrame(1, message(new Uint8Array(15_000)), Flag.END_STREAM);
@@ -370,7 +370,7 @@ test('bad input: a client that grants no window: answers wait up to a limit, the
   victim.checkOthers();
 });
 
-test('bad input: the memory for waiting answers is shared by all connections', () => {
+test('bad input: the memory for queued responses is shared by all connections', () => {
   const victim = new Victim({ totalBufferBytes: 100_000 });
   const peers = Array.from({ length: 20 }, () => {
     const peer = victim.connect([[Setting.INITIAL_WINDOW_SIZE, 0]]);
@@ -389,7 +389,7 @@ test('bad input: the memory for waiting answers is shared by all connections', (
   assert.equal(victim.server.memory.usedBytes, 0);
 });
 
-test('bad input: a client that reads nothing is not read either, and goes in the end', () => {
+test('bad input: a client that does not read is paused and eventually dropped', () => {
   const victim = new Victim({ connectionBufferBytes: 100_000, stallMs: 60_000 });
   const peer = victim.connect();
   peer.send(windowUpdate(0, 1_000_000));
@@ -411,7 +411,7 @@ test('bad input: a client that reads nothing is not read either, and goes in the
   victim.checkOthers();
 });
 
-test('bad input: half a frame, half a preface, and silence hold nothing for ever', () => {
+test('bad input: partial frames, partial prefaces and idle connections time out', () => {
   const victim = new Victim();
   const half = victim.connect();
   half.send(frame(FrameType.HEADERS, 4, 1, new Uint8Array(1000)).subarray(0, 500));
@@ -428,7 +428,7 @@ test('bad input: half a frame, half a preface, and silence hold nothing for ever
   assert.equal(victim.bystander.socket.destroyed, false, 'one that answers stays');
 });
 
-test('bad input: a peer that was told to go and does not close is dropped', () => {
+test('bad input: a peer that does not close after GOAWAY is dropped', () => {
   const victim = new Victim();
   const peer = victim.accept(new TestSocket());
   peer.send(utf8('garbage'));

@@ -145,7 +145,7 @@ test('client: a deadline that has passed, and one that passes before there is a 
   await assert.rejects(waiting, withStatus(Status.DEADLINE_EXCEEDED));
 });
 
-test('client: cancelling and aborting end the call here and there', async () => {
+test('client: cancelling or aborting ends the call on both sides', async () => {
   const { client, calls, server } = await world();
   const controller = new AbortController();
   const aborted = client.unary(TEST.missing, utf8('x'), { signal: controller.signal });
@@ -174,13 +174,13 @@ test('client: compressed requests, when configured', async () => {
   assert.deepEqual(Buffer.from(await client.unary(TEST.unary, body)), Buffer.from(body));
 });
 
-test('client: metadata that may not be sent is refused at the call', async () => {
+test('client: invalid metadata is rejected when the call is made', async () => {
   const { client } = await world();
   const call = client.unary(TEST.unary, utf8('x'), { metadata: new Map([['grpc-status', '0']]) });
   await assert.rejects(call, TesseraError);
 });
 
-test('client: nobody listens: UNAVAILABLE, then backoff that doubles, then success', async () => {
+test('client: without a listener, calls fail with UNAVAILABLE and back off exponentially until they succeed', async () => {
   const env = createMemoryEnv();
   const client = new GrpcClient({ ...env, host: '127.0.0.1', port: PORT, backoffMinMs: 100, backoffMaxMs: 250 });
   const attempt = (): Promise<unknown> => client.unary(TEST.unary, utf8('x'));
@@ -197,7 +197,7 @@ test('client: nobody listens: UNAVAILABLE, then backoff that doubles, then succe
   assert.equal(server.stats().calls, 1);
 });
 
-test('client: a stream that is refused ends after whoever opened it holds it', async () => {
+test('client: a rejected stream ends only after it has been returned to the caller', async () => {
   const env = createMemoryEnv();
   const client = new GrpcClient({ ...env, host: '127.0.0.1', port: PORT });
   await assert.rejects(client.connect());
@@ -241,7 +241,7 @@ test('client: a draining server finishes what it has, and the client goes elsewh
   await drained;
 });
 
-test('client: closing ends calls with CANCELLED, and refuses later ones', async () => {
+test('client: closing fails open calls with CANCELLED and rejects later ones', async () => {
   const { client, server } = await world();
   const open = client.unary(TEST.missing, utf8('x'));
   open.catch(() => {});
@@ -274,7 +274,7 @@ test('client: backpressure reaches a stream that sends too fast', async () => {
   assert.ok(sent < 200, `${sent} messages of 100 kB before the server took any more`);
 });
 
-test('client: a stream that filled up before there was a connection hears when it may go on', async () => {
+test('client: a stream that filled up before connecting is notified when it is writable', async () => {
   const { client, server } = await world();
   let drained = 0;
   const receiver: ClientReceiver<Uint8Array> = { message: () => {}, end: () => {}, drained: () => drained++ };
@@ -391,7 +391,7 @@ test('client: GOAWAY: calls the server has not taken move to a new connection', 
   assert.equal(old.socket.ended, true, 'the old connection closes with its last call');
 });
 
-test('client: a call that the server cancels after its deadline ended for the deadline', async () => {
+test('client: a server cancellation after the deadline is reported as DEADLINE_EXCEEDED', async () => {
   const hand = new HandNetwork();
   const client = hand.client();
   const peer = await hand.connected(client);
@@ -418,7 +418,7 @@ test('client: calls beyond the stream limit of the server wait', async () => {
   assert.deepEqual((await Promise.all(all)).map(fromUtf8), ['a', 'b', 'c', 'd']);
 });
 
-test('client: answers that are not gRPC become a status', async () => {
+test('client: non-gRPC responses are mapped to a status', async () => {
   const end = Flag.END_HEADERS | Flag.END_STREAM;
   const grpc = { ':status': '200', 'content-type': 'application/grpc' };
   const cases: readonly (readonly [
@@ -496,7 +496,7 @@ test('client: a server that breaks the protocol loses its connection', async () 
   }
 });
 
-test('client: keepalive: a silent server with calls open is asked, then given up', async () => {
+test('client: keepalive pings an unresponsive server with open calls, then disconnects', async () => {
   const hand = new HandNetwork();
   const client = hand.client({ keepaliveMs: 10_000, keepaliveTimeoutMs: 3000 });
   const peer = await hand.connected(client);

@@ -52,7 +52,7 @@ const ofData = (frames: readonly SeenFrame[], id: number): Uint8Array =>
 const sizes = (frames: readonly SeenFrame[]): number[] =>
   frames.filter(({ type }) => type === 'DATA').map(({ payload }) => payload.length);
 
-test('flow control: a large message is cut to the peer frame size and arrives whole', () => {
+test('flow control: a large message is split at the peer frame size and arrives whole', () => {
   const server = new Pushing();
   const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, 1_000_000]]);
   peer.send(windowUpdate(0, 1_000_000));
@@ -128,7 +128,7 @@ test('flow control: a smaller initial window makes stream windows negative until
   assert.deepEqual(sizes(peer.take()), [1]);
 });
 
-test('flow control: blocked streams take turns, one frame each', () => {
+test('flow control: blocked streams send one frame each in round-robin order', () => {
   const server = new Pushing();
   const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, 1_000_000]]);
   for (const id of [1, 3, 5]) server.open(peer, id).send(BYTES, bytesOf(60_000, id));
@@ -188,7 +188,7 @@ test('flow control: whatever windows the client grants, it gets the same bytes',
   );
 });
 
-test('flow control: a pushing handler hears when it may go on', () => {
+test('flow control: a streaming handler is notified when it is writable again', () => {
   const server = new Pushing({ limits: { streamBufferBytes: 10_000 } });
   const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, 0]]);
   const call = server.open(peer, 1);
@@ -217,7 +217,7 @@ test('flow control: a slow socket makes handlers wait as a small window does', (
   assert.deepEqual(server.drained, [call]);
 });
 
-test('flow control: windows are granted anew by halves, not by messages', () => {
+test('flow control: windows are replenished in halves, not per message', () => {
   const server = new Pushing({ limits: { streamWindowBytes: 100_000, connectionWindowBytes: 400_000 } });
   const peer = server.connect();
   server.open(peer, 1);
@@ -300,7 +300,7 @@ test('flow control: messages that span chunks and frames arrive whole, in order'
   );
 });
 
-test('flow control: a message that lies in one chunk is a view of it', () => {
+test('flow control: a message within one chunk is a view of it', () => {
   const server = new Pushing();
   const peer = server.connect();
   server.open(peer, 1);

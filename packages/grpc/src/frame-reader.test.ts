@@ -39,7 +39,7 @@ const STREAM = concatBytes(
   frame(99, 7, 0x7fff_ffff, utf8('unknown')),
 );
 
-test('frame reader: frames are the same however chunks cut them', () => {
+test('frame reader: frames do not depend on chunk boundaries', () => {
   const whole = events(STREAM, STREAM.length);
   assert.deepEqual(whole, [
     '4 0 0 ',
@@ -58,7 +58,7 @@ test('frame reader: frames are the same however chunks cut them', () => {
   for (let step = 1; step < 40; step++) assert.deepEqual(events(STREAM, step), whole, `pieces of ${step}`);
 });
 
-test('frame reader: DATA that lies whole in a chunk is a view of it', () => {
+test('frame reader: DATA within one chunk is a view of it', () => {
   const bytes = dataFrame(1, utf8('hello'));
   let view: Uint8Array | undefined;
   const nothing = (): void => {};
@@ -74,7 +74,7 @@ test('frame reader: DATA that lies whole in a chunk is a view of it', () => {
   assert.equal(view, bytes);
 });
 
-test('frame reader: sizes and paddings that cannot be are refused before their payload arrives', () => {
+test('frame reader: invalid sizes and padding are rejected before the payload arrives', () => {
   const cases: readonly (readonly [bytes: Uint8Array, code: number])[] = [
     [frame(FrameType.HEADERS, 0, 1, new Uint8Array(16_385)).subarray(0, 9), ErrorCode.FRAME_SIZE_ERROR],
     [dataFrame(1, new Uint8Array(16_385)).subarray(0, 9), ErrorCode.FRAME_SIZE_ERROR],

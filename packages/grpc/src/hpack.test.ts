@@ -142,7 +142,7 @@ test('HPACK decoder: what the RFC forbids is a compression error', () => {
   refused('0001 6184 ffff fffc'); // the end-of-string symbol
 });
 
-test('HPACK decoder: a table size update shrinks the table for good', () => {
+test('HPACK decoder: a table size update shrinks the table permanently', () => {
   const decoder = new HpackDecoder();
   decode(decoder, bytesOf('4001 6101 62 4001 6301 64'));
   assert.equal(decoder.tableBytes, 68);

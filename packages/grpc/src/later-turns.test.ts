@@ -21,7 +21,7 @@ class Later extends ServerFixture {
   }
 }
 
-test('later turns: an answer larger than the window starts to leave without a word from the client', () => {
+test('later turns: a response larger than the window starts without further input from the client', () => {
   const server = new Later();
   const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, 20_000]]);
   peer.send(peer.request(1, TEST.unary.path), dataFrame(1, message(Uint8Array.of(1)), Flag.END_STREAM));
@@ -35,7 +35,7 @@ test('later turns: an answer larger than the window starts to leave without a wo
   assert.equal(rest.at(-1)?.headers['grpc-status'], '0');
 });
 
-test('later turns: large answers leave a piece at a time, in turns that follow by themselves', () => {
+test('later turns: large responses are sent over several event-loop iterations', () => {
   const server = new Later();
   const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, 10_000_000]]);
   peer.send(windowUpdate(0, 20_000_000));
@@ -61,7 +61,7 @@ test('later turns: large answers leave a piece at a time, in turns that follow b
   assert.equal(Buffer.compare(Buffer.concat(came), message(Buffer.concat(pieces))), 0);
 });
 
-test('later turns: an answer behind much that was written leaves, too', () => {
+test('later turns: a response queued after much other output is sent too', () => {
   const server = new Later();
   const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, 400_000]]);
   peer.send(windowUpdate(0, 1_000_000));

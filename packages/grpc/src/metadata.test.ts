@@ -55,7 +55,7 @@ test('grpc-message: wrong escapes stay as they are', () => {
   assert.equal(decodeMessage('50% of %zz%4'), '50% of %zz%4');
 });
 
-test('grpc-message: a long text is cut, so that trailers fit any peer', () => {
+test('grpc-message: a long message is truncated, so that trailers fit any peer', () => {
   assert.ok(encodeMessage('x'.repeat(100_000)).length <= 4096);
 });
 
@@ -83,7 +83,7 @@ test('metadata: text and bytes survive, padded or not, repeated or joined', () =
   assert.deepEqual(repeated.get('x-bin'), Uint8Array.of(2));
 });
 
-test('metadata: what may not be sent is a fault of the caller', () => {
+test('metadata: invalid metadata throws an error for the caller', () => {
   const wrong: [string, string | Uint8Array][] = [
     ['Upper', 'x'],
     ['grpc-status', '0'],

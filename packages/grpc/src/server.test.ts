@@ -20,7 +20,7 @@ function echoServer(options: ConstructorParameters<typeof ServerFixture>[0] = {}
 const UNARY = TEST.unary.path;
 const hello = message(utf8('hello'));
 
-test('server: a unary answer is headers, message and trailers in one write', () => {
+test('server: a unary response is headers, message and trailers in one write', () => {
   const peer = echoServer().connect();
   peer.socket.writes.length = 0;
   peer.socket.events?.data(Buffer.concat([peer.request(1, UNARY), dataFrame(1, hello, Flag.END_STREAM)]));
@@ -61,7 +61,7 @@ test('server: one message in several DATA frames, END_STREAM on an empty one', (
   assert.deepEqual(peer.lines(), ['HEADERS 1 :status=200', 'DATA 1 "hello"', 'HEADERS 1 end grpc-status=0']);
 });
 
-test('server: answers made later leave once, at the end of the turn', () => {
+test('server: deferred responses are sent in one write at the end of the event-loop iteration', () => {
   const fixture = new ServerFixture();
   const calls: ServerCall[] = [];
   fixture.server.unary(TEST.unary, (call) => calls.push(call));
@@ -75,7 +75,7 @@ test('server: answers made later leave once, at the end of the turn', () => {
   assert.equal(peer.lines().length, 30);
 });
 
-test('server: services hear the end of a read event before its answers leave', () => {
+test('server: services are notified at the end of a read event, before its responses are sent', () => {
   const fixture = new ServerFixture();
   const group: ServerCall[] = [];
   let ends = 0;
@@ -279,7 +279,7 @@ test('server: a handler that throws ends its call only', () => {
   );
 });
 
-test('server: gzip requests are read; answers are gzip only when configured and accepted', () => {
+test('server: gzip requests are accepted, and responses use gzip only if configured and accepted', () => {
   const text = 'abc'.repeat(500);
   const gzip = message(gzipSync(text), 1);
   const plain = echoServer().connect();
@@ -311,7 +311,7 @@ test('server: gzip requests are read; answers are gzip only when configured and 
   assert.equal(last[1]?.payload[0], 0);
 });
 
-test('server: a refused peer gets UNAUTHENTICATED for every call, and stays connected', () => {
+test('server: an unauthorized peer gets UNAUTHENTICATED for every call and stays connected', () => {
   const fixture = echoServer({ authorize: ({ peerCommonName }) => (peerCommonName === 'a' ? undefined : 'not a') });
   const peer = fixture.accept(new TestSocket('b'));
   peer.send(PREFACE, settingsFrame());
@@ -325,7 +325,7 @@ test('server: a refused peer gets UNAUTHENTICATED for every call, and stays conn
   assert.equal(friend.lines().at(-1), 'HEADERS 1 end grpc-status=0');
 });
 
-test('server: draining warns, takes what is on its way, then ends with the last call', async () => {
+test('server: draining sends GOAWAY, accepts calls in flight, and closes after the last call', async () => {
   const fixture = new ServerFixture();
   const calls: ServerCall[] = [];
   fixture.server.unary(TEST.unary, (call) => calls.push(call));

@@ -6,7 +6,7 @@ interface Numbered {
   readonly id: number;
 }
 
-test('stream table: does what a Map does, with old streams among thousands that come and go', () => {
+test('stream table: behaves like a Map with long-lived streams among thousands of short ones', () => {
   const table = new StreamTable<Numbered>();
   const model = new Map<number, Numbered>();
   let seed = 12345;

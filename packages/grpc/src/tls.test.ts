@@ -55,7 +55,7 @@ test('TLS: our client, by name', async () => {
   client.close();
 });
 
-test('TLS: certificates may be texts', async () => {
+test('TLS: certificates may be strings', async () => {
   const text = (bytes: Uint8Array | undefined): string => fromUtf8(must(bytes, 'a file in PEM'));
   const client = connect({ ca: text(friend.ca), cert: text(friend.cert), key: text(friend.key) });
   assert.equal(fromUtf8(await client.unary(TEST.unary, utf8('hello'))), 'client-a says hello');
@@ -86,7 +86,7 @@ test('TLS: a name that is not allowed is UNAUTHENTICATED', async () => {
   client.close();
 });
 
-test('TLS: no certificate, a foreign authority, or plain text: no connection', async () => {
+test('TLS: no connection without a certificate, with an unknown CA, or in plaintext', async () => {
   const foreign = await (await TestAuthority.create('other authority')).issue('client-a');
   const nobody: TlsMaterial = { ca: friend.ca, cert: undefined, key: undefined };
   for (const own of [foreign, nobody]) {

@@ -262,14 +262,14 @@ function run(side: Side, plan: readonly Step[]): void {
   one.finish();
 }
 
-test('windows: a server sends whatever they allow, in every turn', () => {
+test('windows: a server sends all that the windows allow in every iteration', () => {
   fc.assert(
     fc.property(steps, (plan) => run(new ServerSide(), plan)),
     { seed: 1, numRuns: 100 },
   );
 });
 
-test('windows: a client sends whatever they allow, in every turn', async () => {
+test('windows: a client sends all that the windows allow in every iteration', async () => {
   await fc.assert(
     fc.asyncProperty(steps, async (plan) => run(await ClientSide.connect(), plan)),
     { seed: 1, numRuns: 100 },

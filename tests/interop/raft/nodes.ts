@@ -84,8 +84,14 @@ export function ourNode(prng: Prng, id: number, voters: readonly number[]): Raft
   confState.voters = voters;
   const storage = new Storage(confState);
   const raft = new Raft({
-    ...{ id, storage, random: (bound) => prng.int(0, bound), electionTicks: 10, heartbeatTicks: 2 },
-    ...{ preVote: true, checkQuorum: true, skipBroadcastCommit: true },
+    id,
+    storage,
+    random: (bound) => prng.int(0, bound),
+    electionTicks: 10,
+    heartbeatTicks: 2,
+    preVote: true,
+    checkQuorum: true,
+    skipBroadcastCommit: true,
   });
   return {
     id,

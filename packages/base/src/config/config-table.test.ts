@@ -19,7 +19,7 @@ const ITEMS = {
 const fault = (path: string, problem: string): Error => new Error(`${path}|${problem}`);
 const table = new ConfigTable(ITEMS, { fault });
 
-test('table: every kind reads what it shows, and texts of a command line', () => {
+test('table: every kind parses its own output and command-line strings', () => {
   for (const key of table.keys) {
     const { default: value } = table.item(key);
     assert.deepEqual(table.read(key, table.shown(key, value)), value, key);
@@ -33,7 +33,7 @@ test('table: every kind reads what it shows, and texts of a command line', () =>
   assert.deepEqual(table.read('z.many', 'p, q,'), ['p', 'q']);
 });
 
-test('table: a value of another kind or out of bounds is refused with its path', () => {
+test('table: a value of the wrong kind or out of bounds is rejected with its path', () => {
   for (const [key, value, problem] of [
     ['name', 'c', 'one of a, b, got "c"'],
     ['x.on', 1, 'true or false, got 1'],
@@ -53,13 +53,13 @@ test('table: a value of another kind or out of bounds is refused with its path',
   assert.throws(() => table.checkBounds({ ...table.defaults(), 'x.count': 11 }), { message: /^x\.count\|must be at/ });
 });
 
-test('table: a bare number is a duration only where the owner says so', () => {
+test('table: a bare number is a duration only if the owner allows it', () => {
   const bare = new ConfigTable(ITEMS, { fault, bareDurations: true });
   assert.equal(bare.read('x.y.wait', 5), 5);
   assert.throws(() => bare.read('x.y.wait', -5), /must be a duration/);
 });
 
-test('table: leaves of nested tables; those of a map and objects that are no tables stay whole', () => {
+test('table: nested tables are flattened, but maps and other objects are not', () => {
   const normal = new ConfigTable(ITEMS, { fault, normalize: (name) => name.replaceAll('_', '-') });
   const date = new Date(0);
   assert.deepEqual(normal.leaves({ x: { y: { wait: '1s' }, o_n: true }, 'z.labels': { a_b: '1' }, when: date }), [
@@ -80,7 +80,7 @@ test('table: shown as nested JSON, whole, by item and below a prefix', () => {
   assert.deepEqual(table.json(config, undefined, 'x.y.'), { wait: '1s500ms', room: '4KiB' });
 });
 
-test('table: what may change while running, for people', () => {
+test('table: lists the keys that can be changed online', () => {
   const changed = { ...table.defaults(), 'x.on': true };
   assert.deepEqual(table.changeable(changed), [
     { key: 'x.on', about: '', value: 'true', initial: 'false', kind: 'flag' },
@@ -100,7 +100,7 @@ test('nearest key: a typing mistake, the wrong section, nothing alike', () => {
   assert.equal(nearestKey('quite.another', keys), undefined);
 });
 
-test('table: other spellings of a word, a share of the memory, and older names of keys', () => {
+test('table: alternative spellings, memory percentages and key aliases', () => {
   const items = {
     level: text('info', { oneOf: ['info', 'warn'], spellings: { warning: 'warn' } }),
     room: size(0, { ofMemory: true }),

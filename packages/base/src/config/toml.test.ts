@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readToml, TomlFault } from './toml.ts';
 
-test('TOML: a fault has its line and what to write instead', () => {
+test('TOML: a syntax error has a line number and a hint', () => {
   for (const [line, problem] of [
     ['level = \u201cinfo\u201d', /^\u201c is a typographic quotation mark: write "$/],
     [

@@ -51,7 +51,7 @@ test('crash: locks are gone', async () => {
   await assert.rejects(disk.lock('/d'), { errno: 'ELOCKED' });
 });
 
-test('fault injection: "before" sees every operation and may refuse it', async () => {
+test('fault injection: "before" sees every operation and may fail it', async () => {
   const seen: string[] = [];
   const disk = new MemoryDisk({
     before: (operation, path) => {
@@ -75,7 +75,7 @@ test('stat: modification times come from the clock', async () => {
   assert.equal((await disk.stat('/a'))?.modifiedMs, 5007);
 });
 
-test('crash: what survives is the file as of its last sync, whatever was written, cut off and written again', async () => {
+test('crash: a file survives as of its last sync, after any writes and truncations', async () => {
   const random = new Prng(7);
   for (let round = 0; round < 50; round++) {
     let disk = new MemoryDisk();

@@ -22,7 +22,7 @@ test('manual clock: timers run in order of due time, then of setting, each at it
   ]);
 });
 
-test('manual clock: advanceToNextTimer skips cancelled timers and says when there is none', () => {
+test('manual clock: advanceToNextTimer skips cancelled timers and returns false if none remain', () => {
   const clock = new ManualClock();
   let ran = 0;
   clock.setTimer(5, () => ran++).cancel();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodeClock, nodeRandom, nodeTasks } from './clock.ts';
 
-test('clock: a timer never fires before its delay, even when it is set late in a long turn', async () => {
+test('clock: a timer never fires early, even if it is set late in a long event-loop iteration', async () => {
   const busyUntil = nodeClock.monotonicMs() + 20;
   while (nodeClock.monotonicMs() < busyUntil);
   const start = nodeClock.monotonicMs();
@@ -43,7 +43,7 @@ test('random: numbers are 32 bits and differ beyond one pool; fill reaches every
   assert.ok(new Set(bytes).size > 8);
 });
 
-test('tasks: run in order of submission, after the microtasks of this turn', async () => {
+test('tasks: run in order of submission, after the pending microtasks', async () => {
   const order: string[] = [];
   await new Promise<void>((resolve) => {
     nodeTasks.defer(() => order.push('first'));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { descriptorsMax } from './descriptors.ts';
 
-test('descriptors: the limit of the process, where the system says it', () => {
+test('descriptors: returns the limit of the process if the system reports it', () => {
   const line = (soft: string): string =>
     `Max processes 5 5 processes\nMax open files            ${soft}   4096   files\n`;
   assert.equal(

@@ -50,7 +50,7 @@ test('disk: a directory that can not be made is one error, at once', {
   assert.equal(said, `make directory ${path}: no such file or directory (ENOENT)\n`.repeat(2));
 });
 
-test('disk: durable writes from its own memory, of whole sectors and not, among plain ones: all of them are there', async () => {
+test('disk: aligned and unaligned durable writes can be mixed with plain writes', async () => {
   await using directory = await temporaryDirectory();
   const path = `${directory.path}/a`;
   const file = await nodeDisk.open(path, 'create');

@@ -64,20 +64,20 @@ for (const [name, make] of kinds) {
   });
 }
 
-it('helper threads: one that dies fails its job alone, and another takes its place', async () => {
+it('helper threads: a thread that dies fails only its own job and is replaced', async () => {
   const helpers = new NodeHelpers(2);
   await assert.rejects(helpers.run(job, { dies: true }, callOn()), HelperDied);
   assert.deepEqual(await helpers.run(job, { asks: [1] }, callOn()), { answers: [{ heard: 1 }], read: '' });
 });
 
-it('helper threads: input that is no plain data is refused and the thread goes on', async () => {
+it('helper threads: input that cannot be cloned is rejected and the thread stays usable', async () => {
   const helpers = new NodeHelpers(2);
   const input = { asks: [() => 1] };
   await assert.rejects(helpers.run(job, input, callOn()), { name: 'DataCloneError' });
   assert.equal((await helpers.run(job, { asks: [1] }, callOn())).answers.length, 1);
 });
 
-it('helper threads: urgent jobs pass one that runs and those that wait', async () => {
+it('helper threads: urgent jobs overtake running and queued jobs', async () => {
   const helpers = new NodeHelpers(2);
   const order: string[] = [];
   const cancellation = new Cancellation();

@@ -34,7 +34,7 @@ async function connectTo({ port }: Listener, tls?: TlsOptions): Promise<Recorder
 }
 
 describe('one port', () => {
-  test('plain TCP: HTTP/1.1 and HTTP/2 are told apart by their first bytes', async () => {
+  test('plain TCP: HTTP/1.1 and HTTP/2 are distinguished by their first bytes', async () => {
     const listener = await serve();
     const other = await connectTo(listener);
     other.socket.write(utf8(HELLO));
@@ -60,7 +60,7 @@ describe('one port', () => {
     }
   });
 
-  test('plain TCP: pipelined HTTP/1.1 requests in one packet are all answered, in order', async () => {
+  test('plain TCP: pipelined HTTP/1.1 requests in one packet all get responses, in order', async () => {
     const client = await connectTo(await serve());
     const get = (path: string, extra = ''): string => `GET ${path} HTTP/1.1\r\nHost: x\r\n${extra}\r\n`;
     client.socket.write(utf8(get('/1') + get('/2') + get('/3', 'Connection: close\r\n')));
@@ -84,7 +84,7 @@ describe('one port', () => {
     assert.match(client.text, /^HTTP\/1\.1 400 /);
   });
 
-  test('HTTP: a body without a length is cut off at the limit with a 413', async () => {
+  test('HTTP: a body without a length gets a 413 at the limit', async () => {
     const client = await connectTo(await serve({ maxHttpBodyBytes: 10 }));
     client.socket.write(
       utf8('POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n8\r\n12345678\r\n8\r\n12345678\r\n'),
@@ -110,7 +110,7 @@ describe('one port', () => {
     }
   });
 
-  test('HTTP: an address may hold the longest key in hex', async () => {
+  test('HTTP: a URL may contain the longest key in hex', async () => {
     const { port } = await serve();
     const path = `/keys/${'6B'.repeat(8192)}?from=${'6B'.repeat(8192)}`;
     const answer = await network.request(`http://127.0.0.1:${port}${path}`);
@@ -127,26 +127,26 @@ describe('one port', () => {
 });
 
 describe('clients that misbehave', () => {
-  test('a silent connection is dropped', async () => {
+  test('a connection that sends nothing is dropped', async () => {
     const client = await connectTo(await serve({}, impatient));
     await client.untilClosed();
     assert.equal(client.text, '');
   });
 
-  test('one that stops before its protocol is known is dropped', async () => {
+  test('a connection that stops before its protocol is known is dropped', async () => {
     const client = await connectTo(await serve({}, impatient));
     client.socket.write(utf8('PRI * H'));
     await client.untilClosed();
   });
 
-  test('one that never ends its HTTP/1.1 headers is answered 408', async () => {
+  test('a connection that never finishes its HTTP/1.1 headers gets a 408', async () => {
     const client = await connectTo(await serve({}, impatient));
     client.socket.write(utf8('GET / HTTP/1.1\r\nHost: x\r\n'));
     await client.untilClosed();
     assert.match(client.text, /^HTTP\/1\.1 408 /);
   });
 
-  test('one that never starts its TLS handshake is dropped', async () => {
+  test('a connection that never starts its TLS handshake is dropped', async () => {
     const material = await (await TestAuthority.create()).issue('server');
     const client = await connectTo(await serve({ tls: { material: () => material } }, impatient));
     await client.untilClosed();
@@ -163,7 +163,7 @@ describe('clients that misbehave', () => {
     await assert.rejects(connectTo(listener), { errno: 'ECONNREFUSED' });
   });
 
-  test('close: a request that is being served gets its answer', async () => {
+  test('close: a request in progress still gets its response', async () => {
     const release = Promise.withResolvers<void>();
     const entered = Promise.withResolvers<void>();
     const listener = await serve({
@@ -180,7 +180,7 @@ describe('clients that misbehave', () => {
     assert.equal(fromUtf8((await asking).body), 'late');
   });
 
-  test('a request that is not answered in time is refused with ETIMEDOUT', async () => {
+  test('a request that times out fails with ETIMEDOUT', async () => {
     const release = Promise.withResolvers<void>();
     const listener = await serve({
       onHttpRequest: async () => {
@@ -238,7 +238,7 @@ describe('TLS', () => {
     }
   });
 
-  test('a required client certificate: its name is known, none or a stranger is refused', async () => {
+  test('its name is available, and a missing or untrusted one is rejected', async () => {
     const names: (string | undefined)[] = [];
     const listener = await serve({
       tls: { ...presenting(server), requireClientCertificate: true },
@@ -279,7 +279,7 @@ describe('TLS', () => {
     assert.deepEqual(names, [undefined]);
   });
 
-  test('a server that our authority did not sign, or for another name, is refused by the client', async () => {
+  test('the client rejects a server certificate from an unknown CA or for another name', async () => {
     const listener = await serve({ tls: presenting(await stranger.issue('server-1')) });
     await assert.rejects(connectTo(listener, presenting(client)), /connect to 127\.0\.0\.1:\d+: \w+/);
     const good = await serve({ tls: presenting(server) });
@@ -319,7 +319,7 @@ describe('TLS', () => {
     await assert.rejects(connectTo(await serve(), presenting(broken)), { name: 'NetworkError' });
   });
 
-  test('a TLS client on a plain port is refused in time, not left hanging', async () => {
+  test('a TLS client on a plaintext port fails instead of hanging', async () => {
     const plain = await serve({
       onSocket: (socket) => socket.attach({ data: () => socket.destroy(), closed: () => {} }),
     });

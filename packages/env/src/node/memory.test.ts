@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { nodeMemory, received } from './memory.ts';
 
-test('memory: of the machine and of this process, of several loops a share; garbage goes at once', () => {
+test('memory: reports the limit and usage, divides them among stores, and collects garbage', () => {
   const whole = nodeMemory(1);
   assert.ok(whole.totalBytes > 2 ** 27 && whole.totalBytes <= totalmem());
   assert.ok(whole.usedBytes() > 2 ** 24 && whole.usedBytes() < whole.totalBytes);
@@ -19,7 +19,7 @@ test('memory: of the machine and of this process, of several loops a share; garb
   assert.ok(process.memoryUsage().arrayBuffers < before + 2 ** 25);
 });
 
-test('memory: what was received and is garbage goes when much has come', async () => {
+test('memory: received buffers are collected after enough bytes have arrived', async () => {
   const before = process.memoryUsage().arrayBuffers;
   const receive = (): void => {
     for (let i = 0; i < 40; i++) received(new Uint8Array(2 ** 20).length);

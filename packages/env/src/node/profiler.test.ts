@@ -32,7 +32,7 @@ function busyWork(ms: number): number {
   return sum;
 }
 
-test('profiler: says where the time went; recordings may overlap', async () => {
+test('profiler: attributes CPU time, and recordings may overlap', async () => {
   const profiler = new NodeProfiler(new NodeHelpers(2));
   const first = profiler.begin(100);
   const own = profiler.begin(500);
@@ -49,7 +49,7 @@ test('profiler: says where the time went; recordings may overlap', async () => {
   await second.end();
 });
 
-test('profiler: looks at a busy loop now and then, and sees nothing in an idle one', async () => {
+test('profiler: samples a busy event loop and reports nothing for an idle one', async () => {
   const sampler = new NodeProfiler(new NodeHelpers(2)).sampleLoop(200);
   // Its thread has to start first.
   let profile: ThreadProfile | undefined;
@@ -66,7 +66,7 @@ test('profiler: looks at a busy loop now and then, and sees nothing in an idle o
   await assert.rejects(sampler.take());
 });
 
-test('profiler: looks at the loop of a thread, too', async () => {
+test('profiler: samples the event loop of a worker thread', async () => {
   const text = `
     import { NodeLoopSampler } from ${JSON.stringify(new URL('./loop-sampler.ts', import.meta.url).href)};
     import { parentPort } from 'node:worker_threads';
@@ -82,7 +82,7 @@ test('profiler: looks at the loop of a thread, too', async () => {
   await once(thread, 'exit');
 });
 
-test('profiler: tells of memory by who allocated it, and of helper threads at work', async () => {
+test('profiler: attributes memory to allocation sites and profiles busy helper threads', async () => {
   const helpers = new NodeHelpers(2);
   const profiler = new NodeProfiler(helpers);
   // The thread exists from its first job on.

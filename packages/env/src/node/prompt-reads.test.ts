@@ -21,7 +21,7 @@ function start() {
   return { system, reads: new PromptReads(system) };
 }
 
-test('prompt reads: one that waited for the device closes the way for a hundred times as long', () => {
+test('prompt reads: a device wait disables synchronous reads for 100 times its duration', () => {
   for (const unknown of [false, true]) {
     const { system, reads } = start();
     assert.equal(reads.tryRead(3, target, 0), true);
@@ -37,7 +37,7 @@ test('prompt reads: one that waited for the device closes the way for a hundred 
   }
 });
 
-test('prompt reads: few short waits among many hits close nothing; many in a row do, after 2 ms at most', () => {
+test('prompt reads: occasional short waits are tolerated, and consecutive ones for at most 2 ms', () => {
   const { system, reads } = start();
   const read = (tookMs: number): boolean => {
     system.tookMs = tookMs;
@@ -50,13 +50,13 @@ test('prompt reads: few short waits among many hits close nothing; many in a row
   assert.equal(waits, 6);
 });
 
-test('prompt reads: one that only waited for a processor closes nothing', () => {
+test('prompt reads: a read that only waited for the CPU does not disable them', () => {
   const { system, reads } = start();
   system.tookMs = 5;
   for (let i = 0; i < 3; i++) assert.equal(reads.tryRead(3, target, 0), true);
 });
 
-test('prompt reads: what ends early, fails or is closed is left to the slow way', () => {
+test('prompt reads: short reads, errors and closed files fall back to the asynchronous path', () => {
   const { system, reads } = start();
   assert.equal(reads.tryRead(-1, target, 0), false);
   system.read = () => 3;

@@ -17,14 +17,14 @@ function hex(text: string): Uint8Array {
 
 const MAX_U64 = 'ffffffffffffffffff01';
 
-test('reader: ids above 2^53-1 are refused, not rounded', () => {
+test('reader: ids above 2^53-1 are rejected, not rounded', () => {
   // Context.region_id = 1.
   assert.equal(Context.decode(hex('08 ffffffffffffff0f')).regionId, Number.MAX_SAFE_INTEGER);
   assert.throws(() => Context.decode(hex('08 8080808080808010')), /53 bits/);
   assert.throws(() => Context.decode(hex(`08 ${MAX_U64}`)), DecodeError);
 });
 
-test('reader: lengths of time and limits saturate', () => {
+test('reader: durations and limits saturate', () => {
   // RawPutRequest.ttl = 5, PrewriteRequest.txn_size = 8.
   assert.equal(RawPutRequest.decode(hex(`28 ${MAX_U64}`)).ttl, Number.MAX_SAFE_INTEGER);
   assert.equal(RawPutRequest.decode(hex('28 05')).ttl, 5);
@@ -131,7 +131,7 @@ test('reader: a message within a larger buffer stops at its limit', () => {
   assert.throws(() => RegionEpoch.read(new Reader(buffer, 2, 4)), DecodeError);
 });
 
-test('text: short texts are right whatever the table held before', () => {
+test('text: short strings decode correctly regardless of the intern cache', () => {
   const random = new Prng(7);
   const alphabet = ['a', 'b', 'é', '键', '🧱'];
   for (let run = 0; run < 20_000; run++) {

@@ -6,7 +6,7 @@ import { DecodeError } from './reader.ts';
 
 const contextOf = (bytes: Uint8Array): Context => RawGetRequest.decode(bytes).context ?? assert.fail('no context');
 
-test('recent: requests with the same context share it, and it does not lie in their bytes', () => {
+test('recent: requests with the same context share it, and it does not alias their bytes', () => {
   const context = { regionId: 7, resourceGroupTag: utf8('tag') };
   const bytes = RawGetRequest.encode({ context });
   contextOf(bytes);
@@ -18,7 +18,7 @@ test('recent: requests with the same context share it, and it does not lie in th
   assert.equal(RawPutRequest.decode(bytes).context, kept);
 });
 
-test('recent: contexts that differ anywhere, or begin alike, are told apart', () => {
+test('recent: contexts that differ anywhere or share a prefix are distinguished', () => {
   const prng = new Prng(1);
   for (let i = 0; i < 20_000; i++) {
     const context = {
@@ -40,7 +40,7 @@ test('recent: a context that comes in two parts is merged, and changes none that
   assert.deepEqual(Context.encode(contextOf(first)), before);
 });
 
-test('recent: a damaged context is refused each time', () => {
+test('recent: a corrupt context is rejected every time', () => {
   const damaged = Uint8Array.of(10, 4, 8, 1, 18, 9);
   for (let i = 0; i < 3; i++) assert.throws(() => contextOf(damaged), DecodeError);
 });

@@ -5,7 +5,7 @@ import { Context, RawBatchPutRequest, RawGetRequest } from '../gen/kvrpcpb.ts';
 import { Reader } from './reader.ts';
 import { encodeWith, Writer } from './writer.ts';
 
-test('writer: a nested message makes room for its length, whatever that takes', () => {
+test('writer: a nested message gets a length prefix of any size', () => {
   for (const size of [0, 1, 127, 128, 16_383, 16_384, 2_097_151, 2_097_152]) {
     const value = new Uint8Array(size).fill(7);
     const wire = RawBatchPutRequest.encode({ pairs: [{ key: utf8('k'), value }], cf: 'write' });
@@ -52,7 +52,7 @@ test('writer: negative and large integers take the form of the protocol', () => 
   assert.equal(toHex(writer.finish()), '05FFFFFFFFFFFFFFFFFF01');
 });
 
-test('writer: a negative value for an unsigned field is our mistake', () => {
+test('writer: a negative value for an unsigned field fails an assertion', () => {
   assert.throws(() => Context.encode({ regionId: -1 }), /negative/);
   assert.throws(() => Context.encode({ regionId: Number.NaN }), /negative/);
 });
