@@ -9,7 +9,7 @@ const draw = (seed: number, count: number): number[] => {
 
 test('prng: the sequence for a seed never changes', () => {
   assert.deepEqual(draw(42, 100), draw(42, 100));
-  // Recorded: simulator seeds in bug reports must stay good.
+  // These values are recorded because simulator seeds in bug reports must stay valid.
   assert.deepEqual(draw(1, 3), [393_288_148, 2_174_103_013, 3_814_759_091]);
 });
 

@@ -34,7 +34,7 @@ import {
 } from './index.ts';
 
 const hex = (text: string): Uint8Array => fromHex(text.replaceAll(' ', '')) ?? assert.fail(`not hex: ${text}`);
-/** Bytes that hit the borders of the format more often than uniform ones. */
+/** Random bytes that are biased toward the edge cases of the format. */
 const bytes = (maxLength = 40) =>
   fc.array(fc.oneof(fc.constantFrom(0, 1, 0xfe, 0xff), fc.nat(255)), { maxLength }).map((b) => new Uint8Array(b));
 

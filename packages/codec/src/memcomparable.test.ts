@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { compareBytes, Prng, toHex } from '@tessera/base';
 import { compareEncoded, encodeBytes, keyAtBorder } from './memcomparable.ts';
 
-/** Few different bytes, so that keys and borders meet. */
+/** Uses few distinct bytes, so that keys and boundaries often coincide. */
 function bytesOf(random: Prng, all: readonly number[]): Uint8Array {
   return Uint8Array.from({ length: random.int(0, 20) }, () => random.pick(all));
 }
@@ -14,7 +14,7 @@ test('memcomparable: any boundary splits encoded keys as its decoded key splits 
   for (let i = 0; i < 10_000; i++) {
     const key = bytesOf(random, bytes);
     const encoded = encodeBytes(key);
-    // Of another key, cut off, or no encoding at all.
+    // The boundary is another encoded key, a truncated one, or not an encoding at all.
     const other = encodeBytes(bytesOf(random, bytes));
     const cut = (random.chance(0.5) ? encoded : other).subarray(0, random.int(0, 28));
     const border = random.pick([other, cut, bytesOf(random, bytes), Uint8Array.from([...cut, random.pick(bytes)])]);

@@ -1,4 +1,4 @@
-/** Whatever a client sends ends in the right error, costs bounded memory, and other connections go on. */
+/** Any bad input from a client causes the right error, uses bounded memory, and does not affect other connections. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { gzipSync } from 'node:zlib';
@@ -56,7 +56,7 @@ class Victim extends ServerFixture {
     this.checkOthers();
   }
 
-  /** A call must end with this trailing line, and the connection go on. */
+  /** Checks that a call ends with this trailer line and that the connection stays open. */
   checkAnswer(peer: RawPeer, line: string): void {
     const lines = peer.lines().filter((text) => !text.startsWith('RST_STREAM') || line.startsWith('RST_STREAM'));
     assert.equal(lines.at(-1), line);
@@ -292,7 +292,7 @@ test('bad input: pings at an ordinary rate are always acknowledged', () => {
     victim.clock.advance(1000);
     assert.equal(peer.take().filter(({ type }) => type === 'PING').length, 900);
   }
-  // A ping for each message, as peers do that measure round trips, may come at any pace.
+  // One ping per message, as from peers that measure round trips, is allowed at any rate.
   for (let i = 0; i < 5000; i++) {
     const id = 2 * i + 1;
     peer.send(peer.request(id, UNARY), dataFrame(id, hello, Flag.END_STREAM), frame(6, 0, 0, new Uint8Array(8)));

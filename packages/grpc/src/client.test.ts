@@ -1,4 +1,4 @@
-/** The client against our server over a network in memory, and against a hand-written server where it must suffer. */
+/** Tests the client against the real server on an in-memory network, and against a scripted server for faults. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { concatBytes, fromUtf8, TesseraError, utf8 } from '@tessera/base';
@@ -18,7 +18,7 @@ interface World {
   readonly env: MemoryEnv;
   readonly server: GrpcServer;
   readonly client: GrpcClient;
-  /** Calls that wait for an answer by the test. */
+  /** Calls that wait for the test to respond. */
   readonly calls: ServerCall[];
 }
 
@@ -285,9 +285,9 @@ test('client: a stream that filled up before connecting is notified when it is w
   assert.ok(drained > 0);
 });
 
-// ---- against a server by hand
+// ---- against a scripted server
 
-/** A network whose connections end in hands of the test. */
+/** A network whose server side the test controls. */
 class HandNetwork {
   readonly peers: RawPeer[] = [];
   readonly env = createMemoryEnv();

@@ -1,4 +1,4 @@
-/** Both flow control accounts, both ways, by frames. */
+/** Connection and stream flow control in both directions, tested frame by frame. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { concatBytes, latin1, utf8 } from '@tessera/base';

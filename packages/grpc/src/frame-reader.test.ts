@@ -5,7 +5,7 @@ import { FrameReader } from './frame-reader.ts';
 import { ConnectionError, ErrorCode, Flag, FrameType } from './http2.ts';
 import { dataFrame, frame } from './testing/raw-peer.ts';
 
-/** Events of feeding `bytes` in pieces of `step`; pieces of DATA are joined. */
+/** Returns the events from feeding `bytes` in chunks of `step` bytes. Partial DATA payloads are joined. */
 function events(bytes: Uint8Array, step: number): string[] {
   const seen: string[] = [];
   let data = '';

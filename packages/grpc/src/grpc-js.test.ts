@@ -16,7 +16,7 @@ const env = createNodeEnv({ log: silentLogger });
 const asIs = (bytes: Uint8Array): Buffer => bytes as Buffer;
 const BIG = Buffer.alloc(9_000_000, 'large message');
 
-/** The same service on both sides: `both` echoes upper case, `missing` never answers, `upload` never ends. */
+/** Both servers offer the same service: `both` echoes in upper case, and `missing` and `upload` never finish. */
 let server: GrpcServer;
 let listener: Listener;
 const cancellation = Promise.withResolvers<void>();

@@ -1,4 +1,4 @@
-/** Vectors of RFC 7541 appendix C, and what a decoder must refuse. */
+/** The vectors of RFC 7541 appendix C, and inputs that a decoder must reject. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { fromHex } from '@tessera/base';

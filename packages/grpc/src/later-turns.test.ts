@@ -1,4 +1,7 @@
-/** Bytes that are sent outside a read event and do not fit the peer's window: they leave at the end of that turn. */
+/**
+ * Bytes that are sent outside a read event and exceed the peer's window start to leave in the same event-loop
+ * iteration.
+ */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Flag, Setting } from './http2.ts';
@@ -7,11 +10,11 @@ import { dataFrame, message, windowUpdate } from './testing/raw-peer.ts';
 import { ServerFixture } from './testing/server-fixture.ts';
 import type { ServerCall } from './types.ts';
 
-/** Of each DATA frame that came since the last call. */
+/** Returns the payload size of each DATA frame. */
 const sizes = (frames: readonly { readonly type: string; readonly payload: Uint8Array }[]): number[] =>
   frames.filter(({ type }) => type === 'DATA').map(({ payload }) => payload.length);
 
-/** A server that answers `unary` when the test does. */
+/** A server that responds to `unary` when the test chooses. */
 class Later extends ServerFixture {
   readonly calls: ServerCall[] = [];
 

@@ -335,7 +335,7 @@ test('server: draining sends GOAWAY, accepts calls in flight, and closes after t
   const drained = fixture.server.drain(5000);
   fixture.turn();
   assert.deepEqual(peer.lines(), ['GOAWAY 0 2147483647 0 shutting down', 'PING 0 ask']);
-  // A call sent before the client knew, and its answer to our PING.
+  // A call that was sent before the client received GOAWAY, followed by its acknowledgement of the PING.
   peer.send(
     peer.request(3, UNARY),
     dataFrame(3, hello, Flag.END_STREAM),

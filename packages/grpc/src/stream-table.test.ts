@@ -19,7 +19,7 @@ test('stream table: behaves like a Map with long-lived streams among thousands o
     // The number of open streams wanders between none and some hundreds: the table grows and its runs get long.
     const wanted = Math.floor(step / 1000) % 2 === 0 ? 20 : 300;
     if (model.size < random(wanted * 2)) {
-      // Ids may be skipped, which makes two streams meet in one slot.
+      // Ids may be skipped, which makes two streams collide in one slot.
       const stream = { id: nextId };
       nextId += 2 * (1 + random(random(10) === 0 ? 200 : 2));
       table.add(stream);

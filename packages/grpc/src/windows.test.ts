@@ -1,6 +1,7 @@
 /**
- * Every byte leaves as soon as the peer's windows and the socket allow it, and no go takes long. Random messages, windows, turns and orders of
- * frames, for a server and for a client; the peer keeps accounts of its own (testing/window-accounts.ts).
+ * Checks that every byte is sent as soon as the peer's windows and the socket allow, and that no single step sends too
+ * much. Messages, windows, scheduling and frame order are random, for both a server and a client. The peer tracks the
+ * windows independently (testing/window-accounts.ts).
  */
 import assert from 'node:assert/strict';
 import test from 'node:test';
@@ -196,12 +197,12 @@ class Run {
         peer.socket.release();
         break;
     }
-    // The end of a read event or of a turn.
+    // This is the end of a read event or of an event-loop iteration.
     if (peer.socket.stuck) this.#accounts.read();
     else this.#checkNothingWaits();
   }
 
-  /** What is too much for one go leaves in the turns that follow by themselves. */
+  /** Data beyond one step's quota must be sent in the following iterations without further input. */
   #checkNothingWaits(): void {
     const accounts = this.#accounts;
     accounts.read();
@@ -238,7 +239,7 @@ class Run {
     this.#accounts.end(talk.id);
   }
 
-  /** The peer grants what is missing: all of it comes, and no memory is held. */
+  /** Grants all missing window, and checks that all data arrives and all memory is released. */
   finish(): void {
     const { peer } = this.#side;
     for (const talk of this.#talks) this.#end(talk);

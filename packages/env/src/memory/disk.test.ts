@@ -1,4 +1,4 @@
-/** What a power cut leaves; everything else is in tests/contract/disk.ts. */
+/** Tests what survives a power loss. tests/contract/disk.ts covers the other behaviour. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, Prng, utf8 } from '@tessera/base';

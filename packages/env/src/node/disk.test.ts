@@ -34,14 +34,14 @@ test('disk: a full device is ENOSPC with the path', { skip: !existsSync('/dev/fu
 test('disk: a directory that can not be made is one error, at once', {
   skip: !existsSync('/proc/self') && 'no /proc',
 }, async () => {
-  // Its parent is there, and still the system says that there is no such file.
+  // The parent exists, but the system still returns ENOENT.
   const path = '/proc/tessera/backup';
   const script = `
     import { nodeDisk } from ${JSON.stringify(import.meta.resolve('./disk.ts'))};
     import { openDisk } from ${JSON.stringify(import.meta.resolve('./blocking-disk.ts'))};
     for (const disk of [nodeDisk, openDisk()]) await disk.makeDirectory('${path}').catch((error) => console.log(error.message));
   `;
-  // Apart from this process, which would never end.
+  // Use a child process, because the bug would hang this one.
   const child = spawn(process.execPath, ['--input-type=module', '--eval', script], {
     timeout: 60_000,
     killSignal: 'SIGKILL',

@@ -11,12 +11,12 @@ import { createNodeNetwork } from './network.ts';
 
 const HELLO = 'PRI * HTTP/2.0 hello';
 const network = createNodeNetwork(silentLogger);
-/** Impatient, so that the tests of time-outs are fast. */
+/** Uses a short timeout, so that the timeout tests are fast. */
 const impatient = createNodeNetwork(silentLogger, { silenceTimeoutMs: 250 });
 const open: Listener[] = [];
 after(() => Promise.all(open.map((listener) => listener.close())));
 
-/** Echoes on sockets, answers HTTP with the target. */
+/** Echoes on sockets, and responds to HTTP requests with their target. */
 async function serve(options: Partial<ListenOptions> = {}, on = network): Promise<Listener> {
   const listener = await on.listen({
     host: '127.0.0.1',

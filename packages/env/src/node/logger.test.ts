@@ -12,7 +12,7 @@ function logTo(format: 'text' | 'json', level: LogLevel = 'info') {
   return { lines, log };
 }
 
-/** The line without its time stamp, whose form is checked on the way. */
+/** Checks the format of the timestamp and returns the line without it. */
 function timeless(line: string | undefined): string {
   const match = /^\[\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d\.\d{3} [+-]\d\d:\d\d\] (.*)\n$/s.exec(line ?? '');
   return match?.[1] ?? assert.fail(`no time stamp: ${line}`);

@@ -25,6 +25,6 @@ test('memory: received buffers are collected after enough bytes have arrived', a
     for (let i = 0; i < 40; i++) received(new Uint8Array(2 ** 20).length);
   };
   receive();
-  // It is given back beside the loop.
+  // The memory is freed by a background thread.
   while (process.memoryUsage().arrayBuffers > before + 2 ** 24) await pause(5);
 });

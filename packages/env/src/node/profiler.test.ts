@@ -41,7 +41,7 @@ test('profiler: attributes CPU time, and recordings may overlap', async () => {
   assert.equal(loop?.thread, 'event-loop');
   const work = find(loop.root, 'busyWork');
   assert.match(work?.file ?? '', /profiler\.test\.ts$/);
-  // On a busy machine samples are left out, of all alike.
+  // A busy machine drops samples, but evenly across functions.
   assert.ok(total(work) > 0.5 * total(loop.root), `${total(work)} of ${total(loop.root)}`);
   assert.ok(total(work) * loop.sampleMs > 30);
   const second = profiler.begin(100);

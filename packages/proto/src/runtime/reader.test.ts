@@ -30,7 +30,7 @@ test('reader: durations and limits saturate', () => {
   assert.equal(RawPutRequest.decode(hex('28 05')).ttl, 5);
   const wire = PrewriteRequest.encode({ txnSize: Number.MAX_SAFE_INTEGER });
   assert.equal(PrewriteRequest.decode(wire).txnSize, Number.MAX_SAFE_INTEGER);
-  // What came as "unknown" or "for ever" leaves as such.
+  // A saturated value ("unknown" or "no limit") is encoded as 2^64-1 again.
   assert.deepEqual([...wire], [...hex(`40 ${MAX_U64}`)]);
 });
 
