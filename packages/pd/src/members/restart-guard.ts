@@ -22,6 +22,7 @@ import { idOf, raftIdOf } from '../state/members.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
 import type { MemberChannels } from './member-channels.ts';
 import type { Mark, MemberMarks } from './member-marks.ts';
+import { defectOf } from './message-check.ts';
 import { dataLossError, type MemberIdentity, removedError, strangerError } from './rejections.ts';
 
 export interface RestartGuardOptions {
@@ -46,6 +47,8 @@ interface LogEnd {
 const POLL_INTERVAL_MS = 100;
 /** A member that does not respond within an election timeout counts as unreachable. */
 const POLL_TIMEOUT_MS = 1000;
+/** A leader resends a dropped message several times per second, so the log lines are limited. */
+const DEFECT_LOG_INTERVAL_MS = 10_000;
 
 export class RestartGuard {
   readonly #options: RestartGuardOptions;
@@ -56,6 +59,7 @@ export class RestartGuard {
   readonly #foreignUrls = new Set<string>();
   #hasReceived = false;
   #hasAcknowledged = false;
+  #nextDefectLogMs = 0;
 
   constructor(options: RestartGuardOptions) {
     this.#options = options;
@@ -84,14 +88,17 @@ export class RestartGuard {
     } else if (own !== undefined && this.#options.marks.isUnknownStart(own.start)) {
       this.#lostData('the other members know of a start of this member that the directory does not record');
     } else if (this.#phase !== 'rejected') {
-      this.#options.marks.learn(marks);
+      // The mark of a node that is no member would block elections after the next restart. On probation, however, the
+      // member list may be outdated.
+      const isMember = ({ node }: Mark): boolean => durable.state.members.byRaftId(node) !== undefined;
+      this.#options.marks.learn(this.#phase === 'trusted' ? marks.filter(isMember) : marks);
     }
   }
 
   /** Passes a message of another member to raft, if that is safe. */
   receive(message: Message): void {
     const { durable } = this.#options;
-    if (message.to !== durable.raft.id) return;
+    if (message.to !== durable.raft.id || this.#isInvalid(message)) return;
     if (durable.state.members.hasOnlyEverHad(durable.memberId)) {
       this.addressedByOtherCluster(message);
       return;
@@ -123,6 +130,19 @@ export class RestartGuard {
     if (this.#phase === 'rejected') return;
     this.#phase = 'rejected';
     this.#options.onRejected(error);
+  }
+
+  #isInvalid(message: Message): boolean {
+    const { durable, clock, log } = this.#options;
+    const defect = defectOf(message, durable.term);
+    if (defect !== undefined && clock.monotonicMs() >= this.#nextDefectLogMs) {
+      this.#nextDefectLogMs = clock.monotonicMs() + DEFECT_LOG_INTERVAL_MS;
+      log.error?.('dropped an invalid raft message; if its sender runs a newer release, upgrade this member', {
+        from: message.from,
+        defect,
+      });
+    }
+    return defect !== undefined;
   }
 
   #lostData(evidence: string): void {

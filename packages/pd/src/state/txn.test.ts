@@ -172,3 +172,19 @@ test('txn: keys follow their lease through puts, deletes and ignore_lease', () =
   applyTxn(state, txn({ success: [remove('a'), put('b', 'v')] }));
   assert.deepEqual([keysOf(1n), keysOf(2n)], [[], []]);
 });
+
+test('txn: an unchecked transaction that would change a key twice is rejected when it is applied', () => {
+  const state = stateWith(['k', 'm']);
+  const { revision } = state.kv;
+  for (const success of [
+    [put('n'), nested({ success: [put('n')] })],
+    [put('n'), remove('n')],
+    [put('n'), remove('a', 'z')],
+    [remove('a', 'z'), put('k')],
+  ]) {
+    assert.equal(applyTxn(state, txn({ success })), REFUSALS.duplicateKey);
+  }
+  assert.equal(state.kv.revision, revision);
+  applyTxn(state, txn({ success: [remove('a', 'z'), remove('k'), put('n')] }));
+  assert.equal(state.kv.revision, revision + 1);
+});

@@ -139,26 +139,58 @@ export interface TxnTarget {
 /** Runs the transaction. If it writes, it creates the next revision. */
 export function applyTxn(target: TxnTarget, request: etcd.TxnRequest): etcd.TxnResponseInit | Refusal {
   const choices: boolean[] = [];
-  const refused = prepare(target, request, choices);
+  const writes: Write[] = [];
+  const refused = prepare(target, request, choices, writes);
   if (refused !== undefined) return refused;
+  if (writes.length > 1 && changesKeyTwice(target.kv, writes)) return REFUSALS.duplicateKey;
   choices.reverse();
   return target.kv.write(() => execute(target, request, choices));
 }
 
-/** Evaluates compares (before any write, as etcd does) and checks the chosen operations; fills `choices` in order. */
-function prepare(target: TxnTarget, request: etcd.TxnRequest, choices: boolean[]): Refusal | undefined {
+type Write = etcd.PutRequest | etcd.DeleteRangeRequest;
+
+/** A revision has one version per key. A transaction that arrives in a Raft message may not have passed `checkTxn`. */
+function changesKeyTwice(kv: MvccKv, writes: readonly Write[]): boolean {
+  const puts = new Set<string>();
+  const deleted = new Set<string>();
+  for (const write of writes) {
+    const key = latin1(write.key);
+    if (!('rangeEnd' in write)) {
+      if (puts.has(key) || deleted.has(key)) return true;
+      puts.add(key);
+      continue;
+    }
+    const range = keyRange(write.key, write.rangeEnd);
+    if (write.rangeEnd.length === 0 ? puts.has(key) : [...puts].some((put) => covers(range, put))) return true;
+    const live = kv.range(range);
+    if (typeof live !== 'string') for (const version of live.kvs) deleted.add(version.key);
+  }
+  return false;
+}
+
+/**
+ * Evaluates compares (before any write, as etcd does) and checks the chosen operations. Fills `choices` and `writes` in
+ * order.
+ */
+function prepare(
+  target: TxnTarget,
+  request: etcd.TxnRequest,
+  choices: boolean[],
+  writes: Write[],
+): Refusal | undefined {
   const chosen = request.compare.every((compare) => holds(target.kv, compare));
   choices.push(chosen);
   for (const op of chosen ? request.success : request.failure) {
-    const refused = prepareOp(target, op, choices);
+    const refused = prepareOp(target, op, choices, writes);
     if (refused !== undefined) return refused;
   }
   return undefined;
 }
 
-function prepareOp(target: TxnTarget, op: etcd.RequestOp, choices: boolean[]): Refusal | undefined {
+function prepareOp(target: TxnTarget, op: etcd.RequestOp, choices: boolean[], writes: Write[]): Refusal | undefined {
   const request = op.request;
-  if (request?.kind === 'requestTxn') return prepare(target, request.value, choices);
+  if (request?.kind === 'requestTxn') return prepare(target, request.value, choices, writes);
+  if (request?.kind === 'requestPut' || request?.kind === 'requestDeleteRange') writes.push(request.value);
   if (request?.kind === 'requestPut') {
     const { lease, key } = request.value;
     if (lease !== 0n && !target.leases.has(lease)) return REFUSALS.leaseNotFound;
