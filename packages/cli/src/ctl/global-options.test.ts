@@ -1,6 +1,7 @@
 /** Walks the command tree of `ctl`: every command applies `--keyspace` to its keys or rejects it. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
+import { connect } from '@tessera/client';
 import type { Command } from 'commander';
 import { runCli } from '../cli.ts';
 import { terminal } from '../terminal.ts';
@@ -39,6 +40,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'raw put': 'k v',
   'raw delete': 'k',
   'raw scan': '',
+  'table check': '',
   trace: 'get k',
   watch: '--count 1',
   flashback: '--yes --to 1s',
@@ -59,8 +61,6 @@ test('ctl: every command rejects --keyspace, or fails because the keyspace does 
       rejected++;
       continue;
     }
-    // These commands need a table definition, and connect in the same way as `raw`.
-    if (path.startsWith('table ')) continue;
     const args = ARGUMENTS[path] ?? assert.fail(`add arguments for "${path}" to this test`);
     assert.equal(
       await ctl('--keyspace', 'missing', ...`${path} ${args}`.trim().split(' ')),
@@ -73,6 +73,37 @@ test('ctl: every command rejects --keyspace, or fails because the keyspace does 
   assert.equal(await ctl('store', 'list', '--keyspace', 'DEFAULT'), 2);
   assert.equal(await ctl('--keyspace', 'DEFAULT', 'region', 'split', '--region', '2'), 2);
   assert.equal(await ctl('--keyspace', 'DEFAULT', '--api-version', '1', 'raw', 'get', 'k'), 2);
+});
+
+test('ctl table check: applies every global option to a cluster, and rejects connection options with --embedded', async () => {
+  // For each option: a value, and the output that proves that the command has used the value.
+  const effects: Readonly<Record<string, readonly [value: string, output: RegExp]>> = {
+    '--pd': [',', /address is missing/],
+    '--format': ['json', /"table": "items"/],
+    '--json': ['', /"table": "items"/],
+    '--timeout': ['0', /--timeout must be a positive number/],
+    // Tables of API V1 are outside all keyspaces.
+    '--api-version': ['1', /There are no tables/],
+    '--keyspace': ['missing', /keyspace/i],
+    '--ca-path': ['missing.pem', /missing\.pem/],
+    '--cert-path': ['missing.pem', /must be used together/],
+    '--key-path': ['missing.pem', /must be used together/],
+    '--token-file': ['missing.token', /missing\.token/],
+  };
+  await using client = await connect({ pdEndpoints: [cluster.pdUrl], apiVersion: 2 });
+  await client.table({ name: 'items', columns: { id: 'int' }, primaryKey: 'id' });
+  assert.equal(await ctl('--api-version', '2', 'table', 'check'), 0, err);
+  assert.equal(out, 'items: 0 rows, 0 index entries: ok\n');
+  for (const { long = '' } of (await ctlCommand([])).options) {
+    const [value, output] = effects[long] ?? assert.fail(`add ${long} to this test`);
+    const args = [long, value, 'table', 'check'].filter((word) => word !== '');
+    await ctl('--api-version', '2', ...args);
+    assert.match(out + err, output, long);
+    if (['--format', '--json', '--api-version', '--keyspace'].includes(long)) continue;
+    err = '';
+    assert.equal(await runCli(['ctl', ...args, '--embedded', 'missing']), 2);
+    assert.match(err, new RegExp(`${long} applies to a cluster`));
+  }
 });
 
 test('ctl: splits and placement rules use the encoded keys of the keyspace', async () => {
