@@ -8,6 +8,7 @@ import { createMemoryEnv, MemoryDisk, type MemoryEnv, MemoryNetwork } from '@tes
 import { GrpcClient } from '@tessera/grpc';
 import { createPd, defaultPdConfig, type Pd } from '@tessera/pd';
 import { Debug } from '@tessera/proto/debugpb';
+import { KV } from '@tessera/proto/etcdserverpb';
 import { APIVersion, type ContextInit, Op } from '@tessera/proto/kvrpcpb';
 import { PD, type Region } from '@tessera/proto/pdpb';
 import { Tikv } from '@tessera/proto/tikvpb';
@@ -15,6 +16,9 @@ import { createStore, defaultStoreConfig, type Store } from '@tessera/store';
 import { type EventLoop, Finding } from './event-loop.ts';
 
 export const PD_PORT = 2379;
+export const PD_PEER_PORT = 2380;
+/** The ports of each further PD member are higher by this much. */
+export const PD_PORT_STEP = 10;
 export const STORE_PORT = 20_160;
 export const STATUS_PORT = 20_180;
 const CLUSTER_TOKEN = 'cluster-token-of-the-fuzzer-0123456789';
@@ -26,6 +30,7 @@ const PROBE_MS = 60_000;
 export interface ClusterShape {
   readonly api: 'V1' | 'V1ttl' | 'V2';
   readonly stores: number;
+  readonly pdMembers: number;
   readonly hasUsers: boolean;
 }
 
@@ -40,7 +45,7 @@ export class FuzzCluster {
   readonly loop: EventLoop;
   readonly shape: ClusterShape;
   readonly network: MemoryNetwork;
-  /** The first is PD's. */
+  /** Those of the PD members, then those of the stores. */
   readonly envs: readonly MemoryEnv[];
   /** Exceptions that a server contained and logged, with their stacks. */
   readonly contained: string[] = [];
@@ -50,10 +55,11 @@ export class FuzzCluster {
   clusterId = 0n;
   /** The token of a user who may write some prefixes. */
   userToken: string | undefined;
-  #pd: Pd | undefined;
+  #pds: Pd[] = [];
   #stores: Store[] = [];
   #stopped: string | undefined;
   #probes = 0;
+  #pdLeaderPort = PD_PORT;
   readonly #clients = new Map<string, GrpcClient>();
 
   constructor(loop: EventLoop, shape: ClusterShape, random: Prng) {
@@ -68,7 +74,7 @@ export class FuzzCluster {
       },
       child: () => log,
     };
-    this.envs = Array.from({ length: shape.stores + 1 }, () => {
+    this.envs = Array.from({ length: shape.pdMembers + shape.stores }, () => {
       const disk = new MemoryDisk({ clock });
       return createMemoryEnv({ clock, tasks: loop, network: this.network, disk, log, seed: random.u32() });
     });
@@ -94,19 +100,31 @@ export class FuzzCluster {
   }
 
   async start(): Promise<void> {
-    const { api, hasUsers } = this.shape;
-    const [pdEnv, ...storeEnvs] = this.envs;
+    const { api, hasUsers, pdMembers } = this.shape;
+    const [pdEnvs, storeEnvs] = [this.envs.slice(0, pdMembers), this.envs.slice(pdMembers)];
     const security = hasUsers ? { 'security.users': true, 'security.cluster-token-path': TOKEN_PATH } : {};
     if (hasUsers && this.clusterId === 0n) {
       for (const env of this.envs) await this.writeFile(env, TOKEN_PATH, utf8(CLUSTER_TOKEN));
     }
-    const pdConfig = defaultPdConfig({ ...security, 'data-dir': '/pd', 'client-urls': `http://127.0.0.1:${PD_PORT}` });
-    const pd = await createPd(must(pdEnv, 'PD has an env'), pdConfig);
-    this.#pd = pd;
-    this.clusterId = pd.clusterId;
-    void pd.stopped.then((error) => {
-      if (error !== undefined) this.#stopped ??= `PD stopped: ${describeError(error)}`;
+    const url = (port: number, member: number): string => `http://127.0.0.1:${port + member * PD_PORT_STEP}`;
+    const members = pdEnvs.map((_, i) => `pd${i}=${url(PD_PEER_PORT, i)}`).join();
+    const starting = pdEnvs.map(async (env, i) => {
+      const config = defaultPdConfig({
+        ...security,
+        ...(pdMembers > 1 && { name: `pd${i}`, 'initial-cluster': members }),
+        'data-dir': '/pd',
+        'client-urls': url(PD_PORT, i),
+        'peer-urls': url(PD_PEER_PORT, i),
+      });
+      const pd = await createPd(env, config);
+      this.#pds.push(pd);
+      this.clusterId = pd.clusterId;
+      void pd.stopped.then((error) => {
+        if (error !== undefined) this.#stopped ??= `PD stopped: ${describeError(error)}`;
+      });
     });
+    await Promise.all(starting);
+    if (pdMembers > 1) await this.probePd();
     for (const [i, env] of storeEnvs.entries()) {
       const config = defaultStoreConfig({
         ...security,
@@ -141,7 +159,7 @@ export class FuzzCluster {
     for (const client of this.#clients.values()) client.close();
     this.#clients.clear();
     await Promise.all(this.#stores.splice(0).map((store) => store.close()));
-    await this.#pd?.close();
+    await Promise.all(this.#pds.splice(0).map((pd) => pd.close()));
   }
 
   checkRunning(): void {
@@ -172,14 +190,14 @@ export class FuzzCluster {
 
   async timestamp(): Promise<bigint> {
     const header = { clusterId: this.clusterId };
-    const { timestamp } = await this.client(PD_PORT).unary(PD.Tso, { header, count: 1 }, CALL);
+    const { timestamp } = await this.client(this.#pdLeaderPort).unary(PD.Tso, { header, count: 1 }, CALL);
     this.now = (BigInt(timestamp?.physical ?? 0) << 18n) + BigInt(timestamp?.logical ?? 0);
     return this.now;
   }
 
   async refresh(): Promise<void> {
     const header = { clusterId: this.clusterId };
-    const { regions } = await this.client(PD_PORT).unary(PD.ScanRegions, { header, limit: 64 }, CALL);
+    const { regions } = await this.client(this.#pdLeaderPort).unary(PD.ScanRegions, { header, limit: 64 }, CALL);
     if (regions.length > 0) this.regions = regions;
   }
 
@@ -199,7 +217,7 @@ export class FuzzCluster {
     const header = { clusterId: this.clusterId };
     const endMs = clock.monotonicMs() + PROBE_MS;
     for (;;) {
-      const { region, leader } = await this.client(PD_PORT).unary(PD.GetRegion, { header, regionKey }, CALL);
+      const { region, leader } = await this.client(this.#pdLeaderPort).unary(PD.GetRegion, { header, regionKey }, CALL);
       const context = { regionId: region?.id, regionEpoch: region?.regionEpoch, peer: leader };
       const client = this.client(this.portOf(leader?.storeId));
       const response = await call(client, { ...context, apiVersion: this.apiVersion });
@@ -241,6 +259,25 @@ export class FuzzCluster {
     // Raw requests can write to the column families of transactions. That must not break these scans.
     const locks = { maxVersion: version, limit: 256 };
     await this.send(bound, (to, context) => to.unary(Tikv.KvScanLock, { ...locks, context }, CALL));
+  }
+
+  /** Checks that PD commits a write and allocates a timestamp, at the latest after an election. */
+  async probePd(): Promise<void> {
+    const { clock } = this.loop;
+    const endMs = clock.monotonicMs() + PROBE_MS;
+    for (;;) {
+      try {
+        const { leader } = await this.client(PD_PORT).unary(PD.GetMembers, {}, CALL);
+        this.#pdLeaderPort = Number(new URL(must(leader?.clientUrls[0], 'PD has a leader')).port);
+        await this.client(PD_PORT).unary(KV.Put, { key: utf8('/probe'), value: utf8(`${this.#probes++}`) }, CALL);
+        const before = this.now;
+        if ((await this.timestamp()) > before) return;
+        throw new Error(`timestamp ${this.now} is not after ${before}`);
+      } catch (error) {
+        if (clock.monotonicMs() >= endMs) throw new Finding(`PD is stalled: ${describeError(error)}`);
+      }
+      await new Promise<void>((resolve) => clock.setTimer(200, resolve));
+    }
   }
 
   /** Checks that every server responds. It is all that can be expected after an administrator has changed the cluster. */

@@ -9,15 +9,17 @@ import { encodeBytes } from '@tessera/codec';
 import { Status } from '@tessera/grpc';
 import type { MessageType } from '@tessera/proto';
 import { PD } from '@tessera/proto/pdpb';
+import { Peer } from '@tessera/proto/pdpeer';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { loadPushDown } from '@tessera/store';
-import { FuzzCluster, PD_PORT, STATUS_PORT, STORE_PORT } from './cluster.ts';
+import { FuzzCluster, PD_PEER_PORT, PD_PORT, PD_PORT_STEP, STATUS_PORT, STORE_PORT } from './cluster.ts';
 import { EventLoop, Finding } from './event-loop.ts';
 import { HttpGenerator } from './http-requests.ts';
 import { isolateFromNetwork } from './isolation.ts';
 import { MessageGenerator } from './messages.ts';
+import { PeerRequests } from './pd-peers.ts';
 import { tableRows } from './plans.ts';
-import { type GrpcTarget, type HttpTarget, TARGETS, type Target } from './targets.ts';
+import { type GrpcTarget, type HttpTarget, isPeerTarget, TARGETS, type Target } from './targets.ts';
 import { STORAGE_PATH, sstFiles, templates, Uploads } from './templates.ts';
 
 export interface EpisodeOptions {
@@ -83,6 +85,9 @@ class Episode {
   readonly #random: Prng;
   readonly #loop: EventLoop;
   readonly #cluster: FuzzCluster;
+  readonly #sequence: readonly Target[];
+  /** Whether all requests go to PD's peer port. No such request may keep PD from serving. */
+  readonly #isPeersOnly: boolean;
   #isDisrupted = false;
   #accepted = 0;
   /** The request that is in flight or was sent last. */
@@ -95,13 +100,15 @@ class Episode {
     this.#loop = loop;
     const api = random.pick(['V1', 'V1', 'V1', 'V1', 'V2', 'V1ttl'] as const);
     const shape = { api, stores: random.pick([1, 1, 1, 3]), hasUsers: random.chance(0.15) };
-    this.#cluster = new FuzzCluster(loop, shape, random);
+    this.#sequence = options.sequence ?? randomSequence(random, options.only);
+    this.#isPeersOnly = this.#sequence.every(isPeerTarget);
+    this.#cluster = new FuzzCluster(loop, { ...shape, pdMembers: this.#isPeersOnly ? 3 : 1 }, random);
   }
 
   async run(): Promise<EpisodeReport> {
     const loop = this.#loop;
     const cluster = this.#cluster;
-    const sequence = this.#options.sequence ?? randomSequence(this.#random, this.#options.only);
+    const sequence = this.#sequence;
     const baseBytes = memoryBytes();
     this.#options.trace?.(`cluster ${JSON.stringify(cluster.shape)}`);
     const uploads = await this.#prepare();
@@ -129,7 +136,7 @@ class Episode {
   async #restart(): Promise<void> {
     // An administrator can keep a store from starting, for example by removing it from the cluster.
     const started = this.#cluster.start();
-    const mayFail = this.#isDisrupted;
+    const mayFail = this.#isDisrupted && !this.#isPeersOnly;
     let isUp = false;
     const outcome = started.then(
       () => {
@@ -184,6 +191,7 @@ class Episode {
   async #check(): Promise<void> {
     const cluster = this.#cluster;
     const probe = async (): Promise<void> => {
+      if (this.#isPeersOnly) await cluster.probePd();
       await (this.#isDisrupted ? cluster.probeLiveness() : cluster.probe());
       const refreshed = Promise.all([cluster.refresh(), cluster.timestamp()]);
       await (this.#isDisrupted ? refreshed.catch(() => undefined) : refreshed);
@@ -216,9 +224,15 @@ class Episode {
     return this.#isDisrupted ? adminToken : userToken;
   }
 
-  async #call(target: GrpcTarget, generator: MessageGenerator, uploads: Uploads): Promise<[boolean, string]> {
+  /** Returns the messages of a call, and the port to send them to. */
+  async #generate(target: GrpcTarget, generator: MessageGenerator, uploads: Uploads): Promise<[Uint8Array[], number]> {
     const random = this.#random;
     const cluster = this.#cluster;
+    if (isPeerTarget(target)) {
+      const port = PD_PEER_PORT + random.int(0, cluster.shape.pdMembers) * PD_PORT_STEP;
+      const receiver = await this.#loop.run('a Members request', cluster.client(port).unary(Peer.Members, {}));
+      return [new PeerRequests(generator, receiver).messages(target.name), port];
+    }
     if (/Tikv.(Raft|BatchRaft|Snapshot)$/.test(target.name)) {
       generator.raftLog = await this.#loop.run('a debug request', cluster.raftLog(generator.regionIndex));
     }
@@ -230,9 +244,16 @@ class Episode {
           return generator.message(target.request);
         });
     const messages = generated.map((bytes) => (random.chance(0.03) ? generator.corrupt(bytes) : bytes));
-    this.#options.trace?.(`${this.current}: ${messages.map((bytes) => shown(target, bytes)).join(' ')}`);
     const port =
       target.server === 'pd' ? PD_PORT : cluster.portOf(cluster.regions[generator.regionIndex]?.leader?.storeId);
+    return [messages, port];
+  }
+
+  async #call(target: GrpcTarget, generator: MessageGenerator, uploads: Uploads): Promise<[boolean, string]> {
+    const random = this.#random;
+    const cluster = this.#cluster;
+    const [messages, port] = await this.#generate(target, generator, uploads);
+    this.#options.trace?.(`${this.current}: ${messages.map((bytes) => shown(target, bytes)).join(' ')}`);
     const client = cluster.client(port, { token: this.#token, gzip: random.chance(0.05) });
     const method = { path: target.name, clientStreaming: true, serverStreaming: true, request: BYTES, response: BYTES };
     let response = '';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runEpisode } from './episode.ts';
-import { TARGETS, type Target } from './targets.ts';
+import { isPeerTarget, TARGETS, type Target } from './targets.ts';
 
 /** No machine is this slow: the bound catches an endless loop only. Long runs use a tight one. */
 const ITERATION_MS_MAX = 60_000;
@@ -12,7 +12,8 @@ const privileged = TARGETS.filter(({ isPrivileged }) => isPrivileged);
 const EPISODES = {
   'methods and routes of ordinary users': ordinary,
   'privileged methods and routes of a store': privileged.filter(({ server }) => server === 'store'),
-  'privileged methods and routes of PD': privileged.filter(({ server }) => server === 'pd'),
+  'privileged methods and routes of PD': privileged.filter((one) => one.server === 'pd' && !isPeerTarget(one)),
+  'methods on the peer port of PD': Array.from({ length: 5 }, () => TARGETS.filter(isPeerTarget)).flat(),
 };
 
 for (const [name, targets] of Object.entries(EPISODES)) {

@@ -62,6 +62,11 @@ function httpTargets(server: 'pd' | 'store', routes: ReadonlyMap<string, unknown
   });
 }
 
+/** Whether PD serves the target on its peer port instead of its client port. */
+export function isPeerTarget({ name }: Target): boolean {
+  return name.startsWith('/pdpeer.');
+}
+
 export const TARGETS: readonly Target[] = [
   ...grpcTargets(),
   ...httpTargets('pd', PD_ROUTES),
