@@ -6,7 +6,7 @@ import { concatBytes, must } from '@tessera/base';
 import { DecodeError } from '@tessera/proto';
 import { EntryType, MessageType } from '@tessera/proto/eraftpb';
 import { TxnRequest } from '@tessera/proto/etcdserverpb';
-import { type MembersResponse, Peer, RaftMessages } from '@tessera/proto/pdpeer';
+import { type MembersResponse, Peer, PutMember, RaftMessages } from '@tessera/proto/pdpeer';
 import { decodeConfChange, type Entry, Message } from '@tessera/raft';
 import type { Fields, MessageGenerator } from './messages.ts';
 
@@ -35,7 +35,10 @@ function deletesOwnKeys({ success, failure }: TxnRequest): boolean {
 function rewritesCluster(entry: Entry): boolean {
   if (entry.entryType !== EntryType.EntryNormal) return decodeConfChange(entry) !== 'malformed';
   try {
-    return entry.data[0] === 1 && deletesOwnKeys(TxnRequest.decode(entry.data.subarray(1)));
+    const [command, body] = [COMMANDS[(entry.data[0] ?? 0) - 1], entry.data.subarray(1)];
+    if (command === 'etcdserverpb.TxnRequest') return deletesOwnKeys(TxnRequest.decode(body));
+    if (command !== 'pdpeer.PutMember') return false;
+    return PutMember.decode(body).record?.member?.peerUrls.every((url) => URL.canParse(url)) === true;
   } catch (error) {
     if (error instanceof DecodeError) return false;
     throw error;
