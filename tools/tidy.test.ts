@@ -18,6 +18,8 @@ describe('rules', () => {
     ['ambient randomness', 'packages/x/src/a.ts', `${OPENING}const x = Math.${'random'}();\n`],
     ['a detour to ambient things', 'packages/x/src/a.ts', `${OPENING}const x = global${'This'}.Date;\n`],
     ['locale order', 'packages/x/src/a.ts', `${OPENING}a.locale${'Compare'}(b);\n`],
+    ['a paraphrase of a standard term', 'packages/x/src/a.ts', `${OPENING}// The store starts anew.\n`],
+    ['a fragment as a doc comment', 'packages/x/src/a.ts', `${OPENING}/** Of a user. */\n`],
     ['silenced types', 'tools/a.ts', `${OPENING}// @ts-${'ignore'}\n`],
     ['the address of a registry', 'tools/a.ts', `${OPENING}// https://${'registry'}.example.org\n`],
     ['a section of a page that has none', 'tools/a.ts', `${OPENING}// As ${'DESIGN'}.md section 2 says.\n`],

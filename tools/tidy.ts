@@ -8,6 +8,8 @@ import { exists, filesMatching, isTest, readPackages, readText, sourceFiles } fr
 /** Assembled from fragments, so that this file does not violate its own rule. */
 const UNFINISHED = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'X'.repeat(3)].join('|')})\\b`);
 
+const OUTSIDE_THE_PRODUCT = /^(tools|tests|bench|sim|proto)\/|\.test\.ts$/;
+
 /** Lines that no file may have. */
 const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; readonly except?: RegExp }[] = [
   { pattern: UNFINISHED, why: 'unfinished work is an issue, not a comment' },
@@ -25,6 +27,16 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
     pattern: /\bglobalThis\b/,
     why: 'ambient things come through the ports',
     except: /^(tools|tests|bench|examples)\/|\.test\.ts$/,
+  },
+  {
+    pattern: /\b(anew|dearer|mend(s|ed)?|somebody|whoever|for good|for ever|processor time|broken off|under way)\b/i,
+    why: 'use the standard term; see the writing style in CONTRIBUTING.md',
+    except: OUTSIDE_THE_PRODUCT,
+  },
+  {
+    pattern: /(\/\*\*|\|) (Of|And|Or) /,
+    why: 'a description must be understandable on its own',
+    except: OUTSIDE_THE_PRODUCT,
   },
   { pattern: /@ts-(ignore|nocheck)/, why: 'fix the type, or say @ts-expect-error with the reason' },
   {

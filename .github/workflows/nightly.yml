@@ -18,6 +18,8 @@ jobs:
       matrix:
         include:
           - { name: simulator, script: sim, options: --scenario all --minutes 60 }
+          - { name: request fuzzer, script: fuzz, options: --minutes 60 }
+          - { name: backups, script: 'test:backups', options: --minutes 20 }
           - { name: storage engine, script: metamorphic, options: --minutes 30 }
     steps:
       - uses: actions/checkout@v4
