@@ -105,12 +105,17 @@ function dag(g: MessageGenerator, isIndex: boolean): Uint8Array {
     : executor(g, ExecType.TypeTableScan, 'tbl_scan', 'TableScan', { ...scan, columns: columns(g) });
   const executors = [first, ...Array.from({ length: random.pick([0, 1, 1, 1, 2]) }, () => laterExecutor(g))];
   if (random.chance(g.wildness)) {
+    const { wildness, repeatsMax } = g;
+    g.wildness = 0;
+    g.repeatsMax = 0;
     let deep = g.message('tipb.Expr', 3, { '*': undefined, tp: ExprType.Null, field_type: fieldType(g, 8) });
     const not = { tp: ExprType.ScalarFunc, sig: ScalarFuncSig.UnaryNotInt, field_type: fieldType(g, 8) };
     // Each level copies the levels below it, so the wrappers have no random fields and the innermost one is small.
     for (let i = random.pick([900, 1100]); i > 0; i--) {
       deep = g.message('tipb.Expr', 3, { '*': undefined, ...not, children: [deep] });
     }
+    g.wildness = wildness;
+    g.repeatsMax = repeatsMax;
     executors.push(executor(g, ExecType.TypeSelection, 'selection', 'Selection', { conditions: [deep] }));
   }
   const output = { output_offsets: [0], encode_type: random.int(0, 2), collect_execution_summaries: true };
