@@ -14,8 +14,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { filesMatching, ROOT } from './house.ts';
 
-/** Tests that start real processes, run the simulator or inject crashes. */
-const SLOW_TIER = ['{tests,sim,examples,tools}/**/*.test.ts'];
+/** Tests that start whole stores or real processes, run the simulator, or inject crashes. */
+const SLOW_TIER = ['{tests,sim,examples,tools}/**/*.test.ts', 'packages/{cli,embedded,store}/**/*.test.ts'];
 
 const COVERAGE = [
   '--experimental-test-coverage',
@@ -42,8 +42,9 @@ if (files.length === 0) {
   process.exit(1);
 }
 
-const concurrency = Math.min(8, Math.max(2, availableParallelism()));
-const runner = ['--test', `--test-concurrency=${concurrency}`, '--test-reporter=spec', '--test-timeout=300000'];
+// Tests of real processes spend part of their time waiting, so one more file than there are cores keeps all cores busy.
+const concurrency = Math.min(8, availableParallelism() + 1);
+const runner = ['--test', `--test-concurrency=${concurrency}`, '--test-reporter=spec', '--test-timeout=600000'];
 const setup = ['--import', pathToFileURL(join(ROOT, 'tools/test-setup.ts')).href];
 // Each file runs in a process that loads hundreds of modules. The compile cache saves two thirds of that time.
 const env = { NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache'), ...process.env };

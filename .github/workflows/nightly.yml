@@ -2,7 +2,7 @@ name: Nightly simulation and fuzzing
 
 on:
   schedule:
-    - cron: '17 2 * * *'
+    - cron: "17 2 * * *"
   workflow_dispatch:
 
 permissions:
@@ -19,7 +19,7 @@ jobs:
         include:
           - { name: simulator, script: sim, options: --scenario all --minutes 60 }
           - { name: request fuzzer, script: fuzz, options: --minutes 60 }
-          - { name: backups, script: 'test:backups', options: --minutes 20 }
+          - { name: backups, script: "test:backups", options: --minutes 20 }
           - { name: storage engine, script: metamorphic, options: --minutes 30 }
     steps:
       - uses: actions/checkout@v4

@@ -41,8 +41,8 @@ test('index lookup: a user who may read only the index is denied, and one who ma
   await cluster.run(async () => {
     await cluster.start({ index: [index], both: [index, rows] }, ['t']);
     const txn = await cluster.client.begin();
-    txn.put(tableKey('_r', int(1)), ROW);
-    txn.put(tableKey('_i', int(1), intDatum(5), intDatum(1)), utf8('0'));
+    await txn.put(tableKey('_r', int(1)), ROW);
+    await txn.put(tableKey('_i', int(1), intDatum(5), intDatum(1)), utf8('0'));
     const startTs = (await txn.commit()) + 1n;
     await cluster.client.drain();
     const context = await cluster.contextOf(tableKey('_i'));
