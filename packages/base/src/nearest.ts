@@ -6,8 +6,11 @@ export function nearestKey(path: string, keys: Iterable<string>): string | undef
   let best: string | undefined;
   let bestDistance = Math.min(8, Math.max(2, Math.floor(path.length / 3))) + 1;
   for (const key of keys) {
+    // The difference in length is a lower bound of the distance. Using it keeps a very long `path` cheap.
+    const lengthGap = Math.abs(path.length - key.length);
+    const edits = lengthGap >= bestDistance ? lengthGap : editDistance(path, key);
     // The right name in the wrong section is as close as one typing mistake.
-    const distance = key.endsWith(`.${leaf}`) ? Math.min(1.5, editDistance(path, key)) : editDistance(path, key);
+    const distance = key.endsWith(`.${leaf}`) ? Math.min(1.5, edits) : edits;
     if (distance >= bestDistance) continue;
     best = key;
     bestDistance = distance;

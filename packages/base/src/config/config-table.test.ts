@@ -97,6 +97,8 @@ test('nearest key: a typing mistake, the wrong section, nothing alike', () => {
   const keys = ['server.addr', 'raftstore.capacity'];
   assert.equal(nearestKey('server.adr', keys), 'server.addr');
   assert.equal(nearestKey('storage.capacity', keys), 'raftstore.capacity');
+  // Comparing a name of this length with each key would take minutes.
+  assert.equal(nearestKey('a'.repeat(100_000_000), keys), undefined);
   assert.equal(nearestKey('quite.another', keys), undefined);
 });
 
