@@ -187,25 +187,28 @@ try {
     run(packed, 'node_modules/.bin/tsc', '-p', '.');
     run(packed, process.execPath, 'job.mjs', 'data-typescript');
   });
-  step('npm install from a git URL gives the same files', () => {
-    const clone = join(top, 'clone');
-    run(top, 'git', 'clone', '--quiet', ROOT, clone);
-    const cloned = folder('from-git');
-    install(cloned, `git+file://${clone}`);
-    run(top, 'diff', '-rq', join(packed, 'node_modules/tessera-kv'), join(cloned, 'node_modules/tessera-kv'));
-    cpSync(join(packed, 'job.mjs'), join(cloned, 'job.mjs'));
-    run(cloned, process.execPath, 'job.mjs', 'data');
-  });
-  const alone = folder('alone with a blank');
-  const executable = join(alone, 'tessera');
-  step('npm run build:executable', () => {
-    run(ROOT, process.execPath, 'tools/package/executable.ts', executable);
-  });
-  // The PATH contains neither Node.js nor any other tool.
-  const env = { XDG_CACHE_HOME: join(alone, 'cache'), PATH: alone };
-  await playground(alone, [executable], env);
-  await servers(alone, executable, env);
-  console.log('ok           playground, pd and store from a single file');
+  // `--quick` skips the two slowest steps. The release workflow runs them.
+  if (!process.argv.includes('--quick')) {
+    step('npm install from a git URL gives the same files', () => {
+      const clone = join(top, 'clone');
+      run(top, 'git', 'clone', '--quiet', ROOT, clone);
+      const cloned = folder('from-git');
+      install(cloned, `git+file://${clone}`);
+      run(top, 'diff', '-rq', join(packed, 'node_modules/tessera-kv'), join(cloned, 'node_modules/tessera-kv'));
+      cpSync(join(packed, 'job.mjs'), join(cloned, 'job.mjs'));
+      run(cloned, process.execPath, 'job.mjs', 'data');
+    });
+    const alone = folder('alone with a blank');
+    const executable = join(alone, 'tessera');
+    step('npm run build:executable', () => {
+      run(ROOT, process.execPath, 'tools/package/executable.ts', executable);
+    });
+    // The PATH contains neither Node.js nor any other tool.
+    const env = { XDG_CACHE_HOME: join(alone, 'cache'), PATH: alone };
+    await playground(alone, [executable], env);
+    await servers(alone, executable, env);
+    console.log('ok           playground, pd and store from a single file');
+  }
 } finally {
   rmSync(top, { recursive: true, force: true });
 }
