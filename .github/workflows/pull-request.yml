@@ -30,3 +30,5 @@ jobs:
           go-version: stable
           cache-dependency-path: tests/interop/go/go.sum
       - run: .ci/run
+        env:
+          TESSERA_INTEROP: go
