@@ -13,7 +13,7 @@ import { exists, isTest, type Package, ROOT, readPackages, readText, sourceFiles
 export const LAYERS: readonly (readonly string[])[] = [
   ['base'],
   ['env', 'proto', 'codec'],
-  ['grpc', 'encryption', 'engine', 'raft', 'raft-log', 'external-storage'],
+  ['grpc', 'encryption', 'engine', 'raft', 'raft-log', 'external-storage', 'datum'],
   ['storage', 'pd-client', 'access', 'profiling'],
   ['raftstore', 'coprocessor', 'dashboard'],
   ['client'],

@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './house.ts';
 
-const TARGET = 'packages/coprocessor/src/data/pinyin-order.ts';
+const TARGET = 'packages/datum/src/pinyin-order.ts';
 const LINE_CHARACTERS = 200;
 
 const [path] = process.argv.slice(2);

@@ -4,7 +4,7 @@
  */
 import { fromLatin1, type Prng, utf8 } from '@tessera/base';
 import { decodeBytes } from '@tessera/codec';
-import { ColumnType, FieldType, readRows } from '@tessera/coprocessor/format';
+import { ColumnType, FieldType, readRows } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import { loadPushDown } from '@tessera/store';
 import { CheckFailure } from '../check-failure.ts';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, utf8 } from '@tessera/base';
+import { QueryError } from '@tessera/datum/eval-error';
+import { readRows, writeConstant, writeRow } from '@tessera/datum/index';
+import { LimitError } from '@tessera/datum/limits';
 import * as tipb from '@tessera/proto/tipb';
-import { QueryError } from './eval-error.ts';
 import type { KeyRange } from './executors/range-scanner.ts';
 import { rowsOfTable } from './executors/table-keys.ts';
-import { readRows, writeConstant, writeRow } from './format.ts';
-import { LimitError } from './limits.ts';
 import { MemoryRows } from './memory-rows.ts';
 import { openRequest, openStream, RequestType } from './request.ts';
 import { TYPES } from './testing/plan-steps.ts';

@@ -2,10 +2,11 @@
  * Decodes the payload of a request and checks the size of a plan. The decoder limits nesting to 1,000 levels, as TiKV
  * does, which also bounds the recursion over expressions.
  */
+
+import { QueryError } from '@tessera/datum/eval-error';
+import { checkLimit, Limits } from '@tessera/datum/limits';
 import { checkBudget, type Shaped } from '@tessera/proto';
 import type * as tipb from '@tessera/proto/tipb';
-import { QueryError } from './eval-error.ts';
-import { checkLimit, Limits } from './limits.ts';
 
 /** Throws {@link QueryError} if `data` is not a valid message.  */
 export function decodeMessage<T>(type: Shaped & { decode(data: Uint8Array): T }, data: Uint8Array): T {

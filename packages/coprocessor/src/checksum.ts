@@ -4,9 +4,9 @@
 
 import { concatBytes, startsWith } from '@tessera/base';
 import { Crc64Xor } from '@tessera/codec';
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { QueryError } from '@tessera/datum/eval-error';
 import * as tipb from '@tessera/proto/tipb';
-import { type Budget, ITEM_UNITS, type Work } from './budget.ts';
-import { QueryError } from './eval-error.ts';
 import type { RowReader } from './executors/range-scanner.ts';
 import type { RowTask } from './row-task.ts';
 

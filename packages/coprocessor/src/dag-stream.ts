@@ -2,11 +2,11 @@
  * Runs a plan for `CoprocessorStream`. The result is a sequence of messages that the caller sends as they are produced.
  */
 
+import { sliced, type Work } from '@tessera/datum/budget';
+import { ByteSink } from '@tessera/datum/byte-sink';
+import { EvaluationError, QueryError } from '@tessera/datum/eval-error';
 import * as tipb from '@tessera/proto/tipb';
-import { sliced, type Work } from './budget.ts';
 import { type DagOptions, openDag, shownWarnings } from './dag.ts';
-import { ByteSink } from './data/byte-sink.ts';
-import { EvaluationError, QueryError } from './eval-error.ts';
 import type { KeyRange } from './executors/range-scanner.ts';
 
 /** TiKV's `server.end-point-stream-batch-row-limit`. */

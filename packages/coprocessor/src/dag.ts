@@ -1,15 +1,15 @@
 /** Runs a plan to its end, or to the end of a page, and encodes the resulting rows. */
 
+import { type Reserve, sliced, type Work } from '@tessera/datum/budget';
+import { ByteSink } from '@tessera/datum/byte-sink';
+import { configOf, type EvalConfig, EvalContext } from '@tessera/datum/context';
+import { ErrorNumber, EvaluationError, QueryError } from '@tessera/datum/eval-error';
+import { LimitError } from '@tessera/datum/limits';
 import * as tipb from '@tessera/proto/tipb';
-import { type Reserve, sliced, type Work } from './budget.ts';
 import { checkPlan, decodeMessage } from './check-plan.ts';
-import { configOf, type EvalConfig, EvalContext } from './context.ts';
-import { ByteSink } from './data/byte-sink.ts';
-import { ErrorNumber, EvaluationError, QueryError } from './eval-error.ts';
 import { buildPlan, nameOf, type Plan } from './executors/plan.ts';
 import type { KeyRange, RowReader } from './executors/range-scanner.ts';
 import { type LeftEntries, leftEntries } from './left-entries.ts';
-import { LimitError } from './limits.ts';
 
 /** The memory of one expression node, both decoded and built. */
 const NODE_BYTES = 512;

@@ -3,7 +3,7 @@
  * plans.
  */
 import { concatBytes, startsWith, toHex } from '@tessera/base';
-import { QueryError } from './eval-error.ts';
+import { QueryError } from '@tessera/datum/eval-error';
 import type { KeyRange, RowBlock, RowReader } from './executors/range-scanner.ts';
 
 const KEYSPACE = 0x78;

@@ -1,10 +1,10 @@
 /** Encodes the index entries whose rows were not looked up. Each index lookup has one intermediate output for them. */
 
+import type { Work } from '@tessera/datum/budget';
+import { ByteSink } from '@tessera/datum/byte-sink';
+import type { EvalContext } from '@tessera/datum/context';
+import { QueryError } from '@tessera/datum/eval-error';
 import * as tipb from '@tessera/proto/tipb';
-import type { Work } from './budget.ts';
-import type { EvalContext } from './context.ts';
-import { ByteSink } from './data/byte-sink.ts';
-import { QueryError } from './eval-error.ts';
 import type { IndexLookUp } from './executors/index-look-up.ts';
 import type { Plan } from './executors/plan.ts';
 

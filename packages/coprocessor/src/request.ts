@@ -1,16 +1,16 @@
 /** Opens a coprocessor request, which is a plan, an ANALYZE or a checksum. */
 
 import { concatBytes } from '@tessera/base';
+import { Budget, sliced } from '@tessera/datum/budget';
+import { EvalContext } from '@tessera/datum/context';
+import { QueryError } from '@tessera/datum/eval-error';
+import { TimeZone } from '@tessera/datum/time-zone';
 import * as tipb from '@tessera/proto/tipb';
 import { analyze, type Step } from './analyze/index.ts';
-import { Budget, sliced } from './budget.ts';
 import { decodeMessage } from './check-plan.ts';
 import { Checksum } from './checksum.ts';
-import { EvalContext } from './context.ts';
 import { type DagOptions, DagRun } from './dag.ts';
 import { DagStream, type StreamStep } from './dag-stream.ts';
-import { TimeZone } from './data/time-zone.ts';
-import { QueryError } from './eval-error.ts';
 import { type KeyRange, RangeScanner } from './executors/range-scanner.ts';
 import { KeyspaceRows, keyspaceOf, withKeyspace, withoutKeyspace } from './keyspace-rows.ts';
 import { stepRows } from './row-task.ts';

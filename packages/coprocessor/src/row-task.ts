@@ -1,5 +1,5 @@
 /** Tasks that read their ranges row by row and respond at the end: checksums and index statistics. */
-import type { Work } from './budget.ts';
+import type { Work } from '@tessera/datum/budget';
 import type { RangeScanner, RowReader } from './executors/range-scanner.ts';
 
 export interface RowTask {

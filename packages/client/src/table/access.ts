@@ -9,7 +9,7 @@
  * checked again on the rows, so the ranges may be wider than necessary.
  */
 import { concatBytes, prefixEnd, utf8 } from '@tessera/base';
-import { ByteSink, type Value, writeKeyDatum } from '@tessera/coprocessor/format';
+import { ByteSink, type Value, writeKeyDatum } from '@tessera/datum';
 import type { StoreRange } from '../fan-out.ts';
 import type { Column } from './column.ts';
 import type { Term } from './condition.ts';

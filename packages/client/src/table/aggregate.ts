@@ -11,7 +11,7 @@ import {
   shownText,
   type Value,
   writeKeyDatum,
-} from '@tessera/coprocessor/format';
+} from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import { InvalidArgumentError } from '../errors.ts';
 import { type Column, safeNumber } from './column.ts';

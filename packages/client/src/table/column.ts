@@ -12,7 +12,7 @@ import {
   TypeFlag,
   textOfJson,
   type Value,
-} from '@tessera/coprocessor/format';
+} from '@tessera/datum';
 import { InvalidArgumentError } from '../errors.ts';
 import { dateOfText, dateOfTime, MILLIS, timeOfDate } from './dates.ts';
 

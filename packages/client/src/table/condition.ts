@@ -6,7 +6,7 @@
  *
  * As in SQL, a comparison with a null column is neither true nor false, and the row is excluded.
  */
-import type { Value } from '@tessera/coprocessor/format';
+import type { Value } from '@tessera/datum';
 import { isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
 import type { Column } from './column.ts';

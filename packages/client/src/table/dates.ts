@@ -1,6 +1,6 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** Converts dates and datetimes between JavaScript and storage. */
-import { Time } from '@tessera/coprocessor/format';
+import { Time } from '@tessera/datum';
 
 /** The number of fractional digits of a second. */
 export const MILLIS = 3;

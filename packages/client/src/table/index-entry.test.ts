@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes } from '@tessera/base';
 import { MemoryRows, openRequest } from '@tessera/coprocessor';
-import { readRows } from '@tessera/coprocessor/format';
+import { readRows } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import { DAG_REQUEST } from '../txn/plan-ranges.ts';
 import { Layout } from './layout.ts';

@@ -4,7 +4,7 @@
  * sort keys are also stored in the value, in row format.
  */
 import { copyBytes, utf8 } from '@tessera/base';
-import { ByteSink, keyDatumsEnd, type Value, writeKeyDatum, writeRow } from '@tessera/coprocessor/format';
+import { ByteSink, keyDatumsEnd, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
 import { BYTEWISE, type Column } from './column.ts';
 import type { IndexState } from './stored-table.ts';
 import { indexPrefix } from './table-keys.ts';

@@ -2,7 +2,7 @@
 
 import { concatBytes } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
-import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/coprocessor/format';
+import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
 import { InvalidArgumentError } from '../errors.ts';
 import { Column } from './column.ts';
 import { Index, type IndexEntry, isIntHandle } from './index-entry.ts';

@@ -1,5 +1,5 @@
 /** Builds the coprocessor plans that stores run on the rows of a table. */
-import { type FieldType, type Value, writeConstant } from '@tessera/coprocessor/format';
+import { type FieldType, type Value, writeConstant } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import type { Column } from './column.ts';
 import type { Operator, Term } from './condition.ts';

@@ -3,7 +3,7 @@
  * sort, limit and aggregate their own rows, and the client merges the partial results.
  */
 // biome-ignore-all lint/complexity/noArguments: detects surplus arguments without adding them to public signatures
-import { orderOf } from '@tessera/coprocessor/format';
+import { orderOf } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import { copyArgument, isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';

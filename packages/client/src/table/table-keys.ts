@@ -4,7 +4,7 @@
  */
 import { concatBytes, prefixEnd, utf8 } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
-import { ByteSink } from '@tessera/coprocessor/format';
+import { ByteSink } from '@tessera/datum';
 import type { StoreRange } from '../fan-out.ts';
 
 const SIGN = 1n << 63n;

@@ -1,6 +1,6 @@
 /** Runs a plan over the candidate rows of a query: a primary key range, an index lookup or a full scan. */
 import { concatBytes } from '@tessera/base';
-import { type FieldType, readRows } from '@tessera/coprocessor/format';
+import { type FieldType, readRows } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import { RefusedError } from '../errors.ts';
 import type { StoreRange } from '../fan-out.ts';

@@ -1,9 +1,9 @@
 /** The interface of an aggregate function: its result columns, its argument, and one state for each group. */
-import type { EvalContext } from '../context.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import type { FieldType } from '@tessera/datum/field-type';
+import type { Value } from '@tessera/datum/value';
 import type { Expression } from '../expression/expression.ts';
 import type { Vector } from '../expression/vector.ts';
-import type { FieldType } from '../field-type.ts';
-import type { Value } from '../value.ts';
 
 export interface AggregateState {
   /** The memory that the state holds in the budget for an input value that it keeps. */

@@ -1,16 +1,16 @@
 /** Builds the aggregate functions of a plan. */
 
+import { type Arithmetic, DECIMALS, REALS } from '@tessera/datum/arithmetic';
+import type { Budget } from '@tessera/datum/budget';
+import type { EvalContext } from '@tessera/datum/context';
+import type { EnumValue } from '@tessera/datum/enum';
+import { QueryError } from '@tessera/datum/eval-error';
+import { ColumnType, FieldType, TypeFlag } from '@tessera/datum/field-type';
+import { type Order, orderOf } from '@tessera/datum/order';
 import * as tipb from '@tessera/proto/tipb';
-import type { Budget } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import type { EnumValue } from '../data/enum.ts';
-import { type Order, orderOf } from '../data/order.ts';
-import { QueryError } from '../eval-error.ts';
 import { castTo } from '../expression/cast.ts';
 import { buildExpression, type Expression } from '../expression/expression.ts';
-import { ColumnType, FieldType, TypeFlag } from '../field-type.ts';
 import type { Aggregate, AggregateState } from './aggregate.ts';
-import { type Arithmetic, DECIMALS, REALS } from './arithmetic.ts';
 import { IntTotal } from './int-total.ts';
 import { BitFold, Count, Extremum, First, IntSum, Sum, Variance } from './states.ts';
 

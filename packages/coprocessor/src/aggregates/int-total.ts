@@ -3,13 +3,13 @@
  * is kept in a double while that is exact. The state also tracks how many words the equivalent decimal would have,
  * because the chunk encoding exposes that number.
  */
-import { IntColumn } from '../data/column.ts';
-import { Decimal, WORD_BASE, WORD_DIGITS, WORDS } from '../data/decimal.ts';
-import { addDecimals } from '../data/decimal-arithmetic.ts';
-import { decimalOfInt } from '../data/decimal-conversion.ts';
-import { exactly } from '../data/lossy.ts';
+import { IntColumn } from '@tessera/datum/column';
+import { Decimal, WORD_BASE, WORD_DIGITS, WORDS } from '@tessera/datum/decimal';
+import { addDecimals } from '@tessera/datum/decimal-arithmetic';
+import { decimalOfInt } from '@tessera/datum/decimal-conversion';
+import { exactly } from '@tessera/datum/lossy';
+import type { Value } from '@tessera/datum/value';
 import { ChosenRows, type Vector } from '../expression/vector.ts';
-import type { Value } from '../value.ts';
 import type { AggregateState } from './aggregate.ts';
 
 /** Half of the largest exact integer in a double, so that the sum of two such values is still exact. */

@@ -1,13 +1,14 @@
 /** The per-group states of the aggregate functions. */
-import type { EvalContext } from '../context.ts';
-import { IntColumn } from '../data/column.ts';
-import type { Order } from '../data/order.ts';
-import { memoryBytes } from '../data/value-size.ts';
-import { overflow } from '../eval-error.ts';
+
+import type { Arithmetic } from '@tessera/datum/arithmetic';
+import { IntColumn } from '@tessera/datum/column';
+import type { EvalContext } from '@tessera/datum/context';
+import { overflow } from '@tessera/datum/eval-error';
+import type { Order } from '@tessera/datum/order';
+import type { Value } from '@tessera/datum/value';
+import { memoryBytes } from '@tessera/datum/value-size';
 import { ChosenRows, ConstantVector, type Vector } from '../expression/vector.ts';
-import type { Value } from '../value.ts';
 import type { AggregateState } from './aggregate.ts';
-import type { Arithmetic } from './arithmetic.ts';
 
 export class Count implements AggregateState {
   #count = 0;

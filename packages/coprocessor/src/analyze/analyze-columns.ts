@@ -1,11 +1,11 @@
 /** ANALYZE for columns: a sample of each column's values, and sketches of all its values. */
 
 import { must } from '@tessera/base';
+import { type Budget, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
+import type { EvalContext } from '@tessera/datum/context';
+import type { FieldType } from '@tessera/datum/field-type';
 import * as tipb from '@tessera/proto/tipb';
-import { type Budget, OBJECT_BYTES, type Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
 import type { Executor } from '../executors/executor.ts';
-import type { FieldType } from '../field-type.ts';
 import { HandleStatistics } from './analyze-index.ts';
 import { datumsOf, isNull, sketchedDatum } from './datums.ts';
 import { Histogram } from './histogram.ts';

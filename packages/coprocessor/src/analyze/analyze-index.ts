@@ -1,13 +1,12 @@
 /** ANALYZE for an index or a clustered primary key. It reads the keys in order. */
 
 import { copyBytes, equalBytes, Heap } from '@tessera/base';
+import { type Budget, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
+import type { EvalContext } from '@tessera/datum/context';
+import { datumEnd } from '@tessera/datum/datum';
+import { QueryError } from '@tessera/datum/eval-error';
+import { joinBytes } from '@tessera/datum/value-writer';
 import * as tipb from '@tessera/proto/tipb';
-import { type Budget, OBJECT_BYTES, type Work } from '../budget.ts';
-
-import type { EvalContext } from '../context.ts';
-import { datumEnd } from '../data/datum.ts';
-import { joinBytes } from '../data/value-writer.ts';
-import { QueryError } from '../eval-error.ts';
 import type { RowReader } from '../executors/range-scanner.ts';
 import { handleStart, indexColumnsStart } from '../executors/table-keys.ts';
 import type { RowTask } from '../row-task.ts';

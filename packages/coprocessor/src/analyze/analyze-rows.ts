@@ -1,13 +1,13 @@
 /** ANALYZE with whole rows as samples, which TiDB has used since version 5.3. */
 
+import type { Work } from '@tessera/datum/budget';
+import type { EvalContext } from '@tessera/datum/context';
+import { QueryError } from '@tessera/datum/eval-error';
+import type { FieldType } from '@tessera/datum/field-type';
+import { checkLimit } from '@tessera/datum/limits';
+import { joinBytes } from '@tessera/datum/value-writer';
 import * as tipb from '@tessera/proto/tipb';
-import type { Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import { joinBytes } from '../data/value-writer.ts';
-import { QueryError } from '../eval-error.ts';
 import type { Executor } from '../executors/executor.ts';
-import type { FieldType } from '../field-type.ts';
-import { checkLimit } from '../limits.ts';
 import { bytesOfDatums, datumsOf, isNull, sortKeyOf } from './datums.ts';
 import { murmur3 } from './murmur3.ts';
 import { FmSketch } from './sketches.ts';

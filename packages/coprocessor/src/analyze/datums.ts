@@ -1,14 +1,14 @@
 /** Converts the columns of scanned rows to datums, and to the form that sketches hash. */
 
-import { ITEM_UNITS, OBJECT_BYTES, type Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import { ByteSink } from '../data/byte-sink.ts';
-import { ByteSource } from '../data/byte-source.ts';
-import { collationOf } from '../data/collation.ts';
-import { DatumColumn } from '../data/column.ts';
-import { DatumFlag, decodeDatum, encodeDatum } from '../data/datum.ts';
+import { ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
+import { ByteSink } from '@tessera/datum/byte-sink';
+import { ByteSource } from '@tessera/datum/byte-source';
+import { collationOf } from '@tessera/datum/collation';
+import { DatumColumn } from '@tessera/datum/column';
+import type { EvalContext } from '@tessera/datum/context';
+import { DatumFlag, decodeDatum, encodeDatum } from '@tessera/datum/datum';
+import type { FieldType } from '@tessera/datum/field-type';
 import type { Batch } from '../expression/batch.ts';
-import type { FieldType } from '../field-type.ts';
 
 /** Returns the columns of one row of a table scan as datums. */
 export function* datumsOf(batch: Batch, row: number, context: EvalContext): Work<Uint8Array[]> {

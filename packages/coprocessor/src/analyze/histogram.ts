@@ -1,8 +1,8 @@
 /** An equi-depth histogram that is built from values in ascending order. */
 
 import { equalBytes } from '@tessera/base';
+import { type Budget, OBJECT_BYTES } from '@tessera/datum/budget';
 import type * as tipb from '@tessera/proto/tipb';
-import { type Budget, OBJECT_BYTES } from '../budget.ts';
 
 interface Bucket {
   /** The cumulative number of values in this bucket and all earlier ones. */

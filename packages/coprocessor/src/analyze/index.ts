@@ -1,14 +1,14 @@
 /** ANALYZE requests, which collect statistics for TiDB's query planner. */
 
+import { sliced } from '@tessera/datum/budget';
+import type { EvalContext } from '@tessera/datum/context';
+import { QueryError } from '@tessera/datum/eval-error';
+import { checkLimit } from '@tessera/datum/limits';
 import * as tipb from '@tessera/proto/tipb';
-import { sliced } from '../budget.ts';
 import { decodeMessage } from '../check-plan.ts';
-import type { EvalContext } from '../context.ts';
-import { QueryError } from '../eval-error.ts';
 import { type KeyRange, RangeScanner, type RowReader } from '../executors/range-scanner.ts';
 import { checkRanges } from '../executors/table-keys.ts';
 import { TableScan } from '../executors/table-scan.ts';
-import { checkLimit } from '../limits.ts';
 import { stepRows } from '../row-task.ts';
 import { AnalyzeColumns } from './analyze-columns.ts';
 import { AnalyzeIndex } from './analyze-index.ts';

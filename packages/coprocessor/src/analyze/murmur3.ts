@@ -1,5 +1,5 @@
 /** The 128-bit x64 variant of MurmurHash3 with seed 0, which TiDB's sketches use. */
-import type { Budget, Work } from '../budget.ts';
+import type { Budget, Work } from '@tessera/datum/budget';
 
 const C1 = 0x87c3_7b91_1142_53d5n;
 const C2 = 0x4cf5_ad43_2745_937fn;

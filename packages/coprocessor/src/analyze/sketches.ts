@@ -1,7 +1,7 @@
 /** Sketches that estimate the number of distinct values and the frequency of each value in little memory. */
 
+import { type Budget, ITEM_UNITS, OBJECT_BYTES } from '@tessera/datum/budget';
 import type * as tipb from '@tessera/proto/tipb';
-import { type Budget, ITEM_UNITS, OBJECT_BYTES } from '../budget.ts';
 import type { Hash128 } from './murmur3.ts';
 
 /** A Flajolet-Martin sketch. It keeps the hashes with enough trailing zero bits that the set stays within its size. */

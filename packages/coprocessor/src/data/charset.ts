@@ -2,13 +2,13 @@
 
 import { isAscii } from 'node:buffer';
 import { utf8 } from '@tessera/base';
-import type { Budget, Work } from '../budget.ts';
-import { ErrorNumber, EvaluationError, QueryError } from '../eval-error.ts';
-import { decodeGb18030, encodeGb18030, gb18030LengthAt } from './gb18030.ts';
-import { checkedUtf8, decodeUtf8, validUtf8End } from './utf8.ts';
-import { mapChunks } from './value-writer.ts';
-import { Weights } from './weights.ts';
-import { GBK } from './weights-data.ts';
+import type { Budget, Work } from '@tessera/datum/budget';
+import { ErrorNumber, EvaluationError, QueryError } from '@tessera/datum/eval-error';
+import { decodeGb18030, encodeGb18030, gb18030LengthAt } from '@tessera/datum/gb18030';
+import { checkedUtf8, decodeUtf8, validUtf8End } from '@tessera/datum/utf8';
+import { mapChunks } from '@tessera/datum/value-writer';
+import { Weights } from '@tessera/datum/weights';
+import { GBK } from '@tessera/datum/weights-data';
 
 const UTF8 = new Set(['utf8', 'utf8mb4', 'latin1']);
 const CHARACTERS = 0x1_0000;

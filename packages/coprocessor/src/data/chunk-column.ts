@@ -5,18 +5,18 @@
  *
  * Only variable-length types have offsets.
  */
-import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
-import { ColumnType, type FieldType } from '../field-type.ts';
-import type { Value } from '../value.ts';
-import { ByteSink } from './byte-sink.ts';
-import type { ByteSource } from './byte-source.ts';
-import type { Column } from './column.ts';
-import { writeVector } from './datum.ts';
-import { DECIMAL_CHUNK_BYTES, type Decimal } from './decimal.ts';
-import type { Duration } from './duration.ts';
-import type { EnumValue } from './enum.ts';
-import type { Json } from './json.ts';
-import type { Time } from './time.ts';
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { ByteSink } from '@tessera/datum/byte-sink';
+import type { ByteSource } from '@tessera/datum/byte-source';
+import type { Column } from '@tessera/datum/column';
+import { writeVector } from '@tessera/datum/datum';
+import { DECIMAL_CHUNK_BYTES, type Decimal } from '@tessera/datum/decimal';
+import type { Duration } from '@tessera/datum/duration';
+import type { EnumValue } from '@tessera/datum/enum';
+import { ColumnType, type FieldType } from '@tessera/datum/field-type';
+import type { Json } from '@tessera/datum/json';
+import type { Time } from '@tessera/datum/time';
+import type { Value } from '@tessera/datum/value';
 
 /** Returns the size of one value, or 0 for a variable-length type. */
 function fixedBytes(type: number): number {

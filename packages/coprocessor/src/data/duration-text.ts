@@ -1,11 +1,11 @@
 /** Parses durations from strings and numbers, such as `-2 18:30:00.5`, `18:30` and `183000`. */
-import type { EvalContext } from '../context.ts';
-import { ErrorNumber, EvaluationError, overflow, truncatedWrongValue } from '../eval-error.ts';
-import { Duration, HOURS_MAX } from './duration.ts';
-import { checkedFsp } from './fsp.ts';
-import type { Time } from './time.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import { Duration, HOURS_MAX } from '@tessera/datum/duration';
+import { ErrorNumber, EvaluationError, overflow, truncatedWrongValue } from '@tessera/datum/eval-error';
+import { checkedFsp } from '@tessera/datum/fsp';
+import type { Time } from '@tessera/datum/time';
+import { attempt, timeOfText } from '@tessera/datum/time-text';
 import { timeOfInt } from './time-number.ts';
-import { attempt, timeOfText } from './time-text.ts';
 
 const U32_MAX = 2 ** 32 - 1;
 const INT_MAX = BigInt(HOURS_MAX * 10_000 + 5959);

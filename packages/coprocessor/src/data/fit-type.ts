@@ -1,14 +1,21 @@
 /** Fits decimals, doubles and strings to the length of a type, as CAST does. */
 
-import { type EvalContext, Flag } from '../context.ts';
-import { constantOverflow, dataTooLong, dataTruncated, invalidData, mBiggerThanD, overflow } from '../eval-error.ts';
-import { ColumnType, type FieldType } from '../field-type.ts';
-import { Decimal, DIGITS_MAX } from './decimal.ts';
-import { largestDecimal } from './decimal-arithmetic.ts';
-import { roundDecimal } from './decimal-rounding.ts';
-import { settled } from './lossy.ts';
-import { plainTextOfReal, powerOfTen, roundHalfAway } from './real.ts';
-import { characterAt, widthOf } from './utf8.ts';
+import { type EvalContext, Flag } from '@tessera/datum/context';
+import { Decimal, DIGITS_MAX } from '@tessera/datum/decimal';
+import { largestDecimal } from '@tessera/datum/decimal-arithmetic';
+import { roundDecimal } from '@tessera/datum/decimal-rounding';
+import {
+  constantOverflow,
+  dataTooLong,
+  dataTruncated,
+  invalidData,
+  mBiggerThanD,
+  overflow,
+} from '@tessera/datum/eval-error';
+import { ColumnType, type FieldType } from '@tessera/datum/field-type';
+import { settled } from '@tessera/datum/lossy';
+import { plainTextOfReal, powerOfTen, roundHalfAway } from '@tessera/datum/real';
+import { characterAt, widthOf } from '@tessera/datum/utf8';
 
 /** The length or scale of a type that does not specify one. */
 const UNSPECIFIED = -1;

@@ -1,10 +1,10 @@
 /** Parses INTERVAL expressions, such as `'1:30' HOUR_MINUTE`, into months, seconds and nanoseconds. */
 
-import type { EvalContext } from '../context.ts';
-import { datetimeFunctionOverflow, incorrectDatetime, QueryError } from '../eval-error.ts';
-import { boundedInteger } from './digits.ts';
-import { Duration, HOURS_MAX, NANOS_MAX, SECONDS_MAX } from './duration.ts';
-import { FSP_MAX } from './fsp.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import { boundedInteger } from '@tessera/datum/digits';
+import { Duration, HOURS_MAX, NANOS_MAX, SECONDS_MAX } from '@tessera/datum/duration';
+import { datetimeFunctionOverflow, incorrectDatetime, QueryError } from '@tessera/datum/eval-error';
+import { FSP_MAX } from '@tessera/datum/fsp';
 
 const I64_MAX = 2n ** 63n - 1n;
 const SECOND = 1_000_000_000n;

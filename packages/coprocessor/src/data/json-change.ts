@@ -1,13 +1,13 @@
 /** Extracts, modifies, merges and searches parts of JSON documents. */
 
 import { utf8 } from '@tessera/base';
-import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '../budget.ts';
-import { QueryError } from '../eval-error.ts';
-import { type Json, JsonType } from './json.ts';
-import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray } from './json-build.ts';
-import { compareJson } from './json-order.ts';
+import { type Budget, ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
+import { QueryError } from '@tessera/datum/eval-error';
+import { type Json, JsonType } from '@tessera/datum/json';
+import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray } from '@tessera/datum/json-build';
+import { compareJson } from '@tessera/datum/json-order';
+import { nested, type Recursion, recurse } from '@tessera/datum/json-recursion';
 import type { ArrayPlace, JsonPath, PathLeg } from './json-path.ts';
-import { nested, type Recursion, recurse } from './json-recursion.ts';
 
 /** The result is negative if the position is before the first element. */
 function indexOf({ index, fromEnd }: ArrayPlace, count: number): number {

@@ -6,7 +6,7 @@
  *   [1 to last]              a range of array elements
  *   **                       all descendants
  */
-import { QueryError } from '../eval-error.ts';
+import { QueryError } from '@tessera/datum/eval-error';
 import { unescapeJson } from './json-unquote.ts';
 
 /** An array index, counted from the start or from the end. */

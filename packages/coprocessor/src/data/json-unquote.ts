@@ -1,7 +1,7 @@
 /** Resolves the escape sequences in the contents of a JSON string. */
-import type { Budget, Work } from '../budget.ts';
-import { QueryError } from '../eval-error.ts';
-import { replaceMatches } from './value-writer.ts';
+import type { Budget, Work } from '@tessera/datum/budget';
+import { QueryError } from '@tessera/datum/eval-error';
+import { replaceMatches } from '@tessera/datum/value-writer';
 
 const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
 const ESCAPE = /\\(u[0-9a-fA-F]{4}|.?)/gsu;

@@ -3,18 +3,18 @@
  * before that happens.
  */
 
-import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import { QueryError } from '../eval-error.ts';
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { ByteSink } from '@tessera/datum/byte-sink';
+import { ByteSource } from '@tessera/datum/byte-source';
+import { type Column, DatumColumn, newColumn } from '@tessera/datum/column';
+import type { EvalContext } from '@tessera/datum/context';
+import { DatumFlag, datumEnd, decodeDatum, NULL_DATUM } from '@tessera/datum/datum';
+import { QueryError } from '@tessera/datum/eval-error';
+import type { FieldType } from '@tessera/datum/field-type';
+import { checkLimit } from '@tessera/datum/limits';
+import { ROW_V2, RowV2 } from '@tessera/datum/row-v2';
+import { memoryBytes } from '@tessera/datum/value-size';
 import type { RowBlock } from '../executors/range-scanner.ts';
-import type { FieldType } from '../field-type.ts';
-import { checkLimit } from '../limits.ts';
-import { ByteSink } from './byte-sink.ts';
-import { ByteSource } from './byte-source.ts';
-import { type Column, DatumColumn, newColumn } from './column.ts';
-import { DatumFlag, datumEnd, decodeDatum, NULL_DATUM } from './datum.ts';
-import { ROW_V2, RowV2 } from './row-v2.ts';
-import { memoryBytes } from './value-size.ts';
 
 /** The rows of a batch, as offsets into engine buffers. The buffers stay valid for the lifetime of the snapshot. */
 export class LateRows {

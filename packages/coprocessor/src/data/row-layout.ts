@@ -2,8 +2,9 @@
  * Locates the columns of a scan in rows of format 2. Most rows of a table have the same header, so the columns are
  * located once for a whole run of rows.
  */
+
+import { ROW_V2, RowV2 } from '@tessera/datum/row-v2';
 import type { RowBlock } from '../executors/range-scanner.ts';
-import { ROW_V2, RowV2 } from './row-v2.ts';
 
 const ABSENT = -2;
 const NULL = -1;

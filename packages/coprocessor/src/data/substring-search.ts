@@ -1,5 +1,5 @@
 /** Substring search in linear time. `Buffer.indexOf` alone is quadratic for a long, repetitive needle. */
-import type { Budget, Work } from '../budget.ts';
+import type { Budget, Work } from '@tessera/datum/budget';
 
 /** The worst case of the native search is the product of both lengths, so it only handles short needles. */
 const NATIVE_NEEDLE_BYTES_MAX = 16;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
+import { configOf, EvalContext, Flag } from '@tessera/datum/context';
 import * as tipb from '@tessera/proto/tipb';
 import fc from 'fast-check';
-import { configOf, EvalContext, Flag } from '../context.ts';
 import { decimalOfText, intOfText, realOfText, unsignedOfText } from './text-to-number.ts';
 
 function contextWith(flags: number): EvalContext {

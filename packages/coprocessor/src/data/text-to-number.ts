@@ -3,13 +3,13 @@
  * error, a warning or ignored, depending on the statement's flags.
  */
 
-import type { EvalContext } from '../context.ts';
-import { overflow, truncatedWrongValue } from '../eval-error.ts';
-import { Decimal } from './decimal.ts';
-import { parseDecimal } from './decimal-conversion.ts';
-import { boundedInteger } from './digits.ts';
-import { settled } from './lossy.ts';
-import { decodeUtf8, validUtf8End } from './utf8.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import { Decimal } from '@tessera/datum/decimal';
+import { parseDecimal } from '@tessera/datum/decimal-conversion';
+import { boundedInteger } from '@tessera/datum/digits';
+import { overflow, truncatedWrongValue } from '@tessera/datum/eval-error';
+import { settled } from '@tessera/datum/lossy';
+import { decodeUtf8, validUtf8End } from '@tessera/datum/utf8';
 
 const I64_MIN = -(2n ** 63n);
 const I64_MAX = 2n ** 63n - 1n;

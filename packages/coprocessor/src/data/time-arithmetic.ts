@@ -1,12 +1,13 @@
 /** Adds durations and intervals to dates and times. */
-import type { EvalContext } from '../context.ts';
-import { dataTruncated, datetimeFunctionOverflow, incorrectDatetime } from '../eval-error.ts';
-import { daysInMonth, isLeapYear, partsOfSeconds, secondsOf } from './calendar.ts';
-import type { Duration } from './duration.ts';
+
+import { daysInMonth, isLeapYear, partsOfSeconds, secondsOf } from '@tessera/datum/calendar';
+import type { EvalContext } from '@tessera/datum/context';
+import type { Duration } from '@tessera/datum/duration';
+import { dataTruncated, datetimeFunctionOverflow, incorrectDatetime } from '@tessera/datum/eval-error';
+import type { Time, TimeParts } from '@tessera/datum/time';
+import { checkedTime, localSecondsOf, unixSecondsOf } from '@tessera/datum/time-check';
+import { attempt } from '@tessera/datum/time-text';
 import type { Interval } from './interval.ts';
-import type { Time, TimeParts } from './time.ts';
-import { checkedTime, localSecondsOf, unixSecondsOf } from './time-check.ts';
-import { attempt } from './time-text.ts';
 
 const DAY_SECONDS = 86_400;
 const MICROS = 1_000_000;

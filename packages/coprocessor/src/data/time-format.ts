@@ -1,9 +1,9 @@
 /** Implements DATE_FORMAT. */
-import type { Budget, Work } from '../budget.ts';
-import { QueryError } from '../eval-error.ts';
-import { daysInMonth, weekdayOf } from './calendar.ts';
-import { pad, type Time } from './time.ts';
-import { replaceMatches } from './value-writer.ts';
+import type { Budget, Work } from '@tessera/datum/budget';
+import { daysInMonth, weekdayOf } from '@tessera/datum/calendar';
+import { QueryError } from '@tessera/datum/eval-error';
+import { pad, type Time } from '@tessera/datum/time';
+import { replaceMatches } from '@tessera/datum/value-writer';
 import { weekOf, yearWeekOf } from './week.ts';
 
 export const MONTHS = [

@@ -1,16 +1,16 @@
 /** Parses times from numbers, such as 20221224183000, 221224183000, 20221224 and 221224. */
 
 import { utf8 } from '@tessera/base';
-import type { EvalContext } from '../context.ts';
-import { incorrectDatetime } from '../eval-error.ts';
-import type { Decimal } from './decimal.ts';
-import { intOfDecimal, shownText } from './decimal-conversion.ts';
-import { FSP_MAX, parseFraction } from './fsp.ts';
-import { plainTextOfReal } from './real.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import type { Decimal } from '@tessera/datum/decimal';
+import { intOfDecimal, shownText } from '@tessera/datum/decimal-conversion';
+import { incorrectDatetime } from '@tessera/datum/eval-error';
+import { FSP_MAX, parseFraction } from '@tessera/datum/fsp';
+import { plainTextOfReal } from '@tessera/datum/real';
+import { Time, type TimeType } from '@tessera/datum/time';
+import { checkedTime } from '@tessera/datum/time-check';
+import { attempt, timeOfNumbers, type WantedTime } from '@tessera/datum/time-text';
 import { intOfText } from './text-to-number.ts';
-import { Time, type TimeType } from './time.ts';
-import { checkedTime } from './time-check.ts';
-import { attempt, timeOfNumbers, type WantedTime } from './time-text.ts';
 
 /** Expands a number to YYYYMMDDhhmmss. Returns undefined if it has too few digits. */
 function aligned(value: bigint): bigint | undefined {

@@ -1,11 +1,11 @@
 /** Implements STR_TO_DATE. */
-import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import { dataTruncated } from '../eval-error.ts';
-import { Time, type TimeParts } from './time.ts';
-import { checkedTime } from './time-check.ts';
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import type { EvalContext } from '@tessera/datum/context';
+import { dataTruncated } from '@tessera/datum/eval-error';
+import { Time, type TimeParts } from '@tessera/datum/time';
+import { checkedTime } from '@tessera/datum/time-check';
+import { attempt, fullYear } from '@tessera/datum/time-text';
 import { MONTHS } from './time-format.ts';
-import { attempt, fullYear } from './time-text.ts';
 
 type Parts = { -readonly [K in keyof TimeParts]: TimeParts[K] };
 

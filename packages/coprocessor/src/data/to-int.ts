@@ -1,11 +1,11 @@
 /** Rounds other numeric types to 64-bit integers, and saturates on overflow. */
-import type { EvalContext } from '../context.ts';
-import { constantOverflow, truncatedWrongValue } from '../eval-error.ts';
-import type { Decimal } from './decimal.ts';
-import { intOfDecimal, shownText, unsignedOfDecimal } from './decimal-conversion.ts';
-import { roundDecimal } from './decimal-rounding.ts';
-import { settled } from './lossy.ts';
-import { plainTextOfReal, roundHalfAway, roundTiesToEven } from './real.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import type { Decimal } from '@tessera/datum/decimal';
+import { intOfDecimal, shownText, unsignedOfDecimal } from '@tessera/datum/decimal-conversion';
+import { roundDecimal } from '@tessera/datum/decimal-rounding';
+import { constantOverflow, truncatedWrongValue } from '@tessera/datum/eval-error';
+import { settled } from '@tessera/datum/lossy';
+import { plainTextOfReal, roundHalfAway, roundTiesToEven } from '@tessera/datum/real';
 
 const I64_MIN = -(2n ** 63n);
 const I64_MAX = 2n ** 63n - 1n;

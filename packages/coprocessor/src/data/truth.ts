@@ -1,10 +1,10 @@
 /** Determines whether a value is true in a condition, as in WHERE. */
-import type { EvalContext } from '../context.ts';
-import type { Value } from '../value.ts';
-import { Decimal } from './decimal.ts';
-import { Duration } from './duration.ts';
-import { EnumValue, SetValue } from './enum.ts';
-import { Json } from './json.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import { Decimal } from '@tessera/datum/decimal';
+import { Duration } from '@tessera/datum/duration';
+import { EnumValue, SetValue } from '@tessera/datum/enum';
+import { Json } from '@tessera/datum/json';
+import type { Value } from '@tessera/datum/value';
 import { realOfText } from './text-to-number.ts';
 
 export function isTrue(value: Value, context: EvalContext): boolean {

@@ -1,5 +1,5 @@
 /** Implements WEEK and YEARWEEK for MySQL's eight week modes. */
-import { type DateParts, dayNumber } from './calendar.ts';
+import { type DateParts, dayNumber } from '@tessera/datum/calendar';
 
 const WeekMode = {
   mondayFirst: 1,

@@ -3,20 +3,20 @@
  * order, and stream aggregation groups consecutive rows of a sorted source.
  */
 
+import { ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
+import { newColumn } from '@tessera/datum/column';
+import { EvalContext } from '@tessera/datum/context';
+import type { FieldType } from '@tessera/datum/field-type';
+import { checkLimit } from '@tessera/datum/limits';
+import type { Value } from '@tessera/datum/value';
+import { payloadBytes } from '@tessera/datum/value-size';
 import type * as tipb from '@tessera/proto/tipb';
 import type { Aggregate, AggregateState } from '../aggregates/aggregate.ts';
 import { buildAggregate } from '../aggregates/index.ts';
-import { ITEM_UNITS, OBJECT_BYTES, type Work } from '../budget.ts';
-import { EvalContext } from '../context.ts';
-import { newColumn } from '../data/column.ts';
-import { payloadBytes } from '../data/value-size.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
 import { buildExpression, type Expression, evaluateAll } from '../expression/expression.ts';
 import type { Vector } from '../expression/vector.ts';
 import { rowBytes } from '../expression/vector.ts';
-import type { FieldType } from '../field-type.ts';
-import { checkLimit } from '../limits.ts';
-import type { Value } from '../value.ts';
 import type { Executor } from './executor.ts';
 import { GroupKeys } from './group-keys.ts';
 

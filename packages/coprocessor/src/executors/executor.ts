@@ -5,9 +5,9 @@
  * executor must therefore keep the work that it did before it called its source, and must lose no rows if that call
  * throws. After a yield, in contrast, the same call is resumed.
  */
-import type { Work } from '../budget.ts';
+import type { Work } from '@tessera/datum/budget';
+import type { FieldType } from '@tessera/datum/field-type';
 import type { Batch } from '../expression/batch.ts';
-import type { FieldType } from '../field-type.ts';
 
 export interface Executor {
   readonly schema: readonly FieldType[];

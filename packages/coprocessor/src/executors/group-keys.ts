@@ -1,18 +1,18 @@
 /** Determines which rows belong to the same group. */
 import { createHash } from 'node:crypto';
 import { latin1 } from '@tessera/base';
-import { ByteSink } from '../data/byte-sink.ts';
-import { collationOf } from '../data/collation.ts';
-import { IntColumn } from '../data/column.ts';
-import type { Decimal } from '../data/decimal.ts';
-import type { Duration } from '../data/duration.ts';
-import type { EnumValue } from '../data/enum.ts';
-import type { Json } from '../data/json.ts';
-import { type Order, orderOf } from '../data/order.ts';
-import type { Time } from '../data/time.ts';
+import { ByteSink } from '@tessera/datum/byte-sink';
+import { collationOf } from '@tessera/datum/collation';
+import { IntColumn } from '@tessera/datum/column';
+import type { Decimal } from '@tessera/datum/decimal';
+import type { Duration } from '@tessera/datum/duration';
+import type { EnumValue } from '@tessera/datum/enum';
+import type { FieldType } from '@tessera/datum/field-type';
+import type { Json } from '@tessera/datum/json';
+import { type Order, orderOf } from '@tessera/datum/order';
+import type { Time } from '@tessera/datum/time';
+import type { Value } from '@tessera/datum/value';
 import { ChosenRows, type Vector } from '../expression/vector.ts';
-import type { FieldType } from '../field-type.ts';
-import type { Value } from '../value.ts';
 
 export class GroupKeys {
   readonly #orders: readonly Order[];

@@ -11,7 +11,7 @@
  *   128 | the rest of a row of format 2, with the strings that the key contains only as sort keys
  */
 import { viewOf } from '@tessera/base';
-import { QueryError } from '../eval-error.ts';
+import { QueryError } from '@tessera/datum/eval-error';
 
 const SHORT_BYTES = 9;
 const [HANDLE, PARTITION, VERSION, RESTORED] = [127, 126, 125, 128];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { QueryError } from '@tessera/datum/eval-error';
+import { readRows } from '@tessera/datum/index';
 import * as tipb from '@tessera/proto/tipb';
 import fc from 'fast-check';
-import { QueryError } from '../eval-error.ts';
-import { readRows } from '../format.ts';
 import { openRequest } from '../request.ts';
 import { TYPES } from '../testing/plan-steps.ts';
 import {

@@ -3,13 +3,13 @@
  * region are returned in `SelectResponse.intermediate_outputs`, and the client looks them up itself.
  */
 
+import { OBJECT_BYTES, type Work } from '@tessera/datum/budget';
+import { ByteSink } from '@tessera/datum/byte-sink';
+import type { EvalContext } from '@tessera/datum/context';
+import { QueryError } from '@tessera/datum/eval-error';
+import { FieldType } from '@tessera/datum/field-type';
 import type * as tipb from '@tessera/proto/tipb';
-import { OBJECT_BYTES, type Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import { ByteSink } from '../data/byte-sink.ts';
-import { QueryError } from '../eval-error.ts';
 import { Batch } from '../expression/batch.ts';
-import { FieldType } from '../field-type.ts';
 import type { Executor } from './executor.ts';
 import { type KeyRange, RangeScanner, type RowReader } from './range-scanner.ts';
 import { rowsOfTable } from './table-keys.ts';

@@ -1,15 +1,15 @@
 /** Scans index entries. It returns the indexed columns, the row handle, and optionally the partition and table IDs. */
 
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { ByteSource } from '@tessera/datum/byte-source';
+import { type Column, DatumColumn, IntColumn } from '@tessera/datum/column';
+import { DatumFlag, datumEnd, NULL_DATUM } from '@tessera/datum/datum';
+import { QueryError } from '@tessera/datum/eval-error';
+import { FieldType } from '@tessera/datum/field-type';
+import { checkLimit } from '@tessera/datum/limits';
+import { RowV2 } from '@tessera/datum/row-v2';
 import type * as tipb from '@tessera/proto/tipb';
-import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
-import { ByteSource } from '../data/byte-source.ts';
-import { type Column, DatumColumn, IntColumn } from '../data/column.ts';
-import { DatumFlag, datumEnd, NULL_DATUM } from '../data/datum.ts';
-import { RowV2 } from '../data/row-v2.ts';
-import { QueryError } from '../eval-error.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
-import { FieldType } from '../field-type.ts';
-import { checkLimit } from '../limits.ts';
 import type { Executor } from './executor.ts';
 import { type IndexValue, isShortValue, partitionIdAt, readIndexValue, shortHandle } from './index-entry.ts';
 import type { RangeScanner, RowReader } from './range-scanner.ts';

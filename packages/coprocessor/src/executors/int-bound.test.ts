@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { IntColumn } from '@tessera/datum/column';
+import { ColumnType, FieldType } from '@tessera/datum/field-type';
+import { orderOf } from '@tessera/datum/order';
 import fc from 'fast-check';
-import { IntColumn } from '../data/column.ts';
-import { orderOf } from '../data/order.ts';
 import { ChosenRows } from '../expression/vector.ts';
-import { ColumnType, FieldType } from '../field-type.ts';
 import { IntBound } from './int-bound.ts';
 
 const UNSIGNED = 32;

@@ -2,9 +2,9 @@
  * A fast path for top-N. Once N rows are retained, the first sort key alone excludes most other rows. If that key is an
  * integer, those rows are skipped without allocating a bigint for each.
  */
-import { IntColumn, SIGN_BIT } from '../data/column.ts';
+import { IntColumn, SIGN_BIT } from '@tessera/datum/column';
+import type { Value } from '@tessera/datum/value';
 import { ChosenRows, type Vector } from '../expression/vector.ts';
-import type { Value } from '../value.ts';
 
 // HOT
 export class IntBound {

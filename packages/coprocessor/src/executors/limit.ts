@@ -1,14 +1,14 @@
 /** The limit executors, which return the first rows of their source. */
 
+import type { Work } from '@tessera/datum/budget';
+import type { EvalContext } from '@tessera/datum/context';
+import type { FieldType } from '@tessera/datum/field-type';
+import { type Order, orderOf } from '@tessera/datum/order';
+import type { Value } from '@tessera/datum/value';
 import type * as tipb from '@tessera/proto/tipb';
-import type { Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import { type Order, orderOf } from '../data/order.ts';
 import { Batch } from '../expression/batch.ts';
 import { buildExpression, type Expression, evaluateAll } from '../expression/expression.ts';
 import { rowBytes } from '../expression/vector.ts';
-import type { FieldType } from '../field-type.ts';
-import type { Value } from '../value.ts';
 import type { Executor } from './executor.ts';
 
 export class Limit implements Executor {

@@ -1,9 +1,9 @@
 /** Builds the executors of a plan: a scan, and the operators that process its rows. */
 
+import type { Work } from '@tessera/datum/budget';
+import type { EvalContext } from '@tessera/datum/context';
+import { QueryError } from '@tessera/datum/eval-error';
 import * as tipb from '@tessera/proto/tipb';
-import type { Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import { QueryError } from '../eval-error.ts';
 import type { Batch } from '../expression/batch.ts';
 import { Aggregation } from './aggregation.ts';
 import { columnUses } from './column-use.ts';

@@ -1,12 +1,12 @@
 /** Computes new columns from the columns of the previous executor. */
 
+import type { Work } from '@tessera/datum/budget';
+import { type Column, type DatumColumn, newColumn } from '@tessera/datum/column';
+import { EvalContext } from '@tessera/datum/context';
+import type { FieldType } from '@tessera/datum/field-type';
 import type * as tipb from '@tessera/proto/tipb';
-import type { Work } from '../budget.ts';
-import { EvalContext } from '../context.ts';
-import { type Column, type DatumColumn, newColumn } from '../data/column.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
 import { buildExpression, type Expression } from '../expression/expression.ts';
-import type { FieldType } from '../field-type.ts';
 import type { Executor } from './executor.ts';
 
 export class Projection implements Executor {

@@ -1,7 +1,7 @@
 /** Iterates over the key ranges of a request and tracks its progress. */
 
 import { concatBytes } from '@tessera/base';
-import type { Budget } from '../budget.ts';
+import type { Budget } from '@tessera/datum/budget';
 import type { ScanProgress } from './executor.ts';
 
 export interface KeyRange {

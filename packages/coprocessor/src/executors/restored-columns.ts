@@ -1,13 +1,13 @@
 /** Restores strings whose index key holds only a sort key. The entry's value has the missing information. */
 
 import { decodeBytes } from '@tessera/codec';
-import { ByteSource } from '../data/byte-source.ts';
-import type { DatumColumn } from '../data/column.ts';
-import { DatumFlag } from '../data/datum.ts';
-import type { RowV2 } from '../data/row-v2.ts';
-import { QueryError } from '../eval-error.ts';
-import { ColumnType, type FieldType } from '../field-type.ts';
-import { checkLimit } from '../limits.ts';
+import { ByteSource } from '@tessera/datum/byte-source';
+import type { DatumColumn } from '@tessera/datum/column';
+import { DatumFlag } from '@tessera/datum/datum';
+import { QueryError } from '@tessera/datum/eval-error';
+import { ColumnType, type FieldType } from '@tessera/datum/field-type';
+import { checkLimit } from '@tessera/datum/limits';
+import type { RowV2 } from '@tessera/datum/row-v2';
 
 /** The collations whose sort key is the string without trailing spaces. */
 const BINARY_ORDER = new Set([-46, -83, -65, -47, -309]);

@@ -1,11 +1,12 @@
 /** Extracts the values of one column from rows, in the representation that the plan needs. */
-import type { EvalContext } from '../context.ts';
-import { type Column, DatumColumn, half, IntColumn, SIGN_BIT } from '../data/column.ts';
-import { decodeDatum, NULL_DATUM } from '../data/datum.ts';
+
+import { type Column, DatumColumn, half, IntColumn, SIGN_BIT } from '@tessera/datum/column';
+import type { EvalContext } from '@tessera/datum/context';
+import { decodeDatum, NULL_DATUM } from '@tessera/datum/datum';
+import { invalidData } from '@tessera/datum/eval-error';
+import type { FieldType } from '@tessera/datum/field-type';
+import type { RowV2 } from '@tessera/datum/row-v2';
 import type { RowLayout } from '../data/row-layout.ts';
-import type { RowV2 } from '../data/row-v2.ts';
-import { invalidData } from '../eval-error.ts';
-import type { FieldType } from '../field-type.ts';
 import type { RowBlock } from './range-scanner.ts';
 
 export interface ScannedColumn {

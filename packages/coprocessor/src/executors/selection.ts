@@ -1,14 +1,14 @@
 /** Keeps the rows for which all conditions are true. A NULL condition is not true. */
 
+import type { Work } from '@tessera/datum/budget';
+import { EvalContext } from '@tessera/datum/context';
+import type { FieldType } from '@tessera/datum/field-type';
+import { payloadBytes } from '@tessera/datum/value-size';
 import type * as tipb from '@tessera/proto/tipb';
-import type { Work } from '../budget.ts';
-import { EvalContext } from '../context.ts';
 import { isTrue } from '../data/truth.ts';
-import { payloadBytes } from '../data/value-size.ts';
 import type { Batch } from '../expression/batch.ts';
 import { TruthColumn } from '../expression/compare-ints.ts';
 import { buildExpression, type Expression } from '../expression/expression.ts';
-import type { FieldType } from '../field-type.ts';
 import type { Executor } from './executor.ts';
 
 export class Selection implements Executor {

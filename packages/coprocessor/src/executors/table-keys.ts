@@ -7,8 +7,8 @@
  * IDs and integer handles are memcomparable and take eight bytes.
  */
 import { toHex } from '@tessera/base';
-import { ByteSource } from '../data/byte-source.ts';
-import { invalidData } from '../eval-error.ts';
+import { ByteSource } from '@tessera/datum/byte-source';
+import { invalidData } from '@tessera/datum/eval-error';
 import type { KeyRange } from './range-scanner.ts';
 
 const TABLE = 0x74;

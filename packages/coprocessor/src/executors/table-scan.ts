@@ -6,19 +6,19 @@
  * when it is first needed (`late-column.ts`).
  */
 
+import { ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { ByteSource } from '@tessera/datum/byte-source';
+import { EMPTY_COLUMN_BYTES } from '@tessera/datum/column';
+import type { EvalContext } from '@tessera/datum/context';
+import { DatumFlag, datumEnd } from '@tessera/datum/datum';
+import { QueryError } from '@tessera/datum/eval-error';
+import { FieldType } from '@tessera/datum/field-type';
+import { checkLimit } from '@tessera/datum/limits';
+import { ROW_V2, RowV2 } from '@tessera/datum/row-v2';
 import type * as tipb from '@tessera/proto/tipb';
-import { ITEM_UNITS, type Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import { ByteSource } from '../data/byte-source.ts';
-import { EMPTY_COLUMN_BYTES } from '../data/column.ts';
-import { DatumFlag, datumEnd } from '../data/datum.ts';
 import { LateColumn, LateRows } from '../data/late-column.ts';
 import { RowLayout } from '../data/row-layout.ts';
-import { ROW_V2, RowV2 } from '../data/row-v2.ts';
-import { QueryError } from '../eval-error.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
-import { FieldType } from '../field-type.ts';
-import { checkLimit } from '../limits.ts';
 import type { ColumnUse } from './column-use.ts';
 import type { Executor } from './executor.ts';
 import type { RangeScanner, RowBlock, RowReader } from './range-scanner.ts';

@@ -1,20 +1,20 @@
 /** Returns the first rows in a sort order, either overall or for each run of rows with equal partition keys. */
 
 import { Heap } from '@tessera/base';
+import { ITEM_UNITS, OBJECT_BYTES, type Work } from '@tessera/datum/budget';
+import { collationOf } from '@tessera/datum/collation';
+import { type Column, DatumColumn, EMPTY_COLUMN_BYTES, newColumn } from '@tessera/datum/column';
+import { EvalContext } from '@tessera/datum/context';
+import { ColumnType, FieldType } from '@tessera/datum/field-type';
+import { checkLimit } from '@tessera/datum/limits';
+import { type Order, orderOf } from '@tessera/datum/order';
+import type { Value } from '@tessera/datum/value';
+import { memoryBytes } from '@tessera/datum/value-size';
 import type * as tipb from '@tessera/proto/tipb';
-import { ITEM_UNITS, OBJECT_BYTES, type Work } from '../budget.ts';
-import { EvalContext } from '../context.ts';
-import { collationOf } from '../data/collation.ts';
-import { type Column, DatumColumn, EMPTY_COLUMN_BYTES, newColumn } from '../data/column.ts';
-import { type Order, orderOf } from '../data/order.ts';
-import { memoryBytes } from '../data/value-size.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
 import { buildExpression, type Expression, evaluateAll } from '../expression/expression.ts';
 import type { Vector } from '../expression/vector.ts';
 import { rowBytes } from '../expression/vector.ts';
-import { ColumnType, FieldType } from '../field-type.ts';
-import { checkLimit } from '../limits.ts';
-import type { Value } from '../value.ts';
 import type { Executor } from './executor.ts';
 import { IntBound, type IntKey } from './int-bound.ts';
 

@@ -1,13 +1,13 @@
 /** A batch of rows that passes through the executors: its columns, and the ordered list of selected rows. */
 
 import { assert } from '@tessera/base';
-import { ITEM_UNITS, type Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import type { ByteSink } from '../data/byte-sink.ts';
+import { ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import type { ByteSink } from '@tessera/datum/byte-sink';
+import { type Column, DatumColumn } from '@tessera/datum/column';
+import type { EvalContext } from '@tessera/datum/context';
+import { encodeDatum } from '@tessera/datum/datum';
+import type { FieldType } from '@tessera/datum/field-type';
 import { writeChunkColumn } from '../data/chunk-column.ts';
-import { type Column, DatumColumn } from '../data/column.ts';
-import { encodeDatum } from '../data/datum.ts';
-import type { FieldType } from '../field-type.ts';
 
 /** Encoded values are charged to the budget in runs of at most this many values or bytes. */
 const RUN_CELLS = 64;

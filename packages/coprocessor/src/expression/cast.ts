@@ -1,6 +1,6 @@
 /** The implicit casts that aggregate functions apply to their arguments. */
-import type { Budget } from '../budget.ts';
-import type { FieldType } from '../field-type.ts';
+import type { Budget } from '@tessera/datum/budget';
+import type { FieldType } from '@tessera/datum/field-type';
 import { castName } from '../functions/cast-name.ts';
 import { callFunction, type Expression } from './expression.ts';
 

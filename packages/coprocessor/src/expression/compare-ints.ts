@@ -1,6 +1,6 @@
 /** Compares signed integers for a whole batch without allocating bigints. Most conditions are of this kind. */
-import { type Column, IntColumn } from '../data/column.ts';
-import type { Value } from '../value.ts';
+import { type Column, IntColumn } from '@tessera/datum/column';
+import type { Value } from '@tessera/datum/value';
 import { ChosenRows, ConstantVector, type Vector } from './vector.ts';
 
 /** Bit flags for the outcomes that make a comparison true. */

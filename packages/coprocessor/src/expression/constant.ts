@@ -1,19 +1,19 @@
 /** Decodes the constants and column references of a request. They are encoded as datums without the flag byte. */
 
+import { ByteSource } from '@tessera/datum/byte-source';
+import type { EvalContext } from '@tessera/datum/context';
+import { readVector } from '@tessera/datum/datum';
+import { Decimal } from '@tessera/datum/decimal';
+import { Duration } from '@tessera/datum/duration';
+import { EnumValue } from '@tessera/datum/enum';
+import { QueryError } from '@tessera/datum/eval-error';
+import type { EvalType, FieldType } from '@tessera/datum/field-type';
+import { FSP_MAX } from '@tessera/datum/fsp';
+import { Json } from '@tessera/datum/json';
+import { LimitError } from '@tessera/datum/limits';
+import { unpackTime } from '@tessera/datum/time-packed';
+import type { Value } from '@tessera/datum/value';
 import * as tipb from '@tessera/proto/tipb';
-import type { EvalContext } from '../context.ts';
-import { ByteSource } from '../data/byte-source.ts';
-import { readVector } from '../data/datum.ts';
-import { Decimal } from '../data/decimal.ts';
-import { Duration } from '../data/duration.ts';
-import { EnumValue } from '../data/enum.ts';
-import { FSP_MAX } from '../data/fsp.ts';
-import { Json } from '../data/json.ts';
-import { unpackTime } from '../data/time-packed.ts';
-import { QueryError } from '../eval-error.ts';
-import type { EvalType, FieldType } from '../field-type.ts';
-import { LimitError } from '../limits.ts';
-import type { Value } from '../value.ts';
 
 const { ExprType } = tipb;
 const NAMES = new Map(Object.entries(ExprType).map(([name, type]) => [type as number, name]));

@@ -5,16 +5,16 @@
  */
 
 import { assert } from '@tessera/base';
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { newColumn } from '@tessera/datum/column';
+import type { EvalContext } from '@tessera/datum/context';
+import { QueryError } from '@tessera/datum/eval-error';
+import { type EvalType, FieldType } from '@tessera/datum/field-type';
+import { checkLimit } from '@tessera/datum/limits';
+import type { Value } from '@tessera/datum/value';
+import { detached, memoryBytes, payloadBytes } from '@tessera/datum/value-size';
 import * as tipb from '@tessera/proto/tipb';
-import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import { newColumn } from '../data/column.ts';
-import { detached, memoryBytes, payloadBytes } from '../data/value-size.ts';
-import { QueryError } from '../eval-error.ts';
-import { type EvalType, FieldType } from '../field-type.ts';
 import { functionNamed, functionOf } from '../functions/index.ts';
-import { checkLimit } from '../limits.ts';
-import type { Value } from '../value.ts';
 import type { Batch } from './batch.ts';
 import { readColumnOffset, readConstant } from './constant.ts';
 import type { BatchFunction, FunctionDefinition, Result, RowFunction } from './function.ts';

@@ -7,12 +7,12 @@
  * depends on the types or the constant arguments of a call once for each request.
  */
 
+import type { Budget, Work } from '@tessera/datum/budget';
+import type { Column } from '@tessera/datum/column';
+import type { EvalContext } from '@tessera/datum/context';
+import type { EvalType, FieldType } from '@tessera/datum/field-type';
+import type { Value, ValueOf } from '@tessera/datum/value';
 import type * as tipb from '@tessera/proto/tipb';
-import type { Budget, Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import type { Column } from '../data/column.ts';
-import type { EvalType, FieldType } from '../field-type.ts';
-import type { Value, ValueOf } from '../value.ts';
 import type { Vector } from './vector.ts';
 
 /** The information about a call that is available when the plan is built. */

@@ -1,10 +1,10 @@
 /** The result of an expression for a batch. It has one value for each selected row, indexed from 0. */
 
-import type { Column } from '../data/column.ts';
-import { IntColumn } from '../data/column.ts';
-import type { EnumValue } from '../data/enum.ts';
-import { memoryBytes } from '../data/value-size.ts';
-import type { Value } from '../value.ts';
+import type { Column } from '@tessera/datum/column';
+import { IntColumn } from '@tessera/datum/column';
+import type { EnumValue } from '@tessera/datum/enum';
+import type { Value } from '@tessera/datum/value';
+import { memoryBytes } from '@tessera/datum/value-size';
 
 export interface Vector {
   /** Returns `null` for SQL NULL. */

@@ -1,17 +1,17 @@
 /** The operators +, -, *, /, DIV and % for doubles and decimals. */
-import type { EvalContext } from '../context.ts';
-import type { Decimal } from '../data/decimal.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import type { Decimal } from '@tessera/datum/decimal';
 import {
   addDecimals,
   divideDecimals,
   multiplyDecimals,
   remainderOfDecimals,
   subtractDecimals,
-} from '../data/decimal-arithmetic.ts';
-import { intOfDecimal, shownText, unsignedOfDecimal } from '../data/decimal-conversion.ts';
-import { exactly, settled } from '../data/lossy.ts';
-import { plainTextOfReal } from '../data/real.ts';
-import { overflow } from '../eval-error.ts';
+} from '@tessera/datum/decimal-arithmetic';
+import { intOfDecimal, shownText, unsignedOfDecimal } from '@tessera/datum/decimal-conversion';
+import { overflow } from '@tessera/datum/eval-error';
+import { exactly, settled } from '@tessera/datum/lossy';
+import { plainTextOfReal } from '@tessera/datum/real';
 import { bound, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 
 function expressionOf(a: number | Decimal, operator: string, b: number | Decimal): string {

@@ -1,6 +1,6 @@
 /** Bitwise operators, unary minus and NOT. */
-import type { Decimal } from '../data/decimal.ts';
-import { overflow } from '../eval-error.ts';
+import type { Decimal } from '@tessera/datum/decimal';
+import { overflow } from '@tessera/datum/eval-error';
 import { bound, define, type FunctionTable } from '../expression/function.ts';
 
 const I64_MIN = -(2n ** 63n);

@@ -2,15 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inflateSync } from 'node:zlib';
 import { fromUtf8, utf8 } from '@tessera/base';
+import { Budget, complete, SLICE_UNITS } from '@tessera/datum/budget';
+import { QueryError } from '@tessera/datum/eval-error';
+import { parseJson, textOfJson } from '@tessera/datum/index';
+import { Json, JsonType } from '@tessera/datum/json';
+import { LimitError } from '@tessera/datum/limits';
+import type { Value } from '@tessera/datum/value';
+import { payloadBytes } from '@tessera/datum/value-size';
 import fc from 'fast-check';
 import { RE2JS } from 're2js';
-import { Budget, complete, SLICE_UNITS } from '../budget.ts';
-import { Json, JsonType } from '../data/json.ts';
 import { SubstringSearch } from '../data/substring-search.ts';
-import { payloadBytes } from '../data/value-size.ts';
-import { QueryError } from '../eval-error.ts';
-import { parseJson, textOfJson } from '../format.ts';
-import { LimitError } from '../limits.ts';
 import {
   adversarialArguments,
   type MeasureOptions,
@@ -19,7 +20,6 @@ import {
   supportedSignatures,
   sweptCalls,
 } from '../testing/function-sweep.ts';
-import type { Value } from '../value.ts';
 import { RegexpMachine } from './regexp-machine.ts';
 
 type Argument = Value | string;

@@ -1,14 +1,14 @@
 /** Casts of JSON to numbers and strings. */
 
-import type { EvalContext } from '../context.ts';
-import { Decimal } from '../data/decimal.ts';
-import { decimalOfReal, parseDecimal } from '../data/decimal-conversion.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import { Decimal } from '@tessera/datum/decimal';
+import { decimalOfReal, parseDecimal } from '@tessera/datum/decimal-conversion';
+import { QueryError, truncatedWrongValue } from '@tessera/datum/eval-error';
+import { type Json, JsonType, LITERAL_TRUE } from '@tessera/datum/json';
+import { excerptOfJson, jsonToText } from '@tessera/datum/json-text';
 import { fitDecimal } from '../data/fit-type.ts';
-import { type Json, JsonType, LITERAL_TRUE } from '../data/json.ts';
-import { excerptOfJson, jsonToText } from '../data/json-text.ts';
 import { intOfText, realOfText, unsignedOfText } from '../data/text-to-number.ts';
 import { intOfReal, unsignedOfReal } from '../data/to-int.ts';
-import { QueryError, truncatedWrongValue } from '../eval-error.ts';
 import { bound, define, type FunctionTable } from '../expression/function.ts';
 
 /** Arrays, objects, times and opaque values are not numbers. They convert to 0 and count as truncation. */

@@ -1,12 +1,12 @@
 /** Casts of dates, times and durations to numbers and strings. */
 import { utf8 } from '@tessera/base';
-import type { EvalContext } from '../context.ts';
-import type { Decimal } from '../data/decimal.ts';
-import { intOfDecimal, parseDecimal } from '../data/decimal-conversion.ts';
-import type { Duration } from '../data/duration.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import type { Decimal } from '@tessera/datum/decimal';
+import { intOfDecimal, parseDecimal } from '@tessera/datum/decimal-conversion';
+import type { Duration } from '@tessera/datum/duration';
+import { settled } from '@tessera/datum/lossy';
+import type { Time } from '@tessera/datum/time';
 import { fitDecimal, fitText } from '../data/fit-type.ts';
-import { settled } from '../data/lossy.ts';
-import type { Time } from '../data/time.ts';
 import { bound, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { roundTime } from './cast-to-time.ts';
 

@@ -1,5 +1,5 @@
 /** Maps a pair of types to the signature that casts between them. */
-import type { EvalType } from '../field-type.ts';
+import type { EvalType } from '@tessera/datum/field-type';
 
 const NAMES: Partial<Readonly<Record<EvalType, string>>> = { Bytes: 'String', DateTime: 'Time' };
 const NUMBERS: ReadonlySet<EvalType> = new Set<EvalType>(['Int', 'Real', 'Decimal']);

@@ -1,17 +1,17 @@
 /** Casts between integers, doubles, decimals and strings. */
 
 import { utf8 } from '@tessera/base';
+import type { EvalContext } from '@tessera/datum/context';
+import { Decimal } from '@tessera/datum/decimal';
+import { decimalOfInt, decimalOfReal, realOfDecimal } from '@tessera/datum/decimal-conversion';
+import { QueryError } from '@tessera/datum/eval-error';
+import { ColumnType } from '@tessera/datum/field-type';
+import { plainTextOfFloat, plainTextOfReal } from '@tessera/datum/real';
 import * as tipb from '@tessera/proto/tipb';
-import type { EvalContext } from '../context.ts';
-import { Decimal } from '../data/decimal.ts';
-import { decimalOfInt, decimalOfReal, realOfDecimal } from '../data/decimal-conversion.ts';
 import { fitDecimal, fitReal, fitText } from '../data/fit-type.ts';
-import { plainTextOfFloat, plainTextOfReal } from '../data/real.ts';
 import { decimalOfText, realOfText } from '../data/text-to-number.ts';
 import { intOfReal, roundedInt, roundedUnsigned, unsignedOfReal } from '../data/to-int.ts';
-import { QueryError } from '../eval-error.ts';
 import { bound, type FunctionCall, type FunctionTable } from '../expression/function.ts';
-import { ColumnType } from '../field-type.ts';
 import { intOfDigits, intOfLiteral, isBinaryLiteral } from './cast-text-to-int.ts';
 
 const signed = (value: bigint): bigint => BigInt.asIntN(64, value);

@@ -1,9 +1,9 @@
 /** Casts a string to an integer by its leading digits. A binary literal is read as a big-endian number instead. */
 
-import { type EvalContext, Flag } from '../context.ts';
-import { boundedInteger } from '../data/digits.ts';
+import { type EvalContext, Flag } from '@tessera/datum/context';
+import { boundedInteger } from '@tessera/datum/digits';
+import { negativeAsUnsigned, overflow, signedOverflow, truncatedWrongValue } from '@tessera/datum/eval-error';
 import { intPart, trimmedText } from '../data/text-to-number.ts';
-import { negativeAsUnsigned, overflow, signedOverflow, truncatedWrongValue } from '../eval-error.ts';
 import type { FunctionCall } from '../expression/function.ts';
 
 const I64_MIN = -(2n ** 63n);

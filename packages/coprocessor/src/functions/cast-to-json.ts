@@ -1,8 +1,9 @@
 /** Casts of all types to JSON. */
 
 import { fromUtf8 } from '@tessera/base';
-import type { Budget } from '../budget.ts';
-import { realOfDecimal } from '../data/decimal-conversion.ts';
+import type { Budget } from '@tessera/datum/budget';
+import { realOfDecimal } from '@tessera/datum/decimal-conversion';
+import { ColumnType, type FieldType, TypeFlag } from '@tessera/datum/field-type';
 import {
   jsonOfBoolean,
   jsonOfDuration,
@@ -12,10 +13,9 @@ import {
   jsonOfTextBytes,
   jsonOfTime,
   jsonOfUint,
-} from '../data/json-build.ts';
-import { parseJsonText } from '../data/json-text.ts';
+} from '@tessera/datum/json-build';
+import { parseJsonText } from '@tessera/datum/json-text';
 import { bound, define, type FunctionTable } from '../expression/function.ts';
-import { ColumnType, type FieldType, TypeFlag } from '../field-type.ts';
 
 /** The collations that compare bytes. */
 const BINARY: ReadonlySet<number> = new Set([-63, 63, 47]);

@@ -1,21 +1,21 @@
 /** Casts of all types to dates and times, and to durations. */
 import { fromUtf8 } from '@tessera/base';
-import type { EvalContext } from '../context.ts';
-import { dateOfEpochDay, partsOfSeconds, secondsOf } from '../data/calendar.ts';
-import { shownText } from '../data/decimal-conversion.ts';
-import type { Duration } from '../data/duration.ts';
+import { dateOfEpochDay, partsOfSeconds, secondsOf } from '@tessera/datum/calendar';
+import type { EvalContext } from '@tessera/datum/context';
+import { shownText } from '@tessera/datum/decimal-conversion';
+import type { Duration } from '@tessera/datum/duration';
+import { EvaluationError, incorrectDatetime, truncatedWrongValue } from '@tessera/datum/eval-error';
+import { ColumnType } from '@tessera/datum/field-type';
+import { checkedFsp, roundMicros } from '@tessera/datum/fsp';
+import { type Json, JsonType } from '@tessera/datum/json';
+import { excerptOfJson } from '@tessera/datum/json-text';
+import { plainTextOfReal } from '@tessera/datum/real';
+import { Time, type TimeType, timeTypeOf } from '@tessera/datum/time';
+import { checkedTime } from '@tessera/datum/time-check';
+import { attempt, timeOfNumbers, timeOfText, type WantedTime } from '@tessera/datum/time-text';
 import { durationOfInt, durationOfText, durationOfTime } from '../data/duration-text.ts';
-import { checkedFsp, roundMicros } from '../data/fsp.ts';
-import { type Json, JsonType } from '../data/json.ts';
-import { excerptOfJson } from '../data/json-text.ts';
-import { plainTextOfReal } from '../data/real.ts';
-import { Time, type TimeType, timeTypeOf } from '../data/time.ts';
-import { checkedTime } from '../data/time-check.ts';
 import { timeOfDigits, timeOfInt } from '../data/time-number.ts';
-import { attempt, timeOfNumbers, timeOfText, type WantedTime } from '../data/time-text.ts';
-import { EvaluationError, incorrectDatetime, truncatedWrongValue } from '../eval-error.ts';
 import { bound, type FunctionCall, type FunctionTable } from '../expression/function.ts';
-import { ColumnType } from '../field-type.ts';
 import { orNull } from './time-null.ts';
 
 const DAY_MS = 86_400_000;

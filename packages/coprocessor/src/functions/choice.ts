@@ -1,11 +1,11 @@
 /** IN, INTERVAL, GREATEST and LEAST. */
 
-import { ITEM_UNITS } from '../budget.ts';
-import { compareValues } from '../data/compare-values.ts';
-import { payloadBytes } from '../data/value-size.ts';
+import { ITEM_UNITS } from '@tessera/datum/budget';
+import { compareValues } from '@tessera/datum/compare-values';
+import { type EvalType, FieldType, TypeFlag } from '@tessera/datum/field-type';
+import type { Value } from '@tessera/datum/value';
+import { payloadBytes } from '@tessera/datum/value-size';
 import { defineList, type FunctionCall, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import { type EvalType, FieldType, TypeFlag } from '../field-type.ts';
-import type { Value } from '../value.ts';
 import { comparatorOf } from './comparator.ts';
 import { forTypes } from './value-types.ts';
 

@@ -1,9 +1,9 @@
 /** Compares two arguments according to the call's types, which determine signedness and collation. */
-import { collationOf } from '../data/collation.ts';
-import { compareValues } from '../data/compare-values.ts';
+import { collationOf } from '@tessera/datum/collation';
+import { compareValues } from '@tessera/datum/compare-values';
+import type { EvalType } from '@tessera/datum/field-type';
+import type { Value } from '@tessera/datum/value';
 import type { FunctionCall } from '../expression/function.ts';
-import type { EvalType } from '../field-type.ts';
-import type { Value } from '../value.ts';
 
 /** Returns a negative number if `a` is less than `b`. */
 export type Comparator = (a: Value, b: Value) => number;

@@ -1,5 +1,6 @@
 /** The comparison operators <, <=, >, >=, =, != and the NULL-safe <=>, for every type. */
 
+import type { Value } from '@tessera/datum/value';
 import { compareInts, Order } from '../expression/compare-ints.ts';
 import {
   type BatchFunction,
@@ -9,7 +10,6 @@ import {
   type FunctionTable,
 } from '../expression/function.ts';
 import type { Vector } from '../expression/vector.ts';
-import type { Value } from '../value.ts';
 import { comparatorOf } from './comparator.ts';
 import { VALUE_TYPES } from './value-types.ts';
 

@@ -1,4 +1,7 @@
 /** IF, IFNULL, CASE, COALESCE, ANY_VALUE and IS NULL. */
+
+import type { EvalType } from '@tessera/datum/field-type';
+import type { Value } from '@tessera/datum/value';
 import {
   define,
   defineList,
@@ -6,8 +9,6 @@ import {
   type FunctionDefinition,
   type FunctionTable,
 } from '../expression/function.ts';
-import type { EvalType } from '../field-type.ts';
-import type { Value } from '../value.ts';
 import { forTypes } from './value-types.ts';
 
 const isTrue = (condition: Value | null | undefined): boolean => condition !== null && condition !== 0n;

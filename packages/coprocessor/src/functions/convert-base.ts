@@ -1,5 +1,5 @@
 /** CONV(), which converts an integer from one base to another. */
-import { overflow } from '../eval-error.ts';
+import { overflow } from '@tessera/datum/eval-error';
 
 const I64_MAX = 2n ** 63n - 1n;
 const U64_MAX = 2n ** 64n - 1n;

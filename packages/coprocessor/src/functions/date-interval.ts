@@ -1,11 +1,18 @@
 /** DATE_ADD and DATE_SUB. There is one signature for each combination of date type, interval type and result type. */
 import { fromUtf8, utf8 } from '@tessera/base';
-import type { EvalContext } from '../context.ts';
-import { Decimal } from '../data/decimal.ts';
-import { intOfDecimal, parseDecimal } from '../data/decimal-conversion.ts';
-import { roundDecimal } from '../data/decimal-rounding.ts';
-import type { Duration } from '../data/duration.ts';
-import { FSP_MAX } from '../data/fsp.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import { Decimal } from '@tessera/datum/decimal';
+import { intOfDecimal, parseDecimal } from '@tessera/datum/decimal-conversion';
+import { roundDecimal } from '@tessera/datum/decimal-rounding';
+import type { Duration } from '@tessera/datum/duration';
+import { overflow, QueryError } from '@tessera/datum/eval-error';
+import type { EvalType, FieldType } from '@tessera/datum/field-type';
+import { FSP_MAX } from '@tessera/datum/fsp';
+import { settled } from '@tessera/datum/lossy';
+import { plainTextOfReal } from '@tessera/datum/real';
+import type { Time } from '@tessera/datum/time';
+import { timeOfText } from '@tessera/datum/time-text';
+import type { Value } from '@tessera/datum/value';
 import {
   type Interval,
   type IntervalUnit,
@@ -13,16 +20,9 @@ import {
   parseInterval,
   parseIntervalDuration,
 } from '../data/interval.ts';
-import { settled } from '../data/lossy.ts';
-import { plainTextOfReal } from '../data/real.ts';
-import type { Time } from '../data/time.ts';
 import { addInterval } from '../data/time-arithmetic.ts';
 import { anyTimeOfDecimal, anyTimeOfInt, anyTimeOfReal } from '../data/time-number.ts';
-import { timeOfText } from '../data/time-text.ts';
-import { overflow, QueryError } from '../eval-error.ts';
 import { bound, type FunctionCall, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import type { EvalType, FieldType } from '../field-type.ts';
-import type { Value } from '../value.ts';
 import { timeOfDuration } from './cast-to-time.ts';
 import { orNull } from './time-null.ts';
 

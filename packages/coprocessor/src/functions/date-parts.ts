@@ -1,13 +1,13 @@
 /** Functions that extract parts of dates and times, such as YEAR, WEEK and HOUR, or that build dates from numbers. */
 import { utf8 } from '@tessera/base';
-import { type EvalContext, SqlMode } from '../context.ts';
-import { dayNumber, daysInMonth, weekdayOf } from '../data/calendar.ts';
-import { Duration, HOURS_MAX } from '../data/duration.ts';
-import type { Time } from '../data/time.ts';
+import { dayNumber, daysInMonth, weekdayOf } from '@tessera/datum/calendar';
+import { type EvalContext, SqlMode } from '@tessera/datum/context';
+import { Duration, HOURS_MAX } from '@tessera/datum/duration';
+import { incorrectDatetime } from '@tessera/datum/eval-error';
+import type { Time } from '@tessera/datum/time';
 import { addDuration, dateOfDays } from '../data/time-arithmetic.ts';
 import { dayOfYear, MONTHS, WEEKDAYS } from '../data/time-format.ts';
 import { weekOf, yearWeekOf } from '../data/week.ts';
-import { incorrectDatetime } from '../eval-error.ts';
 import { bound, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { complete } from './time-null.ts';
 

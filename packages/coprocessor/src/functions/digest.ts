@@ -3,12 +3,12 @@
 import { createHash } from 'node:crypto';
 import { constants, deflateRawSync, deflateSync, inflateSync } from 'node:zlib';
 import { concatBytes, utf8 } from '@tessera/base';
-import type { Budget, Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import { ValueWriter } from '../data/value-writer.ts';
-import { ErrorNumber, EvaluationError, incorrectParameters, overflow, QueryError } from '../eval-error.ts';
+import type { Budget, Work } from '@tessera/datum/budget';
+import type { EvalContext } from '@tessera/datum/context';
+import { ErrorNumber, EvaluationError, incorrectParameters, overflow, QueryError } from '@tessera/datum/eval-error';
+import { checkLimit, Limits } from '@tessera/datum/limits';
+import { ValueWriter } from '@tessera/datum/value-writer';
 import { define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import { checkLimit, Limits } from '../limits.ts';
 
 const SHA2 = new Map([
   [0n, 'sha256'],

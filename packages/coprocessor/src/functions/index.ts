@@ -1,8 +1,9 @@
 /** All supported scalar functions, indexed by signature. */
+
+import { QueryError } from '@tessera/datum/eval-error';
+import { FieldType } from '@tessera/datum/field-type';
 import * as tipb from '@tessera/proto/tipb';
-import { QueryError } from '../eval-error.ts';
 import type { FunctionDefinition, FunctionTable } from '../expression/function.ts';
-import { FieldType } from '../field-type.ts';
 import { arithmeticFunctions } from './arithmetic.ts';
 import { bitFunctions } from './bits.ts';
 import { castFromJsonFunctions } from './cast-from-json.ts';

@@ -2,7 +2,7 @@
  * The operators +, -, *, DIV and % for 64-bit integers. A result is exact, or the operator fails. The result is
  * unsigned if either operand is. As in TiKV, each operator names a different type in its overflow error.
  */
-import { overflow } from '../eval-error.ts';
+import { overflow } from '@tessera/datum/eval-error';
 import { bound, type FunctionCall, type FunctionTable } from '../expression/function.ts';
 
 const I64_MIN = -(2n ** 63n);

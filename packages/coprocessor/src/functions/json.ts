@@ -1,9 +1,16 @@
 /** The JSON functions. */
 
 import { fromUtf8, utf8 } from '@tessera/base';
-import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
-import { type Json, JsonType } from '../data/json.ts';
-import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray, jsonOfText } from '../data/json-build.ts';
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { QueryError } from '@tessera/datum/eval-error';
+import { ColumnType } from '@tessera/datum/field-type';
+import { type Json, JsonType } from '@tessera/datum/json';
+import { JSON_NULL, JsonArrayBuilder, JsonObjectBuilder, jsonOfArray, jsonOfText } from '@tessera/datum/json-build';
+import { compareJson } from '@tessera/datum/json-order';
+import { parseJsonText } from '@tessera/datum/json-text';
+import { checkLimit, LimitError } from '@tessera/datum/limits';
+import type { Value } from '@tessera/datum/value';
+import { quoteBytes } from '@tessera/datum/value-writer';
 import {
   type Change,
   changeJson,
@@ -14,16 +21,9 @@ import {
   patchJson,
   removeFromJson,
 } from '../data/json-change.ts';
-import { compareJson } from '../data/json-order.ts';
 import { type JsonPath, parseJsonPath } from '../data/json-path.ts';
-import { parseJsonText } from '../data/json-text.ts';
 import { unescapedText } from '../data/json-unquote.ts';
-import { quoteBytes } from '../data/value-writer.ts';
-import { QueryError } from '../eval-error.ts';
 import { define, defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import { ColumnType } from '../field-type.ts';
-import { checkLimit, LimitError } from '../limits.ts';
-import type { Value } from '../value.ts';
 
 type Given = Value | null | undefined;
 

@@ -4,12 +4,12 @@
  *
  * The cost is linear unless a middle segment contains `_`. Such a segment is tried at every position, with yields.
  */
-import type { Budget, Work } from '../budget.ts';
-import { collationOf } from '../data/collation.ts';
+import type { Budget, Work } from '@tessera/datum/budget';
+import { collationOf } from '@tessera/datum/collation';
+import type { FieldType } from '@tessera/datum/field-type';
+import { characterAt, INVALID, widthOf } from '@tessera/datum/utf8';
 import { SubstringSearch } from '../data/substring-search.ts';
-import { characterAt, INVALID, widthOf } from '../data/utf8.ts';
 import { bound, type FunctionDefinition } from '../expression/function.ts';
-import type { FieldType } from '../field-type.ts';
 
 const UNDERSCORE = 0x5f;
 const PERCENT = 0x25;

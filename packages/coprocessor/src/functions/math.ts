@@ -1,10 +1,10 @@
 /** Logarithms, powers, trigonometry, random numbers, CRC32 and CONV. */
 import { crc32 } from 'node:zlib';
 import { fromUtf8, utf8 } from '@tessera/base';
+import { overflow } from '@tessera/datum/eval-error';
+import { plainTextOfReal } from '@tessera/datum/real';
 import { MysqlRandom } from '../data/mysql-random.ts';
 import * as precise from '../data/precise-math.ts';
-import { plainTextOfReal } from '../data/real.ts';
-import { overflow } from '../eval-error.ts';
 import { define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { convertBase } from './convert-base.ts';
 

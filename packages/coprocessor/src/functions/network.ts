@@ -2,10 +2,10 @@
 // biome-ignore lint/style/noRestrictedImports: these functions only parse strings and open no sockets
 import { isIPv4, isIPv6 } from 'node:net';
 import { fromUtf8, utf8 } from '@tessera/base';
-import type { EvalContext } from '../context.ts';
-import type { Decimal } from '../data/decimal.ts';
-import { decimalOfInt } from '../data/decimal-conversion.ts';
-import { roundDecimal, shiftDecimal } from '../data/decimal-rounding.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import type { Decimal } from '@tessera/datum/decimal';
+import { decimalOfInt } from '@tessera/datum/decimal-conversion';
+import { roundDecimal, shiftDecimal } from '@tessera/datum/decimal-rounding';
 import { define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 
 const V4_BYTES = 4;

@@ -4,9 +4,9 @@
  * program. The library's own matchers have the same bound, but they cannot yield.
  */
 import { utf8 } from '@tessera/base';
+import type { Budget, Work } from '@tessera/datum/budget';
+import { characterAt, widthOf } from '@tessera/datum/utf8';
 import type { RE2JS } from 're2js';
-import type { Budget, Work } from '../budget.ts';
-import { characterAt, widthOf } from '../data/utf8.ts';
 
 /** The library's instruction format, which is that of Go's `regexp/syntax`. A test compares the two matchers. */
 interface Instruction {

@@ -3,16 +3,16 @@
  * backtracking, so no pattern takes exponential time.
  */
 
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { collationOf } from '@tessera/datum/collation';
+import { ErrorNumber, EvaluationError } from '@tessera/datum/eval-error';
+import type { EvalType } from '@tessera/datum/field-type';
+import { checkLimit, LimitError } from '@tessera/datum/limits';
+import { characterAt, checkedUtf8, countCharacters, offsetOfCharacter, strictText, widthOf } from '@tessera/datum/utf8';
+import type { Value } from '@tessera/datum/value';
+import { ValueWriter } from '@tessera/datum/value-writer';
 import { RE2JS } from 're2js';
-import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
-import { collationOf } from '../data/collation.ts';
-import { characterAt, checkedUtf8, countCharacters, offsetOfCharacter, strictText, widthOf } from '../data/utf8.ts';
-import { ValueWriter } from '../data/value-writer.ts';
-import { ErrorNumber, EvaluationError } from '../eval-error.ts';
 import { defineList, type FunctionCall, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import type { EvalType } from '../field-type.ts';
-import { checkLimit, LimitError } from '../limits.ts';
-import type { Value } from '../value.ts';
 import { type Captures, RegexpMachine } from './regexp-machine.ts';
 
 function wrong(reason: string): EvaluationError {

@@ -1,11 +1,11 @@
 /** ABS, SIGN, CEIL, FLOOR, ROUND and TRUNCATE. */
 
-import type { Decimal, DecimalResult } from '../data/decimal.ts';
-import { decimalOfInt, intOfDecimal } from '../data/decimal-conversion.ts';
-import { roundDecimal } from '../data/decimal-rounding.ts';
-import { exactly, settled } from '../data/lossy.ts';
-import { powerOfTen, roundHalfAway, roundTiesToEven } from '../data/real.ts';
-import { overflow } from '../eval-error.ts';
+import type { Decimal, DecimalResult } from '@tessera/datum/decimal';
+import { decimalOfInt, intOfDecimal } from '@tessera/datum/decimal-conversion';
+import { roundDecimal } from '@tessera/datum/decimal-rounding';
+import { overflow } from '@tessera/datum/eval-error';
+import { exactly, settled } from '@tessera/datum/lossy';
+import { powerOfTen, roundHalfAway, roundTiesToEven } from '@tessera/datum/real';
 import { bound, define, type FunctionTable } from '../expression/function.ts';
 
 const I64_MIN = -(2n ** 63n);

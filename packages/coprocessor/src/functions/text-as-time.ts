@@ -1,13 +1,13 @@
 /** GREATEST and LEAST for strings that are compared as times. */
 
 import { utf8 } from '@tessera/base';
-import { ITEM_UNITS } from '../budget.ts';
-import { compareValues } from '../data/compare-values.ts';
-import { FSP_MAX } from '../data/fsp.ts';
-import type { Time, TimeType } from '../data/time.ts';
-import { attempt, timeOfText } from '../data/time-text.ts';
-import { strictText } from '../data/utf8.ts';
-import { invalidTimeFormat } from '../eval-error.ts';
+import { ITEM_UNITS } from '@tessera/datum/budget';
+import { compareValues } from '@tessera/datum/compare-values';
+import { invalidTimeFormat } from '@tessera/datum/eval-error';
+import { FSP_MAX } from '@tessera/datum/fsp';
+import type { Time, TimeType } from '@tessera/datum/time';
+import { attempt, timeOfText } from '@tessera/datum/time-text';
+import { strictText } from '@tessera/datum/utf8';
 import { defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 
 function fspOf(text: string): number {

@@ -1,14 +1,14 @@
 /** String lengths and encodings: hexadecimal, base64, quoting, character sets and letter case. */
 
 import { utf8 } from '@tessera/base';
-import type { Budget, Work } from '../budget.ts';
-import { base64 } from '../data/base64.ts';
+import { base64 } from '@tessera/datum/base64';
+import type { Budget, Work } from '@tessera/datum/budget';
+import { collationOf } from '@tessera/datum/collation';
+import { boundedInteger } from '@tessera/datum/digits';
+import { lowerGb18030, upperGb18030 } from '@tessera/datum/gb18030-case';
+import { characterAt, checkedUtf8, countCharacters, decodeUtf8, widthOf } from '@tessera/datum/utf8';
+import { mapChunks, quoteBytes, ValueWriter } from '@tessera/datum/value-writer';
 import { decodeCharset, encodeCharset } from '../data/charset.ts';
-import { collationOf } from '../data/collation.ts';
-import { boundedInteger } from '../data/digits.ts';
-import { lowerGb18030, upperGb18030 } from '../data/gb18030-case.ts';
-import { characterAt, checkedUtf8, countCharacters, decodeUtf8, widthOf } from '../data/utf8.ts';
-import { mapChunks, quoteBytes, ValueWriter } from '../data/value-writer.ts';
 
 import { bound, boundWithNulls, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 import { lowerCase, upperCase } from './letter-case.ts';

@@ -4,13 +4,13 @@
  */
 
 import { concatBytes, utf8 } from '@tessera/base';
-import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { QueryError } from '@tessera/datum/eval-error';
+import { LimitError } from '@tessera/datum/limits';
+import { characterAt, checkedUtf8, countCharacters, offsetOfCharacter, widthOf } from '@tessera/datum/utf8';
+import { joinBytes, ValueWriter } from '@tessera/datum/value-writer';
 import { SubstringSearch } from '../data/substring-search.ts';
-import { characterAt, checkedUtf8, countCharacters, offsetOfCharacter, widthOf } from '../data/utf8.ts';
-import { joinBytes, ValueWriter } from '../data/value-writer.ts';
-import { QueryError } from '../eval-error.ts';
 import { define, defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import { LimitError } from '../limits.ts';
 
 const EMPTY = new Uint8Array(0);
 const SPACE = 0x20;

@@ -1,15 +1,15 @@
 /** String search functions: LOCATE, INSTR, FIND_IN_SET, FIELD, STRCMP and LIKE. */
 
 import { utf8 } from '@tessera/base';
-import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
-import type { EvalContext } from '../context.ts';
-import { collationOf } from '../data/collation.ts';
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { collationOf } from '@tessera/datum/collation';
+import type { EvalContext } from '@tessera/datum/context';
+import type { FieldType } from '@tessera/datum/field-type';
+import { checkedUtf8, countCharacters, decodeUtf8, offsetOfCharacter } from '@tessera/datum/utf8';
+import type { Value } from '@tessera/datum/value';
+import { mapChunks } from '@tessera/datum/value-writer';
 import { SubstringSearch } from '../data/substring-search.ts';
-import { checkedUtf8, countCharacters, decodeUtf8, offsetOfCharacter } from '../data/utf8.ts';
-import { mapChunks } from '../data/value-writer.ts';
 import { bound, define, defineList, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
-import type { FieldType } from '../field-type.ts';
-import type { Value } from '../value.ts';
 import { lowerCase } from './letter-case.ts';
 import { like } from './like.ts';
 

@@ -1,16 +1,16 @@
 /** ADDTIME, SUBTIME, TIMEDIFF, DATEDIFF, TIMESTAMPDIFF. */
 import { fromUtf8, utf8 } from '@tessera/base';
-import type { EvalContext } from '../context.ts';
-import { dayNumber } from '../data/calendar.ts';
-import { Duration } from '../data/duration.ts';
+import { dayNumber } from '@tessera/datum/calendar';
+import type { EvalContext } from '@tessera/datum/context';
+import { Duration } from '@tessera/datum/duration';
+import { incorrectDatetime, overflow, QueryError } from '@tessera/datum/eval-error';
+import { FSP_MAX } from '@tessera/datum/fsp';
+import type { Time } from '@tessera/datum/time';
+import { localSecondsOf } from '@tessera/datum/time-check';
+import { attempt, timeOfText } from '@tessera/datum/time-text';
 import { durationOfText } from '../data/duration-text.ts';
-import { FSP_MAX } from '../data/fsp.ts';
 import { intervalUnit } from '../data/interval.ts';
-import type { Time } from '../data/time.ts';
 import { addDuration } from '../data/time-arithmetic.ts';
-import { localSecondsOf } from '../data/time-check.ts';
-import { attempt, timeOfText } from '../data/time-text.ts';
-import { incorrectDatetime, overflow, QueryError } from '../eval-error.ts';
 import { bound, define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 
 type Sign = '+' | '-';

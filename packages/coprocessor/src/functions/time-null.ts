@@ -1,7 +1,7 @@
 /** Handles invalid dates. They give NULL and a warning, or an error in a strict statement that writes. */
-import type { EvalContext } from '../context.ts';
-import type { Time } from '../data/time.ts';
-import { incorrectDatetime, QueryError } from '../eval-error.ts';
+import type { EvalContext } from '@tessera/datum/context';
+import { incorrectDatetime, QueryError } from '@tessera/datum/eval-error';
+import type { Time } from '@tessera/datum/time';
 
 export function orNull<T>(context: EvalContext, run: () => T): T | null {
   try {

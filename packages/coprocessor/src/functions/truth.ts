@@ -1,8 +1,8 @@
 /** IS TRUE and IS FALSE, and their variants that preserve NULL. */
 
+import type { Value } from '@tessera/datum/value';
 import { isTrue } from '../data/truth.ts';
 import { define, defineWithNulls, type FunctionTable } from '../expression/function.ts';
-import type { Value } from '../value.ts';
 import { forTypes } from './value-types.ts';
 
 export const truthFunctions: FunctionTable = forTypes(

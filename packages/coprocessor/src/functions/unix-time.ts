@@ -1,19 +1,19 @@
 /** UNIX_TIMESTAMP, FROM_UNIXTIME, SYSDATE, DATE_FORMAT and STR_TO_DATE. */
 
 import { fromUtf8 } from '@tessera/base';
-import type { Work } from '../budget.ts';
-import { type EvalContext, SqlMode } from '../context.ts';
-import { partsOfSeconds } from '../data/calendar.ts';
-import { Decimal } from '../data/decimal.ts';
-import { decimalOfInt, intOfDecimal } from '../data/decimal-conversion.ts';
-import { roundDecimal, shiftDecimal } from '../data/decimal-rounding.ts';
+import type { Work } from '@tessera/datum/budget';
+import { partsOfSeconds } from '@tessera/datum/calendar';
+import { type EvalContext, SqlMode } from '@tessera/datum/context';
+import { Decimal } from '@tessera/datum/decimal';
+import { decimalOfInt, intOfDecimal } from '@tessera/datum/decimal-conversion';
+import { roundDecimal, shiftDecimal } from '@tessera/datum/decimal-rounding';
+import { dataTruncated, incorrectDatetime, truncatedWrongValue } from '@tessera/datum/eval-error';
+import { checkedFsp, FSP_MAX, roundMicros } from '@tessera/datum/fsp';
+import type { Time } from '@tessera/datum/time';
+import { checkedTime, localSecondsOf } from '@tessera/datum/time-check';
 import { durationOfTime } from '../data/duration-text.ts';
-import { checkedFsp, FSP_MAX, roundMicros } from '../data/fsp.ts';
-import type { Time } from '../data/time.ts';
-import { checkedTime, localSecondsOf } from '../data/time-check.ts';
 import { formatTime } from '../data/time-format.ts';
 import { scanTime } from '../data/time-scan.ts';
-import { dataTruncated, incorrectDatetime, truncatedWrongValue } from '../eval-error.ts';
 import { bound, define, type FunctionTable } from '../expression/function.ts';
 import { orNull } from './time-null.ts';
 

@@ -1,5 +1,5 @@
 /** The types of polymorphic functions, indexed by the name that appears in their signatures. */
-import type { EvalType } from '../field-type.ts';
+import type { EvalType } from '@tessera/datum/field-type';
 
 export const VALUE_TYPES = {
   Int: 'Int',

@@ -1,7 +1,7 @@
 /** The vector functions. Distances are computed in single precision, in which the elements are stored. */
-import { type Budget, ITEM_UNITS, type Work } from '../budget.ts';
-import { ValueWriter } from '../data/value-writer.ts';
-import { QueryError } from '../eval-error.ts';
+import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
+import { QueryError } from '@tessera/datum/eval-error';
+import { ValueWriter } from '@tessera/datum/value-writer';
 import { define, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
 
 const { fround } = Math;

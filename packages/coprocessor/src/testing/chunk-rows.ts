@@ -1,11 +1,12 @@
 /** Decodes the rows of a response in the chunk encoding. */
+
+import { ByteSource } from '@tessera/datum/byte-source';
+import { configOf, EvalContext } from '@tessera/datum/context';
+import type { FieldType } from '@tessera/datum/field-type';
 import type * as tipb from '@tessera/proto/tipb';
-import { configOf, EvalContext } from '../context.ts';
-import { ByteSource } from '../data/byte-source.ts';
 import { readChunkColumn } from '../data/chunk-column.ts';
 import { buildPlan } from '../executors/plan.ts';
 import type { KeyRange } from '../executors/range-scanner.ts';
-import type { FieldType } from '../field-type.ts';
 import { MemoryRows } from '../memory-rows.ts';
 
 /** The bytes of a value, or undefined for NULL. */

@@ -1,21 +1,21 @@
 /** Calls scalar functions with large and adversarial arguments, and measures what each call costs. */
 import { deflateSync } from 'node:zlib';
 import { concatBytes, utf8 } from '@tessera/base';
+import { sliced } from '@tessera/datum/budget';
+import { configOf, EvalContext, Flag } from '@tessera/datum/context';
+import { decimalOfInt } from '@tessera/datum/decimal-conversion';
+import { Duration } from '@tessera/datum/duration';
+import { QueryError } from '@tessera/datum/eval-error';
+import { ColumnType, type EvalType, FieldType, TypeFlag } from '@tessera/datum/field-type';
+import { parseJson } from '@tessera/datum/index';
+import { Json, JsonType } from '@tessera/datum/json';
+import { Time } from '@tessera/datum/time';
+import type { Value } from '@tessera/datum/value';
+import { payloadBytes } from '@tessera/datum/value-size';
 import * as tipb from '@tessera/proto/tipb';
-import { sliced } from '../budget.ts';
-import { configOf, EvalContext, Flag } from '../context.ts';
-import { decimalOfInt } from '../data/decimal-conversion.ts';
-import { Duration } from '../data/duration.ts';
-import { Json, JsonType } from '../data/json.ts';
-import { Time } from '../data/time.ts';
-import { payloadBytes } from '../data/value-size.ts';
-import { QueryError } from '../eval-error.ts';
 import { Batch, firstRows } from '../expression/batch.ts';
 import { Constant, callFunction, wantedType } from '../expression/expression.ts';
-import { ColumnType, type EvalType, FieldType, TypeFlag } from '../field-type.ts';
-import { parseJson } from '../format.ts';
 import { functionNamed } from '../functions/index.ts';
-import type { Value } from '../value.ts';
 
 const COLUMN_TYPES: Readonly<Record<EvalType, number>> = {
   Int: ColumnType.LongLong,

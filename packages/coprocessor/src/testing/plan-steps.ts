@@ -1,9 +1,10 @@
 /** Generates random executors, together with a simple reference implementation of each. */
+
+import { decimalOfInt } from '@tessera/datum/decimal-conversion';
+import { ColumnType, FieldType } from '@tessera/datum/field-type';
+import { writeConstant } from '@tessera/datum/index';
 import * as tipb from '@tessera/proto/tipb';
 import fc from 'fast-check';
-import { decimalOfInt } from '../data/decimal-conversion.ts';
-import { ColumnType, FieldType } from '../field-type.ts';
-import { writeConstant } from '../format.ts';
 
 /** `sum` is a decimal without fractional digits. */
 export type Kind = 'int' | 'text' | 'sum';

@@ -1,0 +1,180 @@
+/**
+ * Parses times from strings, such as `2022-12-24 18:30:00.5`. The fields may be separated by any punctuation or not at
+ * all. A `T` may precede the time of day, and a time zone may follow it.
+ */
+
+import { partsOfSeconds } from './calendar.ts';
+import type { EvalContext } from './context.ts';
+import { EvaluationError, incorrectDatetime } from './eval-error.ts';
+import { parseFraction } from './fsp.ts';
+import type { Time, TimeType } from './time.ts';
+import { checkedTime, localSecondsOf } from './time-check.ts';
+
+const U32_MAX = 2 ** 32 - 1;
+const PARTS = 6;
+
+export interface WantedTime {
+  /** If the type is undefined, the result is a date unless the string has a time of day. */
+  readonly type: TimeType | undefined;
+  readonly fsp: number;
+  readonly isRounded: boolean;
+}
+
+/** Throws {@link EvaluationError} if the string is not a valid time. */
+export function timeOfText(text: string, wanted: WantedTime, context: EvalContext): Time {
+  const found = attempt(() => parseTime(text.trim(), wanted, context));
+  if (found === undefined) throw incorrectDatetime(text);
+  return found;
+}
+
+/** Runs a function, and returns undefined if it throws an {@link EvaluationError}. */
+export function attempt<T>(run: () => T): T | undefined {
+  try {
+    return run();
+  } catch (error) {
+    if (!(error instanceof EvaluationError)) throw error;
+    return undefined;
+  }
+}
+
+function parseTime(text: string, wanted: WantedTime, context: EvalContext): Time | undefined {
+  const split = splitParts(text);
+  const zoned = split && takeOffset(split);
+  if (split === undefined || zoned === undefined) return undefined;
+  const { parts, separators } = split;
+  const hasFraction = parts.length === PARTS + 1 || parts.length === 2;
+  if ((hasFraction && separators[parts.length - 2] !== '.') || parts.length > PARTS + 1) return undefined;
+  const type = wanted.type ?? guessedType(parts);
+  const numbers = parts.length <= 2 ? numbersOfWhole(parts) : numbersOf(parts);
+  if (numbers === undefined) return undefined;
+  const { micro, carries } = parseFraction(hasFraction ? (parts.at(-1) as string) : '', wanted.fsp, wanted.isRounded);
+  const time = timeOfNumbers(context, { numbers, carries, micro, type, fsp: wanted.fsp });
+  return time && zoned.offset !== undefined ? moved(context, time, zoned.offset) : time;
+}
+
+function guessedType(parts: readonly string[]): TimeType {
+  if (parts.length === 3) return 'date';
+  return parts.length === 1 && /^(\d{5,6}|\d{8})$/.test(parts[0] as string) ? 'date' : 'datetime';
+}
+
+interface Split {
+  /** The groups of digits. */
+  readonly parts: string[];
+  readonly separators: readonly string[];
+}
+
+const TOKEN = /(\d+)([ \t\n\f\r]+|T|Z|[!-/:-@[-`{-~]+)?/y;
+
+function splitParts(text: string): Split | undefined {
+  const parts: string[] = [];
+  const separators: string[] = [];
+  if (text === '') return undefined;
+  TOKEN.lastIndex = 0;
+  for (let at = 0; at < text.length; at = TOKEN.lastIndex) {
+    const found = TOKEN.exec(text);
+    if (found === null) return undefined;
+    const [, digits = '', separator] = found;
+    // The longest valid form also has a fraction and the two parts of a time zone.
+    if (parts.push(digits) > PARTS + 3) return undefined;
+    if (separator === undefined) {
+      if (TOKEN.lastIndex < text.length) return undefined;
+      break;
+    }
+    const isClock = separator === 'T' || /\s/.test(separator);
+    if (isClock && parts.length !== 3) return undefined;
+    if (separator === 'Z' && parts.length !== PARTS && parts.length !== PARTS + 1) return undefined;
+    // Only `T` or `Z` may be the last separator.
+    if (TOKEN.lastIndex === text.length && !/[TZ]/.test(separator)) return undefined;
+    separators.push(separator);
+  }
+  return { parts, separators };
+}
+
+const SIGNS = new Set(['+', '-']);
+
+/**
+ * Removes a trailing time zone (`Z`, `+08`, `+0800` or `+08:00`) and returns its offset in seconds, if there is one.
+ */
+function takeOffset({ parts, separators }: Split): { readonly offset: number | undefined } | undefined {
+  const none = { offset: undefined };
+  const count = parts.length;
+  if (count < PARTS) return none;
+  if (separators.at(-1) === 'Z' && separators.length === count) return { offset: 0 };
+  if (separators.length !== count - 1) return undefined;
+  const last = separators.at(-1) as string;
+  const before = separators.at(-2) as string;
+  const hasMinutes = last === ':' && SIGNS.has(before) && (count === PARTS + 3 || count === PARTS + 2);
+  const isHour = SIGNS.has(last) && (count === PARTS + 1 || (count === PARTS + 2 && before === '.'));
+  if (!hasMinutes && !isHour) return count > PARTS + 1 ? undefined : none;
+  const minutes = hasMinutes ? (parts.pop() as string) : '';
+  const hours = parts.pop() as string;
+  return offsetOf(hasMinutes ? before : last, hours, minutes);
+}
+
+function offsetOf(sign: string, hours: string, minutes: string): { readonly offset: number } | undefined {
+  const found = /^(\d\d)(\d\d)?$/.exec(hours + minutes);
+  if (found === null || (minutes !== '' && hours.length !== 2)) return undefined;
+  const hour = Number(found[1]);
+  const minute = Number(found[2] ?? 0);
+  if (hour * 60 + minute > 14 * 60 || minute > 59 || (sign === '-' && hour + minute === 0)) return undefined;
+  return { offset: (sign === '-' ? -60 : 60) * (hour * 60 + minute) };
+}
+
+/** Expands a two-digit year: 69 is 2069, and 70 is 1970. */
+export function fullYear(year: number): number {
+  return year <= 69 ? 2000 + year : year <= 99 ? 1900 + year : year;
+}
+
+function numbersOf(parts: readonly string[]): number[] | undefined {
+  const numbers = parts.slice(0, PARTS).map(Number);
+  if (numbers.some((number) => number > U32_MAX)) return undefined;
+  const isZero = numbers.every((number) => number === 0) && !/[1-9]/.test(parts[PARTS] ?? '');
+  if (parts[0]?.length === 2 && !isZero) numbers[0] = fullYear(numbers[0] as number);
+  return numbers;
+}
+
+/** Parses a time without separators. The total number of digits determines the length of the year. */
+function numbersOfWhole([digits = '', fraction]: readonly string[]): number[] | undefined {
+  const { length } = digits;
+  if (length < 5 || length > 14 || length === 13) return undefined;
+  if (fraction !== undefined && length !== 10 && length !== 12 && length !== 14) return undefined;
+  const yearDigits = length === 14 || length === 8 ? 4 : 2;
+  const year = Number(digits.slice(0, yearDigits));
+  const rest = digits.slice(yearDigits).match(/\d\d?/g) ?? [];
+  return [yearDigits === 2 ? fullYear(year) : year, ...rest.map(Number)];
+}
+
+export interface TimeNumbers {
+  /** The fields from the year to the second. Missing fields are 0. */
+  readonly numbers: readonly number[];
+  readonly micro: number;
+  /** Whether the fraction was rounded up to the next second. */
+  readonly carries: boolean;
+  readonly type: TimeType;
+  readonly fsp: number;
+}
+
+/**
+ * Returns undefined if a carry reaches a date with a zero month or day. Throws {@link EvaluationError} if the time is
+ * invalid.
+ */
+export function timeOfNumbers(context: EvalContext, found: TimeNumbers): Time | undefined {
+  const { micro, carries, type, fsp } = found;
+  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = found.numbers;
+  const parts = { type, year, month, day, hour, minute, second, micro, fsp };
+  if (!carries) return checkedTime(context, parts);
+  if (second < 59) return checkedTime(context, { ...parts, second: second + 1 });
+  if (second === 59 && minute < 59) return checkedTime(context, { ...parts, second: 0, minute: minute + 1 });
+  if (second === 59 && minute === 59 && hour < 23) {
+    return checkedTime(context, { ...parts, second: 0, minute: 0, hour: hour + 1 });
+  }
+  const local = localSecondsOf(parts);
+  return local === undefined ? undefined : checkedTime(context, { ...parts, ...partsOfSeconds(local + 1) });
+}
+
+/** Converts from the time zone in the string to that of the request. */
+function moved(context: EvalContext, time: Time, offset: number): Time | undefined {
+  const local = localSecondsOf(time);
+  if (local === undefined) return undefined;
+  return checkedTime(context, { ...time, ...partsOfSeconds(context.config.timeZone.toLocal(local - offset)) });
+}

@@ -1,0 +1,104 @@
+/** Named and fixed time zones, which give the offset from UTC at a point in time. */
+
+import { secondsOf } from './calendar.ts';
+import { ErrorNumber, EvaluationError } from './eval-error.ts';
+
+const DAY_SECONDS = 86_400;
+/** Bounds the offset cache of one request. This is about 45 years of days. */
+const CACHED_DAYS_MAX = 16_384;
+
+/** Returns the offset from UTC in seconds at a Unix time. */
+type Offset = (unixSeconds: number) => number;
+
+export class TimeZone {
+  static readonly utc = new TimeZone(() => 0);
+  readonly offsetAt: Offset;
+
+  private constructor(offsetAt: Offset) {
+    this.offsetAt = offsetAt;
+  }
+
+  static offset(seconds: number): TimeZone {
+    if (Math.abs(seconds) >= DAY_SECONDS) throw unknownTimeZone(`offset ${seconds}s`);
+    return seconds === 0 ? TimeZone.utc : new TimeZone(() => seconds);
+  }
+
+  /** Returns a zone by its IANA name. `system` is the time zone of this machine. */
+  static named(name: string): TimeZone {
+    return new TimeZone(cachedByDay(offsetsOf(name)));
+  }
+
+  toLocal(unixSeconds: number): number {
+    return unixSeconds + this.offsetAt(unixSeconds);
+  }
+
+  /** Converts local time to Unix time. An ambiguous time gives the earlier one, and a skipped time gives undefined. */
+  toUnix(localSeconds: number): number | undefined {
+    const offsets = [this.offsetAt(localSeconds - DAY_SECONDS), this.offsetAt(localSeconds + DAY_SECONDS)];
+    const found = offsets
+      .map((offset) => localSeconds - offset)
+      .filter((unixSeconds) => this.toLocal(unixSeconds) === localSeconds);
+    return found.length === 0 ? undefined : Math.min(...found);
+  }
+
+  /** Returns the Unix time of the transition that skips this local time. */
+  skippedAt(localSeconds: number): number {
+    let before = localSeconds - DAY_SECONDS;
+    let after = localSeconds + DAY_SECONDS;
+    const old = this.offsetAt(before);
+    while (after - before > 1) {
+      const middle = Math.floor((before + after) / 2);
+      if (this.offsetAt(middle) === old) before = middle;
+      else after = middle;
+    }
+    return after;
+  }
+}
+
+function offsetsOf(name: string): Offset {
+  const parts = formatOf(name);
+  return (unixSeconds) => {
+    const found: Record<string, number> = {};
+    for (const { type, value } of parts.formatToParts(unixSeconds * 1000)) found[type] = Number(value);
+    const { year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0 } = found;
+    return secondsOf({ year, month, day }, { hour, minute, second }) - unixSeconds;
+  };
+}
+
+interface PartsFormat {
+  formatToParts(unixMs: number): { readonly type: string; readonly value: string }[];
+}
+
+function formatOf(name: string): PartsFormat {
+  // Node.js accepts offsets as zone names, but a request must send them in the offset field.
+  if (/^[-+]/.test(name)) throw unknownTimeZone(name);
+  const number = 'numeric';
+  const fields = { year: number, month: number, day: number, hour: number, minute: number, second: number } as const;
+  const timeZone = name.toLowerCase() === 'system' ? undefined : name;
+  try {
+    // biome-ignore lint/style/noRestrictedGlobals: this formats a given time and never reads the clock
+    return new Intl.DateTimeFormat('en-US', { ...fields, hourCycle: 'h23', timeZone });
+  } catch {
+    throw unknownTimeZone(name);
+  }
+}
+
+/** Caches offsets by day, because finding one is slow and most days have no transition. */
+function cachedByDay(offsetAt: Offset): Offset {
+  const days = new Map<number, number | undefined>();
+  return (unixSeconds) => {
+    const day = Math.floor(unixSeconds / DAY_SECONDS);
+    let offset = days.get(day);
+    if (offset === undefined && !days.has(day)) {
+      const first = offsetAt(day * DAY_SECONDS);
+      offset = first === offsetAt((day + 1) * DAY_SECONDS) ? first : undefined;
+      if (days.size >= CACHED_DAYS_MAX) days.clear();
+      days.set(day, offset);
+    }
+    return offset ?? offsetAt(unixSeconds);
+  };
+}
+
+function unknownTimeZone(what: string): EvaluationError {
+  return new EvaluationError(ErrorNumber.unknownTimeZone, `unknown or incorrect time zone: ${what}`);
+}
