@@ -19,6 +19,7 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['client'],
   ['pd', 'store'],
   ['backup', 'embedded'],
+  ['kv'],
   ['cli'],
 ];
 const SCOPE = '@tessera/';
