@@ -8,14 +8,14 @@ import { decodeLogHeader, JournalCorruptError } from './state/journal-format.ts'
 const ENCRYPTED_DIRECTORIES = ['journal', 'region-meta'];
 
 /**
- * Returns the disk for the encrypted directories, and adds its cleanup to `undo`. Rejects with EncryptionError if a
+ * Returns the disk for the encrypted directories, and adds its cleanup to `components`. Rejects with EncryptionError if a
  * master key is missing or wrong.
  */
 export async function openEncryptedFiles(
   env: Env,
   config: PdConfig,
   directory: string,
-  undo: (() => Promise<void>)[],
+  components: AsyncDisposableStack,
 ): Promise<Disk> {
   const masterKey = (name: 'master-key' | 'previous-master-key'): EncryptionConfig['masterKey'] => ({
     type: config[`security.encryption.${name}.type`] as EncryptionConfig['masterKey']['type'],
@@ -28,7 +28,7 @@ export async function openEncryptedFiles(
     masterKey: masterKey('master-key'),
     previousMasterKey: masterKey('previous-master-key'),
   });
-  undo.push(() => encryption.close());
+  components.defer(() => encryption.close());
   if (encryption.stats().dataKeys === 0) return env.disk;
   await checkLogHeaders(env.disk, encryption.disk, `${directory}/journal`);
   if (method === 'plaintext') return encryption.disk;

@@ -3,7 +3,7 @@
  * driver while it is the leader (see leading.ts). The startup order is: directory lock, journal, port, leader election,
  * services. No request is served before the cluster has an ID.
  */
-import { must } from '@tessera/base';
+import { describeError, must } from '@tessera/base';
 import { type Env, endsWithin, makeDurableDirectory, orAborted } from '@tessera/env';
 import { type MethodEntry, Status } from '@tessera/grpc';
 import { openProfiling, type ProfilePages } from '@tessera/profiling';
@@ -78,43 +78,22 @@ const STATE_FILE_MS = 5000;
  */
 export async function createPd(env: Env, config: PdConfig, options: PdOptions = {}): Promise<Pd> {
   checkPdConfig(config);
+  const { signal, observer, isEmbedded = false } = options;
   const directory = config['data-dir'] === '' ? `default.${config.name}` : config['data-dir'];
   await makeDurableDirectory(env.disk, directory);
+  await using components = new AsyncDisposableStack();
   const lock = await env.disk.lock(directory);
-  const undo: (() => Promise<void>)[] = [() => lock.release()];
-  try {
-    return await start({ env, config, directory, undo, ...options });
-  } catch (error) {
-    for (const step of undo.splice(0).reverse()) await step().catch(() => undefined);
-    throw error;
-  }
-}
-
-interface StartOptions extends PdOptions {
-  readonly env: Env;
-  readonly config: PdConfig;
-  readonly directory: string;
-  readonly undo: (() => Promise<void>)[];
-}
-
-async function start({
-  env,
-  config,
-  directory,
-  undo,
-  signal,
-  observer,
-  isEmbedded = false,
-}: StartOptions): Promise<Pd> {
+  components.defer(() => lock.release());
   const log = env.log.child({ component: 'pd' });
   for (const key of inertKeys(config)) log.warn?.('config key has no effect yet', { key });
   const metrics = new Metrics();
-  const lifetime = new Lifetime(env, undo);
+  const lifetime = new Lifetime(env.clock);
+  components.defer(() => lifetime.end());
   const trust = await openTrust(env, config, log, lifetime);
   const { users } = trust;
   const channels = new MemberChannels(env, trust);
-  undo.push(async () => channels.close());
-  const encryptedDisk = await openEncryptedFiles(env, config, directory, undo);
+  components.defer(() => channels.close());
+  const encryptedDisk = await openEncryptedFiles(env, config, directory, components);
   const replica = await openReplica({
     ...trust,
     journalDisk: encryptedDisk,
@@ -125,7 +104,7 @@ async function start({
     channels,
     metrics,
     lifetime,
-    undo,
+    components,
     signal,
     isEmbedded,
   });
@@ -139,9 +118,9 @@ async function start({
     directory: `${directory}/region-meta`,
     old: durable.state.regions,
   });
-  undo.push(() => regions.close());
+  components.defer(() => regions.close());
 
-  const profiles = await takeProfiles({ env, config, directory, undo }, lifetime);
+  const profiles = await takeProfiles(env, config, directory, components, lifetime);
 
   let leadership: Leadership | undefined;
   const port = await openClientPort({
@@ -152,8 +131,8 @@ async function start({
     route: (path) => (leadership === undefined ? STARTING : leadership.route(path)),
     http: (request) => leadership?.http(request) ?? { status: 503, body: 'starting' },
   });
-  undo.push(() => port.close());
-  undo.push(() => port.server.drain(DRAIN_MS));
+  components.defer(() => port.close());
+  components.defer(() => port.server.drain(DRAIN_MS));
   const group = new Group(durable, withClientUrls(replica.self, config, port.url), replica.peerUrl);
   const watches = new WatchHub(durable.state.kv);
   durable.onApplied(() => watches.pump());
@@ -175,8 +154,8 @@ async function start({
     observer,
   };
   leadership = new Leadership(parts, forwarding);
-  undo.push(async () => leadership.close());
-  undo.push(() => handOver(env, durable, leadership));
+  components.defer(() => leadership.close());
+  components.defer(() => handOver(env, durable, leadership));
   let isKnown = false;
   const introduce = (): void => {
     // Without a leader, the list of members may be out of date.
@@ -188,7 +167,7 @@ async function start({
   };
   lifetime.every(() => (isKnown ? KNOWN_MS : INTRODUCTION_MS), introduce);
   const served = leadership.until(() => leadership.failure !== undefined || isServed(group, leadership));
-  const rejection = await orAborted(Promise.race([replica.rejected, served]), signal);
+  const rejection = await orAborted(Promise.race([replica.rejected, lifetime.stopping, served]), signal);
   if (rejection instanceof Error) throw rejection;
   const rival = group.rivalOf(group.self);
   if (rival !== undefined) throw duplicateError(group.self, rival);
@@ -207,11 +186,24 @@ async function start({
   lifetime.every(STATE_FILE_MS, () => void stateFile.refresh());
   lifetime.atEnd(() => rpc.endStreams(Status.UNAVAILABLE, 'server is stopping'));
   log.info?.('PD is ready', { clientUrl: port.url, clusterId: clusterId.toString(), directory });
-  return { clientUrl: port.url, clusterId, stopped: lifetime.stopped, close: () => lifetime.stop(undefined) };
+  const all = components.move();
+  const stopped = lifetime.stopping.then(async (error) => {
+    await all.disposeAsync().catch((cause) => log.warn?.('PD did not stop cleanly', { error: describeError(cause) }));
+    log.info?.('PD stopped', error === undefined ? {} : { error: describeError(error) });
+    return error;
+  });
+  const close = async (): Promise<void> => {
+    lifetime.stop(undefined);
+    await stopped;
+  };
+  return { clientUrl: port.url, clusterId, stopped, close };
 }
 
 async function takeProfiles(
-  { env, config, directory, undo }: Pick<StartOptions, 'env' | 'config' | 'directory' | 'undo'>,
+  env: Env,
+  config: PdConfig,
+  directory: string,
+  components: AsyncDisposableStack,
   lifetime: Lifetime,
 ): Promise<ProfilePages> {
   const { pages, close } = await openProfiling(env, env.log.child({ component: 'pd' }), {
@@ -220,7 +212,7 @@ async function takeProfiles(
     drawn: false,
     secondsDefault: 30,
   });
-  undo.push(close);
+  components.defer(close);
   // Stop any requested profile recording first, so that draining the port does not wait for it.
   lifetime.atEnd(() => void close());
   return pages;

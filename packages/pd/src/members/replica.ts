@@ -35,7 +35,7 @@ export interface ReplicaOptions {
   readonly channels: MemberChannels;
   readonly metrics: Metrics;
   readonly lifetime: Lifetime;
-  readonly undo: (() => Promise<void>)[];
+  readonly components: AsyncDisposableStack;
   readonly signal: AbortSignal | undefined;
   readonly isEmbedded: boolean;
 }
@@ -55,10 +55,10 @@ export interface Replica {
 const REMOVAL_CHECK_MS = 2000;
 
 export async function openReplica(options: ReplicaOptions): Promise<Replica> {
-  const { env, config, directory, tls, users, log, channels, metrics, lifetime, undo, signal } = options;
+  const { env, config, directory, tls, users, log, channels, metrics, lifetime, components, signal } = options;
   const isAlone = config.join === '' && splitUrls(config['initial-cluster']).length <= 1;
   const port = await openPeerPort(env, config, { tls, isOptional: isAlone, users });
-  undo.push(() => port.close());
+  components.defer(() => port.close());
   const advertised = splitUrls(config['advertise-peer-urls']);
   const peerUrls = advertised.length > 0 ? advertised : [port.url ?? config['peer-urls']];
   const about = { name: config.name, peerUrls, binaryVersion: PD_VERSION, gitHash: PD_GIT_HASH };
@@ -84,11 +84,11 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     },
     onRemoved,
   });
-  undo.push(async () => transport.close());
+  components.defer(() => transport.close());
   const { placeholder } = await SpacePlaceholder.open(env, directory);
   const { tasks, clock, random } = env;
   const joinOptions = { config, channels, clock, log, peerUrls, signal };
-  undo.push(async () => marks?.close());
+  components.defer(() => marks?.close());
   durable = await ReplicatedLog.open({
     placeholder,
     disk: options.journalDisk,
@@ -108,7 +108,7 @@ export async function openReplica(options: ReplicaOptions): Promise<Replica> {
     onSync: (durationMs) => metrics.sync(durationMs),
   });
   const opened = durable;
-  undo.push(() => opened.close());
+  components.defer(() => opened.close());
   checkClusterOptions(config, durable, identityOf(durable.memberId));
   const joinCheck = checkJoinedCluster(joinOptions, durable, identityOf(durable.memberId));
   if (durable.isOnlyVoter) await joinCheck;
