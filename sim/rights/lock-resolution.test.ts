@@ -16,6 +16,7 @@ const cluster = new SecuredCluster(1);
 const users = {
   reader: [{ role: 'read', prefix: utf8('bank/') }],
   tenant: [{ role: 'write', prefix: utf8('other/') }],
+  owner: [{ role: 'write', prefix: utf8('') }],
 } as const;
 before(() => cluster.run(() => cluster.start(users, ['bank/', 'bank/m', 'vault/'])));
 after(() => cluster.stop());
@@ -62,6 +63,35 @@ test('lock resolution: a reader can apply only the real outcome of a transaction
     await send('reader', Tikv.KvResolveLock, key, { startVersion: startTs, commitVersion: status.commitVersion });
     const { value } = await send('reader', Tikv.KvGet, key, { key: utf8(key), version: await now() });
     assert.equal(fromUtf8(value), 'written');
+  }));
+
+test('lock resolution: a misled client with all rights cannot apply an outcome that contradicts the primary key', () =>
+  cluster.run(async () => {
+    for (const protocol of ['two-phase', 'async'] as const) {
+      const { startTs: startVersion, keys } = await begin(protocol, protocol === 'async' ? 3 : 4, LIVE_MS);
+      for (const commitVersion of [0n, await now()]) {
+        await assert.rejects(
+          send('owner', Tikv.KvResolveLock, keys[1] as string, { startVersion, commitVersion }),
+          DENIED,
+        );
+      }
+    }
+    const { startTs: startVersion, keys } = await begin('two-phase', 3, LIVE_MS);
+    for (const key of keys) {
+      await assert.rejects(
+        send('owner', Tikv.KvResolveLock, key, { startVersion, commitVersion: await now() }),
+        DENIED,
+      );
+    }
+  }));
+
+test('lock resolution: a writer that rolls back one key of a live transaction rolls back its primary key first', () =>
+  cluster.run(async () => {
+    const { startTs: startVersion, keys, steps } = await begin('two-phase', 3, LIVE_MS);
+    const key = keys[1] as string;
+    await send('owner', Tikv.KvResolveLock, key, { startVersion });
+    assert.equal((await send(undefined, Tikv.MvccGetByKey, key, { key: utf8(key) })).info?.lock, undefined);
+    await assert.rejects((steps[3] as () => Promise<void>)(), /failed on vault/);
   }));
 
 test('lock resolution: only a user whom a transaction blocks can push its commit timestamp, and only to the present', () =>

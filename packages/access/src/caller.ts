@@ -18,7 +18,7 @@ export class Caller implements Who {
     this.#isRestricted = isRestricted(this);
   }
 
-  /** Whether there are keys that the caller may not write. Only such callers are screened. */
+  /** Whether there are keys that the caller may not write. */
   get isRestricted(): boolean {
     return this.#isRestricted;
   }

@@ -83,7 +83,7 @@ export class GrpcGate {
   }
 
   #isScreened(caller: Caller, path: string): boolean {
-    return caller.isRestricted && this.#screen?.covers(path) === true;
+    return !caller.isCluster && this.#screen?.covers(path, caller.isRestricted) === true;
   }
 
   /** Returns the metadata for forwarding a stream to another server, which then applies the same user's permissions. */

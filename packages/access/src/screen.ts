@@ -13,8 +13,8 @@ export type Verdict =
   | { readonly response: object };
 
 export interface Screen {
-  /** Whether requests of this method are screened. Requests of unrestricted users never are. */
-  covers(path: string): boolean;
+  /** Whether a user's requests of this method are screened. A restricted user is one who may not write all keys. */
+  covers(path: string, isRestricted: boolean): boolean;
   /** A returned promise never rejects. */
   check(who: Who, path: string, request: object): Verdict | Promise<Verdict>;
 }

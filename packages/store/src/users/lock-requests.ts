@@ -4,6 +4,9 @@
  * In TiKV's protocol the client tells the store what time it is and how a transaction ended. Here the store believes
  * that only for keys that the user may write. For all other keys it does what the request asks only if PD's time and
  * the transaction's primary key confirm it. Official clients send only requests that pass these checks.
+ *
+ * KvResolveLock is verified for every user, even for its own keys. Clients cache outcomes by start timestamp, so a
+ * writer who reuses another transaction's timestamp could otherwise make a privileged client apply the wrong outcome.
  */
 import { grantsFor, mayWrite, type Verdict, type Who } from '@tessera/access';
 import { equalBytes, latin1, startsWith } from '@tessera/base';
@@ -138,10 +141,11 @@ export class LockRequest {
         const resolved: Uint8Array[] = [];
         const released: Lock[] = [];
         for (const lock of locks) {
-          const isTrusted = mayWrite(who, lock.key) && mayWrite(who, lock.primaryLock);
-          const outcome = isTrusted ? claim : await this.#outcomeOf(lock);
-          if (!isTrusted && isPessimistic(lock) && outcome !== 'alive') released.push(lock);
+          const isWritable = mayWrite(who, lock.key) && mayWrite(who, lock.primaryLock);
+          const outcome = await (isWritable ? this.#outcomeForWriter(lock, claim) : this.#outcomeOf(lock));
+          if (!isWritable && isPessimistic(lock) && outcome !== 'alive') released.push(lock);
           else if (outcome === claim) resolved.push(lock.key);
+          else if (isWritable) denial ??= contradiction(startTs, outcome);
           else denial ??= this.#denied('KvResolveLock', startTs, describe(outcome));
         }
         const error = (await this.#resolve(resolved, startTs, claim)) ?? (await this.#release(released));
@@ -208,11 +212,23 @@ export class LockRequest {
     });
   }
 
-  async #outcomeOf(lock: Lock): Promise<Outcome> {
-    const id = `${lock.lockVersion} ${isPessimistic(lock)} ${this.#outcomes.isExpired(lock)} ${latin1(lock.primaryLock)}`;
-    const outcome = this.#known.get(id) ?? (await this.#outcomes.of(lock));
+  async #outcomeOf(lock: Lock, outcomes = this.#outcomes): Promise<Outcome> {
+    const question = `${outcomes === this.#outcomes} ${isPessimistic(lock)} ${outcomes.isExpired(lock)}`;
+    const id = `${lock.lockVersion} ${question} ${latin1(lock.primaryLock)}`;
+    const outcome = this.#known.get(id) ?? (await outcomes.of(lock));
     this.#known.set(id, outcome);
     return outcome;
+  }
+
+  /**
+   * A user who may write a transaction's keys need not wait for its TTL: a pipelined transaction rolls itself back with
+   * KvResolveLock, and garbage collection decides async commits. The decision is still taken at the primary key.
+   */
+  async #outcomeForWriter(lock: Lock, claim: bigint): Promise<Outcome> {
+    if (isPessimistic(lock)) return claim;
+    const outcome = await this.#outcomeOf(lock);
+    if (outcome !== 'alive' || (claim !== 0n && !lock.useAsyncCommit)) return outcome;
+    return await this.#outcomeOf(lock, new TxnOutcomes(this.#stores, this.#context, TS_MAX));
   }
 
   /**
@@ -270,6 +286,10 @@ export class LockRequest {
 function notAfter(ts: bigint, limit: bigint): bigint {
   if (ts > limit) return limit;
   return ts;
+}
+
+function contradiction(startTs: bigint, outcome: Outcome): string {
+  return `permission denied: KvResolveLock contradicts the primary key of transaction ${startTs}: ${describe(outcome)}`;
 }
 
 function describe(outcome: Outcome): string {

@@ -76,8 +76,9 @@ export class TxnScreen implements Screen {
     );
   }
 
-  covers(path: string): boolean {
-    return this.#checks.has(path);
+  covers(path: string, isRestricted: boolean): boolean {
+    // A forged lock can mislead the client of any user about a transaction's outcome.
+    return isRestricted ? this.#checks.has(path) : path === Tikv.KvResolveLock.path;
   }
 
   check(who: Who, path: string, request: object): Verdict | Promise<Verdict> {
