@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { circlesOf } from './circles.ts';
+import { circlesOf, layerViolations } from './circles.ts';
 
 const file = (name: string, ...imports: string[]) => ({
   path: `packages/a/src/${name}.ts`,
@@ -26,4 +26,12 @@ test('circles: two ways to the same file are none', () => {
 test('circles: an import of a type counts', () => {
   const typed = { path: 'packages/a/src/b.ts', text: "import type { A } from './a.ts';\n" };
   assert.deepEqual(circlesOf([file('a', './b.ts'), typed]), [paths('a', 'b')]);
+});
+
+test('layers: a folder imports only from itself and from lower folders', () => {
+  const check = (...files: ReturnType<typeof file>[]) => layerViolations(files, { a: ['low', 'high'] });
+  assert.deepEqual(check(file('top', './high/b.ts'), file('high/b', '../low/c.ts'), file('low/c', './d.ts')), []);
+  assert.match(check(file('low/c', '../high/b.ts')).join(), /low\/c.ts: imports .*high\/b.ts/);
+  assert.match(check(file('high/b', '../top.ts')).join(), /higher layer/);
+  assert.match(check(file('new/e')).join(), /has no layer/);
 });

@@ -1,10 +1,50 @@
 /**
  * Detects import cycles between the files of a package. `node tools/circles.ts` lists them and fails if there are any.
- * Type imports count too, so that the files can be read in some order.
+ * Type imports count too, so that the files can be read in some order. In the packages of `FOLDER_LAYERS`, it also
+ * checks that a folder imports only from the folders below it.
  */
 import { posix } from 'node:path';
 import { importsOf, type SourceFile } from './graph.ts';
 import { isTest, readText, sourceFiles } from './house.ts';
+
+/** The folders in a package's `src`, lowest first. The files directly in `src` are above all of them. */
+const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
+  raftstore: [
+    'common',
+    'region',
+    'peer',
+    'store',
+    'snapshot',
+    'outbound',
+    'liveness',
+    'admin',
+    'apply',
+    'lifecycle',
+    'inbound',
+    'recovery',
+  ],
+};
+
+/** Returns a message for each import from a higher folder, and for each file whose folder has no layer. */
+export function layerViolations(files: readonly SourceFile[], layers = FOLDER_LAYERS): string[] {
+  const problems: string[] = [];
+  for (const { path, text } of files) {
+    const folders = layers[path.split('/')[1] ?? ''];
+    if (folders === undefined || !path.startsWith('packages/')) continue;
+    const layerOf = (file: string): number => {
+      const [folder = '', ...rest] = file.split('/').slice(3);
+      return rest.length === 0 ? folders.length : folders.indexOf(folder);
+    };
+    if (layerOf(path) < 0) {
+      problems.push(`${path}: its folder has no layer. Add it to FOLDER_LAYERS in tools/circles.ts.`);
+      continue;
+    }
+    for (const target of relativeImports(path, text)) {
+      if (layerOf(target) > layerOf(path)) problems.push(`${path}: imports ${target}, which is in a higher layer`);
+    }
+  }
+  return problems;
+}
 
 /** Returns the sorted groups of files that reach each other through relative imports. */
 export function circlesOf(files: readonly SourceFile[]): string[][] {
@@ -46,8 +86,11 @@ function relativeImports(path: string, text: string): string[] {
 
 if (import.meta.main) {
   const sources = sourceFiles().filter((path) => !isTest(path));
-  const circles = circlesOf(sources.map((path) => ({ path, text: readText(path) })));
+  const files = sources.map((path) => ({ path, text: readText(path) }));
+  const circles = circlesOf(files);
+  const violations = layerViolations(files);
+  for (const violation of violations) console.error(violation);
   for (const circle of circles) console.error(`files import each other in a circle:\n  ${circle.join('\n  ')}`);
-  console.log(`${sources.length} files, ${circles.length} circles`);
-  process.exitCode = circles.length === 0 ? 0 : 1;
+  console.log(`${sources.length} files, ${circles.length} circles, ${violations.length} layer violations`);
+  process.exitCode = circles.length + violations.length === 0 ? 0 : 1;
 }

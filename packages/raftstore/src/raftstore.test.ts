@@ -8,11 +8,11 @@ import { type Peer as MetaPeer, PeerRole } from '@tessera/proto/metapb';
 import { AdminCmdType, AdminRequest, TransferLeaderRequest } from '@tessera/proto/raft_cmdpb';
 import { PeerState, RaftMessage } from '@tessera/proto/raft_serverpb';
 import type { RegionError } from '@tessera/storage';
-import { receiveMessages, removeStalePeer } from './messages/receive.ts';
-import { putApplyState, putRegionState } from './peer/local-state.ts';
+import { batchSplit } from './admin/split-check.ts';
+import { receiveMessages, removeStalePeer } from './inbound/receive.ts';
 import type { Peer } from './peer/peer.ts';
+import { putApplyState, putRegionState } from './region/local-state.ts';
 import { peerById } from './region/region.ts';
-import { batchSplit } from './region/split-check.ts';
 import { TestStores } from './testing/test-stores.ts';
 
 /** A store whose engine has stopped after a background error. */
@@ -87,9 +87,9 @@ test('raftstore: no snapshot is taken while entries are being applied, because i
   const stores = await TestStores.open();
   const peer = must(stores.leader(1), 'a leader');
   const { store } = stores.node(1);
-  store.lifecycle.batch.put(CF.default, dataKey(utf8('k')), utf8('v'));
+  store.applyContext.batch.put(CF.default, dataKey(utf8('k')), utf8('v'));
   assert.equal(peer.storage.snapshot(9), undefined);
-  store.write();
+  store.applyContext.write();
   assert.equal(peer.storage.snapshot(9)?.metadata?.index, peer.applied);
   await stores.close();
 });

@@ -19,33 +19,34 @@ import type { Region } from '@tessera/proto/metapb';
 import type { StorageAppend } from '@tessera/raft';
 import type { RaftLog } from '@tessera/raft-log';
 import { storeIsClosing } from '@tessera/storage';
+import { Merging } from './admin/merging.ts';
+import { SplitCheck } from './admin/split-check.ts';
 import { ApplyQueue } from './apply/apply-queue.ts';
 import { ConsistencyCheck } from './apply/consistency.ts';
 import { LogGc } from './apply/log-gc.ts';
-import { DEFAULT_RAFTSTORE_CONFIG, type RaftstoreConfig } from './config.ts';
-import { DiskSpace } from './disk-space.ts';
-import { undetermined } from './errors.ts';
-import { MemoryPressure } from './memory-pressure.ts';
-import { OtherStores } from './messages/other-stores.ts';
-import { Outbox } from './messages/outbox.ts';
-import { SpareReplicas } from './messages/spare-replicas.ts';
-import { Hibernation } from './peer/hibernation.ts';
-import type { ApplyState, Tombstone } from './peer/local-state.ts';
+import { DEFAULT_RAFTSTORE_CONFIG, type RaftstoreConfig } from './common/config.ts';
+import { undetermined } from './common/errors.ts';
+import { OtherStores } from './common/other-stores.ts';
+import type { Observer, RaftStoreOptions } from './common/ports.ts';
+import { SlowScore } from './common/slow-score.ts';
+import { PeerLifecycle } from './lifecycle/peer-lifecycle.ts';
+import { bootstrapRegion, restart } from './lifecycle/restart.ts';
+import { installSnapshot } from './lifecycle/snapshot-install.ts';
+import { Hibernation } from './liveness/hibernation.ts';
+import { Outbox } from './outbound/outbox.ts';
+import { SpareReplicas } from './outbound/spare-replicas.ts';
 import { Peer } from './peer/peer.ts';
-import { PeerLifecycle } from './peer/peer-lifecycle.ts';
 import { PeerStorage } from './peer/peer-storage.ts';
-import { bootstrapRegion, restart } from './peer/restart.ts';
-import type { Observer, RaftStoreOptions } from './ports.ts';
-import { ProposalBatcher } from './propose/proposal-batcher.ts';
-import { Merging } from './region/merging.ts';
+import { ProposalBatcher } from './peer/proposal-batcher.ts';
+import { RegionIndex } from './peer/region-index.ts';
+import type { ApplyState, Tombstone } from './region/local-state.ts';
 import { confStateOf, peerOnStore } from './region/region.ts';
-import { RegionIndex } from './region/region-index.ts';
 import { RegionPause } from './region/region-pause.ts';
-import { SplitCheck } from './region/split-check.ts';
-import { Replicating } from './replication-mode.ts';
-import { SlowScore } from './slow-score.ts';
-import { installSnapshot } from './snapshot/snapshot-install.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
+import { ApplyContext } from './store/apply-context.ts';
+import { DiskSpace } from './store/disk-space.ts';
+import { MemoryPressure } from './store/memory-pressure.ts';
+import { Replicating } from './store/replication-mode.ts';
 import { Ticker } from './ticker.ts';
 
 type PendingAppend = { readonly peer: Peer; readonly append: StorageAppend };
@@ -70,6 +71,7 @@ export class RaftStore {
   readonly written = { bytes: 0, keys: 0 };
   /** The number of elections that local peers have won since the store started. */
   electionsWon = 0;
+  readonly applyContext: ApplyContext;
   readonly lifecycle: PeerLifecycle;
   readonly gc: LogGc;
   readonly applies: ApplyQueue;
@@ -118,6 +120,7 @@ export class RaftStore {
         if (peerOnStore(peer.region, storeId) !== undefined) peer.keepTime(this.others);
       }
     });
+    this.applyContext = new ApplyContext(options.engine, () => this.beforeWrite());
     this.outbox = new Outbox(this, options.transport);
     this.gc = new LogGc(this);
     this.applies = new ApplyQueue(this, options.imports);
@@ -239,7 +242,7 @@ export class RaftStore {
     }
     this.applies.drain();
     this.outbox.flush();
-    for (const answer of this.lifecycle.answers.splice(0)) answer();
+    this.applyContext.reply();
   }
 
   #runPeer(peer: Peer, nowMs: number, appends: PendingAppend[]): void {
@@ -261,7 +264,7 @@ export class RaftStore {
       if (append !== undefined) this.#append(peer, append, appends);
       if (peer.incoming !== undefined) this.lifecycle.forgetIncoming(peer);
     }
-    peer.reads.grant(peer.applied, this.lifecycle.answers);
+    peer.reads.grant(peer.applied, this.applyContext);
     if (peer.reads.waitsForRound || peer.raft.hasReady()) this.markDirty(peer);
   }
 
@@ -308,14 +311,6 @@ export class RaftStore {
 
   // ---- apply
 
-  /** Writes the batch that `lifecycle` has collected. */
-  write(): number {
-    this.beforeWrite();
-    const sequence = this.engine.write(this.lifecycle.batch);
-    this.lifecycle.batch.clear();
-    return sequence;
-  }
-
   /** Calls `done` when all previous writes are durable. */
   flushEngine(done: () => void, options?: FlushOptions): void {
     const flushed = (): void => {
@@ -351,7 +346,7 @@ export class RaftStore {
     this.#spares.close();
     this.#batcher.close();
     // The writes of an interrupted iteration are committed and may become visible after a restart.
-    for (const answer of this.lifecycle.answers.splice(0)) answer(undetermined('the store has stopped'));
+    this.applyContext.reply(undetermined('the store has stopped'));
     for (const peer of this.peers.values()) peer.end(storeIsClosing());
     this.snapshots.close();
     this.space.retry();

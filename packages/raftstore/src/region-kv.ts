@@ -37,16 +37,16 @@ import {
   storeIsClosing,
   type WriteListener,
 } from '@tessera/storage';
+import { changeFlaw, encodeChange, memberRules, transferFlaw } from './admin/admin-check.ts';
+import { beginTransfer } from './admin/leader-transfer.ts';
+import { prepareFlaw, proposePrepareMerge } from './admin/merge-proposal.ts';
 import { tableFlaw } from './apply/ingestion.ts';
-import { peerHalted, raftstoreIsBusy } from './errors.ts';
+import { peerHalted, raftstoreIsBusy } from './common/errors.ts';
 import type { Peer } from './peer/peer.ts';
 import { refusedByLock, WaitingRead } from './peer/waiting-read.ts';
-import { changeFlaw, encodeChange, memberRules, transferFlaw } from './propose/admin-check.ts';
-import { encodeAdmin, encodeTables } from './propose/command.ts';
-import { beginTransfer } from './propose/leader-transfer.ts';
-import { prepareFlaw, proposePrepareMerge } from './propose/merge-proposal.ts';
 import type { RaftStore } from './raftstore.ts';
 import { ReadCounts } from './read-counts.ts';
+import { encodeAdmin, encodeTables } from './region/command.ts';
 import { confVer, peerById, sameEpoch, splitRegion } from './region/region.ts';
 import { RegionView, SharedData } from './region-view.ts';
 

@@ -1,6 +1,6 @@
-/** Drives the store's ticks and measures their delay (`lateness.ts`). */
+/** Drives the store's ticks and measures their delay (`event-loop-lag.ts`). */
 import type { Env, Timer } from '@tessera/env';
-import { Lateness } from './lateness.ts';
+import { EventLoopLag } from './common/event-loop-lag.ts';
 
 interface Owner {
   readonly env: Pick<Env, 'clock' | 'tasks'>;
@@ -15,7 +15,7 @@ interface Owner {
 export class Ticker {
   readonly #owner: Owner;
   readonly #parts: readonly { tick(): void }[];
-  readonly #lateness = new Lateness();
+  readonly #lag = new EventLoopLag();
   #timer: Timer | undefined;
 
   /** `parts` are ticked in this order. */
@@ -32,7 +32,7 @@ export class Ticker {
     const { env, config } = this.#owner;
     this.#timer = env.clock.setTimer(config.tickMs, () => {
       // After a stall, the event loop runs timers before it reads sockets. Process the queued messages first.
-      if (this.#lateness.isLate(env.clock.monotonicMs(), config.tickMs)) env.tasks.defer(() => this.#run());
+      if (this.#lag.isLate(env.clock.monotonicMs(), config.tickMs)) env.tasks.defer(() => this.#run());
       else this.#run();
     });
   }
@@ -46,7 +46,7 @@ export class Ticker {
     const { env, config, slowness, others, storeId } = this.#owner;
     const nowMs = env.clock.monotonicMs();
     slowness.ticked(nowMs, config.tickMs);
-    if (this.#lateness.ticked(nowMs, config.tickMs)) others.runsLate(storeId, this.#lateness.patienceMs);
+    if (this.#lag.ticked(nowMs, config.tickMs)) others.runsLate(storeId, this.#lag.patienceMs);
     for (const part of this.#parts) part.tick();
   }
 

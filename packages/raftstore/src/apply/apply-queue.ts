@@ -3,15 +3,14 @@
  * region's next entry must wait, for a local merge source or for SST ingestion, its later entries wait too.
  */
 import type { StorageApply } from '@tessera/raft';
+import type { ImportedTables } from '../common/ports.ts';
 import type { Peer } from '../peer/peer.ts';
-import type { Answer } from '../peer/peer-reads.ts';
-import type { ImportedTables } from '../ports.ts';
 import type { ApplyTarget } from './apply.ts';
 import { applyEntries } from './apply.ts';
 import { type IngestingStore, Ingestion } from './ingestion.ts';
 
 interface ApplyingStore extends IngestingStore {
-  readonly lifecycle: ApplyTarget & { readonly answers: Answer[] };
+  readonly lifecycle: ApplyTarget;
   readonly gc: { onWritten(peer: Peer, sequence: number): void };
   readonly merging: { mayGoOn(peer: Peer): boolean };
 }
@@ -80,14 +79,14 @@ export class ApplyQueue {
       }
       this.#release();
     }
-    const sequence = store.write();
+    const sequence = store.applyContext.write();
     this.ingestion.onWritten(sequence);
     const nowMs = store.nowMs();
     for (const { peer, apply, done } of touched) {
       if (peer.destroyed) continue;
       // This must follow the write. Raft may take a snapshot immediately, and a read at this index must see the entry.
       if (done === apply.entries.length) peer.raft.onApplied(apply);
-      peer.reads.grant(peer.applied, store.lifecycle.answers);
+      peer.reads.grant(peer.applied, store.applyContext);
       store.gc.onWritten(peer, sequence);
       for (const proposal of peer.proposals.applied(nowMs)) store.observer.proposalApplied?.(proposal);
       peer.writers.applied(nowMs, peer.waitingWrites);

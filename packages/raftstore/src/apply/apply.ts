@@ -10,7 +10,6 @@
  * there, so it is never skipped. The peer halts before it, and its applied index stays below it.
  */
 import { assert } from '@tessera/base';
-import type { WriteBatch } from '@tessera/engine';
 import { DecodeError } from '@tessera/proto';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
@@ -29,11 +28,10 @@ import {
 import { MergeState, PeerState } from '@tessera/proto/raft_serverpb';
 import { ConfChangeType, type ConfChangeV2, decodeConfChange, type Entry, type StorageApply } from '@tessera/raft';
 import { epochNotMatch, proposalInMergingMode, type RegionError } from '@tessera/storage';
-import { UnknownEntryError } from '../errors.ts';
-import { putApplyState, putRegionState } from '../peer/local-state.ts';
+import { UnknownEntryError } from '../common/errors.ts';
 import type { Peer } from '../peer/peer.ts';
-import type { Answer } from '../peer/peer-reads.ts';
-import { applyWrites } from '../propose/command.ts';
+import { applyWrites } from '../region/command.ts';
+import { putApplyState, putRegionState } from '../region/local-state.ts';
 import {
   areEqual,
   areSiblings,
@@ -49,15 +47,14 @@ import {
   splitRegion,
   version,
 } from '../region/region.ts';
+import type { ApplyContext } from '../store/apply-context.ts';
 import { flashbackError, flashbackRegion } from './flashback.ts';
 import { type Outcome, tablesOf } from './ingestion.ts';
 import { withoutRejectedWrites } from './tikv-write-checks.ts';
 
 /** Receives the effects of applied entries. The store implements it. */
 export interface ApplyTarget {
-  readonly batch: WriteBatch;
-  /** Called after the batch is written. */
-  readonly answers: Answer[];
+  readonly context: ApplyContext;
   onEntry(regionId: number, entry: Entry): void;
   /** Reports the amount of user data that was added to the batch. */
   onData(bytes: number, keys: number): void;
@@ -105,22 +102,22 @@ export function applyEntries(peer: Peer, { entries }: StorageApply, from: number
     if (error === 'wait' || error === 'halted') break;
     peer.advanceApplied(entry.index, entry.term);
     target.onEntry(peer.region.id, entry);
-    peer.onEntryApplied(entry.index, entry.term, error, target.answers);
+    peer.onEntryApplied(entry.index, entry.term, error, target.context);
     if (peer.destroyed) return at + 1;
   }
-  if (at > from) putApplyState(target.batch, peer.region.id, peer.apply);
+  if (at > from) putApplyState(target.context.batch, peer.region.id, peer.apply);
   if (peer.apply.truncatedIndex > truncatedBefore) target.onTruncated(peer);
   return at;
 }
 
 function applyOrHalt(peer: Peer, entry: Entry, target: ApplyTarget): RegionError | Wait | undefined {
-  const { sizeBytes, count } = target.batch;
+  const { sizeBytes, count } = target.context.batch;
   try {
     return applyEntry(peer, entry, target);
   } catch (error) {
     if (!(error instanceof UnknownEntryError || error instanceof DecodeError)) throw error;
     // Part of the command may already be in the batch. Region state changes only after a command is fully decoded.
-    target.batch.rollback(sizeBytes, count);
+    target.context.batch.rollback(sizeBytes, count);
     peer.halt(entry.index, error.message);
     target.onHalted(peer);
     return 'halted';
@@ -134,13 +131,14 @@ function applyEntry(peer: Peer, entry: Entry, target: ApplyTarget): RegionError 
   // A new leader's first entry.
   if (entry.data.length === 0) return undefined;
   const { region } = peer;
-  const { sizeBytes, count } = target.batch;
-  if (applyWrites(withoutRejectedWrites(entry.data, region), region, target.batch)) {
-    const bytes = target.batch.sizeBytes - sizeBytes;
-    const keys = target.batch.count - count;
+  const { sizeBytes, count } = target.context.batch;
+  if (applyWrites(withoutRejectedWrites(entry.data, region), region, target.context.batch)) {
+    const bytes = target.context.batch.sizeBytes - sizeBytes;
+    const keys = target.context.batch.count - count;
     peer.stats.wrote(bytes, keys);
     target.onData(bytes, keys);
-    if (peer.changes !== undefined) peer.changes.applied(entry.index, target.batch.encoded().subarray(sizeBytes));
+    if (peer.changes !== undefined)
+      peer.changes.applied(entry.index, target.context.batch.encoded().subarray(sizeBytes));
     return undefined;
   }
   const { header, adminRequest, requests } = RaftCmdRequest.decode(entry.data);
@@ -378,6 +376,6 @@ function setRegion(peer: Peer, region: Region, target: ApplyTarget): void {
   const before = peer.region;
   peer.setRegion(region);
   const state = peer.merge === undefined ? PeerState.Normal : PeerState.Merging;
-  putRegionState(target.batch, region, state, peer.logEpoch, peer.merge);
+  putRegionState(target.context.batch, region, state, peer.logEpoch, peer.merge);
   target.onRegion(peer, before);
 }

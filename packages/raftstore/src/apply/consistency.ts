@@ -13,9 +13,9 @@ import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, type VerifyHashRequest } from '@tessera/proto/raft_cmdpb';
 import { PeerState, RegionLocalState } from '@tessera/proto/raft_serverpb';
 import type { Peer } from '../peer/peer.ts';
-import { encodeAdmin } from '../propose/command.ts';
+import { encodeAdmin } from '../region/command.ts';
 import { DATA_FAMILIES } from '../snapshot/snapshot.ts';
-import type { StoreCore } from '../store-core.ts';
+import type { StoreCore } from '../store/store-core.ts';
 
 /** The number of keys to hash before yielding to the event loop. */
 const PAGE_ROWS = 2048;

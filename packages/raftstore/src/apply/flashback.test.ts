@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { must, utf8 } from '@tessera/base';
 import { AdminCmdType, type AdminRequestInit } from '@tessera/proto/raft_cmdpb';
 import type { RegionError } from '@tessera/storage';
-import { encodeAdmin } from '../propose/command.ts';
+import { encodeAdmin } from '../region/command.ts';
 import { TestStores } from '../testing/test-stores.ts';
 
 test('flashback: every replica rejects earlier proposals that follow it in the log, also after a restart', async () => {

@@ -2,7 +2,7 @@
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, type AdminRequest, type RaftRequestHeader } from '@tessera/proto/raft_cmdpb';
 import { flashbackInProgress, flashbackNotPrepared, type RegionError } from '@tessera/storage';
-import { isFlashbackEntry } from '../propose/command.ts';
+import { isFlashbackEntry } from '../region/command.ts';
 import { withFlashback } from '../region/region.ts';
 
 export function flashbackRegion(region: Region, { cmdType, prepareFlashback }: AdminRequest): Region {

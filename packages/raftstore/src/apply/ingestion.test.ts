@@ -8,8 +8,8 @@ import { MemoryDisk } from '@tessera/env/memory';
 import { SSTMeta } from '@tessera/proto/import_sstpb';
 import { CmdType, RaftCmdRequest } from '@tessera/proto/raft_cmdpb';
 import type { RegionError } from '@tessera/storage';
+import type { ImportedTables } from '../common/ports.ts';
 import type { Peer } from '../peer/peer.ts';
-import type { ImportedTables } from '../ports.ts';
 import { TestStores, type TestStoresOptions } from '../testing/test-stores.ts';
 
 /** The uploaded SST files of one store, by UUID. */

@@ -21,13 +21,13 @@ import { SSTMeta } from '@tessera/proto/import_sstpb';
 import type { Region } from '@tessera/proto/metapb';
 import { CmdType, type Request } from '@tessera/proto/raft_cmdpb';
 import { epochNotMatch, keyInRegion, keyNotInRegion, type RegionError, regionNotFound } from '@tessera/storage';
-import type { DiskSpace } from '../disk-space.ts';
-import { UnknownEntryError } from '../errors.ts';
+import { UnknownEntryError } from '../common/errors.ts';
+import type { ImportedTables } from '../common/ports.ts';
 import type { Peer } from '../peer/peer.ts';
-import type { ImportedTables } from '../ports.ts';
 import { sameEpoch } from '../region/region.ts';
 import type { Snapshots } from '../snapshot/snapshots.ts';
-import type { WritingStore } from '../store-core.ts';
+import type { DiskSpace } from '../store/disk-space.ts';
+import type { WritingStore } from '../store/store-core.ts';
 
 /** If no other flush persists the applied index within this many ticks, flush so that the files can be released. */
 const RELEASE_TICKS = 100;

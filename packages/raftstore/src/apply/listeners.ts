@@ -3,7 +3,7 @@
  * listeners has no overhead. A listener that throws is detached and aborted, and the remaining listeners are
  * unaffected.
  */
-import type { ChangeListener } from '../ports.ts';
+import type { ChangeListener } from '../common/ports.ts';
 
 interface Followed {
   readonly changes: ChangeListener | undefined;

@@ -4,8 +4,8 @@ import { must, utf8 } from '@tessera/base';
 import { dataKey } from '@tessera/codec';
 import { CF, LsmEngine, runRead } from '@tessera/engine';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
-import type { RaftstoreConfig } from '../config.ts';
-import { batchSplit } from '../region/split-check.ts';
+import { batchSplit } from '../admin/split-check.ts';
+import type { RaftstoreConfig } from '../common/config.ts';
 import { TestStores } from '../testing/test-stores.ts';
 
 const VALUE = utf8('v'.repeat(2000));

@@ -5,8 +5,8 @@
 import { isNoSpace } from '@tessera/env';
 import { AdminCmdType } from '@tessera/proto/raft_cmdpb';
 import type { Peer } from '../peer/peer.ts';
-import { encodeAdmin } from '../propose/command.ts';
-import type { StoreCore } from '../store-core.ts';
+import { encodeAdmin } from '../region/command.ts';
+import type { StoreCore } from '../store/store-core.ts';
 
 /**
  * The maximum live data in a segment that is rewritten and purged, as a fraction of `logTrimBytes`. By default this is

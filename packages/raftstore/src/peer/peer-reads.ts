@@ -6,17 +6,15 @@ import { DecodeError } from '@tessera/proto';
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import type { Raft, ReadState } from '@tessera/raft';
 import type { RegionError } from '@tessera/storage';
-import {
-  type Asker,
-  encodeContext,
-  encodeRelease1,
-  isAnswerTo,
-  isOfRelease1,
-  locksIn,
-} from '../messages/read-context.ts';
+import { type Asker, encodeContext, encodeRelease1, isAnswerTo, isOfRelease1, locksIn } from './read-context.ts';
 
 /** Called when the batch is in the engine, or with an error if the store stopped first. */
 export type Answer = (failure?: RegionError) => void;
+
+/** Collects replies until the engine has the applied entries. `ApplyContext` implements it. */
+export interface Replies {
+  afterWrite(reply: Answer): void;
+}
 
 /** A read that needs a ReadIndex round. `grant` is called when the read may run, or with an error. */
 export interface PendingRead {
@@ -152,11 +150,11 @@ export class PeerReads {
   }
 
   /** Releases the reads whose index has been applied. */
-  grant(applied: number, answers: Answer[]): void {
-    if (this.#locked.length > 0) answers.push(...this.#locked.splice(0));
+  grant(applied: number, replies: Replies): void {
+    if (this.#locked.length > 0) for (const reply of this.#locked.splice(0)) replies.afterWrite(reply);
     while (this.#behind[0] !== undefined && this.#behind[0].index <= applied) {
       const { reads } = this.#behind.shift() as { reads: PendingRead[] };
-      answers.push((failure) => {
+      replies.afterWrite((failure) => {
         for (const read of reads) read.grant(failure);
       });
     }
@@ -164,7 +162,7 @@ export class PeerReads {
     const ready = this.#rounds.filter(({ index }) => index !== undefined && index <= applied);
     if (ready.length === 0) return;
     this.#rounds = this.#rounds.filter((round) => !ready.includes(round));
-    answers.push((failure) => {
+    replies.afterWrite((failure) => {
       for (const { reads } of ready) for (const read of reads) read.grant(failure);
     });
   }

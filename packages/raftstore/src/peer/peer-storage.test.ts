@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { createMemoryEnv, MemoryDisk } from '@tessera/env/memory';
 import { Entry, EntryType, newEntry, type StorageAppend } from '@tessera/raft';
 import { RaftLog } from '@tessera/raft-log';
-import { INITIAL_APPLY_STATE } from './local-state.ts';
+import { INITIAL_APPLY_STATE } from '../region/local-state.ts';
 import { PeerStorage } from './peer-storage.ts';
 
 const FIRST = INITIAL_APPLY_STATE.truncatedIndex + 1;

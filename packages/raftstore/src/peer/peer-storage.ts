@@ -17,8 +17,8 @@ import {
   type Unavailable,
 } from '@tessera/raft';
 import type { LogEntry, RaftLog } from '@tessera/raft-log';
+import { type ApplyState, encodeHardState, repairHardState } from '../region/local-state.ts';
 import { AwaitedSplit } from './awaited-split.ts';
-import { type ApplyState, encodeHardState, repairHardState } from './local-state.ts';
 
 /** A read can race with compaction or truncation a few times. More failures than this indicate a bug. */
 const LOAD_RETRIES = 10;

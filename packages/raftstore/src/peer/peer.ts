@@ -27,19 +27,19 @@ import {
   staleCommand,
   type WriteListener,
 } from '@tessera/storage';
-import { electionConfig, electionMsOf, electionTicksOf, type RaftstoreConfig } from '../config.ts';
-import { peerHalted, proposalRefused, raftstoreIsBusy, undetermined } from '../errors.ts';
-import type { OtherStores } from '../messages/other-stores.ts';
-import type { ChangeListener } from '../ports.ts';
-import { CommandBuilder } from '../propose/command.ts';
-import type { BatchingState } from '../propose/proposal-batcher.ts';
-import { Proposal, Proposals } from '../propose/proposals.ts';
-import { WriterCount } from '../propose/writer-count.ts';
+import { electionConfig, electionMsOf, electionTicksOf, type RaftstoreConfig } from '../common/config.ts';
+import { peerHalted, proposalRefused, raftstoreIsBusy, undetermined } from '../common/errors.ts';
+import type { OtherStores } from '../common/other-stores.ts';
+import type { ChangeListener } from '../common/ports.ts';
+import { Proposal, Proposals } from '../common/proposals.ts';
+import { CommandBuilder } from '../region/command.ts';
+import type { ApplyState } from '../region/local-state.ts';
 import { isInitialized, peerById } from '../region/region.ts';
-import type { ApplyState } from './local-state.ts';
-import { type Answer, PeerReads } from './peer-reads.ts';
+import { PeerReads, type Replies } from './peer-reads.ts';
 import { PeerStats } from './peer-stats.ts';
 import type { PeerStorage } from './peer-storage.ts';
+import type { BatchingState } from './proposal-batcher.ts';
+import { WriterCount } from './writer-count.ts';
 
 type Lifecycle =
   | { readonly kind: 'running' }
@@ -692,7 +692,7 @@ export class Peer implements PeerState {
    * Called when the entry at `index` has been applied. `error` is the result for the proposer, if this peer proposed
    * the entry. This renews the lease, so call it in log order.
    */
-  onEntryApplied(index: number, term: number, error: RegionError | undefined, answers: Answer[]): void {
+  onEntryApplied(index: number, term: number, error: RegionError | undefined, replies: Replies): void {
     if (index >= this.#rangeIndex) this.#rangeIndex = 0;
     if (index >= this.#prepareIndex) this.#prepareIndex = 0;
     for (let proposal = this.proposals.take(index); proposal !== undefined; proposal = this.proposals.take(index)) {
@@ -701,7 +701,7 @@ export class Peer implements PeerState {
       const mine = proposal.term === term;
       if (mine && term === this.raft.term && this.raft.isLeader) this.#renewLease(proposal.proposedMs);
       const outcome = mine ? error : staleCommand();
-      answers.push((failure) => {
+      replies.afterWrite((failure) => {
         proposal.written(failure ?? outcome);
       });
     }

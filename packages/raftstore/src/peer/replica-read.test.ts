@@ -6,17 +6,10 @@ import { CF } from '@tessera/engine';
 import { LockInfo } from '@tessera/proto/kvrpcpb';
 import { ReadIndexRequest, type ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
 import type { RegionRefusal, RegionSnapshot } from '@tessera/storage';
-import {
-  answerChecks,
-  encodeContext,
-  encodeRelease1,
-  isAnswerTo,
-  isOfRelease1,
-  locksIn,
-} from '../messages/read-context.ts';
-import type { Observer } from '../ports.ts';
+import type { Observer } from '../common/ports.ts';
 import { TestStores } from '../testing/test-stores.ts';
 import type { Peer } from './peer.ts';
+import { answerChecks, encodeContext, encodeRelease1, isAnswerTo, isOfRelease1, locksIn } from './read-context.ts';
 
 const range = (startKey: string, endKey: string) => ({ startKey: utf8(startKey), endKey: utf8(endKey) });
 

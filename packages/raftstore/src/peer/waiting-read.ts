@@ -1,7 +1,7 @@
 /** A read that waits for its ReadIndex round, or for previously committed entries to be applied. */
 import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import type { ReadWait, RegionError, RegionRefusal, RegionSnapshot } from '@tessera/storage';
-import { raftstoreIsBusy } from '../errors.ts';
+import { raftstoreIsBusy } from '../common/errors.ts';
 import type { PendingRead } from './peer-reads.ts';
 
 export class WaitingRead implements ReadWait, PendingRead {

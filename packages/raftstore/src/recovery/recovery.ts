@@ -17,10 +17,20 @@ import { type Peer as MetaPeer, PeerRole, type Region } from '@tessera/proto/met
 import type * as pdpb from '@tessera/proto/pdpb';
 import { AdminCmdType, AdminRequest, RaftCmdRequest } from '@tessera/proto/raft_cmdpb';
 import { hasQuorumWithout } from '@tessera/raft';
+import { encodeChange, memberRules } from '../admin/admin-check.ts';
+import type { ReportingStore } from '../admin/region-stats.ts';
+import type { ApplyQueue } from '../apply/apply-queue.ts';
+import type { PeerLifecycle } from '../lifecycle/peer-lifecycle.ts';
 import type { Peer } from '../peer/peer.ts';
-import { encodeChange, memberRules } from '../propose/admin-check.ts';
-import type { RaftStore } from '../raftstore.ts';
 import { confVer, isJointRegion } from '../region/region.ts';
+import type { DiskSpace } from '../store/disk-space.ts';
+
+interface RecoveringStore extends ReportingStore {
+  readonly applies: ApplyQueue;
+  readonly lifecycle: Pick<PeerLifecycle, 'destroy'>;
+  readonly space: DiskSpace;
+  bootstrap(region: Region): Promise<void>;
+}
 
 /** A plan is abandoned after this time, and PD sends it again. */
 const PLAN_TIMEOUT_MS = 60_000;
@@ -41,7 +51,7 @@ interface Work {
 }
 
 export class Recovery {
-  readonly #store: RaftStore;
+  readonly #store: RecoveringStore;
   readonly #log: Logger;
   #work: Work | undefined;
   /** The force leaders and the peers that are campaigning to become one. */
@@ -52,7 +62,7 @@ export class Recovery {
   /** Set while there is work to do. */
   #timer: Timer | undefined;
 
-  constructor(store: RaftStore) {
+  constructor(store: RecoveringStore) {
     this.#store = store;
     this.#log = store.env.log;
   }

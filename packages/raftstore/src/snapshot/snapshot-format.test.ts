@@ -6,7 +6,7 @@ import { dataKey } from '@tessera/codec';
 import { BatchCursor, CF, CF_NAMES, type ColumnFamily, MemoryEngine, WriteBatch } from '@tessera/engine';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
 import { ExtraMessage, ExtraMessageType, RaftMessage, RaftSnapshotData } from '@tessera/proto/raft_serverpb';
-import { createUninitialized, receiveMessages } from '../messages/receive.ts';
+import { createUninitialized, receiveMessages } from '../inbound/receive.ts';
 import { newEpoch, newPeer, newRegion } from '../region/region.ts';
 import { TestStores } from '../testing/test-stores.ts';
 import { encodeSnapshotData, type SnapshotFile, type SnapshotFormat, snapshotFiles } from './snapshot.ts';

@@ -7,7 +7,7 @@ import type { Disk } from '@tessera/env';
 import { createMemoryEnv, type MemoryEnv } from '@tessera/env/memory';
 import { RaftMessage, RaftSnapshotData } from '@tessera/proto/raft_serverpb';
 import { Message, Snapshot, SnapshotMetadata } from '@tessera/raft';
-import { DEFAULT_RAFTSTORE_CONFIG } from '../config.ts';
+import { DEFAULT_RAFTSTORE_CONFIG } from '../common/config.ts';
 import { newEpoch, newPeer, newRegion } from '../region/region.ts';
 import { RateLimiter } from './rate-limiter.ts';
 import {

@@ -12,9 +12,9 @@ import { type Env, makeDurableDirectory } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import type { RaftMessage, RaftSnapshotData } from '@tessera/proto/raft_serverpb';
 import { Snapshot, SnapshotMetadata } from '@tessera/raft';
-import type { RaftstoreConfig } from '../config.ts';
+import type { RaftstoreConfig } from '../common/config.ts';
+import type { Transport } from '../common/ports.ts';
 import type { Peer } from '../peer/peer.ts';
-import type { Transport } from '../ports.ts';
 import { confStateOf } from '../region/region.ts';
 import { BackgroundWork } from './background-work.ts';
 import { RateLimiter } from './rate-limiter.ts';
@@ -31,7 +31,7 @@ import {
 } from './snapshot.ts';
 import { generateSnapshot, readChunks } from './snapshot-generator.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
-import { SnapshotTurns } from './snapshot-turns.ts';
+import { SnapshotSendQueue } from './snapshot-send-queue.ts';
 
 interface Outgoing {
   readonly data: EngineSnapshot;
@@ -80,7 +80,7 @@ export class Snapshots {
   readonly #sendLimiter: RateLimiter;
   /** Keyed by the receiver's peer id, which is unique in the cluster. */
   readonly #outgoing = new Map<number, Outgoing>();
-  readonly #turns: SnapshotTurns;
+  readonly #sendQueue: SnapshotSendQueue;
   readonly #receivers = new Set<SnapshotReceiver>();
   /** Complete snapshots that were offered to raft, by region id. */
   readonly #offered = new Map<number, SnapshotReceiver>();
@@ -96,7 +96,7 @@ export class Snapshots {
   constructor(options: SnapshotsOptions) {
     this.#options = options;
     const { env, config } = options;
-    this.#turns = new SnapshotTurns(config.electionTicks);
+    this.#sendQueue = new SnapshotSendQueue(config.electionTicks);
     this.#writeLimiter = new RateLimiter(env.clock, config.snapshotBytesPerSecond);
     this.#sendLimiter = new RateLimiter(env.clock, config.snapshotBytesPerSecond);
   }
@@ -168,7 +168,7 @@ export class Snapshots {
     const old = this.#outgoing.get(to);
     if (old?.sending === true) return undefined;
     const free = this.#options.config.snapshotsMax - this.#outgoing.size;
-    if (old === undefined && !this.#turns.take(to, free)) return undefined;
+    if (old === undefined && !this.#sendQueue.take(to, free)) return undefined;
     old?.data[Symbol.dispose]();
     const { region } = peer;
     const metadata = new SnapshotMetadata();
@@ -326,7 +326,7 @@ export class Snapshots {
   // ---- ticks and shutdown
 
   tick(): void {
-    this.#turns.tick();
+    this.#sendQueue.tick();
     // Free the slots of snapshots that raft requested but never sent, for example because it lost leadership.
     for (const [to, outgoing] of this.#outgoing) {
       if (outgoing.old && !outgoing.sending) {

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { newEpoch, newPeer, newRegion } from '../region/region.ts';
+import { TestStores } from '../testing/test-stores.ts';
+import { EventLoopLag } from './event-loop-lag.ts';
+import { encodeGreeting, OtherStores } from './other-stores.ts';
+
+test('event-loop lag: a late tick starts a grace period that expires automatically', () => {
+  const lag = new EventLoopLag();
+  const patience: number[] = [];
+  let nowMs = 0;
+  const pass = (ms: number): void => {
+    nowMs += ms;
+    if (lag.ticked(nowMs, 100)) patience.push(lag.patienceMs);
+  };
+  for (let i = 0; i < 10; i++) pass(i % 2 === 0 ? 100 : 350);
+  assert.deepEqual(patience, [], 'a busy turn is no delay');
+  pass(3000);
+  // Shorter delays change nothing.
+  pass(700);
+  assert.deepEqual(patience, [4096]);
+  for (let i = 0; i < 600; i++) pass(100);
+  assert.deepEqual(patience, [4096, 2048, 1024, 512, 0]);
+});
+
+test('event-loop lag: stores honor an announced grace period without extending any lease', () => {
+  const peers = [1, 2, 3].map((storeId) => newPeer(10 + storeId, storeId));
+  const region = newRegion(1, new Uint8Array(0), new Uint8Array(0), newEpoch(1, 1), peers);
+  const others = new OtherStores(() => {});
+  const times = (): readonly number[] => [
+    others.leaseMs(region, 5000),
+    others.electionMs(region, 1000),
+    others.patienceMs(region),
+  ];
+  others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100 }));
+  assert.deepEqual(times(), [810, 1000, 0]);
+  others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100, patienceMs: 4096 }));
+  assert.deepEqual(times(), [810, 1000, 4096]);
+  // The greeting of a store that does not support grace periods.
+  others.greeted(2, encodeGreeting({ electionMs: 1000, tickMs: 100, patienceMs: 4096 }).subarray(0, 9));
+  assert.deepEqual(times(), [810, 1000, 0]);
+});
+
+test('event-loop lag: a leader on a lagging store gets its grace period and is replaced if it does not return', async () => {
+  for (const hibernateTicks of [0, 20]) {
+    const stores = await TestStores.open({ count: 3, config: { hibernateTicks } });
+    try {
+      await stores.advance(5000);
+      const leader = stores.leader(1) ?? assert.fail('no leader');
+      const { storeId } = stores.nodeOf(leader).store;
+      const others = [...stores.nodes.values()].map(({ store }) => store).filter((store) => store.storeId !== storeId);
+      const greeting = encodeGreeting({ electionMs: 1000, tickMs: 100, patienceMs: 4096 });
+      stores.cut.add(storeId);
+      for (const store of others) store.others.greeted(storeId, greeting);
+      const { term } = leader;
+      await stores.advance(4500);
+      assert.deepEqual(
+        others.map((store) => store.peers.get(1)?.term),
+        [term, term],
+      );
+      await stores.advance(2500);
+      assert.notEqual(stores.leader(1), undefined);
+    } finally {
+      await stores.close();
+    }
+  }
+});

@@ -1,0 +1,374 @@
+/**
+ * Decides which peers are ticked. An idle region hibernates: its leader sends a request to the followers, those that
+ * are fully caught up stop ticking and agree, and then the leader stops too. The region costs no messages or ticks
+ * until it is needed again.
+ *
+ *   awake --idle for hibernateTicks, all reachable members caught up and agreed--> hibernated
+ *   hibernated --request, wake-up, or raft message other than a heartbeat or a response--> awake
+ *   hibernated leader --a read needs a ReadIndex round--> reading --round done, nothing else happened--> hibernated
+ *   hibernated follower --the leader's store is unreachable or restarted--> awake and overdue (campaigns soon)
+ *
+ * When requests are spread over thousands of regions, heartbeats during the idle period would be most of a store's
+ * work. While many peers are awake, a leader therefore starts to hibernate after its first heartbeat.
+ *
+ * Leases remain safe. A follower rejects other candidates for `electionTicks` of its own ticks after the last message
+ * from its leader. A hibernated follower does not tick, so that period only gets longer. It is overdue only if the
+ * leader's store has been unreachable for that long, or is no longer the process that held the lease.
+ *
+ * After a restart, existing regions start hibernated and are woken a few per tick, or immediately on a request. Ten
+ * thousand elections and their heartbeats would not fit into a second.
+ */
+import type { Peer as MetaPeer, Region } from '@tessera/proto/metapb';
+import { PeerRole } from '@tessera/proto/metapb';
+import { type ExtraMessage, ExtraMessageType, type RaftMessage } from '@tessera/proto/raft_serverpb';
+import type { Outbox } from '../outbound/outbox.ts';
+import type { Peer } from '../peer/peer.ts';
+import type { StoreCore } from '../store/store-core.ts';
+import { StoreLiveness } from './store-liveness.ts';
+
+/** The maximum number of queued regions to wake per tick. */
+const WAKES_PER_TICK = 128;
+/**
+ * A hibernated follower checks its membership this many times less often than an awake follower without a leader. That
+ * is every five minutes by default.
+ */
+const SLEEPER_CHECKS = 30;
+
+/** A pending hibernate request, which followers accept if their log ends at `index`. */
+interface Question {
+  readonly term: number;
+  readonly index: number;
+  readonly agreed: Set<number>;
+}
+
+interface SendingStore extends StoreCore {
+  readonly outbox: Outbox;
+}
+
+export class Hibernation {
+  readonly #store: SendingStore;
+  readonly #liveness: StoreLiveness;
+  /** The peers that are ticked. */
+  readonly awake = new Set<Peer>();
+  readonly #questions = new Map<Peer, Question>();
+  /** Peers to wake at a limited rate. */
+  readonly #queue = new Set<Peer>();
+  /**
+   * Hibernated followers that must elect a new leader, a few per tick. The value is the term whose leader has
+   * restarted, or 0 if the leader's store is only unreachable and may return before the follower is woken.
+   */
+  readonly #leaderless = new Map<Peer, number>();
+  /** A random id of this run of the store process. */
+  readonly incarnation: number;
+  /** The position of the round-robin in `#askForSleepers`. */
+  #sleepers: Iterator<Peer>;
+  #asksDue = 0;
+  #ticks = 0;
+  /** How many times a peer has hibernated. */
+  sleeps = 0;
+
+  constructor(store: SendingStore) {
+    this.#store = store;
+    this.#sleepers = store.peers.values();
+    const { random } = store.env;
+    this.incarnation = 1 + random.u32() + (random.u32() % 0x10_0000) * 0x1_0000_0000;
+    const { electionTicks, tickMs } = store.config;
+    const silentAfterTicks = (storeId: number): number =>
+      Math.max(electionTicks, Math.ceil(store.others.electionMsOf(storeId) / tickMs)) +
+      Math.ceil(store.others.patienceMsOf(storeId) / tickMs);
+    this.#liveness = new StoreLiveness(silentAfterTicks, {
+      silent: (storeId) => this.#onSilent(storeId),
+      back: (storeId) => this.#onBack(storeId),
+      restarted: (storeId) => this.#onRestarted(storeId),
+    });
+  }
+
+  /** The monotonic time of the last message from the store, or 0 if there was none. */
+  heardMs(storeId: number): number {
+    return this.#liveness.heardMs(storeId);
+  }
+
+  /** Whether the store sent a message within an election timeout. Also true if no message was expected. */
+  isAlive(storeId: number): boolean {
+    return this.#liveness.isAlive(storeId);
+  }
+
+  /** At startup, hibernates a restored peer and queues it to be woken later. */
+  defer(peer: Peer): void {
+    if (this.#store.config.hibernateTicks === 0 || this.awake.size <= WAKES_PER_TICK) return;
+    this.#sleep(peer);
+    this.#queue.add(peer);
+  }
+
+  end(peer: Peer): void {
+    this.awake.delete(peer);
+    this.#questions.delete(peer);
+    this.#queue.delete(peer);
+    this.#leaderless.delete(peer);
+  }
+
+  // ---- ticks
+
+  tick(): void {
+    const { config, regions, outbox } = this.#store;
+    if (this.#ticks++ % config.heartbeatTicks === 0) {
+      for (const storeId of regions.stores.keys()) outbox.greet(storeId);
+      this.#store.schedule();
+    }
+    if (config.hibernateTicks > 0) {
+      this.#liveness.tick(regions.stores.keys());
+      this.#wakeSome();
+      this.#askForSleepers();
+    }
+    for (const peer of this.awake) {
+      if (peer.destroyed) this.end(peer);
+      else if (!peer.installing) this.#tickPeer(peer);
+    }
+  }
+
+  #tickPeer(peer: Peer): void {
+    const { config, outbox } = this.#store;
+    if (peer.onlyReading && this.#mayLeaderSleep(peer)) {
+      this.#sleep(peer);
+      return;
+    }
+    if (config.isRecovering) peer.raft.setElectionTimeout(Number.POSITIVE_INFINITY);
+    peer.tick();
+    if (peer.silentTicks > 0 && peer.silentTicks % config.staleCheckTicks === 0) {
+      outbox.askMembership(peer);
+      if (peer.initialized) this.#store.observer.leaderMissing?.(peer.region, peer.peerId);
+      this.#store.schedule();
+    }
+    const hasReady = peer.raft.hasReady();
+    if (hasReady) this.#store.markDirty(peer);
+    if (config.hibernateTicks === 0 || !peer.isLeader) return;
+    const idleTicks = peer.countIdleTick();
+    // A heartbeat in an earlier tick gave the followers the commit index, and they have applied up to it.
+    const isHurried = this.awake.size > config.awakePeersMax && idleTicks >= config.heartbeatTicks && !hasReady;
+    if (isHurried || idleTicks >= config.hibernateTicks) this.#ask(peer);
+  }
+
+  /**
+   * Whether a hibernated follower has lost its leader: the leader's store is unreachable or has restarted in this term.
+   */
+  #isOverdue(peer: Peer): boolean {
+    const { leader } = peer;
+    if (peer.isLeader || leader === undefined) return false;
+    return !this.#liveness.isAlive(leader.storeId) || this.#leaderless.get(peer) === peer.term;
+  }
+
+  #wakeSome(): void {
+    let left = WAKES_PER_TICK;
+    for (const peer of this.#leaderless.keys()) {
+      if (left === 0) break;
+      // If the leader's store has returned meanwhile, the follower stays hibernated.
+      if (this.#isOverdue(peer)) {
+        this.#rouse(peer, true);
+        left--;
+      } else this.#leaderless.delete(peer);
+    }
+    for (const peer of this.#queue) {
+      if (left-- <= 0) break;
+      this.#queue.delete(peer);
+      this.wake(peer);
+      if (peer.isLeader) this.#reassure(peer);
+    }
+  }
+
+  /**
+   * Lets hibernated followers check, round-robin, whether they are still members. A follower may have been removed by
+   * another leader while it was hibernated, and the notification is sent only once.
+   */
+  #askForSleepers(): void {
+    const { config, outbox, peers } = this.#store;
+    this.#asksDue += peers.size / (SLEEPER_CHECKS * config.staleCheckTicks);
+    for (; this.#asksDue >= 1; this.#asksDue--) {
+      const { value: peer } = this.#sleepers.next();
+      if (peer === undefined) this.#sleepers = peers.values();
+      else if (peer.asleep && !peer.isLeader) {
+        outbox.askMembership(peer);
+        this.#store.schedule();
+      }
+    }
+  }
+
+  /** Sends a heartbeat immediately, so that the followers know that their leader is alive. */
+  #reassure(peer: Peer): void {
+    peer.raft.ping();
+    this.#store.markDirty(peer);
+  }
+
+  // ---- hibernating
+
+  #mayLeaderSleep(peer: Peer): boolean {
+    if (!peer.isLeader || !peer.settled || peer.appliedTerm !== peer.term) return false;
+    // A TiKV peer's response does not specify the index that it agrees to.
+    if (this.#store.others.has(peer.region, 'tikv')) return false;
+    let voters = 0;
+    let alive = 0;
+    for (const { id, storeId, role } of peer.region.peers) {
+      if (role !== PeerRole.Voter && role !== PeerRole.Learner) return false;
+      const lives = id === peer.peerId || this.#liveness.isAlive(storeId);
+      if (id !== peer.peerId && lives && !peer.raft.caughtUp(id)) return false;
+      if (role !== PeerRole.Voter) continue;
+      voters++;
+      if (lives) alive++;
+    }
+    return alive * 2 > voters;
+  }
+
+  /** The members that must agree before the leader hibernates. */
+  #others(peer: Peer): MetaPeer[] {
+    return peer.region.peers.filter(({ id, storeId }) => id !== peer.peerId && this.#liveness.isAlive(storeId));
+  }
+
+  #ask(peer: Peer): void {
+    // If the region cannot hibernate now, retry after another idle period.
+    peer.resetIdleTicks();
+    if (!this.#mayLeaderSleep(peer)) return;
+    const { term } = peer;
+    const index = peer.raft.lastIndex;
+    let question = this.#questions.get(peer);
+    if (question?.term !== term || question.index !== index) question = { term, index, agreed: new Set() };
+    this.#questions.set(peer, question);
+    for (const other of this.#others(peer)) {
+      if (!question.agreed.has(other.id)) this.#say(peer, other, ExtraMessageType.MsgHibernateRequest, term, index);
+    }
+    this.#sleepWhenAgreed(peer, question);
+  }
+
+  #sleepWhenAgreed(peer: Peer, { term, index, agreed }: Question): void {
+    if (peer.term !== term || peer.raft.lastIndex !== index || !this.#mayLeaderSleep(peer)) return;
+    if (this.#others(peer).every(({ id }) => agreed.has(id))) this.#sleep(peer);
+  }
+
+  #sleep(peer: Peer): void {
+    this.#questions.delete(peer);
+    this.awake.delete(peer);
+    peer.hibernate();
+    this.sleeps++;
+  }
+
+  #say(peer: Peer, to: MetaPeer, type: ExtraMessageType, term: number, index: number): void {
+    this.#store.outbox.extra(peer, to, type, term, index);
+    this.#store.schedule();
+  }
+
+  // ---- waking
+
+  /** Wakes a region that has work to do. `byLeader` means that its leader is known to be awake. */
+  wake(peer: Peer, byLeader = false): void {
+    if (!peer.asleep) {
+      peer.wake();
+      return;
+    }
+    const overdue = this.#isOverdue(peer);
+    this.#rouse(peer, overdue);
+    const { leader } = peer;
+    if (!overdue && leader !== undefined && !peer.isLeader && !byLeader) {
+      this.#say(peer, leader, ExtraMessageType.MsgRegionWakeUp, peer.term, 0);
+    }
+  }
+
+  /**
+   * Wakes a peer for a ReadIndex round. The round's heartbeats do not wake followers, so a hibernated leader can
+   * hibernate again without a new request.
+   */
+  wakeToRead(peer: Peer): void {
+    const onlyReads = peer.isLeader && (peer.asleep ? !this.#queue.has(peer) : peer.onlyReading);
+    if (onlyReads && !peer.asleep) return;
+    this.wake(peer);
+    if (onlyReads) peer.limitToReads();
+  }
+
+  #rouse(peer: Peer, overdue: boolean): void {
+    peer.wake();
+    peer.resetIdleTicks();
+    this.#queue.delete(peer);
+    this.#leaderless.delete(peer);
+    this.awake.add(peer);
+    peer.raft.rouse(overdue);
+    // The members sent nothing during hibernation, so use the last message from their stores.
+    for (const { id, storeId } of peer.region.peers) peer.stats.heardMs.set(id, this.#liveness.heardMs(storeId));
+  }
+
+  // ---- incoming messages
+
+  /** Called for every message from another store. */
+  heard(storeId: number): void {
+    this.#liveness.heard(storeId, this.#store.nowMs());
+  }
+
+  /**
+   * Handles a store-level heartbeat. A store that shares no region with this one sends it when it is about to create a
+   * peer here. It needs a response, or its leader would consider this store down and hibernate.
+   * A response is never responded to. Otherwise two stores that no longer share a region would exchange messages
+   * forever.
+   */
+  onStoreMessage({ fromPeer, extraMsg }: RaftMessage): void {
+    const storeId = fromPeer?.storeId ?? 0;
+    if (this.#store.regions.stores.has(storeId)) this.#liveness.named(storeId, extraMsg?.index ?? 0);
+    else if (this.#store.config.hibernateTicks > 0 && extraMsg?.type === ExtraMessageType.MsgHibernateRequest) {
+      this.#store.outbox.greet(storeId, true);
+      this.#store.schedule();
+    }
+  }
+
+  /** Handles a hibernation message. `from` must be a member of the peer's region. */
+  onExtra(peer: Peer, from: MetaPeer, { type, index }: ExtraMessage, term: number): void {
+    if (this.#store.config.hibernateTicks === 0) return;
+    if (type === ExtraMessageType.MsgHibernateRequest) this.#onQuestion(peer, from, term, index);
+    else if (type === ExtraMessageType.MsgHibernateResponse) {
+      const question = this.#questions.get(peer);
+      if (question?.term !== term || question.index !== index) return;
+      question.agreed.add(from.id);
+      this.#sleepWhenAgreed(peer, question);
+    } else if (type === ExtraMessageType.MsgRegionWakeUp) {
+      this.#questions.delete(peer);
+      this.wake(peer);
+      if (peer.isLeader) this.#reassure(peer);
+    }
+  }
+
+  #onQuestion(peer: Peer, from: MetaPeer, term: number, index: number): void {
+    const { raft } = peer;
+    if (raft.isLeader || raft.leader !== from.id || raft.term !== term) return;
+    if (raft.lastIndex !== index || !peer.settled) return;
+    if (!peer.asleep) this.#sleep(peer);
+    this.#say(peer, from, ExtraMessageType.MsgHibernateResponse, term, index);
+  }
+
+  // ---- store failures and restarts
+
+  #onSilent(storeId: number): void {
+    for (const peer of this.#store.regions.peers) {
+      if (!peer.asleep) continue;
+      if (peer.isLeader) {
+        if (has(peer.region, storeId) && !this.#mayLeaderSleep(peer)) this.#rouse(peer, false);
+      } else if (peer.leader?.storeId === storeId && !this.#leaderless.has(peer)) {
+        this.#leaderless.set(peer, 0);
+      }
+    }
+  }
+
+  /** Wakes the leaders whose members on the returning store have missed entries. */
+  #onBack(storeId: number): void {
+    for (const peer of this.#store.regions.peers) {
+      if (!peer.resting || !peer.isLeader) continue;
+      const member = peer.region.peers.find((one) => one.storeId === storeId);
+      if (member !== undefined && !peer.raft.caughtUp(member.id)) this.#queue.add(peer);
+    }
+  }
+
+  /** The peers on a restarted store know no leader and lead no region. */
+  #onRestarted(storeId: number): void {
+    for (const peer of this.#store.regions.peers) {
+      if (peer.asleep && !peer.isLeader && peer.leader?.storeId === storeId) this.#leaderless.set(peer, peer.term);
+      else if (peer.resting && peer.isLeader && has(peer.region, storeId)) this.#queue.add(peer);
+    }
+  }
+}
+
+function has(region: Region, storeId: number): boolean {
+  return region.peers.some((peer) => peer.storeId === storeId);
+}
