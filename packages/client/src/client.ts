@@ -12,6 +12,7 @@ import type { PdClient } from '@tessera/pd-client';
 import { ClientWorld } from './client-world.ts';
 import { connectError, connectPd } from './connect-pd.ts';
 import { copyArgument } from './copy-argument.ts';
+import { DirectConnection, type DirectStore } from './direct-connection.ts';
 import { InvalidArgumentError } from './errors.ts';
 import { type KeySpace, TXN_V1_KEYS, V1_KEYS, v2Keys } from './key-space.ts';
 import { GC_OPTIONS, SNAPSHOT_OPTIONS } from './known-options.ts';
@@ -76,6 +77,12 @@ export interface ConnectOptions {
    * @internal
    */
   readonly isAlone?: boolean;
+  /**
+   * Set by the embedded database: its store and timestamp oracle, which the client then calls without gRPC.
+   *
+   * @internal
+   */
+  readonly direct?: { readonly store: DirectStore; readonly tso: (count: number) => bigint | undefined };
   /** Cancels the connection attempt. */
   readonly signal?: AbortSignal;
   /**
@@ -106,6 +113,7 @@ const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
   resourceGroup: true,
   onTrace: true,
   isAlone: true,
+  direct: true,
   signal: true,
   onClose: true,
   env: true,
@@ -122,11 +130,17 @@ export async function connect(options: ConnectOptions): Promise<Client> {
     const reason = 'in API version 1 all clients share the same keys';
     warnProgram(`keyspace "${keyspace}" needs apiVersion: 2 and is ignored; ${reason}`);
   }
-  const pd = await connectPd(env, { ...options, name, timeoutMs });
+  const pd = await connectPd(env, { ...options, name, timeoutMs, directTso: options.direct?.tso });
   try {
     const keySpaces = apiVersion === 2 ? await loadKeySpaces(pd, keyspace) : V1_KEY_SPACES;
     const aloneSince = options.isAlone === true && (await isInProcess(env)) ? await pd.getTimestamp() : 0n;
-    return new Client(env, pd, keySpaces, { ...options, timeoutMs, name, aloneSince });
+    return new Client(env, pd, keySpaces, {
+      ...options,
+      timeoutMs,
+      name,
+      aloneSince,
+      directStore: options.direct?.store,
+    });
   } catch (error) {
     pd.close();
     throw connectError(error);
@@ -176,6 +190,8 @@ export class Client {
       readonly timeoutMs: number;
       readonly name: string;
       readonly aloneSince: bigint;
+      /** @internal */
+      readonly directStore?: DirectStore | undefined;
     },
   ) {
     const { clusterId } = pd;
@@ -184,7 +200,7 @@ export class Client {
     this.pd = pd;
     this.world = new ClientWorld(env, credentials, keyspaceId);
     this.#onClose = options.onClose ?? (async () => {});
-    const { onTrace, resourceGroup } = options;
+    const { onTrace, resourceGroup, directStore } = options;
     const grouped = resourceGroup && { resourceControlContext: { resourceGroupName: resourceGroup } };
     const traceId = onTrace === undefined ? 0n : BigInt(env.random.u32()) + 1n;
     const traced = onTrace && { traceContext: { remoteParentSpans: [{ traceId, spanId: 0n }] } };
@@ -193,8 +209,11 @@ export class Client {
       context: { clusterId, apiVersion: raw.apiVersion, requestSource: options.name, ...traced, ...grouped },
       timeoutMs: options.timeoutMs,
       maxInFlight: options.maxInFlight,
-      openStore: ({ host, port }, sink) =>
-        new StoreConnection(env, { host, port, ...credentials }, sink, onTrace && { traceId, onTrace }),
+      openStore: ({ host, port }, sink) => {
+        const openGrpc = (): StoreConnection =>
+          new StoreConnection(env, { host, port, ...credentials }, sink, onTrace && { traceId, onTrace });
+        return directStore === undefined ? openGrpc() : new DirectConnection(env.tasks, directStore, sink, openGrpc);
+      },
     });
     this.#txn = new TxnWorld(env, pd, this.#router, txn, keyspaceId, options.aloneSince);
     this.#watching = { env, router: this.#router, txn: this.#txn };

@@ -10,7 +10,7 @@ import type { RegionAction } from './reaction.ts';
 import { type CachedRegion, type ContextBase, RegionCache } from './region-cache.ts';
 import { type LoadLimits, type Place, RegionLoader } from './region-loader.ts';
 import { StoreCache } from './store-cache.ts';
-import type { StoreConnection } from './store-connection.ts';
+import type { StoreTransport } from './store-transport.ts';
 
 /** How long replica reads avoid an unresponsive store. PD and Raft need about this long to detect a failure. */
 const AVOID_MS = 10_000;
@@ -28,7 +28,7 @@ export class ClusterMap {
     pd: PdClient,
     context: ContextBase,
     nowMs: () => number,
-    openStore: (endpoint: Endpoint) => StoreConnection,
+    openStore: (endpoint: Endpoint) => StoreTransport,
   ) {
     this.#regions = new RegionCache(context);
     this.#nowMs = nowMs;

@@ -1,7 +1,7 @@
 /** Connects to PD, the first step of `connect`. Importing only this module loads a third of the client's code. */
 import { describeError } from '@tessera/base';
 import type { Env, TlsOptions } from '@tessera/env';
-import { PdClient, PdError, parseEndpoint } from '@tessera/pd-client';
+import { PdClient, type PdClientOptions, PdError, parseEndpoint } from '@tessera/pd-client';
 import {
   AbortedError,
   ClientError,
@@ -21,12 +21,14 @@ export interface ConnectPdOptions {
   /** The client name in PD's statistics. */
   readonly name: string;
   readonly signal?: AbortSignal | undefined;
+  /** The timestamp oracle of a PD in the same process. */
+  readonly directTso?: PdClientOptions['directTso'];
 }
 
 /** Waits up to `timeoutMs` for a PD leader, and rejects with {@link ClientError}. */
 export async function connectPd(
   env: Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>,
-  { pdEndpoints, tls, token, timeoutMs, name, signal }: ConnectPdOptions,
+  { pdEndpoints, tls, token, timeoutMs, name, signal, directTso }: ConnectPdOptions,
 ): Promise<PdClient> {
   if (pdEndpoints.length === 0) throw new InvalidArgumentError('pdEndpoints must not be empty');
   for (const endpoint of pdEndpoints) {
@@ -41,7 +43,7 @@ export async function connectPd(
     throw new InvalidArgumentError('token must consist of printable ASCII characters without spaces');
   }
   try {
-    const options = { endpoints: pdEndpoints, tls, token, callerId: name };
+    const options = { endpoints: pdEndpoints, tls, token, callerId: name, directTso };
     return await PdClient.connect(env, options, { timeoutMs, signal });
   } catch (error) {
     throw connectError(error);

@@ -42,7 +42,7 @@ import { outOfTime, undetermined } from './outcome.ts';
 import { type BackoffClass, reactTo } from './reaction.ts';
 import type { CachedRegion, ContextBase } from './region-cache.ts';
 import type { Place } from './region-loader.ts';
-import type { CallSink, StoreConnection } from './store-connection.ts';
+import type { CallSink, StoreTransport } from './store-transport.ts';
 
 /** The default limit of calls in flight. Each takes about 1 KiB, excluding its keys and values. */
 const DEFAULT_MAX_IN_FLIGHT = 100_000;
@@ -52,7 +52,7 @@ export interface RouterOptions {
   readonly context: ContextBase;
   readonly timeoutMs: number;
   readonly maxInFlight?: number | undefined;
-  readonly openStore: (endpoint: Endpoint, sink: CallSink) => StoreConnection;
+  readonly openStore: (endpoint: Endpoint, sink: CallSink) => StoreTransport;
 }
 
 /** Options of every call. */
@@ -82,7 +82,7 @@ export class Router implements CallOwner, CallSink {
     this.#env = env;
     this.#timeoutMs = options.timeoutMs;
     this.#maxInFlight = options.maxInFlight ?? DEFAULT_MAX_IN_FLIGHT;
-    const openStore = (endpoint: Endpoint): StoreConnection => options.openStore(endpoint, this);
+    const openStore = (endpoint: Endpoint): StoreTransport => options.openStore(endpoint, this);
     this.map = new ClusterMap(options.pd, options.context, () => env.clock.monotonicMs(), openStore);
     this.#wheel = new DeadlineWheel(env.clock);
   }
@@ -254,7 +254,7 @@ export class Router implements CallOwner, CallSink {
   }
 
   async #findStore(call: AnyCall, storeId: number): Promise<void> {
-    let connection: StoreConnection | undefined;
+    let connection: StoreTransport | undefined;
     try {
       connection = await this.map.stores.resolve(storeId);
     } catch (error) {

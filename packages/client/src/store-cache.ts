@@ -6,32 +6,32 @@
  */
 import { type Endpoint, type PdClient, PdError, parseEndpoint } from '@tessera/pd-client';
 import * as metapb from '@tessera/proto/metapb';
-import type { StoreConnection } from './store-connection.ts';
+import type { StoreTransport } from './store-transport.ts';
 
 interface Entry {
   address: string;
-  connection: StoreConnection;
+  connection: StoreTransport;
 }
 
 export class StoreCache {
   readonly #pd: PdClient;
-  readonly #open: (endpoint: Endpoint) => StoreConnection;
+  readonly #open: (endpoint: Endpoint) => StoreTransport;
   readonly #entries = new Map<number, Entry>();
-  readonly #resolving = new Map<number, Promise<StoreConnection | undefined>>();
+  readonly #resolving = new Map<number, Promise<StoreTransport | undefined>>();
   #closed = false;
 
-  constructor(pd: PdClient, open: (endpoint: Endpoint) => StoreConnection) {
+  constructor(pd: PdClient, open: (endpoint: Endpoint) => StoreTransport) {
     this.#pd = pd;
     this.#open = open;
   }
 
   /** Returns the cached connection. If there is none, call {@link resolve}. */
-  connection(storeId: number): StoreConnection | undefined {
+  connection(storeId: number): StoreTransport | undefined {
     return this.#entries.get(storeId)?.connection;
   }
 
   /** Resolves to undefined if the store has been removed. Rejects with PdError if PD is unavailable. */
-  resolve(storeId: number): Promise<StoreConnection | undefined> {
+  resolve(storeId: number): Promise<StoreTransport | undefined> {
     let pending = this.#resolving.get(storeId);
     if (pending === undefined) {
       pending = this.#resolve(storeId).finally(() => this.#resolving.delete(storeId));
@@ -52,7 +52,7 @@ export class StoreCache {
     this.#entries.clear();
   }
 
-  async #resolve(storeId: number): Promise<StoreConnection | undefined> {
+  async #resolve(storeId: number): Promise<StoreTransport | undefined> {
     const endpoint = await this.#endpoint(storeId);
     const entry = this.#entries.get(storeId);
     if (this.#closed || entry?.address === endpoint?.address) return entry?.connection;

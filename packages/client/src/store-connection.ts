@@ -22,6 +22,7 @@ import type { Method } from '@tessera/proto';
 import * as tikvpb from '@tessera/proto/tikvpb';
 import type { AnyCall, RegionResponse } from './call.ts';
 import { listenToTraces, type RequestTrace } from './request-trace.ts';
+import type { CallSink, StoreTransport } from './store-transport.ts';
 
 /** client-go's max-batch-size. It limits how long decoding a frame delays the first request in it. */
 const MAX_BATCH = 128;
@@ -30,13 +31,6 @@ const MAX_FRAME_BYTES = 1024 * 1024;
 
 export type ConnectionEnv = Pick<Env, 'clock' | 'network' | 'tasks' | 'log'>;
 
-/** Receives the outcome of each attempt. */
-export interface CallSink {
-  answered(call: AnyCall, response: RegionResponse): void;
-  /** If `error.unprocessed` is set, the store did not receive the call. */
-  failed(call: AnyCall, error: GrpcError): void;
-}
-
 export interface StoreAddress extends Credentials {
   readonly host: string;
   readonly port: number;
@@ -44,7 +38,7 @@ export interface StoreAddress extends Credentials {
 
 type Stream = ClientStream<tikvpb.BatchCommandsRequestInit>;
 
-export class StoreConnection {
+export class StoreConnection implements StoreTransport {
   readonly #env: ConnectionEnv;
   readonly #channel: GrpcClient;
   readonly #sink: CallSink;

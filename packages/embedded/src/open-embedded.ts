@@ -1,6 +1,6 @@
 /**
- * A placement driver, one store and their client in this process. They run the same code as in a cluster, over an
- * in-memory network.
+ * A placement driver, one store and their client in this process. They run the same code as in a cluster. The client
+ * calls the store and the timestamp oracle directly, and everything else uses an in-memory network.
  *
  *   await using db = await openEmbedded('./data');
  *   await db.transaction(async (txn) => { ... });
@@ -44,6 +44,13 @@ export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'max
   readonly log?: Logger;
   /** Replaces Node's clock, disk and threads, for tests. */
   readonly env?: Env;
+  /**
+   * With 'grpc', the client sends every request over the in-memory network, as it would to a cluster. Tests use this to
+   * compare the two transports. Default: 'direct'.
+   *
+   * @internal
+   */
+  readonly transport?: 'direct' | 'grpc';
 }
 
 /** The directory cannot be opened. `cause` is the underlying error. */
@@ -67,6 +74,7 @@ const OPTIONS = new OptionCheck<EmbeddedOptions>({
   onFailure: true,
   log: true,
   env: true,
+  transport: true,
 });
 
 // These addresses exist only on the database's own in-memory network.
@@ -122,6 +130,7 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
       pdEndpoints: [PD_ADDRESS],
       env,
       isAlone: true,
+      ...(options.transport !== 'grpc' && { direct: { store: store.direct, tso: pd.tryTimestamps } }),
       onClose: () => running.disposeAsync(),
       ...given({ timeoutMs, maxInFlight, apiVersion, keyspace, signal }),
     }).catch(async (error: unknown) => {

@@ -4,6 +4,9 @@ import type { Env, TlsOptions } from '@tessera/env';
 /** The ports this package needs. */
 export type PdEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'log'>;
 
+/** Allocates `count` consecutive timestamps and returns the first, or returns undefined if that would have to wait. */
+export type DirectTso = (count: number) => bigint | undefined;
+
 export interface PdClientOptions {
   /** The addresses of any PD members, as `host:port` or `http(s)://host:port`. One reachable member is enough. */
   readonly endpoints: readonly string[];
@@ -20,6 +23,8 @@ export interface PdClientOptions {
   readonly onCall?: ((path: string, durationMs: number) => void) | undefined;
   /** Identifies the caller in PD's statistics. The default is 'tessera'. */
   readonly callerId?: string | undefined;
+  /** The timestamp oracle of a PD in the same process. It is tried before the Tso RPC. */
+  readonly directTso?: DirectTso | undefined;
 }
 
 export interface PdCallOptions {

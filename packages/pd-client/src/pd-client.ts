@@ -36,7 +36,7 @@ export class PdClient {
     this.#caller = new Caller(env, options, this.#members);
     this.#buckets = new BucketReports(this.#members, this.#caller);
     const attemptTimeoutMs = options.attemptTimeoutMs ?? DEFAULT_ATTEMPT_TIMEOUT_MS;
-    this.#tso = new TsoClient(env, this.#members, this.#caller, attemptTimeoutMs);
+    this.#tso = new TsoClient(env, this.#members, this.#caller, attemptTimeoutMs, options.directTso);
   }
 
   /** Connects and resolves when a leader is known. Retries until the timeout. */
@@ -256,6 +256,11 @@ export class PdClient {
   /** Returns a timestamp that is greater than every timestamp that PD has issued to any client before. */
   getTimestamp(options?: PdCallOptions): Promise<bigint> {
     return this.getTimestamps(1, options);
+  }
+
+  /** Returns a timestamp if a PD in the same process can allocate one without waiting. */
+  tryTimestamp(): bigint | undefined {
+    return this.#tso.tryNext(1);
   }
 
   /** Allocates `count` consecutive timestamps, at most 10,000, and returns the first. */

@@ -3,6 +3,8 @@
  * that arrive while it is in flight are batched into the next one. As in client-go, only one request is in flight, so
  * batches grow with the load.
  *
+ * A PD in the same process grants timestamps synchronously, and the stream is used only when its oracle has to wait.
+ *
  * Invariants: timestamps are issued in request order and strictly increase. If the stream breaks, its callers are
  * retried in the next request.
  */
@@ -15,7 +17,7 @@ import { backoffMs } from './backoff.ts';
 import { type Caller, RETRY, toPdError } from './caller.ts';
 import { PdError } from './errors.ts';
 import type { Members } from './members.ts';
-import type { PdEnv } from './options.ts';
+import type { DirectTso, PdEnv } from './options.ts';
 
 /** client-go's batch limit. PD issues at most 2^18 timestamps per physical tick. */
 const MAX_BATCH = 10_000;
@@ -23,6 +25,8 @@ const MAX_BATCH = 10_000;
 const MAX_WAITING = 100_000;
 
 const SILENCE_MS = 1000;
+/** A loop that awaits nothing but synchronous timestamps yields to the event loop after this many. */
+const DIRECT_PER_ITERATION = 1024;
 
 interface Waiter {
   /** The number of consecutive timestamps. */
@@ -60,8 +64,15 @@ export class TsoClient {
   #last = 0n;
   #requests = 0;
   #timestamps = 0;
+  readonly #direct: DirectTso | undefined;
+  /** The number of synchronous grants in this event-loop iteration. */
+  #directGrants = 0;
+  readonly #endIteration = (): void => {
+    this.#directGrants = 0;
+  };
 
-  constructor(env: PdEnv, members: Members, caller: Caller, attemptTimeoutMs: number) {
+  constructor(env: PdEnv, members: Members, caller: Caller, attemptTimeoutMs: number, direct?: DirectTso) {
+    this.#direct = direct;
     this.#env = env;
     this.#members = members;
     this.#caller = caller;
@@ -72,9 +83,37 @@ export class TsoClient {
     return { requests: this.#requests, timestamps: this.#timestamps, waiting: this.#waiters.length };
   }
 
+  /** Like {@link next}, but returns undefined unless a PD in this process grants the timestamps immediately. */
+  tryNext(count: number): bigint | undefined {
+    if (this.#direct === undefined || this.#waiters.length > 0 || this.#caller.closed) return undefined;
+    if (this.#directGrants >= DIRECT_PER_ITERATION) return undefined;
+    if (this.#directGrants++ === 0) this.#env.tasks.defer(this.#endIteration);
+    return this.#takeDirect(count);
+  }
+
+  #takeDirect(count: number): bigint | undefined {
+    const first = this.#direct?.(count);
+    if (first !== undefined) this.#timestamps += count;
+    return first;
+  }
+
+  /** Serves the waiting callers in order, for as long as the oracle in this process grants their timestamps. */
+  #serveDirect(): void {
+    let served = 0;
+    for (const waiter of this.#waiters) {
+      const first = this.#takeDirect(waiter.count);
+      if (first === undefined) break;
+      waiter.resolve(first);
+      served++;
+    }
+    this.#waiters.splice(0, served);
+  }
+
   /** Allocates `count` consecutive timestamps and returns the first. */
   next(timeoutMs: number, count = 1): Promise<bigint> {
     assert(count > 0 && count <= MAX_BATCH, 'the timestamps of one caller must fit in one request');
+    const granted = this.tryNext(count);
+    if (granted !== undefined) return Promise.resolve(granted);
     return new Promise((resolve, reject) => {
       if (this.#caller.closed) {
         reject(new PdError('aborted', 'the PD client is closed'));
@@ -105,7 +144,9 @@ export class TsoClient {
   }
 
   #flush(): void {
-    if (this.#waiters.length === 0 || this.#recovering || this.#sent > 0) return;
+    if (this.#recovering || this.#sent > 0) return;
+    if (this.#direct !== undefined) this.#serveDirect();
+    if (this.#waiters.length === 0) return;
     const stream = this.#stream ?? this.#open();
     if (stream === undefined) return;
     let [sent, count] = [0, 0];

@@ -41,6 +41,11 @@ export interface Pd {
   readonly clusterId: bigint;
   /** Resolves when PD has stopped: with the error that stopped it, or with undefined after {@link Pd.close}. */
   readonly stopped: Promise<Error | undefined>;
+  /**
+   * Allocates `count` consecutive timestamps for a client in the same process, and returns the first. Returns undefined
+   * if the request would have to wait, in which case the client uses the Tso RPC.
+   */
+  tryTimestamps(count: number): bigint | undefined;
   /** Closes open calls, persists all proposals and unlocks the data directory. Idempotent; never rejects. */
   close(): Promise<void>;
 }
@@ -196,7 +201,8 @@ export async function createPd(env: Env, config: PdConfig, options: PdOptions = 
     lifetime.stop(undefined);
     await stopped;
   };
-  return { clientUrl: port.url, clusterId, stopped, close };
+  const tryTimestamps = (count: number): bigint | undefined => leadership.leading?.pd.tso.tryRequest(count);
+  return { clientUrl: port.url, clusterId, tryTimestamps, stopped, close };
 }
 
 async function takeProfiles(

@@ -51,6 +51,7 @@ import { StalePeers } from './raft/stale-peers.ts';
 import { openRangeDeleter } from './range-deletion/open-range-deleter.ts';
 import { registerRecovery } from './recovery/recover-data.ts';
 import { openResolvedTs } from './resolved-ts/resolved-ts.ts';
+import { DirectService } from './service/direct-service.ts';
 import { drain } from './service/drain.ts';
 import { Forwarder } from './service/forwarder.ts';
 import { newGrpcServer } from './service/grpc-server.ts';
@@ -72,6 +73,8 @@ export interface Store {
   readonly address: string;
   /** Empty if there is no status port. */
   readonly statusAddress: string;
+  /** Serves a client in the same process without gRPC. */
+  readonly direct: DirectService;
   /** Resolves with the error if the store stops because of a failed sync, a corrupt file or a violated invariant. */
   readonly stopped: Promise<Error>;
   /**
@@ -163,9 +166,10 @@ export async function createStore(env: Env, given: StoreConfig, options: StoreOp
     reporting.heartbeat.close();
   });
   log.info?.('store is ready', { store: ident.storeId, address, statusAddress, regions: replication.store.peers.size });
+  const direct = new DirectService(service.context, config['raftstore.raft-entry-max-size']);
   const all = parts.move();
   let closing: Promise<void> | undefined;
-  return { id: ident.storeId, address, statusAddress, stopped, close: () => (closing ??= all.disposeAsync()) };
+  return { id: ident.storeId, address, statusAddress, direct, stopped, close: () => (closing ??= all.disposeAsync()) };
 }
 
 interface Service {

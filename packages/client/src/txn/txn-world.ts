@@ -61,6 +61,8 @@ export class TxnWorld {
 
   /** Returns a timestamp that is greater than all earlier ones. Rejects with ClientError only. */
   async timestamp(operation: Operation): Promise<bigint> {
+    const now = operation.limits.signal?.aborted === true ? undefined : this.pd.tryTimestamp();
+    if (now !== undefined) return now;
     for (;;) {
       const { signal } = operation.limits;
       if (signal?.aborted === true) throw new AbortedError(`${operation.name} was aborted`, { cause: signal.reason });

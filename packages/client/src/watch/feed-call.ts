@@ -6,7 +6,7 @@
 import { type ClientStream, GrpcError, Status } from '@tessera/grpc';
 import * as cdcpb from '@tessera/proto/cdcpb';
 import { RefusedError } from '../errors.ts';
-import type { StoreConnection } from '../store-connection.ts';
+import type { StoreTransport } from '../store-transport.ts';
 import type { Span } from './span.ts';
 
 export interface FeedCallOwner {
@@ -32,7 +32,7 @@ export class FeedCall {
   #ended = false;
 
   /** `features` is undefined if the store supports only `EventFeed`. */
-  constructor(storeId: number, connection: StoreConnection, features: string | undefined, owner: FeedCallOwner) {
+  constructor(storeId: number, connection: StoreTransport, features: string | undefined, owner: FeedCallOwner) {
     this.storeId = storeId;
     const receiver = {
       message: (event: cdcpb.ChangeDataEvent): void => {

@@ -24,7 +24,7 @@ import type { KeySpace } from '../key-space.ts';
 import { type BackoffClass, reactTo } from '../reaction.ts';
 import type { CachedRegion } from '../region-cache.ts';
 import type { Router } from '../router.ts';
-import type { StoreConnection } from '../store-connection.ts';
+import type { StoreTransport } from '../store-transport.ts';
 import { ValueSlab } from '../value-slab.ts';
 import { CHANGE_BYTES, type Found } from './change.ts';
 import { ChangeQueue } from './change-queue.ts';
@@ -210,7 +210,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     return undefined;
   }
 
-  #open(storeId: number, connection: StoreConnection): FeedCall {
+  #open(storeId: number, connection: StoreTransport): FeedCall {
     const isOld = this.#oldStores.has(storeId);
     const features = this.#options.kind === 'live-raw' ? LIVE_RAW : MULTIPLEXING;
     const call = new FeedCall(storeId, connection, isOld ? undefined : features, this);
@@ -219,7 +219,7 @@ export class Watcher implements FeedCallOwner, SpanHost {
     return call;
   }
 
-  #subscribe(span: Span, region: CachedRegion, storeId: number, connection: StoreConnection): void {
+  #subscribe(span: Span, region: CachedRegion, storeId: number, connection: StoreTransport): void {
     const { clusterId, kind, previous } = this.#options;
     let call: FeedCall | undefined;
     for (const one of this.#calls) {

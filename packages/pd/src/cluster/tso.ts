@@ -13,6 +13,7 @@
  * HOT: a granted request allocates nothing.
  */
 import { assert } from '@tessera/base';
+import { composeTimestamp } from '@tessera/codec/timestamp';
 import type { Clock, Timer } from '@tessera/env';
 
 export const LOGICAL_BITS = 18;
@@ -99,13 +100,20 @@ export class Tso {
     else if (this.#waiting.length > 0 || !this.#grant(count, consumer)) this.#wait(count, consumer);
   }
 
+  /** Grants `count` timestamps if that needs no waiting, and returns the first. */
+  tryRequest(count: number): bigint | undefined {
+    if (this.#stopped || count < 1 || count >= LOGICAL_LIMIT || this.#waiting.length > 0) return undefined;
+    if (!this.#grant(count, undefined)) return undefined;
+    return composeTimestamp(this.#physicalMs, this.#logical - count + 1);
+  }
+
   #wait(count: number, consumer: TsoConsumer): void {
     if (this.#waiting.length >= MAX_WAITING) consumer.refused('busy');
     else this.#waiting.push({ count, consumer });
   }
 
   /** Returns false if the request must wait. The code that removes the obstacle then calls `#serve`. */
-  #grant(count: number, consumer: TsoConsumer): boolean {
+  #grant(count: number, consumer: TsoConsumer | undefined): boolean {
     const nowMs = this.#clock.monotonicMs();
     if (this.#options.lease !== undefined && nowMs >= this.#options.lease.untilMs) {
       this.#confirmLease(this.#options.lease);
@@ -127,7 +135,7 @@ export class Tso {
     }
     if (this.#limitMs - physicalMs < this.#options.saveIntervalMs / 2) this.#saveWindow();
     this.#logical += count;
-    consumer.granted(physicalMs, this.#logical, count);
+    consumer?.granted(physicalMs, this.#logical, count);
     return true;
   }
 

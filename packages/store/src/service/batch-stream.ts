@@ -18,7 +18,7 @@ import { REQUEST_TYPES } from '../metrics/request-metrics.ts';
 import { decodeBatch } from './batch-decoding.ts';
 import type { BatchCommand, ContextRequest } from './command.ts';
 import { CommandReply } from './command-reply.ts';
-import { type CommandKind, denial } from './denial.ts';
+import { type CommandKind, denial, failure } from './denial.ts';
 import { notServed } from './not-served.ts';
 import { RAW_BATCH_COMMANDS } from './raw-commands.ts';
 import { serve } from './serve.ts';
@@ -74,10 +74,8 @@ class BatchReply extends CommandReply {
     this.receivedMs = receivedMs;
   }
 
-  /** An exception does not show whether a write was proposed, so the client must not assume that it failed. */
   protected override respondFailed(message: string): void {
-    const undetermined = { regionError: { message, undeterminedResult: { message } } };
-    this.respond(this.command.reads ? denial(this.#kind, message) : undetermined);
+    this.respond(failure(this.#kind, this.command.reads, message));
   }
 
   protected override respond(response: object): void {

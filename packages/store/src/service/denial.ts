@@ -30,6 +30,11 @@ const REGION_ERRORS: ReadonlySet<CommandKind> = new Set([
   'checkSecondaryLocks',
 ]);
 
+/** The response to a command that threw. A write may have been proposed, so the client must not assume that it failed. */
+export function failure(kind: CommandKind, isRead: boolean, message: string): object {
+  return isRead ? denial(kind, message) : { regionError: { message, undeterminedResult: { message } } };
+}
+
 export function denial(kind: CommandKind, why: string): object {
   if (TEXTS.has(kind)) return { error: why };
   if (LISTS.has(kind)) return { errors: [{ abort: why }] };

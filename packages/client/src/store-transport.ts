@@ -1,0 +1,28 @@
+/**
+ * The interface through which the router reaches a store. `StoreConnection` implements it with gRPC, and
+ * `DirectConnection` with function calls to a store in the same process.
+ */
+import type { ClientReceiver, ClientStream, GrpcError, Metadata } from '@tessera/grpc';
+import type { Method } from '@tessera/proto';
+import type { AnyCall, CallHolder, RegionResponse } from './call.ts';
+
+/** Receives the outcome of each attempt. */
+export interface CallSink {
+  answered(call: AnyCall, response: RegionResponse): void;
+  /** If `error.unprocessed` is set, the store did not receive the call. */
+  failed(call: AnyCall, error: GrpcError): void;
+}
+
+export interface StoreTransport extends CallHolder {
+  /** Sends one attempt of a call. The sink may receive a successful response before this returns. */
+  submit(call: AnyCall): void;
+  /** Opens a separate streaming call, which is cancelled when the transport closes. */
+  stream<Q, QI, R, RI>(
+    method: Method<Q, QI, R, RI>,
+    receiver: ClientReceiver<R>,
+    metadata: Metadata | undefined,
+  ): ClientStream<QI>;
+  /** Closes the transport after the last pending response. No new calls may be submitted. */
+  retire(): void;
+  close(): void;
+}

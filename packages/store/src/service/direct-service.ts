@@ -1,0 +1,135 @@
+/**
+ * Serves the commands of a client in the same process, without gRPC. A direct call runs through the same `serve` as a
+ * decoded request, so admission, region checks, latches, Raft and metrics are the same. A read whose data is in memory
+ * completes before `call` returns.
+ *
+ * HOT: one reply object and one converted message in each direction per call.
+ */
+import { concatBytes, copyBytes } from '@tessera/base';
+import { GrpcError, Status } from '@tessera/grpc';
+import * as coprocessor from '@tessera/proto/coprocessor';
+import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { schedulerIsBusy } from '@tessera/storage';
+import { COPROCESSOR } from '../metrics/request-metrics.ts';
+import type { Command, ContextRequest } from './command.ts';
+import { CommandReply } from './command-reply.ts';
+import { type CommandKind, failure } from './denial.ts';
+import { type MessageClass, MessageConverter } from './direct-messages.ts';
+import { RAW_BATCH_COMMANDS, RAW_COMMANDS } from './raw-commands.ts';
+import { serve } from './serve.ts';
+import type { ServiceContext } from './service-context.ts';
+import { TXN_BATCH_COMMANDS, TXN_COMMANDS } from './txn-commands.ts';
+
+/** The same limit as on a BatchCommands stream. */
+const IN_FLIGHT_MAX = 65_536;
+
+/** Receives the outcome of a direct call, exactly once. Its methods must not throw or call the store. */
+export interface DirectReceiver {
+  /** The bytes of the response are borrowed for the call, except for keys and values in a list of pairs. */
+  responded(response: object): void;
+  failed(error: GrpcError): void;
+}
+
+interface Route {
+  readonly command: Command;
+  /** The command's name in BatchCommands, if it has one. */
+  readonly kind: CommandKind | undefined;
+  readonly converter: MessageConverter;
+}
+
+export class DirectService {
+  /** `raftstore.raft-entry-max-size`, which limits the size of one write. */
+  readonly entryBytesMax: number;
+  readonly #context: ServiceContext;
+  readonly #routes = new Map<object, Route>();
+  readonly #calls = { inFlight: 0 };
+  #isStopped = false;
+
+  constructor(context: ServiceContext, entryBytesMax: number) {
+    this.#context = context;
+    this.entryBytesMax = entryBytesMax;
+    const batched = Object.entries({ ...RAW_BATCH_COMMANDS, ...TXN_BATCH_COMMANDS });
+    const [ofKeys, ofPlans] = [new MessageConverter(kvrpcpb.KeyRange), new MessageConverter(coprocessor.KeyRange)];
+    for (const command of [...RAW_COMMANDS, ...TXN_COMMANDS]) {
+      const kind = batched.find(([, { method }]) => method === command.method)?.[0] as CommandKind | undefined;
+      this.#routes.set(command.method, { command, kind, converter: command.type === COPROCESSOR ? ofPlans : ofKeys });
+    }
+    context.streams.add(this);
+  }
+
+  /** Called when the store is stopping. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /**
+   * Starts a command. The caller must never modify the request's bytes afterwards. Returns false, without running
+   * anything, if the call must be made through gRPC, which authorizes requests and rejects those that exceed a limit.
+   */
+  call(method: object, init: object, receiver: DirectReceiver): boolean {
+    const context = this.#context;
+    const route = this.#routes.get(method);
+    if (route === undefined || this.#isStopped || context.gate !== undefined) return false;
+    const { command, converter } = route;
+    const type = command.method.request as unknown as MessageClass;
+    const request = converter.convert(type, init) as ContextRequest | undefined;
+    if (request?.context?.clusterId !== context.clusterId) return false;
+    const reply = new DirectReply(route, request, context, receiver, this.#calls);
+    if (this.#calls.inFlight > IN_FLIGHT_MAX) reply.done({ regionError: schedulerIsBusy() });
+    else serve(context, command, request, reply);
+    return true;
+  }
+}
+
+class DirectReply extends CommandReply {
+  readonly receivedMs: number;
+  readonly #route: Route;
+  readonly #receiver: DirectReceiver;
+  readonly #calls: { inFlight: number };
+
+  constructor(
+    route: Route,
+    request: ContextRequest,
+    context: ServiceContext,
+    receiver: DirectReceiver,
+    calls: { inFlight: number },
+  ) {
+    super(route.command, request, context);
+    this.receivedMs = context.clock.monotonicMs();
+    this.#route = route;
+    this.#receiver = receiver;
+    this.#calls = calls;
+    calls.inFlight++;
+  }
+
+  protected override respond(response: object): void {
+    const { command, converter } = this.#route;
+    const type = command.method.response;
+    if (response instanceof Uint8Array) this.#deliver(type.decode(copyBytes(response)));
+    else {
+      const converted = converter.convert(type as unknown as MessageClass, response);
+      this.#deliver(converted ?? type.decode(type.encode(response)));
+    }
+  }
+
+  protected override doneLarge(pieces: readonly Uint8Array[]): void {
+    this.#deliver(this.command.method.response.decode(concatBytes(...pieces)));
+  }
+
+  protected override respondFailed(message: string): void {
+    const { kind, command } = this.#route;
+    if (kind !== undefined) {
+      this.respond(failure(kind, command.reads, message));
+      return;
+    }
+    this.#calls.inFlight--;
+    this.metrics.failed(command.type);
+    this.#receiver.failed(new GrpcError(Status.INTERNAL, message));
+  }
+
+  #deliver(response: object): void {
+    this.#calls.inFlight--;
+    this.answered(this.metrics.done(this.command.type, this.receivedMs));
+    this.#receiver.responded(response);
+  }
+}
