@@ -9,7 +9,7 @@ export class Budget {
   readonly timeoutMs: number;
   /** Whether an attempt of any call may have taken effect although no response arrived. */
   maybeApplied = false;
-  readonly #attempts = new Map<BackoffClass, number>();
+  #attempts: Map<BackoffClass, number> | undefined;
   #retries = 0;
   #lastClass: BackoffClass | undefined;
   #lastReason = '';
@@ -31,6 +31,7 @@ export class Budget {
     this.#lastReason = reason;
     this.#lastError = error;
     if (backoff === undefined) return wishMs;
+    this.#attempts ??= new Map();
     const attempt = this.#attempts.get(backoff) ?? 0;
     this.#attempts.set(backoff, attempt + 1);
     if ((backoff === 'updateLeader' || backoff === 'txnLockGone') && attempt === 0) return wishMs;

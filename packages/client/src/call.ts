@@ -54,7 +54,7 @@ export interface Command<Request extends RegionRequest, Response extends RegionR
   readonly fit?: (request: Request, region: CachedRegion) => void;
   /**
    * Converts the response to the application's result or to an error. The response's bytes may be the store's own
-   * memory, so the result must copy them. Only the keys and values in a list of pairs stay valid afterwards.
+   * memory, so the result must copy them.
    */
   readonly output: (response: Response, call: RegionCall<Request, Output>) => Output | ClientError;
 }

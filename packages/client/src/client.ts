@@ -100,6 +100,11 @@ export type ClientEnv = Pick<Env, 'clock' | 'random' | 'network' | 'tasks' | 'lo
 
 /** The retry budget that client-go uses for one raw operation. */
 const DEFAULT_TIMEOUT_MS = 20_000;
+/**
+ * The largest transaction that an embedded database commits with one request. The store runs such a request without
+ * yielding, which takes about 10 ms at this size.
+ */
+const DIRECT_ONE_PC_BYTES = 512 * 1024;
 const DEFAULT_KEYSPACE = 'DEFAULT';
 const CONNECT_OPTIONS = new OptionCheck<ConnectOptions>({
   pdEndpoints: true,
@@ -209,6 +214,7 @@ export class Client {
       context: { clusterId, apiVersion: raw.apiVersion, requestSource: options.name, ...traced, ...grouped },
       timeoutMs: options.timeoutMs,
       maxInFlight: options.maxInFlight,
+      onePcBytesMax: directStore && Math.min(DIRECT_ONE_PC_BYTES, directStore.entryBytesMax / 4),
       openStore: ({ host, port }, sink) => {
         const openGrpc = (): StoreConnection =>
           new StoreConnection(env, { host, port, ...credentials }, sink, onTrace && { traceId, onTrace });
@@ -237,7 +243,9 @@ export class Client {
 
   /** Begins a transaction at the current timestamp. Finish it with `commit` or `rollback`, or use `await using`. */
   async begin(options: BeginOptions = {}): Promise<Transaction> {
-    return new Transaction(this.#txn, await this.#txn.timestamp(this.#txn.operation('begin', options)), options);
+    const world = this.#txn;
+    const startTs = world.tryTimestamp(options) ?? (await world.timestamp(world.operation('begin', options)));
+    return new Transaction(world, startTs, options);
   }
 
   /**
@@ -257,8 +265,9 @@ export class Client {
       );
     }
     SNAPSHOT_OPTIONS.check('snapshot', options);
-    const readTs = ts ?? (await this.#txn.timestamp(this.#txn.operation('snapshot', options)));
-    return new Snapshot(this.#txn, readTs, extraOf(options), readingOf(options));
+    const world = this.#txn;
+    const readTs = ts ?? world.tryTimestamp(options) ?? (await world.timestamp(world.operation('snapshot', options)));
+    return new Snapshot(world, readTs, extraOf(options), readingOf(options));
   }
 
   /**

@@ -60,6 +60,12 @@ export async function runPieces<Item, Output>(
   pieces: Piece<Item>[],
   limits: OperationLimits,
 ): Promise<Output[]> {
+  while (pieces.length === 1) {
+    const piece = pieces.pop() as Piece<Item>;
+    const output = await operation.send(piece, limits);
+    if (output !== MOVED) return [output];
+    pieces.push(...(await operation.cut(piece.items, limits)));
+  }
   const outputs: Output[] = [];
   const failures: unknown[] = [];
   const work = async (): Promise<void> => {
@@ -113,8 +119,8 @@ export const PAIR: Measure<StorePair> = {
 };
 
 /** The limits of one batch request in the official clients: 16 KiB of keys and values, and 512 keys. */
-const BATCH_BYTES = 16 * 1024;
-const BATCH_KEYS = 512;
+export const BATCH_BYTES = 16 * 1024;
+export const BATCH_KEYS = 512;
 
 /** Groups items by region, and then splits each group into batches. */
 async function cutKeys<Item>(
@@ -136,7 +142,10 @@ async function cutKeys<Item>(
     const sizeBytes = measure.sizeBytes(item);
     const moved = region === undefined || !region.contains(key);
     if (moved || batch.length === BATCH_KEYS || (batch.length > 0 && bytes + sizeBytes > BATCH_BYTES)) {
-      if (moved) region = await router.locate({ key, ahead: '' }, what, limits, limits.budget);
+      if (moved) {
+        const place = { key, ahead: '' };
+        region = router.map.region(place) ?? (await router.locate(place, what, limits, limits.budget));
+      }
       batch = [];
       bytes = 0;
       pieces.push({ region: region as CachedRegion, items: batch });

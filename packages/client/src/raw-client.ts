@@ -22,6 +22,7 @@ import {
   RAW_WRITE_OPTIONS,
 } from './known-options.ts';
 import type { KvPair } from './kv-pair.ts';
+import { PageEntries } from './page-entries.ts';
 import { AtomicBatch } from './raw-atomic.ts';
 import { type Checksum, type CompareAndSwapResult, type RawCommands, rawCommands } from './raw-commands.ts';
 import {
@@ -215,11 +216,11 @@ export class RawClient {
   /** Iterates over a range in key order, and returns each key once. Leaving the loop stops the scan. */
   scan(options: ScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
     RAW_SCAN_OPTIONS.check('raw.scan', options);
-    return this.#scan(ownRange(options));
-  }
-
-  async *#scan(options: ScanOptions): AsyncGenerator<KvPair, void, undefined> {
-    for await (const page of this.#scanPages(options)) yield* page;
+    const own = ownRange(options);
+    return new PageEntries(
+      () => this.#scanPages(own),
+      (page) => page,
+    );
   }
 
   /** Like {@link RawClient.scan}, but yields non-empty pages, which saves one promise per key. */

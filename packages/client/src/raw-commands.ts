@@ -67,14 +67,15 @@ export function rawCommands(keys: KeySpace, slab: ValueSlab) {
     },
   };
 
-  /** Returns only the keys that exist. They are store keys and views of the response, for the caller to match. */
+  /** Returns only the keys that exist. They are store keys, for the caller to match. */
   const batchGet: Command<Open<kvrpcpb.RawBatchGetRequestInit>, kvrpcpb.RawBatchGetResponse, readonly KvPair[]> = {
     name: 'RawBatchGet',
     kind: 'rawBatchGet',
     method: tikvpb.Tikv.RawBatchGet,
     effect: 'read',
     output: ({ pairs }) =>
-      failure('RawBatchGet', pairs) ?? pairs.map(({ key, value }) => ({ key, value: slab.copy(value) })),
+      failure('RawBatchGet', pairs) ??
+      pairs.map(({ key, value }) => ({ key: slab.copy(key), value: slab.copy(value) })),
   };
 
   const scan: Command<Open<kvrpcpb.RawScanRequestInit>, kvrpcpb.RawScanResponse, Page> = {

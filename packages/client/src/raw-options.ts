@@ -1,5 +1,5 @@
 /** The arguments and options of raw calls, and their validation. */
-import { prefixEnd } from '@tessera/base';
+import { compareBytes, prefixEnd } from '@tessera/base';
 import { InvalidArgumentError } from './errors.ts';
 import type { StoreRange } from './fan-out.ts';
 import type { KeySpace } from './key-space.ts';
@@ -78,7 +78,7 @@ export function rangeOf(keys: KeySpace, { prefix, start, end }: KeyRange): Store
     start: start === undefined ? keys.start : keys.storeKey(toBytes(start)),
     end: end === undefined || end.length === 0 ? keys.end : keys.storeKey(toBytes(end)),
   };
-  if (range.end.length > 0 && Buffer.compare(range.start, range.end) > 0) {
+  if (range.end.length > 0 && compareBytes(range.start, range.end) > 0) {
     throw new InvalidArgumentError('the start of a range must not be after its end');
   }
   if (prefix === undefined) return range;
@@ -93,6 +93,7 @@ export function rangeOf(keys: KeySpace, { prefix, start, end }: KeyRange): Store
 /** Copies the options of a scan, which are not read until its first page is requested. */
 export function ownRange<O extends KeyRange>(options: O): O {
   const { prefix, start, end } = options;
+  if (!isByteArray(prefix) && !isByteArray(start) && !isByteArray(end)) return { ...options };
   return {
     ...options,
     ...(isByteArray(prefix) && { prefix: toBytes(prefix) }),
@@ -114,7 +115,10 @@ export function ttlOf({ ttlSeconds = 0 }: PutOptions): number {
 }
 
 /** Validates and returns the total limit (Infinity if there is none) and the page size. */
-export function pagingOf(options: ScanOptions): { readonly limit: number; readonly pageSize: number } {
+export function pagingOf(options: Pick<ScanOptions, 'limit' | 'pageSize'>): {
+  readonly limit: number;
+  readonly pageSize: number;
+} {
   const { limit = Number.POSITIVE_INFINITY, pageSize = DEFAULT_PAGE_SIZE } = options;
   if (!(limit >= 0) || (Number.isFinite(limit) && !Number.isInteger(limit))) {
     throw new InvalidArgumentError(`limit must be a non-negative integer, not ${limit}`);

@@ -52,6 +52,8 @@ export interface RouterOptions {
   readonly context: ContextBase;
   readonly timeoutMs: number;
   readonly maxInFlight?: number | undefined;
+  /** See {@link Router.onePcBytesMax}. Default: 0. */
+  readonly onePcBytesMax?: number | undefined;
   readonly openStore: (endpoint: Endpoint, sink: CallSink) => StoreTransport;
 }
 
@@ -75,6 +77,8 @@ export class Router implements CallOwner, CallSink {
   readonly map: ClusterMap;
   /** The open watches, which fail when the client closes. */
   readonly watches = new Set<{ fail(error: ClientError): void }>();
+  /** A transaction of up to this size is not split into batches if one region can commit it in one phase. */
+  readonly onePcBytesMax: number;
   readonly #wheel: DeadlineWheel;
   #closed = false;
 
@@ -82,6 +86,7 @@ export class Router implements CallOwner, CallSink {
     this.#env = env;
     this.#timeoutMs = options.timeoutMs;
     this.#maxInFlight = options.maxInFlight ?? DEFAULT_MAX_IN_FLIGHT;
+    this.onePcBytesMax = options.onePcBytesMax ?? 0;
     const openStore = (endpoint: Endpoint): StoreTransport => options.openStore(endpoint, this);
     this.map = new ClusterMap(options.pd, options.context, () => env.clock.monotonicMs(), openStore);
     this.#wheel = new DeadlineWheel(env.clock);

@@ -5,6 +5,7 @@
  * Every key is returned once, even during splits and merges: each page records the region and epoch that it was read
  * from, and the scan continues exactly where the page ended.
  */
+import { compareBytes, copyBytes } from '@tessera/base';
 import type { CallLimits } from './call.ts';
 import type { StoreRange } from './fan-out.ts';
 import type { KeySpace } from './key-space.ts';
@@ -26,8 +27,11 @@ export interface Step {
   readonly covered: StoreRange;
 }
 
-/** Reads up to `limit` entries from one region, at the start of `range` or, in reverse, at its end. */
-export type FetchPage = (range: StoreRange, limit: number, stop: AbortSignal) => Promise<Page>;
+/**
+ * Reads up to `limit` entries from one region, at the start of `range` or, in reverse, at its end. Only a prefetched
+ * page can be abandoned, so the first one has no `stop` signal.
+ */
+export type FetchPage = (range: StoreRange, limit: number, stop: AbortSignal | undefined) => Promise<Page>;
 
 /** The upper bound of an unbounded reverse scan. It sorts after every key that a store accepts (8 KiB). */
 export const BEYOND_KEYS: Uint8Array = new Uint8Array(8192).fill(0xff);
@@ -37,34 +41,29 @@ export async function* walk(
   plan: WalkPlan,
   fetchPage: FetchPage,
 ): AsyncGenerator<Step, void, undefined> {
-  const stop = new AbortController();
-  let left = plan.limit;
-  if (isEmpty(plan.range) || left <= 0) return;
-  const fetch = (range: StoreRange): Fetch => {
-    const page = fetchPage(range, Math.min(plan.pageSize, left), stop.signal);
-    // The page may never be awaited, if the reader leaves the loop or an earlier page fails.
-    page.catch(() => {});
-    return { range, page };
-  };
-  let next: Fetch | undefined = fetch(plan.range);
+  let { range, limit: left } = plan;
+  if (isEmpty(range) || left <= 0) return;
+  let stop: AbortController | undefined;
+  let next: Promise<Page> | undefined = fetchPage(range, Math.min(plan.pageSize, left), undefined);
   try {
     while (next !== undefined) {
-      const { range }: Fetch = next;
-      const page: Page = await next.page;
+      const page: Page = await next;
+      next = undefined;
       left -= page.pairs.length;
       const rest = remainder(keys, plan.reverse, range, page);
-      next = rest === undefined || left <= 0 ? undefined : fetch(rest);
-      yield { pairs: page.pairs, covered: covered(plan.reverse, range, rest) };
+      const step = { pairs: page.pairs, covered: covered(plan.reverse, range, rest) };
+      if (rest !== undefined && left > 0) {
+        range = rest;
+        stop ??= new AbortController();
+        next = fetchPage(range, Math.min(plan.pageSize, left), stop.signal);
+        // The page is never awaited if the reader leaves the loop.
+        next.catch(() => {});
+      }
+      yield step;
     }
   } finally {
-    stop.abort();
+    if (next !== undefined) stop?.abort();
   }
-}
-
-/** A page request in flight. */
-interface Fetch {
-  readonly range: StoreRange;
-  readonly page: Promise<Page>;
 }
 
 export interface RawScanPlan extends WalkPlan {
@@ -110,7 +109,8 @@ export function walkPlace(
 }
 
 /** Adds a signal to the limits of a page, so that the request is cancelled when its scan stops. */
-export function withStop<L extends CallLimits>(limits: L, stop: AbortSignal): L {
+export function withStop<L extends CallLimits>(limits: L, stop: AbortSignal | undefined): L {
+  if (stop === undefined) return limits;
   return { ...limits, signal: limits.signal === undefined ? stop : AbortSignal.any([limits.signal, stop]) };
 }
 
@@ -124,7 +124,8 @@ function remainder(
   if (last === undefined && (reverse ? region.start : region.end) === '') return undefined;
   let rest: StoreRange;
   if (!reverse) rest = { start: last === undefined ? keys.endOf(region.end) : successor(last), end };
-  else if (last !== undefined) rest = { start, end: last };
+  // The application receives the last key too, and may modify it.
+  else if (last !== undefined) rest = { start, end: copyBytes(last) };
   else rest = { start, end: keys.startOf(region.start), border: region.start };
   return isEmpty(rest) ? undefined : rest;
 }
@@ -135,7 +136,7 @@ function covered(reverse: boolean, range: StoreRange, rest: StoreRange | undefin
 }
 
 function isEmpty({ start, end }: StoreRange): boolean {
-  return end.length > 0 && Buffer.compare(start, end) >= 0;
+  return end.length > 0 && compareBytes(start, end) >= 0;
 }
 
 /** The first key after `key`. */

@@ -81,6 +81,13 @@ const OPTIONS = new OptionCheck<EmbeddedOptions>({
 const PD_ADDRESS = '127.0.0.1:2379';
 const STORE_ADDRESS = '127.0.0.1:20160';
 
+/** Where an embedded store differs from a store in a cluster, unless `storeConfig` overrides it. */
+const STORE_DEFAULTS = {
+  // Load-based splitting spreads a busy range over stores. With one store it would only prevent one-phase commits.
+  'split.qps-threshold': Number.MAX_SAFE_INTEGER,
+  'split.byte-threshold': Number.MAX_SAFE_INTEGER,
+} as const;
+
 /**
  * Opens the database in `directory`, and creates it if it does not exist. Closing the client closes the database.
  * Rejects with {@link EmbeddedError}, or with ConfigError for an invalid `storeConfig`, and leaves nothing running.
@@ -161,6 +168,7 @@ async function startStore(
   enableTtl: boolean,
 ): Promise<StartedStore> {
   const settings = {
+    ...STORE_DEFAULTS,
     ...storeConfig,
     'server.addr': STORE_ADDRESS,
     'server.status-addr': '',

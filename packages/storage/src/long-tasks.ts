@@ -143,7 +143,8 @@ function noteLoad(work: RequestWork | undefined, { loaded }: BlockMiss, tookMs: 
  */
 function noteSteps({ work, receivedMs }: Reply<never>, { steps }: PooledRead): void {
   if (work === undefined) return;
-  const times = Object.assign((work.times ??= new WorkTimes()), steps.times);
+  const times = (work.times ??= new WorkTimes());
+  ({ startedMs: times.startedMs, processMs: times.processMs } = steps.times);
   const otherMs = times.snapshotMs + times.processMs + times.blockReadMs;
   times.scheduleWaitMs = Math.max(0, times.startedMs - receivedMs - otherMs);
 }

@@ -26,6 +26,17 @@ const LIGHT_MS = 5;
 const FORGET_MS = 10_000;
 /** Maximum number of queries per generation. When it is reached, the older generation is forgotten. */
 const QUERIES_MAX = 50_000;
+/**
+ * Most queries consist of one short read, so a new query only takes a slot in a table of this size. It is a prime, so
+ * that both parts of a timestamp affect the slot.
+ */
+const RECENT_QUERIES = 251;
+/** A query that loses its slot is forgotten unless it has used this much time. */
+const REMEMBER_FROM_MS = 0.5;
+
+interface Query extends UsedTime {
+  readonly id: bigint;
+}
 
 const TS_MAX = 0xffff_ffff_ffff_ffffn;
 
@@ -67,9 +78,10 @@ export class ReadPool {
   #permits = 0;
   /** Heavy reads without a permit. */
   readonly #waiting: PooledRead[] = [];
-  /** The time used, by query. The older generation is dropped every {@link FORGET_MS}. */
-  #queries = new Map<bigint, UsedTime>();
-  #olderQueries = new Map<bigint, UsedTime>();
+  readonly #recent = new Array<Query | undefined>(RECENT_QUERIES).fill(undefined);
+  /** The queries that have left `#recent`. The older generation is dropped every {@link FORGET_MS}. */
+  #queries = new Map<bigint, Query>();
+  #olderQueries = new Map<bigint, Query>();
   #forgotMs: number;
 
   constructor(
@@ -164,15 +176,33 @@ export class ReadPool {
    */
   #queryOf(context: kvrpcpb.Context | undefined, startTs: bigint): UsedTime {
     if (startTs === 0n || startTs === TS_MAX) return { usedMs: 0 };
-    const id = ((context?.taskId ?? 0n) << 64n) | startTs;
+    const taskId = context?.taskId ?? 0n;
+    const id = taskId === 0n ? startTs : (taskId << 64n) | startTs;
+    const slot = Number(BigInt.asUintN(30, startTs)) % RECENT_QUERIES;
+    const recent = this.#recent[slot];
+    if (recent?.id === id) return recent;
+    if (recent !== undefined && recent.usedMs >= REMEMBER_FROM_MS) this.#remember(recent);
+    const isKnown = this.#queries.size + this.#olderQueries.size > 0;
+    const query = (isKnown ? this.#remembered(id) : undefined) ?? { id, usedMs: 0 };
+    this.#recent[slot] = query;
+    return query;
+  }
+
+  #remember(query: Query): void {
+    this.#forgetIfDue();
+    this.#queries.set(query.id, query);
+  }
+
+  #remembered(id: bigint): Query | undefined {
+    this.#forgetIfDue();
+    return this.#queries.get(id) ?? this.#olderQueries.get(id);
+  }
+
+  #forgetIfDue(): void {
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs - this.#forgotMs >= FORGET_MS || this.#queries.size >= QUERIES_MAX) {
-      this.#olderQueries = this.#queries;
-      this.#queries = new Map();
-      this.#forgotMs = nowMs;
-    }
-    const known = this.#queries.get(id) ?? this.#olderQueries.get(id) ?? { usedMs: 0 };
-    this.#queries.set(id, known);
-    return known;
+    if (nowMs - this.#forgotMs < FORGET_MS && this.#queries.size < QUERIES_MAX) return;
+    this.#olderQueries = this.#queries;
+    this.#queries = new Map();
+    this.#forgotMs = nowMs;
   }
 }

@@ -11,9 +11,11 @@
  */
 import { equalBytes } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import type { CallPlace, ContextExtra, Moved } from '../call.ts';
+import { type CallPlace, type ContextExtra, MOVED, type Moved } from '../call.ts';
 import { type ClientError, UndeterminedError } from '../errors.ts';
 import {
+  BATCH_BYTES,
+  BATCH_KEYS,
   type FanOut,
   fanOutKeys,
   KEY,
@@ -35,6 +37,8 @@ import type { TxnWorld } from './txn-world.ts';
 /** client-go's limits. Above them, resolving an async commit costs more than the second round trip that it saves. */
 const ASYNC_COMMIT_KEYS = 256;
 const ASYNC_COMMIT_BYTES = 4096;
+/** An upper bound for the timestamps and flags of a lock. */
+const LOCK_OVERHEAD_BYTES = 64;
 
 export interface CommitPlan {
   readonly startTs: bigint;
@@ -47,7 +51,7 @@ export interface CommitPlan {
   readonly onePc: boolean;
   readonly causalConsistency: boolean;
   /** Returns the maximum commit timestamp that is currently allowed, or 0 if there is no limit. */
-  readonly commitLimit: () => Promise<bigint>;
+  readonly commitLimit: (() => Promise<bigint>) | undefined;
   readonly extra: ContextExtra | undefined;
   readonly heartbeat: Heartbeat;
 }
@@ -69,10 +73,15 @@ export class Committer {
     this.#world = world;
     this.#plan = plan;
     this.#operation = operation;
-    this.#route = { ...world.route, extra: plan.extra };
+    this.#route = plan.extra === undefined ? world.route : { ...world.route, extra: plan.extra };
     const { mutations, startTs, forUpdateTs } = plan;
-    const keyBytes = mutations.reduce((sum, { key }) => sum + key.length, 0);
-    this.#sizeBytes = mutations.reduce((sum, mutation) => sum + MUTATION.sizeBytes(mutation), 0);
+    let keyBytes = 0;
+    let valueBytes = 0;
+    for (const { key, value } of mutations) {
+      keyBytes += key.length;
+      valueBytes += value?.length ?? 0;
+    }
+    this.#sizeBytes = keyBytes + valueBytes;
     const fitsAsync = mutations.length <= ASYNC_COMMIT_KEYS && keyBytes <= ASYNC_COMMIT_BYTES;
     // Stores do not choose a commit timestamp for shared keys, which other transactions may commit concurrently.
     const mayBeShort = mutations.some(leavesLock) && !mutations.some(({ op }) => op === kvrpcpb.Op.SharedLock);
@@ -101,9 +110,9 @@ export class Committer {
 
   async #commit(): Promise<bigint> {
     const { startTs, causalConsistency, commitLimit } = this.#plan;
-    this.#maxCommitTs = await commitLimit();
+    if (commitLimit !== undefined) this.#maxCommitTs = await commitLimit();
     if ((this.#asyncCommit || this.#onePc) && !causalConsistency) {
-      const now = await this.#world.timestamp(this.#operation);
+      const now = this.#world.tryTimestamp(this.#operation.limits) ?? (await this.#world.timestamp(this.#operation));
       if (now >= this.#minCommitTs) this.#minCommitTs = now + 1n;
     }
     const answers = await this.#prewrite();
@@ -130,7 +139,7 @@ export class Committer {
   /** Enforces the commit limit in a two-phase commit. When the stores choose the timestamp, they enforce it. */
   async #checkLimit(commitTs: bigint): Promise<void> {
     if (this.#maxCommitTs === 0n || commitTs <= this.#maxCommitTs) return;
-    this.#maxCommitTs = await this.#plan.commitLimit();
+    this.#maxCommitTs = (await this.#plan.commitLimit?.()) ?? 0n;
     if (commitTs <= this.#maxCommitTs) return;
     throw new TransactionAbortedError(
       `the commit took too long: timestamp ${commitTs} exceeds the limit ${this.#maxCommitTs}; retry the transaction`,
@@ -143,6 +152,11 @@ export class Committer {
   async #prewrite(): Promise<Prewritten[]> {
     const { mutations, primary, heartbeat } = this.#plan;
     const { limits } = this.#operation;
+    const whole = this.#placeOfWhole();
+    if (whole !== undefined) {
+      const output = await this.#prewritePiece(mutations, whole, limits);
+      if (output !== MOVED) return [output];
+    }
     const operation = keyedFanOut<Mutation, Prewritten>(this.#route, 'prewrite', MUTATION, (items, place, within) =>
       this.#prewritePiece(items, place, within),
     );
@@ -158,6 +172,23 @@ export class Committer {
     const pieces = await counted.cut(mutations, limits);
     if (this.#sizeBytes >= RENEWED_FROM_BYTES) heartbeat.start(primary);
     return await runPieces(counted, pieces, limits);
+  }
+
+  /** Returns the location of a single request for all mutations, if one cached region has them and they fit. */
+  #placeOfWhole(): CallPlace | undefined {
+    const { router, keys } = this.#world;
+    const { mutations, primary, extra } = this.#plan;
+    const sizeBytes = this.#sizeBytes;
+    if (sizeBytes > BATCH_BYTES || mutations.length > BATCH_KEYS) {
+      // If the store declines the one-phase commit, it writes a lock for each key, which contains the primary key.
+      const lockBytes = mutations.length * (primary.length + LOCK_OVERHEAD_BYTES);
+      if (!this.#onePc || sizeBytes + lockBytes > router.onePcBytesMax) return undefined;
+    }
+    const key = keys.regionKey((mutations[0] as Mutation).key);
+    const pinned = router.map.region({ key });
+    if (pinned === undefined) return undefined;
+    if (mutations.length > 1 && !pinned.contains(keys.regionKey((mutations.at(-1) as Mutation).key))) return undefined;
+    return { key, pinned, sizeBytes, extra };
   }
 
   async #prewritePiece(
@@ -201,9 +232,10 @@ export class Committer {
           ? []
           : items.map(({ isLocked }) => (isLocked ? DO_PESSIMISTIC_CHECK : SKIP_PESSIMISTIC_CHECK)),
       // A lost lock may have been acquired again by a delayed request, after other transactions committed the key.
-      forUpdateTsConstraints: items.flatMap(({ lockedAt }, index) =>
-        lockedAt === 0n ? [] : [{ index, expectedForUpdateTs: lockedAt }],
-      ),
+      forUpdateTsConstraints:
+        forUpdateTs === 0n
+          ? []
+          : items.flatMap(({ lockedAt }, index) => (lockedAt === 0n ? [] : [{ index, expectedForUpdateTs: lockedAt }])),
     };
   }
 

@@ -1,9 +1,8 @@
 /** The mutations that a transaction prewrites, and the TTLs of their locks. */
-import { latin1 } from '@tessera/base';
 import { physicalMsOf } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { Measure } from '../fan-out.ts';
-import type { BufferedWrite } from './write-buffer.ts';
+import type { BufferedWrite, WriteBuffer } from './write-buffer.ts';
 
 const { Op } = kvrpcpb;
 
@@ -11,7 +10,7 @@ export interface Mutation {
   readonly op: kvrpcpb.Op;
   /** The store key. */
   readonly key: Uint8Array;
-  readonly value?: Uint8Array;
+  readonly value: Uint8Array | undefined;
   readonly isLocked: boolean;
   /** The for-update timestamp that the key's pessimistic lock must have, or 0 for any. */
   readonly lockedAt: bigint;
@@ -25,24 +24,23 @@ export const MUTATION: Measure<Mutation> = {
 /**
  * Returns the mutations in key order. `locks` has the keys that must not change before the commit, as latin1 strings.
  */
-export function mutationsOf(writes: Iterable<BufferedWrite>, locks: ReadonlyMap<string, HeldLock>): Mutation[] {
-  const mutations = new Map<string, Mutation>();
-  for (const { key, isShared } of locks.values()) {
-    mutations.set(latin1(key), { op: isShared ? Op.SharedLock : Op.Lock, key, isLocked: false, lockedAt: 0n });
-  }
-  for (const { key, value, mustBeNew } of writes) {
-    const name = latin1(key);
-    if (value !== undefined)
-      mutations.set(name, { op: mustBeNew ? Op.Insert : Op.Put, key, value, isLocked: false, lockedAt: 0n });
-    // A key that was inserted and then deleted needs no write, but the commit must still check that it did not exist.
-    else mutations.set(name, { op: mustBeNew ? Op.CheckNotExists : Op.Del, key, isLocked: false, lockedAt: 0n });
-  }
-  const names = [...mutations.keys()].sort();
+export function mutationsOf(buffer: WriteBuffer, locks: ReadonlyMap<string, HeldLock>): Mutation[] {
+  let names = buffer.names();
+  if (locks.size > 0) names = [...new Set([...names, ...locks.keys()])].sort();
   return names.map((name) => {
-    const mutation = mutations.get(name) as Mutation;
-    const lock = locks.get(name);
-    return lock?.isHeld === true ? { ...mutation, isLocked: true, lockedAt: lock.lockedAt } : mutation;
+    const write = buffer.named(name);
+    const lock = locks.size === 0 ? undefined : locks.get(name);
+    const isLocked = lock?.isHeld === true;
+    const { key } = write ?? (lock as HeldLock);
+    return { op: opOf(write, lock), key, value: write?.value, isLocked, lockedAt: isLocked ? lock.lockedAt : 0n };
   });
+}
+
+function opOf(write: BufferedWrite | undefined, lock: HeldLock | undefined): kvrpcpb.Op {
+  if (write === undefined) return lock?.isShared === true ? Op.SharedLock : Op.Lock;
+  if (write.value !== undefined) return write.mustBeNew ? Op.Insert : Op.Put;
+  // A key that was inserted and then deleted needs no write, but the commit must still check that it did not exist.
+  return write.mustBeNew ? Op.CheckNotExists : Op.Del;
 }
 
 /** A key that the transaction has locked or, in an optimistic transaction, will lock when it commits. */

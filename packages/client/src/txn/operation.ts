@@ -18,8 +18,8 @@ export class Operation {
   }
 
   static start(env: Pick<Env, 'clock' | 'random'>, router: Router, name: string, options: CallOptions): Operation {
-    const limits = router.limits(options);
-    return new Operation(env, name, { ...limits, budget: new Budget(limits.deadlineMs, limits.timeoutMs) });
+    const { deadlineMs, timeoutMs, signal } = router.limits(options);
+    return new Operation(env, name, { deadlineMs, timeoutMs, signal, budget: new Budget(deadlineMs, timeoutMs) });
   }
 
   /** Returns the same operation with other limits, such as an additional abort signal. */

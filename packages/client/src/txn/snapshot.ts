@@ -8,6 +8,7 @@ import type { ClientError } from '../errors.ts';
 import { fanOutKeys, KEY, type Route, type StoreRange } from '../fan-out.ts';
 import { CALL_OPTIONS, TXN_SCAN_OPTIONS } from '../known-options.ts';
 import type { KvPair, Page } from '../kv-pair.ts';
+import { PageEntries } from '../page-entries.ts';
 import { type Bytes, ownRange, toBytes } from '../raw-options.ts';
 import { type Step, walk, walkPlace, withStop } from '../scan.ts';
 import { type Lock, Locked } from './key-errors.ts';
@@ -32,8 +33,7 @@ export class Snapshot implements ReadMarks {
   readonly #world: TxnWorld;
   readonly #base: ContextExtra | undefined;
   readonly #reading: ReplicaChoice | undefined;
-  readonly #resolved = new Set<bigint>();
-  readonly #committed = new Set<bigint>();
+  #marks: Record<'resolved' | 'committed', Set<bigint>> | undefined;
   #extra: ContextExtra | undefined;
 
   constructor(world: TxnWorld, ts: bigint, extra: ContextExtra | undefined, reading: ReplicaChoice | undefined) {
@@ -61,12 +61,9 @@ export class Snapshot implements ReadMarks {
   /** Iterates over a range in key order. Leaving the loop stops the scan. */
   scan(options: TxnScanOptions = {}): AsyncGenerator<KvPair, void, undefined> {
     TXN_SCAN_OPTIONS.check('snapshot.scan', options);
-    return this.#scan(ownRange(options));
-  }
-
-  async *#scan(options: TxnScanOptions): AsyncGenerator<KvPair, void, undefined> {
-    const { limit = Number.POSITIVE_INFINITY } = options;
-    for await (const { pairs } of this.steps(rangeOf(this.#world.keys, options), options, limit)) yield* pairs;
+    const own = ownRange(options);
+    const { limit = Number.POSITIVE_INFINITY } = own;
+    return new PageEntries(() => this.steps(rangeOf(this.#world.keys, own), own, limit), pairsOf);
   }
 
   /** For internal use. Reads a value by its store key. */
@@ -100,12 +97,11 @@ export class Snapshot implements ReadMarks {
     place: CallPlace,
     operation: Operation,
   ): Promise<Output> {
-    const { router, resolver } = this.#world;
-    await this.#checkAge();
+    const { router, resolver, safePoints } = this.#world;
+    if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
     for (;;) {
-      const replica = { ...place, extra: this.#extra, reading: this.#reading };
       // Only pinned calls settle with MOVED.
-      const output = (await router.run(command, request, replica, operation.limits)) as Output | Locked;
+      const output = (await router.run(command, request, this.#replica(place), operation.limits)) as Output | Locked;
       if (!(output instanceof Locked)) return output;
       await this.#wait(output.locks, await resolver.makeWay(output.locks, this.ts, this, operation), operation);
     }
@@ -113,8 +109,8 @@ export class Snapshot implements ReadMarks {
 
   /** For internal use. Reads values by store key, and returns them indexed by region key. */
   async getStoreKeys(storeKeys: readonly Uint8Array[], operation: Operation): Promise<Map<string, Uint8Array>> {
-    const { keys, commands, resolver } = this.#world;
-    await this.#checkAge();
+    const { keys, commands, resolver, safePoints } = this.#world;
+    if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
     const found = new Map<string, Uint8Array>();
     const request = (part: readonly Uint8Array[]) => ({ keys: part, version: this.ts });
     let wanted: readonly Uint8Array[] = storeKeys;
@@ -151,13 +147,13 @@ export class Snapshot implements ReadMarks {
     keyOnly: boolean,
     operation: Operation,
   ): Promise<Page> {
-    const { router, keys, commands, resolver } = this.#world;
+    const { router, keys, commands, resolver, safePoints } = this.#world;
     const { start, end } = range;
-    await this.#checkAge();
+    if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
     for (;;) {
-      const bounds = { startKey: start, endKey: end, lower: start, upper: end };
-      const request = { ...bounds, limit, version: this.ts, keyOnly, reverse };
-      const place = { ...walkPlace(keys, reverse, range), extra: this.#extra, reading: this.#reading };
+      const version = this.ts;
+      const request = { startKey: start, endKey: end, lower: start, upper: end, limit, version, keyOnly, reverse };
+      const place = this.#replica(walkPlace(keys, reverse, range));
       const page = await router.run(commands.scan, request, place, operation.limits);
       if (typeof page === 'symbol') continue;
       const { entries, refusedFor, region, full } = page;
@@ -170,20 +166,20 @@ export class Snapshot implements ReadMarks {
         }
       }
       const last = full ? entries.at(-1)?.key : undefined;
-      return { pairs: await this.#fill(entries, locks, keyOnly, operation), region, last };
+      const values =
+        locks.length === 0
+          ? undefined
+          : await this.getStoreKeys(
+              locks.map(({ key }) => key),
+              operation,
+            );
+      return { pairs: this.#fill(entries, values, keyOnly), region, last };
     }
   }
 
-  /** Converts scan entries to key-value pairs with user keys. Keys that were locked are read again separately. */
-  async #fill(
-    entries: readonly (KvPair | Lock)[],
-    locks: readonly Lock[],
-    keyOnly: boolean,
-    operation: Operation,
-  ): Promise<KvPair[]> {
+  /** Converts scan entries to key-value pairs with user keys. `values` has those of the keys that were locked. */
+  #fill(entries: readonly (KvPair | Lock)[], values: Map<string, Uint8Array> | undefined, keyOnly: boolean): KvPair[] {
     const { keys } = this.#world;
-    const keysOf = locks.map(({ key }) => key);
-    const values = locks.length === 0 ? undefined : await this.getStoreKeys(keysOf, operation);
     const pairs: KvPair[] = [];
     for (const entry of entries) {
       const value = isLock(entry) ? values?.get(keys.regionKey(entry.key)) : entry.value;
@@ -201,9 +197,10 @@ export class Snapshot implements ReadMarks {
     else await operation.pause('txnLockGone', 'blocked by a lock', late);
   }
 
-  async #checkAge(): Promise<void> {
-    const { safePoints } = this.#world;
-    if (safePoints.needsCheck(this.ts)) await safePoints.check(this.ts);
+  /** Adds this snapshot's context and choice of replica to the location of a request. */
+  #replica(place: CallPlace): CallPlace {
+    if (this.#extra === undefined && this.#reading === undefined) return place;
+    return { ...place, extra: this.#extra, reading: this.#reading };
   }
 
   get #route(): Route {
@@ -214,19 +211,25 @@ export class Snapshot implements ReadMarks {
 
   /** For internal use. Marks a transaction whose locks this snapshot may ignore. */
   resolved(startTs: bigint): void {
-    this.#mark(this.#resolved, startTs);
+    this.#mark('resolved', startTs);
   }
 
   /** For internal use. Marks a transaction whose locks this snapshot may read as committed. */
   committed(startTs: bigint): void {
-    this.#mark(this.#committed, startTs);
+    this.#mark('committed', startTs);
   }
 
-  #mark(marks: Set<bigint>, startTs: bigint): void {
+  #mark(kind: 'resolved' | 'committed', startTs: bigint): void {
+    this.#marks ??= { resolved: new Set(), committed: new Set() };
+    const { resolved, committed, [kind]: marks } = this.#marks;
     if (marks.size >= MAX_MARKS) marks.delete(marks.values().next().value as bigint);
     marks.add(startTs);
-    this.#extra = { ...this.#base, resolvedLocks: [...this.#resolved], committedLocks: [...this.#committed] };
+    this.#extra = { ...this.#base, resolvedLocks: [...resolved], committedLocks: [...committed] };
   }
+}
+
+function pairsOf({ pairs }: Step): readonly KvPair[] {
+  return pairs;
 }
 
 function isLock(entry: KvPair | Lock): entry is Lock {

@@ -88,7 +88,7 @@ export class Transaction {
   readonly #buffer: WriteBuffer;
   readonly #heartbeat: Heartbeat;
   readonly #locks: PessimisticLocks;
-  readonly #commitLimits = new Map<object, () => Promise<bigint>>();
+  #commitLimits: Map<object, () => Promise<bigint>> | undefined;
   /** Calls that the commit waits for: those that take locks and then write, and queued ones. */
   readonly #underWay = new Set<Promise<unknown>>();
   /** Resolves when the last call of {@link Transaction.enqueue} has settled. */
@@ -103,8 +103,8 @@ export class Transaction {
     this.isPessimistic = options.pessimistic ?? false;
     this.#options = options;
     const { timeoutMs, signal } = options;
-    const limits = { ...(timeoutMs && { timeoutMs }), ...(signal && { signal }) };
-    this.#limits = timeoutMs === undefined && signal === undefined ? undefined : limits;
+    const hasLimits = timeoutMs !== undefined || signal !== undefined;
+    this.#limits = hasLimits ? { ...(timeoutMs && { timeoutMs }), ...(signal && { signal }) } : undefined;
     this.#extra = extraOf(options);
     this.#snapshot = new Snapshot(world, startTs, this.#extra, readingOf(options));
     this.#buffer = new WriteBuffer(options.maxTxnBytes ?? DEFAULT_MAX_BYTES);
@@ -181,7 +181,8 @@ export class Transaction {
     TXN_PUT_OPTIONS.check('txn.put', options);
     const storeKey = this.#start(key);
     const bytes = own(value);
-    await this.#write([storeKey], {}, options, () => this.#buffer.put(storeKey, bytes));
+    if (this.isPessimistic) await this.#write([storeKey], {}, options, () => this.#buffer.put(storeKey, bytes));
+    else this.#buffer.put(storeKey, bytes);
   }
 
   /** Writes many values. A pessimistic transaction locks all their keys in one operation. */
@@ -304,7 +305,7 @@ export class Transaction {
     while (this.#underWay.size > 0) await Promise.allSettled(this.#underWay);
     this.#check();
     const { held } = this.#locks;
-    const mutations = mutationsOf(this.#buffer.writes(), held);
+    const mutations = mutationsOf(this.#buffer, held);
     const primary = this.#locks.primary ?? (mutations.find(leavesLock) ?? mutations[0])?.key;
     if (primary === undefined || (this.isPessimistic && this.#buffer.size === 0)) {
       this.#end('committed');
@@ -321,7 +322,7 @@ export class Transaction {
       asyncCommit,
       onePc,
       causalConsistency: causalConsistency && !this.#locks.isAheadOfOracle,
-      commitLimit: () => this.#commitLimit(),
+      commitLimit: this.#commitLimits === undefined ? undefined : () => this.#commitLimit(),
       extra: this.#extra,
       heartbeat: this.#heartbeat,
     };
@@ -341,12 +342,13 @@ export class Transaction {
    * kept.
    */
   limitCommit(owner: object, limit: () => Promise<bigint>): void {
+    this.#commitLimits ??= new Map();
     if (!this.#commitLimits.has(owner)) this.#commitLimits.set(owner, limit);
   }
 
   async #commitLimit(): Promise<bigint> {
     let least = 0n;
-    for (const limit of this.#commitLimits.values()) {
+    for (const limit of this.#commitLimits?.values() ?? []) {
       const ts = await limit();
       if (least === 0n || ts < least) least = ts;
     }

@@ -3,7 +3,7 @@
  * because stores identify a transaction by its start timestamp. Locks of other transactions are returned as {@link
  * Locked} values, not thrown.
  */
-import { copyBytes } from '@tessera/base';
+import { compareBytes, copyBytes } from '@tessera/base';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Op } from '@tessera/proto/kvrpcpb';
@@ -125,7 +125,8 @@ function readCommands(keys: KeySpace, slab: ValueSlab) {
       if (failure !== undefined && !(failure instanceof Locked)) return failure;
       const found = pairs.filter((pair) => pair.error === undefined);
       return {
-        pairs: error === undefined ? found.map(({ key, value }) => ({ key, value: slab.copy(value) })) : [],
+        pairs:
+          error === undefined ? found.map(({ key, value }) => ({ key: slab.copy(key), value: slab.copy(value) })) : [],
         locks: failure?.locks ?? [],
         all: error !== undefined,
       };
@@ -182,8 +183,8 @@ function fitScan(keys: KeySpace, request: ScanRequest, region: CachedRegion): vo
   const start = keys.startOf(region.start);
   const end = keys.endOf(region.end);
   const { lower, upper } = request;
-  const first = Buffer.compare(start, lower) > 0 ? start : lower;
-  const last = upper.length === 0 || (end.length > 0 && Buffer.compare(end, upper) < 0) ? end : upper;
+  const first = compareBytes(start, lower) > 0 ? start : lower;
+  const last = upper.length === 0 || (end.length > 0 && compareBytes(end, upper) < 0) ? end : upper;
   if (request.reverse === true) {
     // In a reverse scan, stores treat an empty start key as the smallest key, not as unbounded.
     request.startKey = last.length === 0 ? BEYOND_KEYS : last;

@@ -110,7 +110,6 @@ export function readingOf({ replicaRead, staleRead = false }: SnapshotOptions): 
   return replicaRead === undefined || replicaRead === 'leader' ? undefined : { replica: replicaRead, stale: false };
 }
 
-export function pageSizeOf({ pageSize, limit }: TxnScanOptions): number {
-  return pagingOf({ ...(pageSize === undefined ? {} : { pageSize }), ...(limit === undefined ? {} : { limit }) })
-    .pageSize;
+export function pageSizeOf(options: TxnScanOptions): number {
+  return pagingOf(options).pageSize;
 }

@@ -59,10 +59,13 @@ export class TxnWorld {
     return Operation.start(this.env, this.router, name, options);
   }
 
+  /** Returns a timestamp if a PD in this process grants it immediately. Otherwise call {@link timestamp}. */
+  tryTimestamp({ timeoutMs, signal }: CallOptions): bigint | undefined {
+    return signal?.aborted !== true && (timeoutMs === undefined || timeoutMs > 0) ? this.pd.tryTimestamp() : undefined;
+  }
+
   /** Returns a timestamp that is greater than all earlier ones. Rejects with ClientError only. */
   async timestamp(operation: Operation): Promise<bigint> {
-    const now = operation.limits.signal?.aborted === true ? undefined : this.pd.tryTimestamp();
-    if (now !== undefined) return now;
     for (;;) {
       const { signal } = operation.limits;
       if (signal?.aborted === true) throw new AbortedError(`${operation.name} was aborted`, { cause: signal.reason });

@@ -2,8 +2,7 @@
  * Buffers the writes of a transaction in memory until it commits. The transaction's reads see them, and its scans merge
  * them with the snapshot.
  *
- * Keys are latin1 strings of store keys, which sort like bytes. They are sorted lazily, so transactions that never scan
- * do not pay for sorting.
+ * Keys are latin1 strings of store keys, which sort like bytes. They are sorted lazily, by a scan or by the commit.
  */
 import { latin1, lowerBound } from '@tessera/base';
 import type { StoreRange } from '../fan-out.ts';
@@ -47,9 +46,20 @@ export class WriteBuffer {
     return this.#sizeBytes;
   }
 
-  /** Returns the writes in no particular order. */
-  writes(): Iterable<BufferedWrite> {
-    return this.#writes.values();
+  /** Returns the written keys in order, as latin1 strings. */
+  names(): readonly string[] {
+    if (this.#unsorted.length > 0) {
+      this.#unsorted.sort();
+      // The array consists of two sorted runs, which Timsort merges in one pass.
+      this.#sorted = this.#sorted.length === 0 ? this.#unsorted : this.#sorted.concat(this.#unsorted).sort();
+      this.#unsorted = [];
+    }
+    return this.#sorted;
+  }
+
+  /** Returns the write of a key that is given as a latin1 string. */
+  named(name: string): BufferedWrite | undefined {
+    return this.#writes.get(name);
   }
 
   get(storeKey: Uint8Array): BufferedWrite | undefined {
@@ -57,11 +67,11 @@ export class WriteBuffer {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
-    this.#set({ key, value, mustBeNew: this.get(key)?.mustBeNew ?? false });
+    this.#set(key, value, false);
   }
 
   delete(key: Uint8Array): void {
-    this.#set({ key, value: undefined, mustBeNew: this.get(key)?.mustBeNew ?? false });
+    this.#set(key, undefined, false);
   }
 
   /** Applies puts and deletions in order. If one of them exceeds a limit, it throws and applies none. */
@@ -72,7 +82,7 @@ export class WriteBuffer {
       writes.set(name, { key, value, mustBeNew: this.#writes.get(name)?.mustBeNew ?? false });
     }
     let sizeBytes = this.#sizeBytes;
-    for (const [name, write] of writes) sizeBytes += this.#growth(name, write);
+    for (const [name, write] of writes) sizeBytes += this.#growth(this.#writes.get(name), write);
     this.#resize(sizeBytes);
     for (const [name, write] of writes) this.#store(name, write);
   }
@@ -83,23 +93,25 @@ export class WriteBuffer {
   insert(key: Uint8Array, value: Uint8Array, userKey: Uint8Array, isNew: boolean): void {
     const before = this.get(key);
     if (before?.value !== undefined) throw new AlreadyExistsError(userKey);
-    this.#set({ key, value, mustBeNew: before === undefined ? !isNew : before.mustBeNew });
+    this.#set(key, value, !isNew);
   }
 
-  #set(write: BufferedWrite): void {
-    const name = latin1(write.key);
-    this.#resize(this.#sizeBytes + this.#growth(name, write));
+  /** `mustBeNew` applies only to the first write of the key. */
+  #set(key: Uint8Array, value: Uint8Array | undefined, mustBeNew: boolean): void {
+    const name = latin1(key);
+    const before = this.#writes.get(name);
+    const write = { key, value, mustBeNew: before?.mustBeNew ?? mustBeNew };
+    this.#resize(this.#sizeBytes + this.#growth(before, write));
     this.#store(name, write);
   }
 
   /** By how many bytes `write` grows the buffer. Throws TxnTooLargeError if the entry itself is too large. */
-  #growth(name: string, write: BufferedWrite): number {
+  #growth(before: BufferedWrite | undefined, write: BufferedWrite): number {
     const entryBytes = write.key.length + (write.value?.length ?? 0);
     if (entryBytes > MAX_ENTRY_BYTES) {
       const text = `a key and value of ${entryBytes} bytes exceed the maximum entry size of ${MAX_ENTRY_BYTES} bytes; split the value`;
       throw new TxnTooLargeError(text, { entryBytes, limit: MAX_ENTRY_BYTES });
     }
-    const before = this.#writes.get(name);
     return entryBytes - (before === undefined ? 0 : before.key.length + (before.value?.length ?? 0));
   }
 
@@ -159,13 +171,9 @@ export class WriteBuffer {
   }
 
   #slice({ start, end }: StoreRange): string[] {
-    if (this.#unsorted.length > 0) {
-      // The array consists of two sorted runs, which Timsort merges in one pass.
-      this.#sorted = this.#sorted.concat(this.#unsorted.sort()).sort();
-      this.#unsorted = [];
-    }
-    const from = lowerBound(this.#sorted, latin1(start));
-    const to = end.length === 0 ? this.#sorted.length : lowerBound(this.#sorted, latin1(end));
-    return this.#sorted.slice(from, to);
+    const names = this.names();
+    const from = lowerBound(names, latin1(start));
+    const to = end.length === 0 ? names.length : lowerBound(names, latin1(end));
+    return names.slice(from, to);
   }
 }

@@ -10,7 +10,7 @@ import { DeletedKeyRun } from './deleted-key-run.ts';
 import type { ReadView } from './lock-info.ts';
 import { MvccFailure } from './mvcc-error.ts';
 import { MvccReader, type MvccStats, newMvccStats } from './mvcc-reader.ts';
-import { MvccScan } from './mvcc-scan.ts';
+import { MvccScan, type ScanOptions } from './mvcc-scan.ts';
 import { pointGet } from './point-get.ts';
 import { RowBlock } from './row-block.ts';
 
@@ -32,6 +32,10 @@ export interface RowsOptions {
   readonly keyOnly?: boolean;
   /** Returns a blocked row with its `failure` and continues, instead of throwing. */
   readonly goesOn?: boolean;
+  /** See {@link ScanOptions.expectedRows}. */
+  readonly expectedRows?: number;
+  /** The block that `nextRows` fills. Callers that consume each block immediately can share one. */
+  readonly block?: RowBlock;
 }
 
 export class MvccRows {
@@ -56,7 +60,7 @@ export class MvccRows {
   /** The data key of the current row. The user key is decoded on demand. */
   #dataKey: Uint8Array | undefined;
   #key: Uint8Array | undefined = EMPTY_BYTES;
-  readonly #block = new RowBlock();
+  #block: RowBlock | undefined;
   readonly #dead = new DeletedKeyRun();
 
   constructor(data: EngineSnapshot, view: ReadView, options: RowsOptions = {}) {
@@ -141,7 +145,7 @@ export class MvccRows {
    * with `withKeys`. Afterwards `key` is that of the last row, but `value` and `commitTs` may not be.
    */
   nextRows(most: number, withKeys: boolean): RowBlock | undefined {
-    const block = this.#block;
+    const block = (this.#block ??= this.#options.block ?? new RowBlock());
     const done = this.#read((reader) => {
       const scan = this.#walk(reader);
       return !this.#withCommitTs && scan.plainRows(block, most) > 0 ? scan.key : undefined;
@@ -187,8 +191,15 @@ export class MvccRows {
 
   #walk(reader: MvccReader): MvccScan {
     if (this.#scan !== undefined) return this.#scan;
-    const range = { lower: this.#lower, upper: this.#upper, reverse: this.#reverse };
-    this.#scan = new MvccScan(reader, this.#view, { ...range, keyOnly: this.#options.keyOnly }, this.#dead);
+    const { keyOnly, expectedRows } = this.#options;
+    const options: ScanOptions = {
+      lower: this.#lower,
+      upper: this.#upper,
+      reverse: this.#reverse,
+      keyOnly,
+      expectedRows,
+    };
+    this.#scan = new MvccScan(reader, this.#view, options, this.#dead);
     return this.#scan;
   }
 

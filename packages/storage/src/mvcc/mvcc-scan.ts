@@ -37,6 +37,8 @@ export interface ScanOptions {
   readonly upper?: Uint8Array | undefined;
   readonly keyOnly?: boolean | undefined;
   readonly reverse?: boolean | undefined;
+  /** The number of rows that the caller expects to read, which sizes the first batch. */
+  readonly expectedRows?: number | undefined;
 }
 
 /**
@@ -79,7 +81,7 @@ export class MvccScan implements Disposable {
     this.#keyOnly = keyOnly;
     this.#reverse = reverse;
     writeU64Desc(this.#tsSuffix, 0, view.ts);
-    this.#writes = new RowWalk(txnIterator(reader.snapshot, CF.write, { lower, upper }));
+    this.#writes = new RowWalk(txnIterator(reader.snapshot, CF.write, { lower, upper }), options.expectedRows);
     this.#dead = dead;
     dead.begin(reader.snapshot, this.#writes, view.ts, !reverse);
     if (view.isolation !== kvrpcpb.IsolationLevel.RC) {

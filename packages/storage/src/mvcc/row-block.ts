@@ -1,5 +1,5 @@
 /** A batch of scan results, stored as offsets into two buffers, so that rows need no object or view of their own. */
-import { compareBytes } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES } from '@tessera/base';
 import { decodedBytesLength } from '@tessera/codec';
 import type { RowBatch } from '@tessera/engine';
 
@@ -12,11 +12,11 @@ const ROWS_AT_FIRST = 128;
  */
 // HOT
 export class RowBlock {
-  keyBytes: Uint8Array = new Uint8Array(0);
-  valueBytes: Uint8Array = this.keyBytes;
+  keyBytes: Uint8Array = EMPTY_BYTES;
+  valueBytes: Uint8Array = EMPTY_BYTES;
   places: Int32Array = new Int32Array(4 * ROWS_AT_FIRST);
   count = 0;
-  #userKeys = new DataView(new ArrayBuffer(0));
+  #userKeys: Uint8Array = EMPTY_BYTES;
 
   /** Empties the block and reserves capacity for `rows`. */
   reset({ keyBytes, valueBytes }: Pick<RowBatch, 'keyBytes' | 'valueBytes'>, rows: number): void {
@@ -24,6 +24,13 @@ export class RowBlock {
     this.valueBytes = valueBytes;
     this.count = 0;
     if (rows * 4 > this.places.length) this.places = new Int32Array(4 * rows);
+  }
+
+  /** Drops the references to the engine's buffers. */
+  clear(): void {
+    this.keyBytes = EMPTY_BYTES;
+    this.valueBytes = EMPTY_BYTES;
+    this.count = 0;
   }
 
   push(keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): void {
@@ -51,9 +58,8 @@ export class RowBlock {
     const { keyBytes, places, count } = this;
     let needed = 0;
     for (let i = 0; i < count; i++) needed += (places[4 * i + 1] as number) - (places[4 * i] as number);
-    if (this.#userKeys.byteLength < needed) this.#userKeys = new DataView(new ArrayBuffer(2 * needed));
+    if (this.#userKeys.length < needed) this.#userKeys = new Uint8Array(2 * needed);
     const keys = this.#userKeys;
-    const encoded = new DataView(keyBytes.buffer, keyBytes.byteOffset, keyBytes.byteLength);
     let to = 0;
     for (let i = 0; i < count; i++) {
       let from = (places[4 * i] as number) + 1;
@@ -62,12 +68,11 @@ export class RowBlock {
       places[4 * i + 1] = end;
       // Copy whole groups. The next key overwrites the zero padding of the last group.
       for (; to < end; to += GROUP, from += GROUP + 1) {
-        keys.setInt32(to, encoded.getInt32(from));
-        keys.setInt32(to + 4, encoded.getInt32(from + 4));
+        for (let j = 0; j < GROUP; j++) keys[to + j] = keyBytes[from + j] as number;
       }
       to = end;
     }
-    this.keyBytes = new Uint8Array(keys.buffer);
+    this.keyBytes = keys;
   }
 }
 

@@ -22,14 +22,16 @@ export class RowWalk implements Disposable {
   rows: RowBatch | undefined;
   at = 0;
   end = 0;
-  #wanted = ROWS_AT_FIRST;
+  #wanted: number;
   /** If set, the cursor skips the gaps that earlier scans found to be empty at this timestamp. */
   gapsAt: bigint | undefined;
   /** The number of batches fetched so far, which identifies the current batch. */
   loads = 0;
 
-  constructor(iterator: EngineIterator) {
+  /** `expectedRows` is the size of the first batch, for a caller that knows how many rows it needs. */
+  constructor(iterator: EngineIterator, expectedRows = 0) {
     this.#iterator = iterator;
+    this.#wanted = Math.min(Math.max(expectedRows, ROWS_AT_FIRST), ROWS_MAX);
   }
 
   seekToFirst(): void {
@@ -84,7 +86,7 @@ export class RowWalk implements Disposable {
   }
 
   #sought(): void {
-    this.#wanted = ROWS_AT_FIRST;
+    if (this.loads > 0) this.#wanted = ROWS_AT_FIRST;
     this.#load();
   }
 

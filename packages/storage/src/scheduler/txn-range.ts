@@ -2,7 +2,7 @@
  * Checks the user keys and ranges of transactional requests against their region, whose boundaries are encoded keys.
  */
 import { compareBytes, toHex } from '@tessera/base';
-import { compareEncoded, dataEndKey, dataKey, encodeBytes, keyAtBorder } from '@tessera/codec';
+import { compareEncoded, dataEndKey, dataKey, encodeBytes, keyAtBorder, txnDataKey } from '@tessera/codec';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { kvrpcpb, metapb } from '../messages.ts';
 import type { RegionError } from '../raft-kv.ts';
@@ -74,8 +74,8 @@ export function rangeInRegion(
     const isBeyond = region.endKey.length > 0 && compareBytes(start, keyAtBorder(region.endKey)) > 0;
     if (isBeyond || compareBytes(from, region.startKey) < 0) return { regionError: keyNotInRegion(from, region) };
   }
-  const first = from === undefined ? undefined : dataKey(from);
-  const last = end === undefined ? undefined : dataKey(encodeBytes(end));
+  const first = from === undefined ? undefined : txnDataKey(start as Uint8Array);
+  const last = end === undefined ? undefined : txnDataKey(end);
   const [low, high] = reverse ? [last, first] : [first, last];
   return {
     lower: low !== undefined && compareBytes(low, all.lower) > 0 ? low : all.lower,

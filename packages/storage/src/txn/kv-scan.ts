@@ -1,13 +1,17 @@
 /** KvScan in steps. Each batch of rows is written directly into the encoded response. */
 import type { EngineSnapshot } from '@tessera/engine';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import { keyErrorOf, MvccRows, type RowBlock, readViewOf } from '../mvcc/index.ts';
+import { keyErrorOf, MvccRows, readViewOf } from '../mvcc/index.ts';
+import { RowBlock } from '../mvcc/row-block.ts';
 import type { PairWriter } from '../pair-writer.ts';
 
 /** The budget of one step: about fifty microseconds. A row on the slow path costs as much as several batched rows. */
 const STEP_WORK = 256;
 const SINGLE_ROW_WORK = 8;
 const STEP_BYTES = 64 * 1024;
+
+/** Each block is written to its response before anything else runs, so all scans share one. */
+const block = new RowBlock();
 
 // HOT
 export class KvScan {
@@ -25,10 +29,10 @@ export class KvScan {
     data: EngineSnapshot,
     out: PairWriter,
   ) {
-    const { context, version, keyOnly, reverse } = request;
+    const { context, version, keyOnly, reverse, limit } = request;
     this.#request = request;
     this.#out = out;
-    this.rows = new MvccRows(data, readViewOf(context, version), { keyOnly, goesOn: true });
+    this.rows = new MvccRows(data, readViewOf(context, version), { keyOnly, goesOn: true, expectedRows: limit, block });
     this.rows.seekData(lower, upper, reverse);
   }
 
@@ -42,8 +46,7 @@ export class KvScan {
     const bytesAtMost = out.sizeBytes + STEP_BYTES;
     for (let left = work; left > 0 && out.sizeBytes < bytesAtMost; ) {
       if (out.count >= limit) return true;
-      const block = this.rows.nextRows(Math.min(left, limit - out.count), true);
-      if (block === undefined) return true;
+      if (this.rows.nextRows(Math.min(left, limit - out.count), true) === undefined) return true;
       left -= block.count === 1 ? SINGLE_ROW_WORK : block.count;
       const { failure } = this.rows;
       if (failure === undefined) this.#add(block);
@@ -52,6 +55,7 @@ export class KvScan {
         if (error.locked === undefined) this.error = error;
         else out.addError(error);
       }
+      block.clear();
       if (out.full) this.error = { abort: out.fullText };
       if (this.error !== undefined) return true;
     }

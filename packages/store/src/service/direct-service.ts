@@ -5,7 +5,7 @@
  *
  * HOT: one reply object and one converted message in each direction per call.
  */
-import { concatBytes, copyBytes } from '@tessera/base';
+import { concatBytes } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import * as coprocessor from '@tessera/proto/coprocessor';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
@@ -25,7 +25,7 @@ const IN_FLIGHT_MAX = 65_536;
 
 /** Receives the outcome of a direct call, exactly once. Its methods must not throw or call the store. */
 export interface DirectReceiver {
-  /** The bytes of the response are borrowed for the call, except for keys and values in a list of pairs. */
+  /** The bytes of the response are borrowed for the call. */
   responded(response: object): void;
   failed(error: GrpcError): void;
 }
@@ -105,7 +105,7 @@ class DirectReply extends CommandReply {
   protected override respond(response: object): void {
     const { command, converter } = this.#route;
     const type = command.method.response;
-    if (response instanceof Uint8Array) this.#deliver(type.decode(copyBytes(response)));
+    if (response instanceof Uint8Array) this.#deliver(type.decode(response));
     else {
       const converted = converter.convert(type as unknown as MessageClass, response);
       this.#deliver(converted ?? type.decode(type.encode(response)));

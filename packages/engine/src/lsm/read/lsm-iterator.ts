@@ -190,7 +190,7 @@ export class LsmIterator implements EngineIterator {
 
   rows(wanted = Number.MAX_SAFE_INTEGER, keysOnly = false): RowBatch {
     assert(this.valid, 'rows need a valid iterator');
-    this.#rows ??= new Rows();
+    this.#rows ??= Rows.take();
     const rows = this.#rows;
     if (this.#inRows) return rows;
     rows.reset(wanted);
@@ -443,6 +443,9 @@ export class LsmIterator implements EngineIterator {
 
   [Symbol.dispose](): void {
     this.valid = false;
+    this.#inRows = false;
+    this.#rows?.release();
+    this.#rows = undefined;
   }
 
   #begin(direction: Direction): void {

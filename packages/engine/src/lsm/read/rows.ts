@@ -18,6 +18,11 @@ interface KeyPlace {
   readonly keyEnd: number;
 }
 
+/** Batches of disposed iterators. Allocating their two buffers costs as much as reading twenty rows. */
+const spare: Rows[] = [];
+const SPARE_MAX = 16;
+const SCRATCH_BYTES = 4096;
+
 // HOT
 export class Rows implements RowBatch {
   keyBytes: Uint8Array = NO_BYTES;
@@ -35,8 +40,20 @@ export class Rows implements RowBatch {
   limitStart = 0;
   limitEnd = -1;
   /** The buffer in which prefix-compressed keys are rebuilt. */
-  scratch = new Uint8Array(4096);
+  scratch = new Uint8Array(SCRATCH_BYTES);
   scratchView = new DataView(this.scratch.buffer);
+
+  static take(): Rows {
+    return spare.pop() ?? new Rows();
+  }
+
+  /** Returns the batch to the pool. It must not keep a block or a memtable alive. */
+  release(): void {
+    this.keyBytes = NO_BYTES;
+    this.valueBytes = NO_BYTES;
+    this.limitBytes = NO_BYTES;
+    if (spare.length < SPARE_MAX && this.scratch.length === SCRATCH_BYTES) spare.push(this);
+  }
 
   /** Empties the batch and limits it to `max` rows. */
   reset(max: number): void {
