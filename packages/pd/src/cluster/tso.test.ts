@@ -187,3 +187,14 @@ test('tso: requests are rejected for an invalid count, a full queue or a stopped
   fixture.tso.request(1, recorder);
   assert.equal(recorder.granted_.length, 0);
 });
+
+test('tso: quick restarts keep timestamps within one save interval of the wall clock', () => {
+  const fixture = new Fixture();
+  for (let i = 0; i < 20; i++) {
+    fixture.tso.request(1, new Recorder());
+    fixture.flush();
+    fixture.clock.advance(100);
+    fixture.restart();
+    assert.ok(fixture.tso.physicalMs - fixture.clock.wallMs() <= 3000);
+  }
+});

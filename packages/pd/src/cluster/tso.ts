@@ -52,6 +52,8 @@ export interface TsoConsumer {
 
 /** A larger clock jump is reported, because the clock was either set manually or is faulty. */
 const CLOCK_JUMP_MS = 10_000;
+/** The window while timestamps are ahead of the wall clock. It holds millions, and is shorter than any restart. */
+const MIN_WINDOW_MS = 20;
 /** The delay before a failed save is retried. */
 const SAVE_RETRY_MS = 100;
 
@@ -63,6 +65,8 @@ export class Tso {
   #limitMs: number;
   /** Monotonic time of the last change of `#physicalMs`. */
   #changedMs: number;
+  /** The wall clock at the last request. */
+  #wallMs = 0;
   #saving = false;
   #confirming = false;
   #stopped = false;
@@ -133,7 +137,7 @@ export class Tso {
       });
       return false;
     }
-    if (this.#limitMs - physicalMs < this.#options.saveIntervalMs / 2) this.#saveWindow();
+    if (this.#limitMs - this.#wallMs < this.#options.saveIntervalMs / 2) this.#saveWindow();
     this.#logical += count;
     consumer?.granted(physicalMs, this.#logical, count);
     return true;
@@ -142,6 +146,7 @@ export class Tso {
   /** Advances `physical` with the wall clock or, if the counter is exhausted, with the monotonic clock. */
   #advance(count: number, nowMs: number): void {
     const wallMs = Math.floor(this.#clock.wallMs());
+    this.#wallMs = wallMs;
     const aheadMs = wallMs - this.#physicalMs;
     if (aheadMs > 0) {
       if (aheadMs > nowMs - this.#changedMs + CLOCK_JUMP_MS) this.#options.onEvent?.('clock_jump');
@@ -172,7 +177,10 @@ export class Tso {
   #saveWindow(): void {
     if (this.#saving || this.#stopped) return;
     this.#saving = true;
-    const limitMs = Math.max(this.#physicalMs, Math.floor(this.#clock.wallMs())) + this.#options.saveIntervalMs;
+    // The window is counted from the wall clock. If it were counted from `physical`, each quick restart would move the
+    // timestamps a further interval into the future, and TTLs that are judged by timestamps would end early.
+    const wantedMs = Math.floor(this.#clock.wallMs()) + this.#options.saveIntervalMs;
+    const limitMs = Math.max(wantedMs, Math.max(this.#physicalMs, this.#limitMs) + MIN_WINDOW_MS);
     this.#options.save(limitMs, (saved) => this.#saved(limitMs, saved));
   }
 
