@@ -39,15 +39,20 @@ const EXPECTED: Readonly<Record<string, string>> = {
   'table-transactions.ts': "{ item: 'pen', count: 2 }",
   'watch.ts': 'job/1\njob/2',
   'watch-cache.ts': "[ 'London', 'New York' ]",
-  'hello-embedded.ts': 'hello',
+  'hello-kv.ts': "{ name: 'Ada', born: 1815 }",
+  'kv-five-tasks.ts': "1 { email: 'ada@example.com' } undefined",
+  'kv-collections.ts': "ValidationError\n[ 'grace' ] 30",
+  'kv-lock.ts': 'undefined',
+  'kv-queue.ts': 'welcome, ada@example.com',
+  'kv-adapters.ts': 'hello Mars',
   'embedded.ts': 'visits: 1',
   'embedded-backup.ts': 'London',
   'servers.ts': 'hello',
 };
 /** This example has its own test. */
 const EXPORT = 'export.ts';
-/** These run in a child process, which also verifies that the process exits after `close`. */
-const IN_CHILD_PROCESS = new Set(['hello-embedded.ts', 'hello-cluster.ts']);
+/** These run in a child process, which also verifies that the process exits. */
+const IN_CHILD_PROCESS = new Set(['hello-kv.ts', 'hello-cluster.ts']);
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'tessera-examples-'));
 
 interface Cluster {

@@ -15,7 +15,7 @@ import { pathToFileURL } from 'node:url';
 import { filesMatching, ROOT } from './house.ts';
 
 /** Tests that start whole stores or real processes, run the simulator, or inject crashes. */
-const SLOW_TIER = ['{tests,sim,examples,tools}/**/*.test.ts', 'packages/{cli,embedded,store}/**/*.test.ts'];
+const SLOW_TIER = ['{tests,sim,examples,tools}/**/*.test.ts', 'packages/{cli,embedded,kv,store}/**/*.test.ts'];
 
 const COVERAGE = [
   '--experimental-test-coverage',

@@ -1,6 +1,6 @@
 /**
- * The first step of `npm run docs:api`: extracts the model of the client, embedded and backup APIs from their doc
- * comments. API Documenter then writes `dist-api/index.md` and a page for each class and function.
+ * The first step of `npm run docs:api`: extracts the model of the client, embedded, backup and kv APIs from their
+ * doc comments. API Documenter then writes `dist-api/index.md` and a page for each class and function.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,10 @@ import { extractApi } from './api-extractor.ts';
 const OUT = join(ROOT, 'dist-api');
 
 rmSync(OUT, { recursive: true, force: true });
-// The three APIs share one entry, because the embedded database returns a client and backups take one.
-extractApi("export * from './index.js';\nexport * from './embedded.js';\nexport * from './backup.js';\n", {
-  docModel: { enabled: true, apiJsonFilePath: join(OUT, 'model/tessera-kv.api.json') },
-});
+// The APIs share one entry, because the embedded database returns a client and backups take one.
+extractApi(
+  "export * from './index.js';\nexport * from './embedded.js';\nexport * from './backup.js';\nexport * from './kv.js';\n",
+  {
+    docModel: { enabled: true, apiJsonFilePath: join(OUT, 'model/tessera-kv.api.json') },
+  },
+);

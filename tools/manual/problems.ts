@@ -16,6 +16,9 @@ const ERRORS = 'docs/reference/errors.md';
 const PUBLISHED = [
   ["'tessera-kv/backup'", "'@tessera/backup/program'"],
   ["'tessera-kv/embedded'", "'@tessera/embedded'"],
+  ["'tessera-kv/kv'", "'@tessera/kv'"],
+  ["'tessera-kv/keyv'", "'@tessera/kv/keyv'"],
+  ["'tessera-kv/level'", "'@tessera/kv/level'"],
   ["'tessera-kv/server'", "'../tools/package/server.ts'"],
   ["'tessera-kv'", "'@tessera/client'"],
 ] as const;

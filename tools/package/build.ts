@@ -15,7 +15,7 @@ await bundle({
   faces: ENTRY_POINTS,
   // The dependencies of the published package, native addons, and optional packages stay external. Everything else is
   // bundled: a store needs only 150 KB of prom-client's 5 MB.
-  external: [...Object.keys(manifestOf('package.json').dependencies), '@node-rs/crc32', 'lmdb'],
+  external: [...Object.keys(manifestOf('package.json').dependencies), '@node-rs/crc32', 'lmdb', 'abstract-level'],
   target: TARGET,
 });
 buildDeclarations(OUT);

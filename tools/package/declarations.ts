@@ -14,6 +14,9 @@ import { ROOT, readText } from '../house.ts';
 export const ENTRY_POINTS: Readonly<Record<string, string>> = {
   index: 'packages/client/src/index.ts',
   embedded: 'packages/embedded/src/index.ts',
+  kv: 'packages/kv/src/index.ts',
+  keyv: 'packages/kv/src/keyv.ts',
+  level: 'packages/kv/src/level.ts',
   backup: 'packages/backup/src/program.ts',
   server: 'tools/package/server.ts',
 };

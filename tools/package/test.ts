@@ -27,21 +27,34 @@ const MAIN_JOB = `
   const { pairs } = await backUp(db, directory + '-backup-' + Date.now());
   if (pairs !== 1) throw new Error('the backup has other pairs');
   await db.close();
+  for (const location of [directory + '-kv', ':memory:']) {
+    // The process must exit although these databases stay open.
+    const kv = await open(location);
+    await kv.set(['users', 1], { born: new Date(5) }, { ttlMs: 600_000 });
+    if ((await kv.list({ prefix: ['users'] }).page()).entries.length !== 1) throw new Error('the entry is missing');
+    if (await new KeyvTessera(kv).has('absent')) throw new Error('the Keyv adapter found a missing key');
+  }
 `;
 const PROGRAMS: Readonly<Record<string, string>> = {
   'job.mjs': `import { connect } from 'tessera-kv';
 import { backUp } from 'tessera-kv/backup';
 import { openEmbedded } from 'tessera-kv/embedded';
+import { KeyvTessera } from 'tessera-kv/keyv';
+import { open } from 'tessera-kv/kv';
 const directory = process.argv[2];
 ${MAIN_JOB}`,
   'job.cjs': `const { connect } = require('tessera-kv');
 const { backUp } = require('tessera-kv/backup');
 const { openEmbedded } = require('tessera-kv/embedded');
+const { KeyvTessera } = require('tessera-kv/keyv');
+const { open } = require('tessera-kv/kv');
 const directory = process.argv[2];
 (async () => {${MAIN_JOB}})();`,
   'job.mts': `import { connect, type Client, type Transaction } from 'tessera-kv';
 import { backUp, type BackUpOptions, flashback, restore } from 'tessera-kv/backup';
 import { openEmbedded } from 'tessera-kv/embedded';
+import { KeyvTessera } from 'tessera-kv/keyv';
+import { open } from 'tessera-kv/kv';
 import { createStore, type Store } from 'tessera-kv/server';
 const directory: string = process.argv[2] ?? '';
 export type Faces = [Client, Transaction, Store, typeof createStore, BackUpOptions];

@@ -13,6 +13,7 @@ const subcommands = (argv: readonly string[]): Subcommands => ({
   pd: async () => (await import('./pd.ts')).pdCommand(),
   store: async () => (await import('./store.ts')).storeCommand(),
   ctl: async () => (await import('./ctl/ctl.ts')).ctlCommand(argv.slice(1)),
+  shell: async () => (await import('./shell.ts')).shellCommand(),
   backup: async () => (await import('./bulk/backup.ts')).backupCommand(),
   restore: async () => (await import('./bulk/backup.ts')).restoreCommand(),
   verify: async () => (await import('./bulk/backup.ts')).verifyCommand(),

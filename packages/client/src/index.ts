@@ -16,7 +16,7 @@ export type {
 export type { RequestTrace } from './request-trace.ts';
 export type { CallOptions } from './router.ts';
 export type { Condition } from './table/condition.ts';
-export type { Columns, JsonValue, NewRow, Row, TableDefinition } from './table/definition.ts';
+export type { Columns, JsonValue, NewRow, PrimaryKey, Row, TableDefinition } from './table/definition.ts';
 export type { IndexBuild } from './table/index-build.ts';
 export type { Query } from './table/query.ts';
 export type { Table } from './table/table.ts';

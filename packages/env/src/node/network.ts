@@ -19,14 +19,20 @@ const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 export interface NodeNetworkOptions {
   /** The time that a new connection has to send its first bytes, TLS handshake or HTTP/1.1 headers. Default 10 s. */
   readonly silenceTimeoutMs?: number;
+  /** Outgoing connections do not keep the process alive. Default false. */
+  readonly unref?: boolean;
 }
 
 export function createNodeNetwork(log: Logger, options: NodeNetworkOptions = {}): Network {
   const silenceTimeoutMs = options.silenceTimeoutMs ?? 10_000;
-  return { listen: (listenOptions) => listen(listenOptions, silenceTimeoutMs, log), connect, request };
+  return {
+    listen: (listenOptions) => listen(listenOptions, silenceTimeoutMs, log),
+    connect: (target) => connect(target, options.unref === true),
+    request,
+  };
 }
 
-function connect({ host, port, tls, timeoutMs = CONNECT_TIMEOUT_MS }: ConnectOptions): Promise<Socket> {
+function connect({ host, port, tls, timeoutMs = CONNECT_TIMEOUT_MS }: ConnectOptions, unref: boolean): Promise<Socket> {
   return new Promise((resolve, reject) => {
     let socket: NetSocket;
     const fail = (error: Error): void => {
@@ -42,6 +48,7 @@ function connect({ host, port, tls, timeoutMs = CONNECT_TIMEOUT_MS }: ConnectOpt
       clearTimeout(timer);
       socket.off('error', fail);
       socket.pause();
+      if (unref) socket.unref();
       resolve(new NodeSocket(socket));
     };
     try {

@@ -1,0 +1,92 @@
+/** `tessera shell`: Node's REPL with an open database. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { start, writer } from 'node:repl';
+import { inspect } from 'node:util';
+import { TesseraError } from '@tessera/base';
+import type { Database } from '@tessera/kv';
+import { Command } from 'commander';
+import { TOKEN_FILE_HELP, tlsOptions, tokenOf } from './ctl/session.ts';
+import { UsageError } from './failure.ts';
+import { print, terminal } from './terminal.ts';
+
+interface ShellOptions {
+  readonly namespace?: string;
+  readonly keyspace?: string;
+  readonly create?: boolean;
+  readonly caPath?: string;
+  readonly certPath?: string;
+  readonly keyPath?: string;
+  readonly tokenFile?: string;
+}
+
+const DEPTH = 6;
+const GREETING = `The database is \`db\`. For example:
+  await db.set(['users', 'ada'], { born: 1815 })
+  await db.list({ prefix: ['users'], limit: 20 }).toArray()
+Press Tab to complete a name, and Ctrl-D to exit.
+`;
+
+export function shellCommand(): Command {
+  return new Command('shell')
+    .description(
+      'Open a JavaScript REPL with a database as `db`. Top-level await is supported. Piped input runs as one script.',
+    )
+    .argument(
+      '[location]',
+      'the directory of an embedded database, :memory:, or a cluster URL',
+      'tessera://127.0.0.1:2379',
+    )
+    .option('--namespace <name>', 'namespace of the entries, locks and queues (default: "default")')
+    .option('--keyspace <name>', 'keyspace, which selects API V2')
+    .option('--create', 'create the embedded database if the directory contains none')
+    .option('--ca-path <file>', 'CA certificate of the cluster (PEM); enables TLS')
+    .option('--cert-path <file>', 'client certificate for mutual TLS (PEM)')
+    .option('--key-path <file>', 'private key of the client certificate (PEM)')
+    .option('--token-file <file>', TOKEN_FILE_HELP)
+    .action(runShell);
+}
+
+async function runShell(location: string, options: ShellOptions): Promise<void> {
+  // A misspelled directory would otherwise look like an empty database.
+  if (options.create !== true && !/^(?!file:)\w{2,}:\/\/|^:memory:$/.test(location)) {
+    const marker = location.startsWith('file:') ? new URL(`${location}/store`) : join(location, 'store');
+    if (!existsSync(marker)) {
+      throw new UsageError(
+        `there is no embedded database in ${location}: check the path, add --create, or use tessera://HOST:PORT for a cluster`,
+      );
+    }
+  }
+  const { open } = await import('@tessera/kv');
+  const { namespace, keyspace } = options;
+  // Inspecting a database must not remove old versions that its application has chosen to keep.
+  const keepVersionsMs = Infinity;
+  await using db = await open(location, {
+    namespace,
+    keyspace,
+    keepVersionsMs,
+    tls: tlsOptions(options),
+    token: tokenOf(options),
+  });
+  await (process.stdin.isTTY ? interact(db) : runScript(db));
+}
+
+function interact(db: Database): Promise<void> {
+  terminal.err(GREETING);
+  const repl = start({ prompt: 'tessera> ', useGlobal: true });
+  Object.defineProperty(repl.context, 'db', { value: db, enumerable: true });
+  writer.options.depth = DEPTH;
+  return new Promise((resolve) => repl.once('exit', resolve));
+}
+
+/** Runs piped input as the body of an async function. A REPL would start each line without awaiting the previous one. */
+async function runScript(db: Database): Promise<void> {
+  const AsyncFunction = runScript.constructor as new (...parts: string[]) => (db: Database) => Promise<unknown>;
+  const script = Buffer.from(await terminal.read()).toString();
+  try {
+    const result = await new AsyncFunction('db', script)(db);
+    if (result !== undefined) print(inspect(result, { depth: DEPTH, maxArrayLength: null }));
+  } catch (error) {
+    throw new TesseraError('CLI:Script', `the script failed: ${String(error)}`);
+  }
+}

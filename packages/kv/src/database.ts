@@ -1,0 +1,222 @@
+/** The handle that `open` returns, and the transactions and collections that are made from it. */
+import { must } from '@tessera/base';
+import {
+  type Client,
+  ClosedError,
+  type Columns,
+  type PrimaryKey,
+  type Table,
+  type TableDefinition,
+  type Transaction,
+} from '@tessera/client';
+import { holdProcess } from '@tessera/env/application';
+import { type CollectionOptions, Entries } from './entries.ts';
+import { holding } from './holding.ts';
+import { idGenerator } from './id-generator.ts';
+import { type Key, type KeyPart, partsOf } from './key-codec.ts';
+import { type Lock, type TryLockOptions, tryLock, type WaitLockOptions, waitForLock } from './lock.ts';
+import {
+  COUNT,
+  checkArgument,
+  checkOptions,
+  DURATION,
+  FUNCTION,
+  given,
+  type Rules,
+  SCHEMA,
+  SIGNAL,
+} from './options.ts';
+import { Queue, type QueueOptions } from './queue.ts';
+import { type Attempt, type AutoScope, attemptOf, attempts, type Scope } from './scope.ts';
+import { sweep } from './sweeper.ts';
+import { KvWatch, type KvWatchOptions } from './watch.ts';
+
+/** Options of {@link Database.transaction}. */
+export interface TransactionOptions {
+  /** The maximum number of attempts, after which the last conflict is thrown. Default: 50. */
+  readonly maxAttempts?: number | undefined;
+  /** The timeout of each call in the transaction, and of its commit. Default: the database's `timeoutMs`. */
+  readonly timeoutMs?: number | undefined;
+  /** Aborts the transaction. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A table whose `within` also accepts the transactions of this API. */
+export type KvTable<T> = { within(tx: KvTransaction): T } & T;
+
+const TRANSACTION: Rules<TransactionOptions> = { maxAttempts: COUNT, timeoutMs: DURATION, signal: SIGNAL };
+const COLLECTION: Rules<CollectionOptions> = { schema: SCHEMA, ttlMs: DURATION };
+
+/**
+ * The argument of a {@link Database.transaction} callback. Reads see one snapshot and the transaction's own writes.
+ * Calls that overlap take effect in the order in which they were made.
+ */
+export class KvTransaction extends Entries {
+  readonly [Symbol.toStringTag] = 'KvTransaction';
+  readonly #attempt: Attempt;
+
+  /** @internal */
+  constructor(attempt: Attempt) {
+    super(attempt);
+    this.#attempt = attempt;
+    attempts.set(this, attempt);
+  }
+
+  /** Acquires a lock if this transaction commits. Returns undefined if the lock is held. */
+  tryLock(name: Key, options: TryLockOptions = {}): Promise<Lock | undefined> {
+    return tryLock(this.#attempt, name, options);
+  }
+}
+
+/** The entries under one key prefix, with one type. Its keys are relative to the prefix. */
+export class Collection<Value = unknown, Input = Value> extends Entries<Value, Input> {
+  readonly #scope: Scope;
+  readonly #prefix: readonly KeyPart[];
+  readonly #options: CollectionOptions<Input, Value>;
+
+  /** @internal */
+  constructor(scope: Scope, prefix: readonly KeyPart[], options: CollectionOptions<Input, Value>) {
+    super(scope, prefix, options);
+    this.#scope = scope;
+    this.#prefix = prefix;
+    this.#options = options;
+  }
+
+  /** The same collection, with reads and writes that are part of `tx`. */
+  within(tx: KvTransaction): Collection<Value, Input> {
+    return new Collection(attemptOf(tx, this.#scope.context), this.#prefix, this.#options);
+  }
+
+  /** Streams the committed changes of the collection's entries. */
+  watch(options: KvWatchOptions = {}): KvWatch<Value> {
+    return new KvWatch(this.#scope.context, this.#prefix, options);
+  }
+}
+
+const scopes = new WeakMap<Database, AutoScope>();
+
+/** Gives the adapters of this package access to snapshots. */
+export function scopeOf(db: Database): AutoScope {
+  return must(scopes.get(db), 'a database from open()');
+}
+
+/** An open database, returned by {@link open}. It is safe for concurrent use, so one per process is enough. */
+export class Database extends Entries implements AsyncDisposable {
+  readonly #scope: AutoScope;
+  readonly #closing: AbortController;
+  readonly #newId: () => string;
+  #closed: Promise<void> | undefined;
+  #releaseProcess: (() => void) | undefined;
+
+  /** @internal */
+  constructor(scope: AutoScope, closing: AbortController) {
+    super(scope);
+    this.#scope = scope;
+    this.#closing = closing;
+    scopes.set(this, scope);
+    this.#newId = idGenerator(scope.context.clock, scope.context.random);
+  }
+
+  /**
+   * The underlying client, for backups and other lower-level calls. Its pending calls are not tracked, so once this
+   * property has been read, the process stays alive until `close`.
+   */
+  get client(): Client {
+    if (this.#releaseProcess === undefined && this.#closed === undefined) {
+      void holdProcess(new Promise<void>((resolve) => (this.#releaseProcess = resolve)));
+    }
+    return this.#scope.context.client;
+  }
+
+  /** Returns a new UUID of version 7. IDs sort by their time of creation, so they make good key parts. */
+  newId(): string {
+    return this.#newId();
+  }
+
+  /**
+   * Runs `work` in a transaction with snapshot isolation, and commits its writes atomically. If another transaction
+   * wrote one of the same keys first, `work` runs again, so it must have no other side effects. If `work` throws,
+   * nothing is written.
+   */
+  async transaction<T>(work: (tx: KvTransaction) => T | Promise<T>, options: TransactionOptions = {}): Promise<T> {
+    checkArgument('transaction', 'the first argument', work, FUNCTION);
+    checkOptions('transaction', options, TRANSACTION);
+    const run = async (attempt: Attempt): Promise<T> => await work(new KvTransaction(attempt));
+    return await this.#scope.write({ operation: 'transaction' }, run, given(options));
+  }
+
+  /** Returns the entries under `prefix` as a typed collection. It stores nothing itself. */
+  collection<Value = unknown, Input = Value>(
+    prefix: Key,
+    options: CollectionOptions<Input, Value> = {},
+  ): Collection<Value, Input> {
+    checkOptions('collection', options, COLLECTION);
+    const { data } = this.#scope.context.layout;
+    // The round trip validates and copies the parts.
+    return new Collection(this.#scope, data.parts(data.key(partsOf(prefix))), { ...options });
+  }
+
+  /** Streams the committed changes of entries, from this and every other process. */
+  watch<T = unknown>(options: KvWatchOptions = {}): KvWatch<T> {
+    return new KvWatch(this.#scope.context, [], options);
+  }
+
+  /** Waits until the lock is free, and acquires it. Locks are not reentrant, and waiters are served in no order. */
+  lock(name: Key, options: WaitLockOptions = {}): Promise<Lock> {
+    return holdProcess(waitForLock(this.#scope, name, options));
+  }
+
+  /** Acquires a lock, or returns undefined if it is held. */
+  tryLock(name: Key, options: TryLockOptions = {}): Promise<Lock | undefined> {
+    return tryLock(this.#scope, name, options);
+  }
+
+  /** Returns the queue with this name. A queue does not need to be created. */
+  queue<Value = unknown, Input = Value>(name: string, options: QueueOptions<Input, Value> = {}): Queue<Value, Input> {
+    return new Queue(this.#scope, name, options);
+  }
+
+  /** Opens a table, and creates it if it does not exist. Tables are shared by all namespaces. */
+  async table<const C extends Columns, const P extends PrimaryKey<C>>(
+    definition: TableDefinition<C, P>,
+  ): Promise<KvTable<Table<C, P>>> {
+    const { context } = this.#scope;
+    const table = holding(await holdProcess(context.client.table(definition)));
+    const within = table.within.bind(table);
+    return Object.assign(table, {
+      within: (tx: KvTransaction | Transaction) =>
+        within(tx instanceof KvTransaction ? attemptOf(tx, context).source : tx),
+    });
+  }
+
+  /** Deletes the expired entries and locks now, and returns their number. This also happens every five seconds. */
+  removeExpired(): Promise<number> {
+    return holdProcess(sweep(this.#scope));
+  }
+
+  /**
+   * Stops the consumers, waits for their running handlers, and closes the database. Other pending calls reject. Locks
+   * that are still held expire with their leases. Calling it again has no effect.
+   */
+  close(): Promise<void> {
+    this.#closed ??= holdProcess(this.#close());
+    return this.#closed;
+  }
+
+  async #close(): Promise<void> {
+    const { client, consumers } = this.#scope.context;
+    const stopped = Array.from(consumers, (consumer) => consumer.stop());
+    this.#closing.abort(new ClosedError());
+    try {
+      await Promise.all(stopped);
+      await client.drain();
+      await client.close();
+    } finally {
+      this.#releaseProcess?.();
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

@@ -1,0 +1,181 @@
+/** The operations on keys and values that a database, a transaction and a collection have in common. */
+import { InvalidArgumentError } from '@tessera/client';
+import { KeyExistsError } from './errors.ts';
+import { type Key, type KeyPart, partsOf, show } from './key-codec.ts';
+import { type Entry, entryOf, Listing, type ListOptions } from './listing.ts';
+import { checkOptions, DURATION, FLAG, type Rules } from './options.ts';
+import { encodeValid, type Schema } from './schema.ts';
+import { Attempt, type Reader, type Scope } from './scope.ts';
+import { decodeValue, expiryOf, isLive } from './value-codec.ts';
+
+/** Options of `get`, `getEntry` and `getMany`. */
+export interface GetOptions {
+  /**
+   * In a transaction, retries the transaction if another one changes the key before the commit. Keys that the
+   * transaction writes are always checked in this way.
+   */
+  readonly forUpdate?: boolean | undefined;
+}
+
+/** Options of `set`, `insert` and `increment`. */
+export interface SetOptions {
+  /** The time after which the entry expires, counted from the start of the transaction. Default: it never expires. */
+  readonly ttlMs?: number | undefined;
+}
+
+/** Options of `db.collection`. */
+export interface CollectionOptions<Input = unknown, Output = Input> {
+  /** Validates each value that is written. The schema's output is stored, and reads return it without validation. */
+  readonly schema?: Schema<Input, Output> | undefined;
+  /** The TTL of the entries that are written without one. */
+  readonly ttlMs?: number | undefined;
+}
+
+const GET: Rules<GetOptions> = { forUpdate: FLAG };
+const SET: Rules<SetOptions> = { ttlMs: DURATION };
+
+/**
+ * Reads and writes entries. `Value` is the type that reads return, and `Input` the type that writes accept. Outside a
+ * transaction, each call is atomic, and a write is durable when it resolves.
+ */
+export class Entries<Value = unknown, Input = Value> {
+  readonly #scope: Scope;
+  readonly #prefix: readonly KeyPart[];
+  readonly #options: CollectionOptions<unknown, unknown>;
+
+  /** @internal */
+  constructor(scope: Scope, prefix: readonly KeyPart[] = [], options: CollectionOptions<unknown, unknown> = {}) {
+    this.#scope = scope;
+    this.#prefix = prefix;
+    this.#options = options;
+  }
+
+  /** Returns the value of `key`, or undefined if there is none or it has expired. */
+  async get<T extends Value = Value>(key: Key, options: GetOptions = {}): Promise<T | undefined> {
+    const { storedKey, record } = await this.#read('get', key, options);
+    return record && decodeValue<T>(storedKey, record);
+  }
+
+  /** Like `get`, but also returns when the entry expires. */
+  async getEntry<T extends Value = Value>(key: Key, options: GetOptions = {}): Promise<Entry<T> | undefined> {
+    const { storedKey, record } = await this.#read('getEntry', key, options);
+    return record && entryOf<T>([...partsOf(key)], storedKey, record);
+  }
+
+  #read(operation: string, key: Key, options: GetOptions): Promise<{ storedKey: Uint8Array; record?: Uint8Array }> {
+    checkOptions(operation, options, GET);
+    const { parts, storedKey } = this.#locate(key);
+    return this.#scope.read({ operation, key: parts }, async (reader) => {
+      if (options.forUpdate === true) await lock(reader, [storedKey]);
+      const record = await reader.source.get(storedKey);
+      return isLive(record, reader.nowMs) ? { storedKey, record } : { storedKey };
+    });
+  }
+
+  /** Returns the values of `keys` from one snapshot, in the same order. */
+  async getMany<T extends Value = Value>(keys: readonly Key[], options: GetOptions = {}): Promise<(T | undefined)[]> {
+    checkOptions('getMany', options, GET);
+    if (!Array.isArray(keys)) throw new InvalidArgumentError(`getMany: expected an array of keys, not ${show(keys)}`);
+    const storedKeys = Array.from(keys, (key: Key) => this.#locate(key).storedKey);
+    return await this.#scope.read({ operation: 'getMany' }, async (reader) => {
+      if (options.forUpdate === true) await lock(reader, storedKeys);
+      const records = await reader.source.batchGet(storedKeys);
+      return records.map((record, i) =>
+        isLive(record, reader.nowMs) ? decodeValue<T>(storedKeys[i] as Uint8Array, record) : undefined,
+      );
+    });
+  }
+
+  /** Lists entries in key order. Iterate over the result with `for await`, or call its `page` or `toArray`. */
+  list<T extends Value = Value>(options: ListOptions = {}): Listing<T> {
+    return new Listing(this.#scope, this.#prefix, options);
+  }
+
+  /** Stores a value. It replaces the previous value and its TTL. */
+  set(key: Key, value: Input, options: SetOptions = {}): Promise<void> {
+    return this.#store('set', key, value, options);
+  }
+
+  /** Stores a value for a key that has none. Otherwise it rejects with {@link KeyExistsError}. */
+  insert(key: Key, value: Input, options: SetOptions = {}): Promise<void> {
+    return this.#store('insert', key, value, options);
+  }
+
+  async #store(operation: 'set' | 'insert', key: Key, value: Input, options: SetOptions): Promise<void> {
+    checkOptions(operation, options, SET);
+    const { parts, storedKey } = this.#locate(key);
+    const record = encodeValid(this.#options.schema, value, () => show(parts));
+    const ttlMs = options.ttlMs ?? this.#options.ttlMs;
+    await this.#scope.write({ operation, key: parts }, async (attempt) => {
+      // A plain write reads nothing. If it replaces an expiring entry, the sweeper removes the old index key later.
+      const old = operation === 'set' && ttlMs === undefined ? undefined : await attempt.source.get(storedKey);
+      if (operation === 'insert' && isLive(old, attempt.nowMs)) throw new KeyExistsError(parts);
+      await attempt.put(storedKey, await record, expiry(attempt, ttlMs), old);
+    });
+  }
+
+  /** Deletes an entry. Returns false if there was none. */
+  async delete(key: Key): Promise<boolean> {
+    const { parts, storedKey } = this.#locate(key);
+    return await this.#scope.write({ operation: 'delete', key: parts }, async (attempt) => {
+      const old = await attempt.source.get(storedKey);
+      await attempt.delete(storedKey, old);
+      return isLive(old, attempt.nowMs);
+    });
+  }
+
+  /**
+   * Atomically adds `by` to a counter, which starts at zero, and returns the new value. `ttlMs` applies only if this
+   * call creates the counter, so a counter with a TTL counts the events of a fixed window.
+   */
+  increment(key: Key, by?: number, options?: SetOptions): Promise<number>;
+  /** Atomically adds `by` to a bigint counter, and returns the new value. */
+  increment(key: Key, by: bigint, options?: SetOptions): Promise<bigint>;
+  async increment(key: Key, by: number | bigint = 1, options: SetOptions = {}): Promise<number | bigint> {
+    checkOptions('increment', options, SET);
+    if (typeof by !== 'bigint' && !Number.isFinite(by)) {
+      throw new InvalidArgumentError(`increment: the amount must be a finite number or a bigint, not ${show(by)}`);
+    }
+    const { parts, storedKey } = this.#locate(key);
+    const ttlMs = options.ttlMs ?? this.#options.ttlMs;
+    return await this.#scope.write({ operation: 'increment', key: parts }, async (attempt) => {
+      const old = await attempt.source.get(storedKey);
+      const exists = isLive(old, attempt.nowMs);
+      const sum = add(parts, exists ? decodeValue(storedKey, old) : typeof by === 'bigint' ? 0n : 0, by);
+      const record = await encodeValid(this.#options.schema, sum, () => show(parts));
+      await attempt.put(storedKey, record, exists ? expiryOf(old) : expiry(attempt, ttlMs), old);
+      return sum;
+    });
+  }
+
+  #locate(key: Key): { parts: readonly KeyPart[]; storedKey: Uint8Array } {
+    const own = partsOf(key);
+    if (own.length === 0) throw new InvalidArgumentError('a key must have at least one part, but it is []');
+    const parts = [...this.#prefix, ...own];
+    return { parts, storedKey: this.#scope.context.layout.data.key(parts) };
+  }
+}
+
+function expiry({ nowMs }: Attempt, ttlMs: number | undefined): number | undefined {
+  return ttlMs === undefined ? undefined : nowMs + Math.ceil(ttlMs);
+}
+
+function lock(reader: Reader, storedKeys: readonly Uint8Array[]): Promise<void> {
+  if (reader instanceof Attempt) return reader.source.lockKeys(storedKeys);
+  throw new InvalidArgumentError(
+    'forUpdate needs a transaction; use tx.get or collection.within(tx) in db.transaction',
+  );
+}
+
+function add(key: readonly KeyPart[], value: unknown, by: number | bigint): number | bigint {
+  if (typeof value === 'bigint' && typeof by === 'bigint') return value + by;
+  if (typeof value !== 'number' || typeof by !== 'number') {
+    throw new InvalidArgumentError(
+      `increment: the value of ${show(key)} is ${show(value)}, which is not a ${typeof by}`,
+    );
+  }
+  if (Math.abs(value + by) <= Number.MAX_SAFE_INTEGER) return value + by;
+  throw new InvalidArgumentError(
+    `increment: ${value} + ${by} in ${show(key)} would lose precision; use a bigint counter`,
+  );
+}

@@ -1,0 +1,61 @@
+/** The errors that the key-value API adds to those of the client. */
+import { ClientError } from '@tessera/client';
+import { type KeyPart, show } from './key-codec.ts';
+
+/** `insert` was called for a key that already has a value. */
+export class KeyExistsError extends ClientError {
+  override name = 'KeyExistsError';
+  /** The full key, including the prefix of its collection. */
+  readonly key: readonly KeyPart[];
+  constructor(key: readonly KeyPart[]) {
+    super('Client:KeyExists', `the key ${show(key)} already exists; use set to replace its value`);
+    this.key = key;
+  }
+}
+
+/** One reason why a schema rejected a value. */
+export interface SchemaIssue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+/** The schema of a collection or queue rejected a value. Nothing was written. */
+export class ValidationError extends ClientError {
+  override name = 'ValidationError';
+  readonly issues: readonly SchemaIssue[];
+  constructor(subject: string, issues: readonly SchemaIssue[]) {
+    const reasons = issues.map(({ message, path = [] }) => {
+      const names = Array.from(path, (step) => String(typeof step === 'object' ? step.key : step));
+      return names.length === 0 ? message : `${names.join('.')}: ${message}`;
+    });
+    super('Client:Validation', `the value for ${subject} does not match the schema: ${reasons.join('; ')}`);
+    this.issues = issues;
+  }
+}
+
+/** The caller no longer owns a lock or job. It must stop the work that the lease protected. */
+export class LeaseLostError extends ClientError {
+  override name = 'LeaseLostError';
+  constructor(subject: string) {
+    const reason = 'it has expired or was released, and another process may have taken over';
+    super('Client:LeaseLost', `the lease on ${subject} is no longer held: ${reason}`);
+  }
+}
+
+/** A lock was still held by another owner after `waitMs`. */
+export class LockTimeoutError extends ClientError {
+  override name = 'LockTimeoutError';
+  constructor(name: readonly KeyPart[], waitMs: number) {
+    super('Client:LockTimeout', `the lock ${show(name)} was not released within ${waitMs} ms; retry or raise waitMs`);
+  }
+}
+
+/** A stored key or value is not in the format of this API. */
+export class UnreadableEntryError extends ClientError {
+  override name = 'UnreadableEntryError';
+  constructor(storedKey: Uint8Array, cause?: unknown) {
+    const key = Buffer.from(storedKey).toString('hex');
+    const reason = 'a newer version of tessera-kv or another program wrote it; upgrade, or overwrite the entry';
+    super('Client:UnreadableEntry', `cannot decode the entry with the stored key ${key} (hex): ${reason}`, { cause });
+  }
+}

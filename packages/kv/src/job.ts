@@ -1,0 +1,102 @@
+/** One delivery of a job to a consumer. */
+import type { Claimed, JobState, JobStore } from './job-store.ts';
+import { show } from './key-codec.ts';
+import { Lease } from './lease.ts';
+import { type Attempt, AutoScope, attemptOf, type Scope, type TransactionHandle } from './scope.ts';
+
+export interface Delivery {
+  readonly store: JobStore;
+  readonly claimed: Claimed;
+  readonly lease: Lease;
+  /** Whether an `ack` or `fail` of this delivery has been committed. */
+  isSettled: boolean;
+}
+
+/**
+ * A job that this process has leased. Its methods reject with {@link LeaseLostError} once the job has been delivered
+ * again, acknowledged or failed.
+ */
+export class Job<T> {
+  /** The ID that `enqueue` returned. It is the same in every delivery, so it can serve as an idempotency key. */
+  readonly id: string;
+  readonly value: T;
+  /** The number of this delivery, starting at 1. */
+  readonly attempt: number;
+  /** Aborted when the lease is lost or the database closes. */
+  readonly signal: AbortSignal;
+  readonly #scope: Scope;
+  readonly #delivery: Delivery;
+
+  /** @internal */
+  constructor(scope: Scope, delivery: Delivery) {
+    this.#scope = scope;
+    this.#delivery = delivery;
+    this.id = delivery.claimed.id;
+    this.value = delivery.claimed.value as T;
+    this.attempt = delivery.claimed.state.attempts;
+    this.signal = delivery.lease.signal;
+  }
+
+  /** The same job, with calls that are part of `tx`. Writes that commit together with `ack` happen exactly once. */
+  within(tx: TransactionHandle): Job<T> {
+    return new Job(attemptOf(tx, this.#scope.context), this.#delivery);
+  }
+
+  /** Acknowledges the job, which deletes it. */
+  ack(): Promise<void> {
+    return this.#settle('job.ack', (attempt, state) => this.#delivery.store.remove(attempt, this.id, state));
+  }
+
+  /** Schedules the job for another attempt after a backoff. After `maxAttempts`, it becomes a dead job instead. */
+  fail(error?: unknown): Promise<void> {
+    const reason = error instanceof Error ? String(error) : typeof error === 'string' ? error : show(error);
+    return this.#settle('job.fail', (attempt, state) => this.#delivery.store.fail(attempt, this.id, state, reason));
+  }
+
+  /** Extends the lease to `leaseMs` from now. `consume` does this automatically. */
+  renew(): Promise<void> {
+    const { store, lease } = this.#delivery;
+    const sinceMs = this.#scope.context.clock.monotonicMs();
+    return this.#change('job.renew', async (attempt, state) => {
+      await store.renew(attempt, this.id, state);
+      attempt.afterCommit.push(() => lease.renewed(sinceMs));
+    });
+  }
+
+  #settle(operation: string, change: (attempt: Attempt, state: JobState) => Promise<void>): Promise<void> {
+    return this.#change(operation, async (attempt, state) => {
+      await change(attempt, state);
+      attempt.afterCommit.push(() => {
+        this.#delivery.isSettled = true;
+        this.#delivery.lease.end();
+      });
+    });
+  }
+
+  async #change(operation: string, change: (attempt: Attempt, state: JobState) => Promise<void>): Promise<void> {
+    const { store, claimed, lease } = this.#delivery;
+    await this.#scope.write({ operation, key: [store.name] }, async (attempt) => {
+      const state = await store.owned(attempt, claimed);
+      if (state === undefined) throw lease.lost();
+      await change(attempt, state);
+    });
+  }
+}
+
+/** Leases up to `limit` jobs that became due at or after `fromMs`. */
+export function takeJobs<T>(
+  scope: Scope,
+  store: JobStore,
+  { limit, fromMs, autoRenew }: { limit: number; fromMs: number; autoRenew: boolean },
+): Promise<{ job: Job<T>; delivery: Delivery }[]> {
+  const { context } = scope;
+  return scope.write({ operation: 'queue.take', key: [store.name] }, async (attempt) =>
+    (await store.claim(attempt, limit, fromMs)).map((claimed) => {
+      const lease = new Lease(context, `job ${claimed.id} of the queue ${show(store.name)}`, store.policy.leaseMs);
+      const delivery = { store, claimed, lease, isSettled: false };
+      const job = new Job<T>(new AutoScope(context), delivery);
+      attempt.afterCommit.push(() => lease.start(autoRenew ? () => job.renew() : undefined));
+      return { job, delivery };
+    }),
+  );
+}

@@ -1,0 +1,94 @@
+/**
+ * A storage adapter for Keyv. It stores each value at `['keyv', namespace, key]`, with Keyv's TTL. Keyv 6 passes on its
+ * namespace only to an adapter that has all of these methods and declares them `async`.
+ */
+import { EventEmitter } from 'node:events';
+import type { Collection, Database } from './database.ts';
+
+const CLEAR_BATCH = 256;
+
+/** An entry that Keyv writes. `ttl` is in milliseconds. */
+export interface KeyvItem {
+  readonly key: string;
+  readonly value: unknown;
+  readonly ttl?: number | undefined;
+}
+
+/** Keyv treats a TTL of 0 as none, and a negative one as already expired. */
+async function store(entries: Collection, { key, value, ttl }: KeyvItem): Promise<void> {
+  if (ttl !== undefined && ttl < 0) await entries.delete(key);
+  else await entries.set(key, value, { ttlMs: ttl && ttl !== Infinity ? ttl : undefined });
+}
+
+/** A Keyv store: `new Keyv({ store: new KeyvTessera(db) })`. Disconnecting it does not close the database. */
+export class KeyvTessera extends EventEmitter {
+  /** Keyv 5 provides `iterator()` only for the dialects that it knows. The name has no other effect. */
+  readonly opts = { dialect: 'etcd', url: '' };
+  /** Keyv sets this property. */
+  namespace: string | undefined;
+  readonly #db: Database;
+
+  constructor(db: Database) {
+    super();
+    this.#db = db;
+  }
+
+  #entries<T>(namespace = this.namespace): Collection<T> {
+    return this.#db.collection<T>(['keyv', namespace ?? '']);
+  }
+
+  async get<T>(key: string): Promise<T | undefined> {
+    return await this.#entries<T>().get(key);
+  }
+
+  async getMany<T>(keys: string[]): Promise<(T | undefined)[]> {
+    return await this.#entries<T>().getMany(keys);
+  }
+
+  async has(key: string): Promise<boolean> {
+    return (await this.get(key)) !== undefined;
+  }
+
+  async hasMany(keys: string[]): Promise<boolean[]> {
+    return (await this.getMany(keys)).map((value) => value !== undefined);
+  }
+
+  async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
+    await store(this.#entries(), { key, value, ttl });
+    return true;
+  }
+
+  /** Stores the entries atomically. Keyv 5 declares no result, but passes it on as one boolean per entry. */
+  async setMany(items: KeyvItem[]): Promise<never> {
+    const entries = this.#entries();
+    await this.#db.transaction((tx) => Promise.all(items.map((item) => store(entries.within(tx), item))));
+    return items.map(() => true) as never;
+  }
+
+  async delete(key: string): Promise<boolean> {
+    return await this.#entries().delete(key);
+  }
+
+  /** Deletes the keys atomically. Returns whether all of them existed. */
+  deleteMany(keys: string[]): Promise<boolean> {
+    const entries = this.#entries();
+    return this.#db.transaction(async (tx) =>
+      (await Promise.all(keys.map((key) => entries.within(tx).delete(key)))).every(Boolean),
+    );
+  }
+
+  /** Deletes the entries of the namespace, in several transactions. */
+  async clear(): Promise<void> {
+    const entries = this.#entries();
+    let cursor: string | undefined;
+    do {
+      const page = await entries.list({ limit: CLEAR_BATCH, cursor }).page();
+      await this.#db.transaction((tx) => Promise.all(page.entries.map(({ key }) => entries.within(tx).delete(key))));
+      cursor = page.cursor;
+    } while (cursor !== undefined);
+  }
+
+  async *iterator<T>(namespace?: string): AsyncGenerator<(string | Awaited<T> | undefined)[], void> {
+    for await (const { key, value } of this.#entries<Awaited<T>>(namespace).list()) yield [key[0] as string, value];
+  }
+}

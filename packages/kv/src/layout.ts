@@ -1,0 +1,90 @@
+/**
+ * The stored keys of one namespace (docs/internals/formats/kv.md):
+ *
+ *   0xf5 'k' 'v' | namespace, as a tuple part | section: 1 byte | tuple
+ *
+ * 0xf5 occurs in no UTF-8 text, and tables and TiDB use keys that start with 't' and 'm'.
+ */
+import { concatBytes } from '@tessera/base';
+import { InvalidArgumentError } from '@tessera/client';
+import { UnreadableEntryError } from './errors.ts';
+import { decodeKey, encodeKey, type KeyPart, show } from './key-codec.ts';
+
+const MAGIC = Uint8Array.of(0xf5, 0x6b, 0x76);
+/** A transaction allows keys of 7 KiB, which leaves space for the namespace and the expiry index. */
+const KEY_BYTES_MAX = 4096;
+
+/** A half-open range of stored keys. */
+export interface Range {
+  readonly start: Uint8Array;
+  readonly end: Uint8Array;
+}
+
+/** Returns the smallest possible key after `key`, which precedes every tuple that extends it. */
+export function after(key: Uint8Array): Uint8Array {
+  return concatBytes(key, Uint8Array.of(0));
+}
+
+export class Section {
+  readonly #prefix: Uint8Array;
+
+  constructor(namespace: Uint8Array, letter: string) {
+    this.#prefix = concatBytes(namespace, Uint8Array.of(letter.charCodeAt(0)));
+  }
+
+  key(parts: readonly KeyPart[]): Uint8Array {
+    const key = encodeKey(this.#prefix, parts);
+    const sizeBytes = key.length - this.#prefix.length;
+    if (sizeBytes <= KEY_BYTES_MAX) return key;
+    throw new InvalidArgumentError(
+      `the key ${show(parts)} has ${sizeBytes} bytes, but the limit is ${KEY_BYTES_MAX}; use a hash of the long part`,
+    );
+  }
+
+  /** The keys that have more parts after `prefix`. */
+  range(prefix: readonly KeyPart[]): Range {
+    const key = this.key(prefix);
+    return { start: after(key), end: concatBytes(key, Uint8Array.of(0xff)) };
+  }
+
+  parts(storedKey: Uint8Array): KeyPart[] {
+    const parts = decodeKey(storedKey, this.#prefix.length);
+    if (parts === undefined) throw new UnreadableEntryError(storedKey);
+    return parts;
+  }
+}
+
+export class Layout {
+  readonly data: Section;
+  readonly locks: Section;
+  readonly fences: Section;
+  readonly queues: Section;
+  /** The expiry index. Its keys are an expiry time followed by an expiring key without the namespace. */
+  readonly #expiry: Section;
+  readonly #namespace: Uint8Array;
+  readonly #expiryHeadBytes: number;
+
+  constructor(namespace: string) {
+    this.#namespace = encodeKey(MAGIC, [namespace]);
+    this.data = new Section(this.#namespace, 'd');
+    this.#expiry = new Section(this.#namespace, 'e');
+    this.fences = new Section(this.#namespace, 'f');
+    this.locks = new Section(this.#namespace, 'l');
+    this.queues = new Section(this.#namespace, 'q');
+    this.#expiryHeadBytes = this.#expiry.key([0]).length;
+  }
+
+  expiryKey(expiresMs: number, storedKey: Uint8Array): Uint8Array {
+    return concatBytes(this.#expiry.key([expiresMs]), storedKey.subarray(this.#namespace.length));
+  }
+
+  /** The stored key that a key of the expiry index refers to. */
+  expiringKey(expiryKey: Uint8Array): Uint8Array {
+    return concatBytes(this.#namespace, expiryKey.subarray(this.#expiryHeadBytes));
+  }
+
+  /** The keys of the expiry index whose time is at most `nowMs`. */
+  expiredRange(nowMs: number): Range {
+    return { start: this.#expiry.range([]).start, end: this.#expiry.range([nowMs]).end };
+  }
+}

@@ -1,0 +1,173 @@
+/**
+ * An `abstract-level` database. It stores each value at `['level', name, key]`, where the key is bytes. Iterators read
+ * the snapshot of the time at which they were created.
+ */
+import { compareBytes } from '@tessera/base';
+import { holdProcess } from '@tessera/env/application';
+import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel } from 'abstract-level';
+import { type Collection, type Database, scopeOf } from './database.ts';
+import { after, type Range, type Section } from './layout.ts';
+import type { AutoScope, Reader } from './scope.ts';
+import { decodeValue } from './value-codec.ts';
+
+/** Options of {@link TesseraLevel}, in addition to those of `abstract-level`. */
+export interface TesseraLevelOptions<K, V> extends AbstractDatabaseOptions<K, V> {
+  /** Separates several Level databases in one Tessera database. Default: 'default'. */
+  readonly name?: string | undefined;
+}
+
+interface RangeOptions {
+  readonly gt?: Uint8Array;
+  readonly gte?: Uint8Array;
+  readonly lt?: Uint8Array;
+  readonly lte?: Uint8Array;
+  readonly reverse: boolean;
+  /** A negative number means no limit. */
+  readonly limit: number;
+}
+
+type Operation = { readonly key: Uint8Array } & ({ type: 'put'; value: Uint8Array } | { type: 'del' });
+type Pair = [key: Uint8Array, value: Uint8Array];
+
+const BATCH = 256;
+const MANIFEST = {
+  encodings: { view: true },
+  permanence: true,
+  seek: true,
+  has: true,
+  implicitSnapshots: true,
+  createIfMissing: false,
+  errorIfExists: false,
+};
+
+/** Reads the ranges of one Level database from a snapshot. */
+class RangeReader {
+  readonly #data: Section;
+  readonly #prefix: readonly string[];
+  readonly #snapshot: Promise<Reader>;
+  readonly #reverse: boolean;
+  readonly #whole: Range;
+  #rest: Range;
+
+  constructor(scope: AutoScope, prefix: readonly string[], { gt, gte, lt, lte, reverse }: RangeOptions) {
+    this.#data = scope.context.layout.data;
+    this.#prefix = prefix;
+    this.#reverse = reverse;
+    // A write that starts later needs a later timestamp from the same client, so it is not in this snapshot.
+    this.#snapshot = scope.reader();
+    this.#snapshot.catch(() => {});
+    const all = this.#data.range(prefix);
+    const start = gte ? this.#key(gte) : gt ? after(this.#key(gt)) : all.start;
+    const end = lte ? after(this.#key(lte)) : lt ? this.#key(lt) : all.end;
+    this.#whole = { start, end };
+    this.#rest = this.#whole;
+  }
+
+  #key(key: Uint8Array): Uint8Array {
+    return this.#data.key([...this.#prefix, key]);
+  }
+
+  seek(target: Uint8Array): void {
+    const { start, end } = this.#whole;
+    const key = this.#key(target);
+    if (compareBytes(key, start) < 0 || compareBytes(key, end) >= 0) this.#rest = { start, end: start };
+    else this.#rest = this.#reverse ? { start, end: after(key) } : { start: key, end };
+  }
+
+  /** Returns the next pairs, or none at the end of the range. */
+  async read(limit: number): Promise<Pair[]> {
+    const { start, end } = this.#rest;
+    const pairs: Pair[] = [];
+    if (compareBytes(start, end) >= 0) return pairs;
+    const { source } = await this.#snapshot;
+    for await (const { key, value } of source.scan({ start, end, limit, reverse: this.#reverse })) {
+      pairs.push([this.#data.parts(key).at(-1) as Uint8Array, decodeValue(key, value)]);
+      this.#rest = this.#reverse ? { start, end: key } : { start: after(key), end };
+    }
+    return pairs;
+  }
+}
+
+class LevelIterator<K, V> extends AbstractIterator<TesseraLevel<K, V>, K, V> {
+  readonly #reader: RangeReader;
+  /** The pairs that were read ahead, with the next one last. */
+  #ahead: Pair[] = [];
+
+  constructor(db: TesseraLevel<K, V>, options: RangeOptions, reader: RangeReader) {
+    super(db, options as never);
+    this.#reader = reader;
+  }
+
+  async _next(): Promise<Pair | undefined> {
+    if (this.#ahead.length === 0) {
+      const limit = Math.max(1, Math.min(BATCH, this.limit - this.count));
+      this.#ahead = (await holdProcess(this.#reader.read(limit))).reverse();
+    }
+    return this.#ahead.pop();
+  }
+
+  _seek(target: Uint8Array): void {
+    this.#ahead = [];
+    this.#reader.seek(target);
+  }
+}
+
+/** An `abstract-level` database: `new TesseraLevel(db)`. Closing it does not close the Tessera database. */
+export class TesseraLevel<K = string, V = string> extends AbstractLevel<Uint8Array, K, V> {
+  readonly #db: Database;
+  readonly #prefix: readonly string[];
+  readonly #entries: Collection<Uint8Array>;
+
+  constructor(db: Database, options: TesseraLevelOptions<K, V> = {}) {
+    const { name = 'default', ...rest } = options;
+    super(MANIFEST, rest);
+    this.#db = db;
+    this.#prefix = ['level', name];
+    this.#entries = db.collection(this.#prefix);
+  }
+
+  protected _get(key: Uint8Array): Promise<Uint8Array | undefined> {
+    return this.#entries.get(key);
+  }
+
+  protected _getMany(keys: Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    return this.#entries.getMany(keys);
+  }
+
+  protected async _has(key: Uint8Array): Promise<boolean> {
+    return (await this._get(key)) !== undefined;
+  }
+
+  protected async _hasMany(keys: Uint8Array[]): Promise<boolean[]> {
+    return (await this.#entries.getMany(keys)).map((value) => value !== undefined);
+  }
+
+  protected _put(key: Uint8Array, value: Uint8Array): Promise<void> {
+    return this.#entries.set(key, value);
+  }
+
+  protected async _del(key: Uint8Array): Promise<void> {
+    await this.#entries.delete(key);
+  }
+
+  protected async _batch(operations: readonly Operation[]): Promise<void> {
+    await this.#db.transaction(async (tx) => {
+      const entries = this.#entries.within(tx);
+      for (const each of operations)
+        await (each.type === 'put' ? entries.set(each.key, each.value) : entries.delete(each.key));
+    });
+  }
+
+  protected async _clear(options: RangeOptions): Promise<void> {
+    const reader = new RangeReader(scopeOf(this.#db), this.#prefix, options);
+    for (let left = options.limit < 0 ? Infinity : options.limit; left > 0; left -= BATCH) {
+      const pairs = await holdProcess(reader.read(Math.min(left, BATCH)));
+      if (pairs.length === 0) return;
+      await this._batch(pairs.map(([key]) => ({ type: 'del', key })));
+    }
+  }
+
+  protected _iterator(options: RangeOptions): AbstractIterator<TesseraLevel<K, V>, K, V> {
+    return new LevelIterator(this, options, new RangeReader(scopeOf(this.#db), this.#prefix, options));
+  }
+}

@@ -1,0 +1,152 @@
+// biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
+/** Range reads with cursors. A cursor is the last key that was returned, so it stays valid while entries change. */
+import { compareBytes } from '@tessera/base';
+import { InvalidArgumentError } from '@tessera/client';
+import { decodeKey, encodeKey, type Key, type KeyPart, partsOf, show } from './key-codec.ts';
+import { after, type Range } from './layout.ts';
+import { ANY, COUNT, checkOptions, FLAG, PREFIX, type Rules } from './options.ts';
+import type { Reader, Scope } from './scope.ts';
+import { decodeValue, expiryOf, isLive } from './value-codec.ts';
+
+/** A key and its value. */
+export interface Entry<T> {
+  /** The key. In a collection, it does not include the collection's prefix. */
+  readonly key: KeyPart[];
+  readonly value: T;
+  /** When the entry expires. It is absent if the entry has no TTL. */
+  readonly expiresAt?: Date;
+}
+
+/** Options of `list`. The entries must satisfy all of `prefix`, `start` and `end`. */
+export interface ListOptions {
+  /** Lists the keys that start with these parts and have at least one more. Default: all keys. */
+  readonly prefix?: readonly KeyPart[] | undefined;
+  /** The lowest key, inclusive. It is a whole key, not the part after `prefix`. */
+  readonly start?: Key | undefined;
+  /** The highest key, exclusive. It is a whole key, not the part after `prefix`. */
+  readonly end?: Key | undefined;
+  /** Lists in descending key order. */
+  readonly reverse?: boolean | undefined;
+  /** The maximum number of entries. Default: no limit. */
+  readonly limit?: number | undefined;
+  /** Continues after the page that returned this cursor. Pass the same other options as for that page. */
+  readonly cursor?: string | null | undefined;
+}
+
+/** The result of {@link Listing.page}. */
+export interface Page<T> {
+  readonly entries: Entry<T>[];
+  /** The `cursor` option for the next page, or undefined if this is the last page. It is safe in a URL. */
+  readonly cursor: string | undefined;
+}
+
+const LIST: Rules<ListOptions> = { prefix: PREFIX, start: ANY, end: ANY, reverse: FLAG, limit: COUNT, cursor: ANY };
+/** The client's default page size for scans. */
+const BATCH = 256;
+
+export function entryOf<T>(key: KeyPart[], storedKey: Uint8Array, record: Uint8Array): Entry<T> {
+  const value = decodeValue<T>(storedKey, record);
+  const expiresMs = expiryOf(record);
+  return expiresMs === undefined ? { key, value } : { key, value, expiresAt: new Date(expiresMs) };
+}
+
+/** The entries of a range, returned by `list`. Each iteration or call reads them from one consistent snapshot. */
+export class Listing<T> implements AsyncIterable<Entry<T>> {
+  readonly #scope: Scope;
+  readonly #base: readonly KeyPart[];
+  readonly #prefix: readonly KeyPart[];
+  readonly #range: Range;
+  readonly #reverse: boolean;
+  readonly #limit: number;
+
+  /** @internal */
+  constructor(scope: Scope, base: readonly KeyPart[], options: ListOptions) {
+    checkOptions('list', options, LIST);
+    const { prefix = [], reverse = false, limit = Infinity, cursor } = options;
+    const { data } = scope.context.layout;
+    const stored = (key: Key): Uint8Array => data.key([...base, ...partsOf(key)]);
+    this.#prefix = [...base, ...prefix];
+    let { start, end } = data.range(this.#prefix);
+    const bound = (name: string, key: Key): Uint8Array => {
+      const bytes = stored(key);
+      if (compareBytes(bytes, stored(prefix)) >= 0 && compareBytes(bytes, data.range(this.#prefix).end) < 0)
+        return bytes;
+      throw new InvalidArgumentError(`list: ${name} ${show(key)} must be a whole key that begins with ${show(prefix)}`);
+    };
+    if (options.start !== undefined) start = max(start, bound('start', options.start));
+    if (options.end !== undefined) end = bound('end', options.end);
+    // `URLSearchParams.get` returns null or an empty string for the first page.
+    if (cursor !== undefined && cursor !== null && cursor !== '') {
+      const last = data.key([...this.#prefix, ...parseCursor(cursor)]);
+      if (!reverse) start = max(start, after(last));
+      else if (compareBytes(last, end) < 0) end = last;
+    }
+    this.#scope = scope;
+    this.#base = base;
+    this.#range = { start, end };
+    this.#reverse = reverse;
+    this.#limit = limit;
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Entry<T>, void, undefined> {
+    for await (const batch of this.#batches(this.#limit)) yield* batch;
+  }
+
+  /** Returns all entries, up to `limit`. */
+  toArray(): Promise<Entry<T>[]> {
+    return this.#collect(this.#limit);
+  }
+
+  /** Returns up to `limit` entries, and the cursor of the next page if there are more. */
+  async page(): Promise<Page<T>> {
+    const entries = await this.#collect(this.#limit + 1);
+    if (entries.length <= this.#limit) return { entries, cursor: undefined };
+    entries.pop();
+    const rest = (entries.at(-1) as Entry<T>).key.slice(this.#prefix.length - this.#base.length);
+    return { entries, cursor: Buffer.from(encodeKey(new Uint8Array(), rest)).toString('base64url') };
+  }
+
+  async #collect(limit: number): Promise<Entry<T>[]> {
+    const entries: Entry<T>[] = [];
+    for await (const batch of this.#batches(limit)) entries.push(...batch);
+    return entries;
+  }
+
+  /** Each batch is a step of its own, so that a transaction can write while it iterates. */
+  async *#batches(limit: number): AsyncGenerator<Entry<T>[], void, undefined> {
+    const { data } = this.#scope.context.layout;
+    const reverse = this.#reverse;
+    let { start, end } = this.#range;
+    let first: Reader | undefined;
+    for (let left = limit, size = Math.min(limit, BATCH); left > 0 && compareBytes(start, end) < 0; size = BATCH) {
+      const entries: Entry<T>[] = [];
+      let scanned = 0;
+      const read = async (reader: Reader): Promise<void> => {
+        first ??= reader;
+        for await (const { key, value } of first.source.scan({ start, end, reverse, limit: size })) {
+          scanned++;
+          if (reverse) end = key;
+          else start = after(key);
+          if (!isLive(value, first.nowMs)) continue;
+          entries.push(entryOf(data.parts(key).slice(this.#base.length), key, value));
+          if (--left === 0) break;
+        }
+      };
+      await this.#scope.read({ operation: 'list', key: this.#prefix }, read);
+      yield entries;
+      if (scanned < size) return;
+    }
+  }
+}
+
+function max(a: Uint8Array, b: Uint8Array): Uint8Array {
+  return compareBytes(a, b) > 0 ? a : b;
+}
+
+/** A cursor holds only the parts after the prefix, so a forged one cannot leave the listed range. */
+function parseCursor(cursor: string): KeyPart[] {
+  const bytes = Buffer.from(String(cursor), 'base64url');
+  const parts = bytes.toString('base64url') === cursor ? decodeKey(bytes, 0) : undefined;
+  if (parts !== undefined) return parts;
+  throw new InvalidArgumentError(`list: invalid cursor ${show(cursor)}; pass the cursor of the previous page`);
+}

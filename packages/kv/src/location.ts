@@ -1,0 +1,44 @@
+/** Parses the first argument of `open`. */
+import { fileURLToPath } from 'node:url';
+import { InvalidArgumentError } from '@tessera/client';
+import { show } from './key-codec.ts';
+
+export type Location =
+  | { readonly kind: 'memory' }
+  | { readonly kind: 'directory'; readonly path: string }
+  | { readonly kind: 'cluster'; readonly endpoints: string[]; readonly keyspace?: string; readonly namespace?: string };
+
+const EXPECTED = "expected a directory, ':memory:', or a URL such as tessera://127.0.0.1:2379";
+
+export function parseLocation(location: string | URL): Location {
+  const text: unknown = location instanceof URL ? location.href : location;
+  // A URL may contain a password, which must not appear in a message.
+  const shown = show(typeof text === 'string' ? text.replace(/\/\/.*@/, '//***@').replace(/\?.*/, '?...') : text);
+  const invalid = (reason: string): Error => new InvalidArgumentError(`open: cannot use ${shown}: ${reason}`);
+  if (typeof text !== 'string' || text === '') throw invalid(EXPECTED);
+  if (text === ':memory:') return { kind: 'memory' };
+  if (text.startsWith('file://')) return { kind: 'directory', path: fileURLToPath(text) };
+  const [, scheme, hosts = '', path = '', query] =
+    /^([a-z][a-z\d+.-]+):\/\/([^/?]*)([^?]*)(?:\?(.*))?$/i.exec(text) ?? [];
+  if (scheme === undefined) {
+    // Creating a directory with such a name would look like an empty database.
+    if (/^[^/\\]{2,}:\d+$|^:\w+:?$|^memory:$/.test(text))
+      throw invalid(`${EXPECTED}; start a directory's name with ./`);
+    return { kind: 'directory', path: text };
+  }
+  if (!['tessera', 'tikv', 'http', 'https'].includes(scheme)) throw invalid(EXPECTED);
+  if (text.includes('@')) throw invalid('a URL cannot contain credentials; use the option token');
+  if (path !== '' && path !== '/') throw invalid('a URL cannot have a path; use ?namespace=NAME or ?keyspace=NAME');
+  const names: { keyspace?: string; namespace?: string } = {};
+  for (const [name, value] of new URLSearchParams(query)) {
+    if (name !== 'keyspace' && name !== 'namespace')
+      throw invalid(`the parameters are keyspace and namespace, not ${name}`);
+    if (value === '') throw invalid(`the parameter ${name} is empty`);
+    names[name] = value;
+  }
+  const endpoints = hosts.split(',').map((host) => {
+    if (host === '') throw invalid('the address of a placement driver is missing');
+    return `${scheme === 'https' ? 'https://' : ''}${/:\d+$/.test(host) ? host : `${host}:2379`}`;
+  });
+  return { kind: 'cluster', endpoints, ...names };
+}

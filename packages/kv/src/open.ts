@@ -1,0 +1,128 @@
+/** Opens a database in a directory, in memory or on a cluster. The server code is loaded only for the first two. */
+import { setMaxListeners } from 'node:events';
+import { describeError } from '@tessera/base';
+import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
+import { type Env, InlineHelpers } from '@tessera/env';
+import { createApplicationEnv, holdProcess } from '@tessera/env/application';
+import { warnProgram } from '@tessera/env/node';
+import { Database } from './database.ts';
+import { Layout } from './layout.ts';
+import { type Location, parseLocation } from './location.ts';
+import { ANY, checkOptions, DURATION, FUNCTION, given, NAME, type Rules, SIGNAL } from './options.ts';
+import { AutoScope } from './scope.ts';
+import { repeat, sweep } from './sweeper.ts';
+
+/** Options of {@link open}. Those that apply only to a cluster or only to an embedded database are otherwise unused. */
+export interface OpenOptions {
+  /** Separates the entries, locks and queues of applications that share a database. Default: 'default'. */
+  readonly namespace?: string | undefined;
+  /** The keyspace, which selects API V2. Default: API V1, or the version that the directory records. */
+  readonly keyspace?: string | undefined;
+  /** The timeout of each request, including its retries. Default: 20 seconds. */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * How long old versions are kept before garbage collection, at least 10 minutes. That is the default of an embedded
+   * database. A cluster is collected by this process only if the option is set, because it affects all its users.
+   * `Infinity` keeps all versions.
+   */
+  readonly keepVersionsMs?: number | undefined;
+  /** Enables TLS for the connections to a cluster. */
+  readonly tls?: ConnectOptions['tls'] | undefined;
+  /** The authentication token for a cluster. */
+  readonly token?: string | undefined;
+  /** Keys of the store's configuration file for an embedded database, such as `storage.block-cache.capacity`. */
+  readonly storeConfig?: Readonly<Record<string, unknown>> | undefined;
+  /** Receives the errors of queue handlers and other background work. Default: a process warning. */
+  readonly onError?: ((error: unknown) => void) | undefined;
+  /** Cancels the opening. */
+  readonly signal?: AbortSignal | undefined;
+  /** @internal Replaces Node's clock, disk and network, for tests. */
+  readonly env?: Env | undefined;
+}
+
+const OPEN: Rules<OpenOptions> = {
+  namespace: NAME,
+  keyspace: NAME,
+  timeoutMs: DURATION,
+  keepVersionsMs: (value) =>
+    typeof value === 'number' && value >= KEEP_MS ? undefined : `at least ${KEEP_MS} (10 minutes)`,
+  tls: ANY,
+  token: NAME,
+  storeConfig: ANY,
+  onError: FUNCTION,
+  signal: SIGNAL,
+  env: ANY,
+};
+const KEEP_MS = 10 * 60_000;
+
+/**
+ * Opens a database. `location` is a directory, which is created if necessary, `:memory:` for a database that is lost
+ * when it closes, or the URL of a cluster's placement drivers, such as `tessera://pd1:2379,pd2:2379`.
+ *
+ * An idle database does not keep the process alive, and no acknowledged write is lost if the process exits without
+ * calling `close`.
+ */
+export async function open(location: string | URL, options: OpenOptions = {}): Promise<Database> {
+  checkOptions('open', options, OPEN);
+  const target = parseLocation(location);
+  const namespace = setting('namespace', target, options) ?? 'default';
+  const layout = new Layout(namespace);
+  const env = options.env ?? createApplicationEnv(target.kind !== 'cluster');
+  const report = reporter(options.onError);
+  const client = await holdProcess(openClient(target, env, options, report));
+  const closing = new AbortController();
+  // Each held lock and job listens to the signal.
+  setMaxListeners(0, closing.signal);
+  const { clock, random } = env;
+  const scope = new AutoScope({ client, layout, clock, random, closing: closing.signal, report, consumers: new Set() });
+  void repeat(scope, () => sweep(scope));
+  const { keepVersionsMs: keepMs = Infinity } = options;
+  if (target.kind === 'cluster' && keepMs < Infinity) void repeat(scope, () => client.gc({ keepMs }), KEEP_MS);
+  return new Database(scope, closing);
+}
+
+function setting(name: 'keyspace' | 'namespace', target: Location, options: OpenOptions): string | undefined {
+  const inUrl = target.kind === 'cluster' ? target[name] : undefined;
+  if (inUrl === undefined || (options[name] ?? inUrl) === inUrl) return inUrl ?? options[name];
+  throw new InvalidArgumentError(
+    `open: the URL has ${name} "${inUrl}", but the option is "${options[name]}"; remove one`,
+  );
+}
+
+async function openClient(
+  target: Location,
+  env: Env,
+  options: OpenOptions,
+  onFailure: (error: Error) => void,
+): Promise<Client> {
+  const { timeoutMs, signal, tls, token, storeConfig, keepVersionsMs = KEEP_MS } = options;
+  const keyspace = setting('keyspace', target, options);
+  const common = given({ timeoutMs, signal, keyspace, apiVersion: keyspace === undefined ? undefined : (2 as const) });
+  if (target.kind === 'cluster')
+    return await connect({ pdEndpoints: target.endpoints, env, ...common, ...given({ tls, token }) });
+  const { openEmbedded } = await import('@tessera/embedded');
+  const embedded = {
+    ...common,
+    ...given({ storeConfig }),
+    ...(keepVersionsMs < Infinity && { keepVersionsMs }),
+    onFailure,
+  };
+  if (target.kind === 'directory') return await openEmbedded(target.path, { ...embedded, env });
+  const { MemoryDisk } = await import('@tessera/env/memory');
+  // Worker threads cannot reach an in-memory disk.
+  const inMemory = { ...env, disk: new MemoryDisk({ clock: env.clock }), helpers: new InlineHelpers(env.tasks) };
+  return await openEmbedded('/memory', { ...embedded, env: inMemory });
+}
+
+/** Background loops call the result, so it never throws. */
+function reporter(onError: OpenOptions['onError']): (error: unknown) => void {
+  const warn = (error: unknown): void =>
+    warnProgram(`background work failed: ${describeError(error)}; pass onError to open() to handle such errors`);
+  return (error) => {
+    try {
+      (onError ?? warn)(error);
+    } catch (thrown) {
+      warn(thrown);
+    }
+  };
+}

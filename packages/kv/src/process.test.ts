@@ -1,0 +1,99 @@
+/** The defaults that concern the whole process: its exit, the code that it loads, and fake timers. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { promisify } from 'node:util';
+import { silentLogger } from '@tessera/base';
+import { createNodeEnv } from '@tessera/env/node';
+import { createPd, parsePdConfig } from '@tessera/pd';
+import { createStore, parseStoreConfig } from '@tessera/store';
+import { open } from './index.ts';
+
+const ROOT = mkdtempSync(join(tmpdir(), 'tessera-kv-'));
+after(() => rmSync(ROOT, { recursive: true, force: true }));
+
+/** Waits on unreferenced timers only, in each kind of call, and never closes the database. */
+const PROGRAM = `
+import { registerHooks } from 'node:module';
+let loadsServer = false;
+registerHooks({ load: (url, context, next) => ((loadsServer ||= /packages.(store|pd|embedded)\\b(?!-)/.test(url)), next(url, context)) });
+const { open } = await import(${JSON.stringify(import.meta.resolve('./index.ts'))});
+const db = await open(process.argv[1]);
+const table = await db.table({ name: 't', columns: { id: 'int' }, primaryKey: ['id'] });
+await table.insert({ id: 1 });
+for await (const row of table.where({ id: 1 })) await db.set('row', row);
+await db.lock('l', { leaseMs: 50, autoRenew: false });
+await db.lock('l');
+const watch = db.watch();
+await watch.ready;
+await db.set('seen', true);
+await watch.next();
+const queue = db.queue('q');
+await queue.enqueue(1, { delayMs: 50 });
+const consumer = queue.consume(async () => {
+  await db.set('handled', true);
+  console.log(loadsServer);
+  void consumer.stop();
+}, { pollMs: 20 });
+`;
+
+async function runProgram(location: string): Promise<void> {
+  const args = ['--input-type=module', '-e', PROGRAM, location];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 120_000 });
+  assert.equal(stdout, `${!location.startsWith('http')}\n`);
+  await using db = await open(location);
+  assert.deepEqual(await db.getMany(['row', 'handled']), [{ id: 1 }, true]);
+  assert.equal(await db.queue('q').take(), undefined);
+}
+
+test('process: it finishes pending work and then exits with an embedded database open', () =>
+  runProgram(join(ROOT, 'db')));
+
+test('process: it does the same on a cluster, without loading the server', async () => {
+  const env = createNodeEnv({ log: silentLogger });
+  await using parts = new AsyncDisposableStack();
+  const pd = await createPd(
+    env,
+    parsePdConfig('', { 'data-dir': join(ROOT, 'pd'), 'client-urls': 'http://127.0.0.1:0' }),
+  );
+  parts.defer(() => pd.close());
+  const settings = { 'server.addr': '127.0.0.1:0', 'server.status-addr': '', 'storage.data-dir': join(ROOT, 'store') };
+  const store = await createStore(env, parseStoreConfig('', { ...settings, 'pd.endpoints': [pd.clientUrl] }));
+  parts.defer(() => store.close());
+  await runProgram(pd.clientUrl);
+});
+
+async function expireWithFakeTime(location: string, tick: (ms: number) => void): Promise<void> {
+  await using db = await open(location);
+  await db.set('session', 1, { ttlMs: 3_600_000 });
+  await db.queue('q').enqueue(1, { delayMs: 3_600_000 });
+  // Conflicts make the client wait on its timers.
+  await Promise.all([db.increment('n'), db.increment('n'), db.increment('n')]);
+  tick(3_599_999);
+  assert.deepEqual([await db.getMany(['session', 'n']), await db.queue('q').take()], [[1, 3], undefined]);
+  tick(1);
+  assert.deepEqual([await db.get('session'), (await db.queue('q').take())?.value], [undefined, 1]);
+  await using watch = db.watch();
+  await watch.ready;
+  await db.removeExpired();
+  assert.equal((await watch.next()).value?.kind, 'expire');
+}
+
+test('fake timers: node:test', async (t) => {
+  t.mock.timers.enable();
+  await expireWithFakeTime(':memory:', (ms) => t.mock.timers.tick(ms));
+});
+
+test('fake timers: @sinonjs/fake-timers', async () => {
+  // The test runner itself needs the real nextTick.
+  const clock = createRequire(import.meta.url)('@sinonjs/fake-timers').install({ toNotFake: ['nextTick'] });
+  try {
+    await expireWithFakeTime(join(ROOT, 'fake'), (ms) => clock.tick(ms));
+  } finally {
+    clock.uninstall();
+  }
+});

@@ -1,0 +1,195 @@
+/**
+ * Where an operation runs: in a snapshot or transaction of its own ({@link AutoScope}), or as one step of the
+ * application's transaction ({@link Attempt}). Entries, locks and queues are written once against this interface.
+ *
+ * The only clock for expiry is the physical part of the snapshot's or transaction's timestamp.
+ */
+import { tracingChannel } from 'node:diagnostics_channel';
+import {
+  type Client,
+  ClosedError,
+  InvalidArgumentError,
+  type RunOptions,
+  type Transaction,
+  TransactionEndedError,
+} from '@tessera/client';
+import { physicalMsOf } from '@tessera/codec';
+import type { Clock, Random } from '@tessera/env';
+import { holdProcess } from '@tessera/env/application';
+import type { KeyPart } from './key-codec.ts';
+import type { Layout } from './layout.ts';
+import { expiryOf, withExpiry } from './value-codec.ts';
+
+/** The context of the events on the `tessera-kv` tracing channel of `node:diagnostics_channel`. */
+export interface Span {
+  /** The name of the operation, such as `get`, `transaction` or `queue.enqueue`. */
+  readonly operation: string;
+  /** The key, prefix, lock name or queue name, if the operation has exactly one. */
+  readonly key?: readonly KeyPart[] | undefined;
+}
+
+const channel = tracingChannel<unknown, Span>('tessera-kv');
+
+export function traced<T>(span: Span, work: () => Promise<T>): Promise<T> {
+  return channel.hasSubscribers ? channel.tracePromise(work, span) : work();
+}
+
+/** What all objects of one open database share. */
+export interface Context {
+  readonly client: Client;
+  readonly layout: Layout;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Aborted with ClosedError when the database starts to close. */
+  readonly closing: AbortSignal;
+  /** Reports a failure of background work. */
+  readonly report: (error: unknown) => void;
+  /** The consumers in this process, which are notified of each job that becomes due at `dueMs`. */
+  readonly consumers: Set<{ notify(queue: string, dueMs: number): void; stop(): Promise<void> }>;
+}
+
+export interface Reader {
+  readonly source: Pick<Transaction, 'get' | 'batchGet' | 'scan'>;
+  readonly nowMs: number;
+}
+
+export interface Scope {
+  readonly context: Context;
+  read<T>(span: Span, work: (reader: Reader) => Promise<T>): Promise<T>;
+  /** `work` may run several times. */
+  write<T>(span: Span, work: (attempt: Attempt) => Promise<T>): Promise<T>;
+}
+
+/** Higher than the client's default, because a counter that many processes share is an ordinary use of this API. */
+const ATTEMPTS = 50;
+
+export class AutoScope implements Scope {
+  readonly context: Context;
+
+  constructor(context: Context) {
+    this.context = context;
+  }
+
+  read<T>(span: Span, work: (reader: Reader) => Promise<T>): Promise<T> {
+    return holdProcess(traced(span, async () => await work(await this.reader())));
+  }
+
+  async reader(): Promise<Reader> {
+    const source = await this.context.client.snapshot();
+    return { source, nowMs: physicalMsOf(source.ts) };
+  }
+
+  write<T>(span: Span, work: (attempt: Attempt) => Promise<T>, options?: RunOptions): Promise<T> {
+    return holdProcess(traced(span, () => this.#commit(work, options)));
+  }
+
+  async #commit<T>(work: (attempt: Attempt) => Promise<T>, options: RunOptions | undefined): Promise<T> {
+    const { client } = this.context;
+    const { attempt, result } = await client.transaction(
+      async (txn) => {
+        const attempt = new Attempt(this.context, txn);
+        const result = await work(attempt);
+        await attempt.finish();
+        return { attempt, result };
+      },
+      { maxAttempts: ATTEMPTS, ...options },
+    );
+    for (const callback of attempt.afterCommit) callback();
+    // A process that exited now would leave locks on the secondary keys, which delay other clients.
+    void holdProcess(client.drain());
+    return result;
+  }
+}
+
+const NO_VALUE = Uint8Array.of(0);
+
+/** One attempt of a transaction. Its steps run in the order of the calls, even if the calls overlap. */
+export class Attempt implements Scope, Reader {
+  readonly context: Context;
+  readonly source: Transaction;
+  readonly nowMs: number;
+  readonly afterCommit: (() => void)[] = [];
+  #last: Promise<unknown> | undefined;
+  readonly #pending = new Set<Promise<unknown>>();
+  #isFinished = false;
+  #sequence = 0;
+
+  constructor(context: Context, txn: Transaction) {
+    this.context = context;
+    this.source = txn;
+    this.nowMs = physicalMsOf(txn.startTs);
+  }
+
+  read<T>(span: Span, work: (reader: Reader) => Promise<T>): Promise<T> {
+    return this.write(span, work);
+  }
+
+  write<T>(span: Span, work: (attempt: Attempt) => Promise<T>): Promise<T> {
+    if (this.#isFinished) {
+      return Promise.reject(
+        new TransactionEndedError(this.source.startTs, 'finished; await every call in its callback'),
+      );
+    }
+    const previous = this.#last;
+    const result = traced(span, async () => {
+      if (previous !== undefined) await previous;
+      return await work(this);
+    });
+    const forget = (): void => void this.#pending.delete(result);
+    this.#pending.add(result);
+    this.#last = result.then(forget, forget);
+    return result;
+  }
+
+  /** Waits for the steps that the application did not await. If one of them fails, so does the transaction. */
+  async finish(): Promise<void> {
+    while (this.#pending.size > 0) await Promise.all(this.#pending);
+    this.#isFinished = true;
+  }
+
+  /** Returns an ID that is unique in the cluster, and that sorts after the IDs of all earlier transactions. */
+  nextId(): string {
+    return `${this.source.startTs.toString(16).padStart(16, '0')}${(this.#sequence++).toString(16).padStart(6, '0')}`;
+  }
+
+  /** Writes a record and keeps the expiry index up to date. `old` is the record that it replaces, if that was read. */
+  async put(key: Uint8Array, record: Uint8Array, expiresMs: number | undefined, old?: Uint8Array): Promise<void> {
+    if (expiresMs === undefined) await this.source.put(key, record);
+    else {
+      const indexKey = this.context.layout.expiryKey(expiresMs, key);
+      await this.source.batchPut([
+        [key, withExpiry(record, expiresMs)],
+        [indexKey, NO_VALUE],
+      ]);
+    }
+    if (expiryOf(old) !== expiresMs) await this.#unindex(key, old);
+  }
+
+  async delete(key: Uint8Array, old: Uint8Array | undefined): Promise<void> {
+    await this.source.delete(key);
+    await this.#unindex(key, old);
+  }
+
+  async #unindex(key: Uint8Array, old: Uint8Array | undefined): Promise<void> {
+    const expiresMs = expiryOf(old);
+    if (expiresMs !== undefined) await this.source.delete(this.context.layout.expiryKey(expiresMs, key));
+  }
+}
+
+/** The `tx` of a `db.transaction` callback. */
+export interface TransactionHandle {
+  readonly [Symbol.toStringTag]: 'KvTransaction';
+}
+
+/** Connects each `KvTransaction` to its attempt without making that part of the public API. */
+export const attempts = new WeakMap<object, Attempt>();
+
+export function attemptOf(tx: object, context: Context): Attempt {
+  const attempt = attempts.get(tx);
+  if (attempt?.context === context) return attempt;
+  throw new InvalidArgumentError('within: expected the argument of a db.transaction callback of the same database');
+}
+
+export function isClosed(error: unknown): boolean {
+  return error instanceof ClosedError || (error instanceof Error && error.cause instanceof ClosedError);
+}
