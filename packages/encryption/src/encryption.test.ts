@@ -11,7 +11,7 @@ import { Encryption, type EncryptionConfig } from './encryption.ts';
 import { FILE_HEADER_BYTES, inspectFileHeader } from './file-header.ts';
 import { readKeyDictionary } from './key-dictionary.ts';
 import { KeyRing } from './key-ring.ts';
-import { loadMasterKey, MasterKey } from './master-key.ts';
+import { MasterKey } from './master-key.ts';
 
 const DAY = 86_400_000;
 const PLAIN = { type: 'plaintext', path: '' } as const;
@@ -329,9 +329,7 @@ test('key dictionary: any flipped bit is reported as corruption, not as a wrong 
   const env = await world();
   await (await Encryption.open(env, '/data', configOf())).close();
   const good = await env.disk.readFile('/data/key.dict');
-  const master = await loadMasterKey(env.disk, FIRST);
-  assert.ok(master !== undefined);
-  assert.equal((await readKeyDictionary(env.disk, '/data', master))?.keys.length, 1);
+  assert.equal((await readKeyDictionary(env, '/data', FIRST))?.keys.length, 1);
   for (let i = 0; i < good.length; i++) {
     const bad = good.slice();
     bad[i] = (bad[i] as number) ^ (1 << (i % 8));

@@ -8,14 +8,16 @@ import { type CipherMethod, type DataEncryptionMethod, EncryptionError, keyBytes
 import { EncryptedDisk } from './encrypted-disk.ts';
 import { FileCensus } from './file-census.ts';
 import {
-  decodeKeyDictionary,
   encodeKeyDictionary,
   KEY_DICTIONARY_NAME,
+  markExposed,
+  type UnlockedDictionary,
+  unlockKeyDictionary,
   writeKeyDictionary,
   wrongMasterKey,
 } from './key-dictionary.ts';
 import { type ExportedKeys, KeyRing } from './key-ring.ts';
-import { loadMasterKey, type MasterKey, type MasterKeyConfig } from './master-key.ts';
+import { createMasterKey, type MasterKey, type MasterKeyConfig, NO_MASTER_KEY } from './master-key.ts';
 
 /** Corresponds to TiKV's `security.encryption.*` settings. */
 export interface EncryptionConfig {
@@ -54,7 +56,7 @@ export class Encryption {
   readonly #log: Logger;
   readonly #directory: string;
   readonly #config: EncryptionConfig;
-  readonly #master: MasterKey | undefined;
+  readonly #master: MasterKey;
   readonly #ring: KeyRing;
   readonly #census: FileCensus;
   readonly #times: DictionaryTime[] = [];
@@ -63,13 +65,7 @@ export class Encryption {
   #dictionaryBytes = 0;
   #rotationFailures = 0;
 
-  private constructor(
-    env: Env,
-    directory: string,
-    config: EncryptionConfig,
-    master: MasterKey | undefined,
-    ring: KeyRing,
-  ) {
+  private constructor(env: Env, directory: string, config: EncryptionConfig, master: MasterKey, ring: KeyRing) {
     this.#env = env;
     this.#log = env.log.child({ name: 'encryption' });
     this.#directory = directory;
@@ -85,29 +81,28 @@ export class Encryption {
    * fallback to plaintext.
    */
   static async open(env: Env, directory: string, config: EncryptionConfig): Promise<Encryption> {
-    const { method, masterKey, previousMasterKey } = config;
-    const master = await loadMasterKey(env.disk, masterKey);
+    const { method, masterKey } = config;
     const path = `${directory}/${KEY_DICTIONARY_NAME}`;
-    const exists = (await env.disk.stat(path)) !== undefined;
-    if (master === undefined && (exists || method !== 'plaintext')) {
-      const why = exists ? `${path} is encrypted` : `data-encryption-method is ${method}`;
-      const what = `${why}, but security.encryption.master-key is "plaintext": configure the master key file`;
-      throw new EncryptionError('KV:Encryption:WrongMasterKey', what, { details: { path } });
+    if (masterKey.type === 'plaintext' && method !== 'plaintext') {
+      throw missingMasterKey(path, `data-encryption-method is ${method}`);
     }
+    const startMs = env.clock.monotonicMs();
+    const bytes = (await env.disk.stat(path)) === undefined ? undefined : await env.disk.readFile(path);
+    const stored = bytes && (await unlock(env, path, bytes, config));
+    const master = stored?.isCurrent === true ? stored.master : await createMasterKey(env, masterKey);
     const ring = new KeyRing();
     const encryption = new Encryption(env, directory, config, master, ring);
-    if (exists && master !== undefined) {
-      const startMs = env.clock.monotonicMs();
-      const bytes = await env.disk.readFile(path);
-      let keys = decodeKeyDictionary(path, bytes, master);
-      const resealed = keys === undefined;
-      keys ??= await openWithPrevious(env.disk, path, bytes, previousMasterKey);
+    if (bytes !== undefined && stored !== undefined) {
+      const keys = master === NO_MASTER_KEY ? markExposed(stored.keys) : stored.keys;
       ring.adopt(keys);
       encryption.#took('read', startMs);
       encryption.#dictionaryBytes = bytes.length;
-      if (resealed) {
+      if (!stored.isCurrent) {
+        // One rename replaces the keys and their wrapped master key, so a crash leaves either the old or the new pair.
         await encryption.#store(keys);
-        encryption.#log.info?.('re-encrypted the key dictionary with the new master key', { path });
+        const log = encryption.#log;
+        if (master === NO_MASTER_KEY) log.warn?.('the data keys are now stored without a master key', { path });
+        else log.info?.('re-encrypted the key dictionary with the new master key', { path });
       }
     }
     await encryption.rotateIfDue();
@@ -190,7 +185,6 @@ export class Encryption {
 
   async #store(keys: ExportedKeys): Promise<void> {
     const { clock, disk, random } = this.#env;
-    if (this.#master === undefined) throw wrongMasterKey(`${this.#directory}/${KEY_DICTIONARY_NAME}`);
     const startMs = clock.monotonicMs();
     const bytes = encodeKeyDictionary(keys, this.#master, random);
     await writeKeyDictionary(disk, this.#directory, bytes);
@@ -205,18 +199,36 @@ export class Encryption {
   }
 }
 
-async function openWithPrevious(
-  disk: Disk,
+function missingMasterKey(path: string, why: string): EncryptionError {
+  const what = `${why}, but security.encryption.master-key is "plaintext": configure the master key file or KMS key`;
+  return new EncryptionError('KV:Encryption:WrongMasterKey', what, { details: { path } });
+}
+
+/** Decrypts the dictionary with the master key or the previous one. Unless `isCurrent`, it must be encrypted again. */
+async function unlock(
+  env: Env,
   path: string,
   bytes: Uint8Array,
-  config: MasterKeyConfig,
-): Promise<ExportedKeys> {
-  const previous = await loadMasterKey(disk, config);
-  if (previous === undefined) throw wrongMasterKey(path);
-  const keys = decodeKeyDictionary(path, bytes, previous);
-  if (keys === undefined) {
-    const what = `${path} cannot be decrypted with security.encryption.master-key or previous-master-key: configure the key that encrypted it`;
-    throw new EncryptionError('KV:Encryption:BothMasterKeyFail', what, { details: { path } });
+  { masterKey, previousMasterKey }: EncryptionConfig,
+): Promise<UnlockedDictionary & { readonly isCurrent: boolean }> {
+  const hasPrevious = previousMasterKey.type !== 'plaintext';
+  let kmsError: EncryptionError | undefined;
+  const current = await unlockKeyDictionary(env, path, bytes, masterKey).catch((error) => {
+    // KMS may answer "access denied" instead of "wrong key" for a ciphertext of the previous key.
+    if (!hasPrevious || !(error instanceof EncryptionError) || error.code !== 'KV:Encryption:Kms') throw error;
+    kmsError = error;
+    return undefined;
+  });
+  if (current !== undefined) {
+    return { ...current, isCurrent: current.master !== NO_MASTER_KEY || masterKey.type === 'plaintext' };
   }
-  return keys;
+  if (!hasPrevious) {
+    throw masterKey.type === 'plaintext' ? missingMasterKey(path, `${path} is encrypted`) : wrongMasterKey(path);
+  }
+  const previous = await unlockKeyDictionary(env, path, bytes, previousMasterKey).catch((error) => {
+    throw kmsError ?? error;
+  });
+  if (previous !== undefined) return { ...previous, isCurrent: false };
+  const what = `${path} cannot be decrypted with security.encryption.master-key or previous-master-key: configure the key that encrypted it`;
+  throw kmsError ?? new EncryptionError('KV:Encryption:BothMasterKeyFail', what, { details: { path } });
 }

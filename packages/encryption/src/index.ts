@@ -5,4 +5,5 @@ export { Encryption, type EncryptionConfig } from './encryption.ts';
 export { FILE_HEADER_BYTES, type FileHeaderReport, inspectFileHeader } from './file-header.ts';
 export { readKeyDictionary } from './key-dictionary.ts';
 export { type ExportedKeys, KeyRing } from './key-ring.ts';
-export { loadMasterKey, type MasterKeyConfig } from './master-key.ts';
+export type { MasterKeyConfig } from './master-key.ts';
+export { MASTER_KEY_TYPES, masterKeyConfigOf, masterKeyProblem } from './master-key-config.ts';

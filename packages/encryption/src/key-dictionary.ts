@@ -2,11 +2,12 @@
  * key.dict, the dictionary of data keys (docs/internals/formats/encryption.md). Integers are little-endian.
  *
  *   0   8  magic "TSKEYDIC"
- *   8   4  version, 1
+ *   8   4  version: 1 under a master key from a file, otherwise 2
  *  12   4  length of the ciphertext
  *  16  28  nonce (12) and tag (16) of AES-256-GCM under the master key; bytes 0..16 are also authenticated
  *  44      ciphertext: u64 current key ID (0: none), u32 count, then for each key
  *            u64 ID, u64 creation time in ms, u8 method, u8 exposed, u8 key length, key
+ *          version 2 only: the master key as KMS encrypted it, or nothing if the master key type is "plaintext"
  *   n   4  CRC-32 of all preceding bytes, which distinguishes corruption from a wrong master key
  *
  * The file is replaced atomically: write a temporary file, sync it, rename it and sync the directory. A new key is used
@@ -16,21 +17,32 @@ import { crc32 } from 'node:zlib';
 import type { Disk, Random } from '@tessera/env';
 import { type DataKeyFields, EncryptionError, keyBytesOf, methodCode, methodOfCode } from './data-key.ts';
 import type { ExportedKeys } from './key-ring.ts';
-import { type MasterKey, NONCE_BYTES, TAG_BYTES } from './master-key.ts';
+import {
+  type MasterKey,
+  type MasterKeyConfig,
+  type MasterKeyEnv,
+  NO_MASTER_KEY,
+  NONCE_BYTES,
+  recoverMasterKey,
+  TAG_BYTES,
+} from './master-key.ts';
 
 export const KEY_DICTIONARY_NAME = 'key.dict';
 const MAGIC = [0x54, 0x53, 0x4b, 0x45, 0x59, 0x44, 0x49, 0x43] as const;
-const VERSION = 1;
+const FILE_KEY_VERSION = 1;
+const WRAPPED_KEY_VERSION = 2;
 const HEADER_BYTES = 16;
 const FIXED_BYTES = HEADER_BYTES + NONCE_BYTES + TAG_BYTES;
 const KEY_FIXED_BYTES = 19;
 
 export function encodeKeyDictionary(keys: ExportedKeys, master: MasterKey, random: Random): Uint8Array {
   const content = encodeKeys(keys);
-  const bytes = new Uint8Array(FIXED_BYTES + content.length + 4);
+  const { wrapped } = master;
+  const bytes = new Uint8Array(FIXED_BYTES + content.length + (wrapped?.length ?? 0) + 4);
   const view = new DataView(bytes.buffer);
   bytes.set(MAGIC);
-  view.setUint32(8, VERSION, true);
+  bytes.set(wrapped ?? [], FIXED_BYTES + content.length);
+  view.setUint32(8, wrapped === undefined ? FILE_KEY_VERSION : WRAPPED_KEY_VERSION, true);
   view.setUint32(12, content.length, true);
   bytes.set(
     master.seal(random.fill(new Uint8Array(NONCE_BYTES)), bytes.subarray(0, HEADER_BYTES), content),
@@ -60,8 +72,8 @@ function corrupt(path: string, what: string): EncryptionError {
   return new EncryptionError('KV:Encryption:Crypter', `${path}: ${what}`, { details: { path } });
 }
 
-/** Returns undefined if the dictionary was encrypted with a different master key. Throws if it is corrupt. */
-export function decodeKeyDictionary(path: string, bytes: Uint8Array, master: MasterKey): ExportedKeys | undefined {
+/** Splits the file into the encrypted keys and the wrapped master key. Throws if it is corrupt. */
+function split(path: string, bytes: Uint8Array): { sealed: Uint8Array; wrapped: Uint8Array | undefined } {
   if (bytes.length < FIXED_BYTES + 4 || MAGIC.some((byte, i) => bytes[i] !== byte)) {
     throw corrupt(path, 'is not a key dictionary');
   }
@@ -70,11 +82,46 @@ export function decodeKeyDictionary(path: string, bytes: Uint8Array, master: Mas
     throw corrupt(path, 'checksum mismatch: the key dictionary is corrupt');
   }
   const version = view.getUint32(8, true);
-  if (version !== VERSION)
-    throw corrupt(path, `unsupported format version ${version}; this release reads version ${VERSION}`);
-  if (view.getUint32(12, true) !== bytes.length - FIXED_BYTES - 4) throw corrupt(path, 'length mismatch');
-  const content = master.open(bytes.subarray(0, HEADER_BYTES), bytes.subarray(HEADER_BYTES, bytes.length - 4));
+  if (version !== FILE_KEY_VERSION && version !== WRAPPED_KEY_VERSION) {
+    throw corrupt(path, `unsupported format version ${version}; this release reads versions 1 and 2`);
+  }
+  const end = FIXED_BYTES + view.getUint32(12, true);
+  const wrappedBytes = bytes.length - 4 - end;
+  if (wrappedBytes < 0 || (version === FILE_KEY_VERSION && wrappedBytes > 0)) throw corrupt(path, 'length mismatch');
+  const wrapped = version === FILE_KEY_VERSION ? undefined : bytes.slice(end, end + wrappedBytes);
+  return { sealed: bytes.subarray(HEADER_BYTES, end), wrapped };
+}
+
+/** Returns undefined if the dictionary was encrypted with a different master key. Throws if it is corrupt. */
+export function decodeKeyDictionary(path: string, bytes: Uint8Array, master: MasterKey): ExportedKeys | undefined {
+  const content = master.open(bytes.subarray(0, HEADER_BYTES), split(path, bytes).sealed);
   return content === undefined ? undefined : decodeKeys(path, content);
+}
+
+export interface UnlockedDictionary {
+  readonly keys: ExportedKeys;
+  readonly master: MasterKey;
+}
+
+/**
+ * Decrypts the dictionary with the configured master key. Returns undefined if that is the wrong key. A dictionary
+ * without a master key opens under any configuration, and all of its keys count as exposed.
+ */
+export async function unlockKeyDictionary(
+  env: MasterKeyEnv,
+  path: string,
+  bytes: Uint8Array,
+  config: MasterKeyConfig,
+): Promise<UnlockedDictionary | undefined> {
+  const { wrapped } = split(path, bytes);
+  const master = wrapped?.length === 0 ? NO_MASTER_KEY : await recoverMasterKey(env, config, wrapped);
+  const keys = master && decodeKeyDictionary(path, bytes, master);
+  if (master === undefined || keys === undefined) return undefined;
+  return { master, keys: master === NO_MASTER_KEY ? markExposed(keys) : keys };
+}
+
+export function markExposed({ currentId, keys }: ExportedKeys): ExportedKeys {
+  return { currentId, keys: keys.map((key) => ({ ...key, exposed: true })) };
 }
 
 function decodeKeys(path: string, content: Uint8Array): ExportedKeys {
@@ -106,15 +153,15 @@ function decodeKeys(path: string, content: Uint8Array): ExportedKeys {
  * Reads the dictionary of a data directory for inspection. Returns undefined if there is none. Throws for a wrong key.
  */
 export async function readKeyDictionary(
-  disk: Disk,
+  env: MasterKeyEnv,
   directory: string,
-  master: MasterKey,
+  config: MasterKeyConfig,
 ): Promise<ExportedKeys | undefined> {
   const path = `${directory}/${KEY_DICTIONARY_NAME}`;
-  if ((await disk.stat(path)) === undefined) return undefined;
-  const keys = decodeKeyDictionary(path, await disk.readFile(path), master);
-  if (keys === undefined) throw wrongMasterKey(path);
-  return keys;
+  if ((await env.disk.stat(path)) === undefined) return undefined;
+  const unlocked = await unlockKeyDictionary(env, path, await env.disk.readFile(path), config);
+  if (unlocked === undefined) throw wrongMasterKey(path);
+  return unlocked.keys;
 }
 
 export function wrongMasterKey(path: string): EncryptionError {

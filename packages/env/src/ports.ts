@@ -10,6 +10,8 @@ export interface Timer {
 }
 
 export interface Clock {
+  /** Set only on the machine's own clock. Libraries that open sockets themselves, such as cloud SDKs, require it. */
+  readonly isRealTime?: boolean;
   /**
    * Unix time in milliseconds, which may jump in either direction. Use it for display, TTLs and TSO, never for
    * durations.

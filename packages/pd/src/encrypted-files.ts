@@ -1,5 +1,11 @@
 /** Encryption at rest for PD, whose files contain token hashes, credentials of log backups, and region boundaries. */
-import { Encryption, type EncryptionConfig, FILE_HEADER_BYTES, inspectFileHeader } from '@tessera/encryption';
+import {
+  Encryption,
+  type EncryptionConfig,
+  FILE_HEADER_BYTES,
+  inspectFileHeader,
+  masterKeyConfigOf,
+} from '@tessera/encryption';
 import { type Disk, type DiskFile, DiskLayer, type Env, type OpenMode } from '@tessera/env';
 import type { PdConfig } from './config/items.ts';
 import { decodeLogHeader, JournalCorruptError } from './state/journal-format.ts';
@@ -17,16 +23,12 @@ export async function openEncryptedFiles(
   directory: string,
   components: AsyncDisposableStack,
 ): Promise<Disk> {
-  const masterKey = (name: 'master-key' | 'previous-master-key'): EncryptionConfig['masterKey'] => ({
-    type: config[`security.encryption.${name}.type`] as EncryptionConfig['masterKey']['type'],
-    path: config[`security.encryption.${name}.path`],
-  });
   const method = config['security.encryption.data-encryption-method'] as EncryptionConfig['method'];
   const encryption = await Encryption.open({ ...env, disk: new DurableHeaders(env.disk) }, directory, {
     method,
     dataKeyRotationPeriodMs: config['security.encryption.data-key-rotation-period'],
-    masterKey: masterKey('master-key'),
-    previousMasterKey: masterKey('previous-master-key'),
+    masterKey: masterKeyConfigOf(config, 'master-key'),
+    previousMasterKey: masterKeyConfigOf(config, 'previous-master-key'),
   });
   components.defer(() => encryption.close());
   if (encryption.stats().dataKeys === 0) return env.disk;

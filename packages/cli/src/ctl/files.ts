@@ -9,7 +9,7 @@ import {
   FILE_HEADER_BYTES,
   inspectFileHeader,
   KeyRing,
-  loadMasterKey,
+  type MasterKeyConfig,
   readKeyDictionary,
 } from '@tessera/encryption';
 import { type InspectedEntry, inspectBlobs, inspectManifest, inspectTable } from '@tessera/engine';
@@ -56,14 +56,26 @@ function wantsJson(self: Command): boolean {
   return isJson(self.optsWithGlobals<CtlOptions>());
 }
 
+/** Parses `--master-key`: a file, `aws-kms:///KEY-ID?region=REGION&endpoint=URL`, or `plaintext:`. */
+function parseMasterKey(text: string): MasterKeyConfig {
+  if (text === 'plaintext:') return { type: 'plaintext', path: '' };
+  if (!text.startsWith('aws-kms:')) return { type: 'file', path: text };
+  const [, keyId, query] = /^aws-kms:\/\/\/([^?]+)\??(.*)$/.exec(text) ?? [];
+  const { region = '', endpoint = '', ...unknown } = Object.fromEntries(new URLSearchParams(query));
+  if (keyId === undefined || Object.keys(unknown).length > 0) {
+    throw new UsageError('--master-key must have the form aws-kms:///KEY-ID?region=REGION&endpoint=URL for a KMS key');
+  }
+  return { type: 'kms', keyId, region, endpoint };
+}
+
 /** Returns the disk for reading the store's files. It decrypts them if a master key is given. */
 async function diskOf({ dataDir, masterKey }: KeyOptions): Promise<Disk> {
-  const { disk, random } = createNodeEnv({ log: silentLogger });
+  const env = createNodeEnv({ log: silentLogger });
+  const { disk, random } = env;
   if (masterKey === undefined) return new EncryptedDisk(disk, new KeyRing(), random, silentLogger);
   if (dataDir === undefined)
     throw new UsageError('--master-key needs --data-dir, the directory that contains key.dict');
-  const master = await loadMasterKey(disk, { type: 'file', path: masterKey });
-  const keys = master && (await readKeyDictionary(disk, dataDir, master));
+  const keys = await readKeyDictionary(env, dataDir, parseMasterKey(masterKey));
   if (keys === undefined)
     throw new UsageError(`${dataDir} contains no key.dict: check --data-dir and that the store is encrypted`);
   return new EncryptedDisk(disk, KeyRing.from(keys), random, silentLogger);
@@ -95,7 +107,10 @@ function command(name: string, about: string): Command {
   return new Command(name)
     .description(about)
     .option('--data-dir <directory>', 'data directory of an encrypted store, which contains key.dict')
-    .option('--master-key <file>', 'master key file of an encrypted store');
+    .option(
+      '--master-key <file>',
+      'master key file of an encrypted store, aws-kms:///KEY-ID?region=REGION, or plaintext:',
+    );
 }
 
 /** Prints an SST file as a JSON array with keys and values in hex: entries, range deletions, then the properties. */
@@ -260,9 +275,8 @@ export function encryptionMetaCommand(): Command {
       if (options.masterKey === undefined || options.dataDir === undefined) {
         throw new UsageError('dump-key needs --data-dir and --master-key');
       }
-      const { disk } = createNodeEnv({ log: silentLogger });
-      const master = await loadMasterKey(disk, { type: 'file', path: options.masterKey });
-      const found = master && (await readKeyDictionary(disk, options.dataDir, master));
+      const env = createNodeEnv({ log: silentLogger });
+      const found = await readKeyDictionary(env, options.dataDir, parseMasterKey(options.masterKey));
       if (found === undefined)
         throw new UsageError(
           `${options.dataDir} contains no key.dict: check --data-dir and that the store is encrypted`,

@@ -38,6 +38,7 @@ class NodeTimer implements Timer {
 }
 
 export const nodeClock: Clock = {
+  isRealTime: true,
   wallMs: () => Date.now(),
   monotonicMs: () => performance.now(),
   setTimer: (delayMs, callback) => new NodeTimer(delayMs, callback),

@@ -110,7 +110,6 @@ test('config: accepts empty strings, any case of log levels, aliases and ignored
     ['pd', 'http://127.0.0.1:2379', 'warn', '2h'],
   );
   assert.deepEqual(ignored, [
-    'security.encryption.master-key.key-id',
     'schedule.schedulers-payload.balance-leader-scheduler.batch',
     'schedule.store-limit.1.add-peer',
   ]);

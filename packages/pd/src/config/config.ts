@@ -1,6 +1,7 @@
 /** Parses, validates and renders the config. Invalid input causes a {@link ConfigError} that names the key. */
 import { nearestKey, parseDurationMs, TesseraError } from '@tessera/base';
 import { ConfigTable, readToml, TomlFault, type TomlTable } from '@tessera/base/config';
+import { masterKeyProblem } from '@tessera/encryption';
 import { CONFIG_KEYS, type ConfigKey, EXPLICIT_MAX_REPLICAS, ITEMS, type PdConfig } from './items.ts';
 import { isKnownPdKey } from './known-pd-keys.ts';
 
@@ -103,6 +104,8 @@ export function checkPdConfig(config: PdConfig): PdConfig {
   if (config.join !== '' && members.length > 1)
     throw new ConfigError('join and initial-cluster are mutually exclusive: set only one of them');
   for (const url of splitUrls(config.join)) checkUrl('join', /^https?:/.test(url) ? url : `http://${url}`);
+  const keyProblem = masterKeyProblem(config);
+  if (keyProblem !== undefined) throw new ConfigError(keyProblem);
   const security = ['security.cacert-path', 'security.cert-path', 'security.key-path'] as const;
   const given = security.filter((key) => config[key] !== '');
   if (given.length > 0 && given.length < security.length) {

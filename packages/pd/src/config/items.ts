@@ -19,7 +19,7 @@ import {
   size,
   text,
 } from '@tessera/base/config';
-import { DATA_ENCRYPTION_METHODS } from '@tessera/encryption';
+import { DATA_ENCRYPTION_METHODS, MASTER_KEY_TYPES } from '@tessera/encryption';
 import { GC_ITEMS } from './gc-items.ts';
 import { REPLICATION_MODE_ITEMS } from './replication-mode-items.ts';
 
@@ -148,18 +148,44 @@ export const ITEMS = {
     min: 60 * SECOND,
   }),
   'security.encryption.master-key.type': text('plaintext', {
-    about: 'Source of the master key: "file", or "plaintext" for no encryption.',
-    oneOf: ['plaintext', 'file'],
+    about: 'Source of the master key: "file", "kms", or "plaintext" for no encryption.',
+    oneOf: MASTER_KEY_TYPES,
   }),
   'security.encryption.master-key.path': text('', {
     about: 'File with the master key: 64 hexadecimal digits and a newline.',
   }),
+  'security.encryption.master-key.key-id': text('', {
+    about: 'ID, ARN or alias of the AWS KMS key that is the master key.',
+  }),
+  'security.encryption.master-key.region': text('', {
+    about: 'Region of that KMS key. Empty means the region of its ARN, or AWS_REGION.',
+  }),
+  'security.encryption.master-key.endpoint': text('', {
+    about: 'URL of the KMS service. Empty means the public endpoint of the region.',
+  }),
+  'security.encryption.master-key.vendor': text('', {
+    about: 'Vendor of the KMS. Empty means AWS.',
+    oneOf: ['', 'aws', 'AWS'],
+  }),
   'security.encryption.previous-master-key.type': text('plaintext', {
     about: 'Source of the old master key during a key rotation.',
-    oneOf: ['plaintext', 'file'],
+    oneOf: MASTER_KEY_TYPES,
   }),
   'security.encryption.previous-master-key.path': text('', {
     about: 'File with the old master key during a key rotation.',
+  }),
+  'security.encryption.previous-master-key.key-id': text('', {
+    about: 'ID, ARN or alias of the AWS KMS key that is the previous master key.',
+  }),
+  'security.encryption.previous-master-key.region': text('', {
+    about: 'Region of that KMS key. Empty means the region of its ARN, or AWS_REGION.',
+  }),
+  'security.encryption.previous-master-key.endpoint': text('', {
+    about: 'URL of the KMS service. Empty means the public endpoint of the region.',
+  }),
+  'security.encryption.previous-master-key.vendor': text('', {
+    about: 'Vendor of the KMS. Empty means AWS.',
+    oneOf: ['', 'aws', 'AWS'],
   }),
 
   'metric.job': text('pd', INERT),

@@ -1,6 +1,6 @@
 /** Locks the data directory and sets up encryption at rest according to `security.encryption.*`. */
 import { formatSize, type Logger } from '@tessera/base';
-import { Encryption, type EncryptionConfig } from '@tessera/encryption';
+import { Encryption, type EncryptionConfig, masterKeyConfigOf } from '@tessera/encryption';
 import { type Env, makeDurableDirectory, SpacePlaceholder } from '@tessera/env';
 import type { StoreConfig } from '../config/items.ts';
 import { PLACEHOLDER_GIVEN } from '../disk/disk-guard.ts';
@@ -34,12 +34,7 @@ function encryptionConfig(config: StoreConfig): EncryptionConfig {
   return {
     method: config['security.encryption.data-encryption-method'] as EncryptionConfig['method'],
     dataKeyRotationPeriodMs: config['security.encryption.data-key-rotation-period'],
-    masterKey: masterKey(config, 'master-key'),
-    previousMasterKey: masterKey(config, 'previous-master-key'),
+    masterKey: masterKeyConfigOf(config, 'master-key'),
+    previousMasterKey: masterKeyConfigOf(config, 'previous-master-key'),
   };
-}
-
-function masterKey(config: StoreConfig, name: 'master-key' | 'previous-master-key'): EncryptionConfig['masterKey'] {
-  const type = config[`security.encryption.${name}.type`] as EncryptionConfig['masterKey']['type'];
-  return { type, path: config[`security.encryption.${name}.path`] };
 }

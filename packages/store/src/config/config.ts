@@ -4,6 +4,7 @@
  */
 import { nearestKey, TesseraError } from '@tessera/base';
 import { ConfigTable, readToml, TomlFault, type TomlTable } from '@tessera/base/config';
+import { masterKeyProblem } from '@tessera/encryption';
 import { MIB } from './item-kinds.ts';
 import { CONFIG_KEYS, ITEMS, type StoreConfig } from './items.ts';
 import { isKnownTikvKey, knownTikvKeys } from './key-names.ts';
@@ -168,12 +169,8 @@ export function checkStoreConfig(config: StoreConfig): StoreConfig {
       'storage.kv-engine: lmdb does not support encryption at rest: use lsm, or disable encryption',
     );
   }
-  for (const key of ['master-key', 'previous-master-key'] as const) {
-    const type = config[`security.encryption.${key}.type`];
-    if (type === 'file' && config[`security.encryption.${key}.path`] === '') {
-      throw new ConfigError(`security.encryption.${key}.path: must name the file of the key`);
-    }
-  }
+  const keyProblem = masterKeyProblem(config);
+  if (keyProblem !== undefined) throw new ConfigError(keyProblem);
   const tls = ['security.ca-path', 'security.cert-path', 'security.key-path'] as const;
   const given = tls.filter((key) => config[key] !== '');
   if (given.length > 0 && given.length < tls.length) {

@@ -1,8 +1,6 @@
 /** Configuration keys of the `security` section. See `items.ts`. */
-import { DATA_ENCRYPTION_METHODS } from '@tessera/encryption';
+import { DATA_ENCRYPTION_METHODS, MASTER_KEY_TYPES } from '@tessera/encryption';
 import { duration, flag, HOUR, list, MINUTE, text } from './item-kinds.ts';
-
-const MASTER_KEYS = ['plaintext', 'file'] as const;
 
 export const SECURITY_ITEMS = {
   'security.ca-path': text(
@@ -44,19 +42,44 @@ export const SECURITY_ITEMS = {
   ),
   'security.encryption.master-key.type': text(
     'plaintext',
-    'Source of the master key: plaintext (no master key) or file.',
-    { oneOf: MASTER_KEYS },
+    'Source of the master key: plaintext (no master key), file or kms.',
+    { oneOf: MASTER_KEY_TYPES },
   ),
   'security.encryption.master-key.path': text(
     '',
     'File with the master key, as 64 hexadecimal digits followed by a newline.',
   ),
+  'security.encryption.master-key.key-id': text('', 'ID, ARN or alias of the AWS KMS key that is the master key.'),
+  'security.encryption.master-key.region': text(
+    '',
+    'Region of that KMS key. Empty means the region of its ARN, or AWS_REGION.',
+  ),
+  'security.encryption.master-key.endpoint': text(
+    '',
+    'URL of the KMS service. Empty means the public endpoint of the region.',
+  ),
+  'security.encryption.master-key.vendor': text('', 'Vendor of the KMS. Empty means aws.', { oneOf: ['', 'aws'] }),
   'security.encryption.previous-master-key.type': text(
     'plaintext',
-    'Source of the previous master key during a key rotation: plaintext or file.',
+    'Source of the previous master key during a key rotation: plaintext, file or kms.',
     {
-      oneOf: MASTER_KEYS,
+      oneOf: MASTER_KEY_TYPES,
     },
   ),
   'security.encryption.previous-master-key.path': text('', 'File with the previous master key during a key rotation.'),
+  'security.encryption.previous-master-key.key-id': text(
+    '',
+    'ID, ARN or alias of the AWS KMS key that is the previous master key.',
+  ),
+  'security.encryption.previous-master-key.region': text(
+    '',
+    'Region of that KMS key. Empty means the region of its ARN, or AWS_REGION.',
+  ),
+  'security.encryption.previous-master-key.endpoint': text(
+    '',
+    'URL of the KMS service. Empty means the public endpoint of the region.',
+  ),
+  'security.encryption.previous-master-key.vendor': text('', 'Vendor of the KMS. Empty means aws.', {
+    oneOf: ['', 'aws'],
+  }),
 } as const;
