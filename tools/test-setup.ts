@@ -4,6 +4,10 @@ import { isMainThread } from 'node:worker_threads';
 
 const GRACE_MS = 60_000;
 
+// No test, and no server that it starts, may ask a cloud's metadata service for credentials.
+process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
+process.env['METADATA_SERVER_DETECTION'] = 'none';
+
 if (isMainThread && process.env['NODE_TEST_CONTEXT'] !== undefined) {
   // node:test tracks every promise to find the test that an asynchronous call belongs to. Tests on virtual time await
   // millions of promises, and the tracking makes them several times slower. Without it, an unhandled rejection fails

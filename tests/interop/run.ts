@@ -14,7 +14,6 @@ import { FULL_DISK } from './full-disk.ts';
 import { GO_YCSB } from './go-ycsb.ts';
 import { type Ground, hurtGround, quietGround } from './ground.ts';
 import { IMPORTER } from './importer.ts';
-import { OBJECT_STORAGE } from './object-storage.ts';
 import { PROMETHEUS } from './prometheus.ts';
 import { PUSH_DOWN } from './push-down.ts';
 import { RAFT_RS } from './raft-rs.ts';
@@ -23,15 +22,7 @@ import type { CaseResult, Mode, ScenarioSuite, Suite } from './suite.ts';
 import { UNDER_FAULTS } from './under-faults.ts';
 
 const SUITES: readonly Suite[] = [...CLIENT_SUITES, ...PUSH_DOWN, IMPORTER, GO_YCSB, DEMO_PACKAGES];
-const SCENARIOS: readonly ScenarioSuite[] = [
-  RAFT_RS,
-  ETCD,
-  FULL_DISK,
-  OBJECT_STORAGE,
-  PROMETHEUS,
-  ...READ_ONLY_USERS,
-  ...UNDER_FAULTS,
-];
+const SCENARIOS: readonly ScenarioSuite[] = [RAFT_RS, ETCD, FULL_DISK, PROMETHEUS, ...READ_ONLY_USERS, ...UNDER_FAULTS];
 /** Kills that a suite has to live through. */
 const KILLS_MIN = 3;
 

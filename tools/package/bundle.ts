@@ -105,6 +105,8 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
     splitting: true,
     format: 'esm',
     platform: 'node',
+    // Unused code can be dropped only from ES modules. This removes a third of the AWS SDK.
+    mainFields: ['module', 'main'],
     target,
     external: [...external],
     banner: { js: REQUIRE },
@@ -125,9 +127,11 @@ export async function bundle({ outDir, faces, external, target }: Bundle): Promi
 function writeLicences(outDir: string, inputs: readonly string[]): void {
   const packages = new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));
   const texts = [...packages].sort().map((path) => {
-    const [licence] = filesIn(path, /^licen[cs]e/i);
+    // A few packages of the AWS SDK omit the licence file that all of them share.
+    const owner = path.replace(/@aws-sdk\/[^/]+$/, '@aws-sdk/client-s3');
+    const [licence] = filesIn(owner, /^licen[cs]e/i);
     if (licence === undefined) throw new Error(`${path} has no licence file`);
-    return `${path.replace(/^.*node_modules\//, '')}\n\n${readText(`${path}/${licence}`).trim()}\n`;
+    return `${path.replace(/^.*node_modules\//, '')}\n\n${readText(`${owner}/${licence}`).trim()}\n`;
   });
   writeFileSync(join(outDir, 'LICENSES.txt'), texts.join(`\n${'-'.repeat(80)}\n\n`));
 }

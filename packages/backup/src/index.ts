@@ -17,6 +17,7 @@ export {
   logTasks,
   pauseLog,
   resumeLog,
+  revealsLogSecrets,
   type StartLogOptions,
   startLog,
   stopLog,

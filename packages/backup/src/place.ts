@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { silentLogger } from '@tessera/base';
 import type { Random } from '@tessera/env';
 import { createNodeEnv, nodeVariables } from '@tessera/env/node';
-import { type ExternalStorage, openStorage, storageOf } from '@tessera/external-storage';
+import { type ExternalStorage, openStorage, resolveStorage, type SentCredentials } from '@tessera/external-storage';
 import type { CipherInfoInit, StorageBackend } from '@tessera/proto/backup';
 import { cipherOfKey } from './manifest.ts';
 
@@ -17,12 +17,14 @@ export interface Place {
   readonly random: Random;
 }
 
-/** `text` is a directory or `s3://bucket/prefix?endpoint=URL`. S3 credentials may come from the environment. No I/O is done yet. */
-export function openPlace(text: string, key?: Uint8Array): Place {
+/** `text` is a directory or a cloud storage URL. The storage itself is not accessed yet. */
+export async function openPlace(text: string, key: Uint8Array | undefined, send: SentCredentials): Promise<Place> {
   const env = createNodeEnv({ log: silentLogger });
-  const place = storageOf(text, nodeVariables);
-  // The path must be absolute, because each store has its own working directory.
-  if (place.backend?.kind === 'local') place.backend.value.path = resolve(place.backend.value.path);
+  const { own, sent } = await resolveStorage(env, text, nodeVariables, send);
+  for (const { backend } of [own, sent]) {
+    // The path must be absolute, because each store has its own working directory.
+    if (backend?.kind === 'local') backend.value.path = resolve(backend.value.path);
+  }
   const cipher = key === undefined ? undefined : cipherOfKey(key);
-  return { place, storage: openStorage(env, place), cipher, random: env.random };
+  return { place: sent, storage: openStorage(env, own), cipher, random: env.random };
 }

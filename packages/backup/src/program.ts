@@ -29,6 +29,8 @@ export interface StorageOptions extends ProgressOptions {
   readonly key?: Uint8Array;
   /** Limits the throughput. For a backup this is the total of all stores, and for a restore it applies to each store. */
   readonly bytesPerSec?: number;
+  /** With false, the stores reach cloud storage with their own credentials instead of this process's. Default true. */
+  readonly sendCredentials?: boolean;
 }
 
 export interface BackupOptions extends StorageOptions {
@@ -86,8 +88,8 @@ export interface FlashbackResult {
 }
 
 /**
- * Backs up a database while it serves reads and writes. `storageUrl` is a directory that all stores can reach, or
- * `s3://bucket/prefix?endpoint=URL`. Garbage collection is held back during the backup. Rejects with {@link BackupError}.
+ * Backs up a database while it serves reads and writes. `storageUrl` is a directory that all stores can reach, or an
+ * `s3://`, `gcs://` or `azure://` URL. Garbage collection is held back during the backup. Rejects with {@link BackupError}.
  */
 export async function backup(client: Client, storageUrl: string, options: BackupOptions = {}): Promise<BackupResult> {
   const { raw = false, since, bytesPerSec, signal, onProgress: progress } = options;
@@ -99,7 +101,8 @@ export async function backup(client: Client, storageUrl: string, options: Backup
       `since must be the ts of an earlier backup (a bigint), got ${typeof since} ${since}`,
     );
   }
-  const running = runBackup(client, { ...placeOf(storageUrl, options), raw, since, bytesPerSec, signal, progress });
+  const place = await placeOf(storageUrl, options);
+  const running = runBackup(client, { ...place, raw, since, bytesPerSec, signal, progress });
   const { meta, files, pairs, bytes, resumed, omitted } = await running.catch(rethrow);
   return { ts: meta.endVersion ?? 0n, files, pairs, bytes, resumed, ...(omitted !== undefined && { omitted }) };
 }
@@ -118,7 +121,7 @@ export async function restore(
   options: RestoreOptions = {},
 ): Promise<RestoreResult> {
   const { over, allowNonEmpty = over, checksum, bytesPerSec, signal, onProgress: progress } = options;
-  const backups = [storageUrl].flat().map((url) => placeOf(url, options));
+  const backups = await Promise.all([storageUrl].flat().map((url) => placeOf(url, options)));
   const running = restoreChain(client, { backups, allowNonEmpty, checksum, bytesPerSec, signal, progress });
   const { ts, files, pairs, bytes, resumed, checked } = await running.catch(rethrow);
   return { ts, files, pairs, bytes, resumed, checked };
@@ -146,8 +149,8 @@ function rethrow(error: unknown): never {
   throw error instanceof PdError && error.kind === 'aborted' ? new ClosedError({ cause: error }) : error;
 }
 
-function placeOf(storageUrl: string, { key }: StorageOptions): Place {
-  if (typeof storageUrl === 'string') return openPlace(storageUrl, key);
+async function placeOf(storageUrl: string, { key, sendCredentials = true }: StorageOptions): Promise<Place> {
+  if (typeof storageUrl === 'string') return await openPlace(storageUrl, key, sendCredentials ? 'all' : 'none');
   throw new InvalidArgumentError(`a storage URL must be a string (a directory or s3://...), got ${typeof storageUrl}`);
 }
 

@@ -50,7 +50,7 @@ export interface RemoteStorage {
 
 /** File names are relative to the storage root. All methods reject with {@link StorageError}. */
 export interface ExternalStorage {
-  readonly kind: 'local' | 's3' | 'noop';
+  readonly kind: 'local' | 's3' | 'gcs' | 'azure' | 'noop';
   /** The storage URL for display, without credentials. */
   readonly url: string;
   /** Set if worker threads can write to the storage directly. Otherwise only the event loop thread can. */

@@ -1,4 +1,5 @@
 /** Backup storage backends: the entry point of the package. */
+export { secretsOf } from './credentials.ts';
 export {
   type ExternalStorage,
   type GrowingFile,
@@ -10,4 +11,5 @@ export {
 export { openRemoteStorage } from './local-storage.ts';
 export { type LogPart, type PackedPart, packLogPart, readLogPart } from './log-file.ts';
 export { NO_STORAGE, openStorage } from './open-storage.ts';
+export { resolveStorage, type SentCredentials } from './resolve-storage.ts';
 export { storageOf, storageText } from './storage-url.ts';

@@ -1,8 +1,8 @@
 /** Opens the storage backend that a request specifies. */
 import type { StorageBackend } from '@tessera/proto/backup';
+import { CloudStorage } from './cloud-storage.ts';
 import { type ExternalStorage, type StorageEnv, StorageError } from './external-storage.ts';
 import { LocalStorage } from './local-storage.ts';
-import { S3Storage } from './s3-storage.ts';
 
 /** Discards everything that is written. It is used to benchmark a backup without disk I/O. */
 export const NO_STORAGE: ExternalStorage = {
@@ -26,8 +26,13 @@ export function openStorage(env: StorageEnv, place: StorageBackend | undefined):
     case 'local':
       return new LocalStorage(env, backend.value.path);
     case 's3':
-      return new S3Storage(env, backend.value);
+    case 'gcs':
+    case 'azureBlobStorage':
+      return new CloudStorage(env, backend);
     default:
-      throw new StorageError('Invalid', `storage "${backend?.kind ?? ''}" is not supported: use local or s3`);
+      throw new StorageError(
+        'Invalid',
+        `storage "${backend?.kind ?? ''}" is not supported: use local, s3, gcs or azure`,
+      );
   }
 }

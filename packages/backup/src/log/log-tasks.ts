@@ -6,7 +6,7 @@ import { EMPTY_BYTES, fromLatin1, latin1, prefixEnd, utf8 } from '@tessera/base'
 import type { Client } from '@tessera/client';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
-import type { ExternalStorage } from '@tessera/external-storage';
+import { type ExternalStorage, secretsOf } from '@tessera/external-storage';
 import {
   type CipherInfoInit,
   CompressionType,
@@ -159,6 +159,14 @@ export async function startLog(client: Client, options: StartLogOptions): Promis
   // This key is written last, because the stores start the task when it appears.
   await keys.put(`info/${name}`, StreamBackupTaskInfo.encode(info));
   return { startTs };
+}
+
+/** Whether PD returns storage credentials or an encryption key of a task to this client, as a PD without users does. */
+export async function revealsLogSecrets(client: Client, name: string): Promise<boolean> {
+  const value = (await new Keys(client).all()).get(`info/${name}`);
+  if (value === undefined) return false;
+  const { storage, securityConfig } = StreamBackupTaskInfo.decode(value);
+  return secretsOf(storage?.backend).length > 0 || securityConfig?.encryption !== undefined;
 }
 
 /** Raw keys have versions only in API V2, where they have a key range of their own. */

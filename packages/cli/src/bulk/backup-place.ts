@@ -1,15 +1,17 @@
 /** The storage URL and the encryption key, as the backup commands accept them. */
 import type { Place } from '@tessera/backup';
 import { fromHex } from '@tessera/base';
-import type { Command } from 'commander';
+import type { SentCredentials } from '@tessera/external-storage';
+import { type Command, Option } from 'commander';
 import { UsageError } from '../failure.ts';
 import { readInput } from '../input.ts';
 
 export const STORAGE_URL =
-  'a directory that all stores can reach, or s3://bucket/prefix?endpoint=URL (credentials: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY)';
+  'a directory that all stores can reach, s3://bucket/prefix, gcs://bucket/prefix or azure://container/prefix';
 
 export interface StorageFlags {
   readonly crypterKeyFile?: string;
+  readonly sendCredentialsToTikv?: string;
   readonly json?: boolean;
 }
 
@@ -19,9 +21,18 @@ export function withStorageOptions(command: Command): Command {
     .option('--json', 'print the result as JSON');
 }
 
-export async function openStorageUrl(text: string, { crypterKeyFile }: StorageFlags): Promise<Place> {
+/** The options of a command whose storage the stores access as well. */
+export function withSharedStorageOptions(command: Command): Command {
+  const about = 'with false, stores reach cloud storage with their own role or environment (default: true)';
+  const option = new Option('--send-credentials-to-tikv <boolean>', about).choices(['true', 'false']);
+  return withStorageOptions(command.addOption(option));
+}
+
+/** `send` selects the credentials that the stores receive unless the flags forbid it. */
+export async function openStorageUrl(text: string, flags: StorageFlags, send: SentCredentials): Promise<Place> {
   const { openPlace } = await import('@tessera/backup');
-  return openPlace(text, crypterKeyFile === undefined ? undefined : keyIn(crypterKeyFile));
+  const key = flags.crypterKeyFile === undefined ? undefined : keyIn(flags.crypterKeyFile);
+  return await openPlace(text, key, flags.sendCredentialsToTikv === 'false' ? 'none' : send);
 }
 
 function keyIn(path: string): Uint8Array {

@@ -5,7 +5,13 @@ import { Command, Option } from 'commander';
 import { UsageError } from '../failure.ts';
 import { MOMENT, momentOf, timeText } from '../moment.ts';
 import { json, print, terminal } from '../terminal.ts';
-import { openStorageUrl, STORAGE_URL, type StorageFlags, withStorageOptions } from './backup-place.ts';
+import {
+  openStorageUrl,
+  STORAGE_URL,
+  type StorageFlags,
+  withSharedStorageOptions,
+  withStorageOptions,
+} from './backup-place.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
 import { logCommand } from './log-backup.ts';
 import { progressBar } from './progress.ts';
@@ -54,7 +60,7 @@ async function withProgress<T>(name: string, work: (progress: (done: Progress) =
 export function backupCommand(): Command {
   const command = new Command('backup')
     .description(
-      'back up a running cluster to a directory or S3; run the command again to resume an interrupted backup',
+      'back up a running cluster to a directory or cloud storage; run the command again to resume an interrupted backup',
     )
     .argument('<storage-url>', STORAGE_URL)
     .option('--raw', 'back up raw keys instead of transactional keys')
@@ -63,13 +69,13 @@ export function backupCommand(): Command {
     .option('--no-compress', 'write uncompressed files, which uses less CPU')
     .option('--rate-limit <size>', 'maximum bytes per second for all stores together, such as 100MB');
   command.addCommand(logCommand());
-  return withStorageOptions(withDatabaseOptions(command)).action(async (url: string, flags: BackupFlags) => {
+  return withSharedStorageOptions(withDatabaseOptions(command)).action(async (url: string, flags: BackupFlags) => {
     const { raw, compress } = flags;
     if (raw === true && (flags.at ?? flags.since) !== undefined) {
       throw new UsageError('--at and --since cannot be combined with --raw: a raw backup copies the current values');
     }
     const options = {
-      ...(await openStorageUrl(url, flags)),
+      ...(await openStorageUrl(url, flags, 'all')),
       raw,
       compress,
       ts: timestampOf('--at', flags.at),
@@ -98,13 +104,13 @@ function withChainOptions(command: Command): Command {
     .option('--to <time>', `target time for --log (default: the end of the log): ${MOMENT}`);
 }
 
-async function openChain(urls: readonly string[], flags: ChainFlags): Promise<ChainOptions> {
+async function openChain(urls: readonly string[], flags: ChainFlags, send: 'all' | 'none'): Promise<ChainOptions> {
   if (flags.to !== undefined && flags.log === undefined) {
     throw new UsageError('--to needs --log: without a log, a backup restores only its own timestamp');
   }
   return {
-    backups: await Promise.all(urls.map((url) => openStorageUrl(url, flags))),
-    log: flags.log === undefined ? undefined : await openStorageUrl(flags.log, flags),
+    backups: await Promise.all(urls.map((url) => openStorageUrl(url, flags, send))),
+    log: flags.log === undefined ? undefined : await openStorageUrl(flags.log, flags, send),
     to: timestampOf('--to', flags.to),
   };
 }
@@ -117,9 +123,9 @@ export function restoreCommand(): Command {
     .option('--rate-limit <size>', 'maximum bytes per second that each store downloads, such as 100MB')
     .addOption(new Option('--over').hideHelp())
     .addOption(new Option('--no-check').hideHelp());
-  return withStorageOptions(withDatabaseOptions(command)).action(async (urls: string[], flags: RestoreFlags) => {
+  return withSharedStorageOptions(withDatabaseOptions(command)).action(async (urls: string[], flags: RestoreFlags) => {
     const options = {
-      ...(await openChain(urls, flags)),
+      ...(await openChain(urls, flags, 'all')),
       allowNonEmpty: flags.allowNonEmpty ?? flags.over,
       checksum: flags.checksum && flags.check,
       bytesPerSec: bytesOf('--rate-limit', flags.rateLimit),
@@ -145,7 +151,7 @@ export function verifyCommand(): Command {
     'check a backup, a log backup or a whole chain for missing or corrupt files; no cluster is needed',
   );
   return withStorageOptions(command).action(async (urls: string[], flags: ChainFlags) => {
-    const options = await openChain(urls, flags);
+    const options = await openChain(urls, flags, 'none');
     const { BackupError, checkLog, isLog, readLog, verifyChain } = await import('@tessera/backup');
     const { storage, cipher } = options.backups[0] as Place;
     const { files, flaws } = await withProgress('verify', async (progress) => {
@@ -179,10 +185,10 @@ interface Row {
 
 export function listCommand(): Command {
   const command = new Command('list')
-    .description('list the backups under a directory or an S3 prefix')
+    .description('list the backups under a directory or a prefix in cloud storage')
     .argument('<storage-url>', STORAGE_URL);
   return withStorageOptions(command).action(async (url: string, flags: StorageFlags) => {
-    const location = await openStorageUrl(url, flags);
+    const location = await openStorageUrl(url, flags, 'none');
     const { LOCK_FILE, META_FILE } = await import('@tessera/backup');
     const names = (await location.storage.list('')).map(({ name }) => name);
     const foldersWith = (file: string): string[] =>

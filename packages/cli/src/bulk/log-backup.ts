@@ -1,12 +1,18 @@
 /** `tessera backup log`: continuous backup for point-in-time recovery. The subcommands are named as in BR. */
 import { formatSize } from '@tessera/base';
 import type { Client } from '@tessera/client';
-import { storageText } from '@tessera/external-storage';
+import { secretsOf, storageText } from '@tessera/external-storage';
 import { Command } from 'commander';
 import { UsageError } from '../failure.ts';
 import { MOMENT, momentOf, timeText } from '../moment.ts';
-import { json, print } from '../terminal.ts';
-import { openStorageUrl, STORAGE_URL, type StorageFlags, withStorageOptions } from './backup-place.ts';
+import { json, print, terminal } from '../terminal.ts';
+import {
+  openStorageUrl,
+  STORAGE_URL,
+  type StorageFlags,
+  withSharedStorageOptions,
+  withStorageOptions,
+} from './backup-place.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from './database.ts';
 
 interface TaskFlags extends DatabaseOptions, StorageFlags {
@@ -19,6 +25,10 @@ type Tasks = typeof import('@tessera/backup');
 /** Options of `tessera backup` that have no meaning for a log. */
 const SNAPSHOT_ONLY = { at: '--at', since: '--since', compress: '--no-compress', rateLimit: '--rate-limit' };
 
+const SECRETS_WARNING = `warning: the task in PD contains storage credentials or an encryption key. Without security.users, \
+PD returns them to every client. Enable authentication, or keep credentials out of PD with \
+--send-credentials-to-tikv=false.\n`;
+
 /** The parent command `tessera backup` has some of the same options, and parses them wherever they appear. */
 function flagsOf<T>(command: Command): T {
   for (const [name, flag] of Object.entries(SNAPSHOT_ONLY)) {
@@ -30,7 +40,7 @@ function flagsOf<T>(command: Command): T {
 
 export function logCommand(): Command {
   return new Command('log')
-    .description('continuously back up changes to a directory or S3, for point-in-time recovery')
+    .description('continuously back up changes to a directory or cloud storage, for point-in-time recovery')
     .addCommand(startCommand())
     .addCommand(statusCommand())
     .addCommand(
@@ -69,27 +79,36 @@ function startCommand(): Command {
     )
     .argument('<storage-url>', STORAGE_URL)
     .option('--task-name <name>', 'name of the log backup task', 'log');
-  return withStorageOptions(withDatabaseOptions(command)).action(async (text: string, _: TaskFlags, self: Command) => {
-    const options = flagsOf<TaskFlags>(self);
-    const opened = await openStorageUrl(text, options);
-    const { startLog } = await import('@tessera/backup');
-    await withDatabase(options, async (client) => {
-      const name = options.taskName ?? 'log';
-      const isV2 = client.world.apiVersion === 2;
-      if (options.raw === true && !isV2) {
-        throw new UsageError('a log backup covers raw keys only in API V2: use "tessera backup --raw" instead');
-      }
-      const { keyspace } = options;
-      const { startTs } = await startLog(client, { ...opened, name, allKeyspaces: keyspace === undefined });
-      const keyspaces = keyspace === undefined ? 'all keyspaces' : `keyspace "${keyspace}" only`;
-      const covers = isV2 ? keyspaces : 'transactional keys only (not raw keys)';
-      if (options.json === true) print(json({ task: name, startTs, covers }));
-      else {
-        print(`${name}: changes after ${timeText(startTs)} to ${covers} are written to ${opened.storage.url}`);
-        print(`Now take a full backup${isV2 ? ' of each keyspace' : ''}: tessera backup STORAGE_URL`);
-      }
-    });
-  });
+  return withSharedStorageOptions(withDatabaseOptions(command)).action(
+    async (text: string, _: TaskFlags, self: Command) => {
+      const options = flagsOf<TaskFlags>(self);
+      const opened = await openStorageUrl(text, options, 'long-term');
+      const { revealsLogSecrets, startLog } = await import('@tessera/backup');
+      await withDatabase(options, async (client) => {
+        const name = options.taskName ?? 'log';
+        const isV2 = client.world.apiVersion === 2;
+        if (options.raw === true && !isV2) {
+          throw new UsageError('a log backup covers raw keys only in API V2: use "tessera backup --raw" instead');
+        }
+        const { keyspace } = options;
+        const { startTs } = await startLog(client, { ...opened, name, allKeyspaces: keyspace === undefined });
+        if (options.embedded === undefined && (await revealsLogSecrets(client, name))) terminal.err(SECRETS_WARNING);
+        const isCloud = opened.storage.kind !== 'local' && opened.storage.kind !== 'noop';
+        if (isCloud && options.sendCredentialsToTikv !== 'false' && secretsOf(opened.place.backend).length === 0) {
+          terminal.err(
+            'note: the task contains no storage credentials, so each store uses its own role or environment\n',
+          );
+        }
+        const keyspaces = keyspace === undefined ? 'all keyspaces' : `keyspace "${keyspace}" only`;
+        const covers = isV2 ? keyspaces : 'transactional keys only (not raw keys)';
+        if (options.json === true) print(json({ task: name, startTs, covers }));
+        else {
+          print(`${name}: changes after ${timeText(startTs)} to ${covers} are written to ${opened.storage.url}`);
+          print(`Now take a full backup${isV2 ? ' of each keyspace' : ''}: tessera backup STORAGE_URL`);
+        }
+      });
+    },
+  );
 }
 
 interface TaskOutcome {
@@ -153,7 +172,7 @@ function truncateCommand(): Command {
     const options = flagsOf<StorageFlags & { readonly until?: string }>(self);
     if (options.until === undefined)
       throw new UsageError('--until is required: pass the timestamp of the oldest backup that you keep');
-    const { storage } = await openStorageUrl(text, options);
+    const { storage } = await openStorageUrl(text, options, 'none');
     const { truncateLog } = await import('@tessera/backup');
     const { files, bytes } = await truncateLog(storage, momentOf('--until', options.until, Date.now()));
     print(options.json === true ? json({ files, bytes }) : `${files} files removed, ${formatSize(bytes)}`);

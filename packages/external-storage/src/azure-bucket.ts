@@ -1,0 +1,129 @@
+/**
+ * Azure Blob Storage, through `@azure/storage-blob`. The SDK is an optional peer dependency, so this file declares the
+ * part of its interface that it uses. `npm run test:cloud` runs it against the real package.
+ */
+import { nodeVariables } from '@tessera/env/node';
+import type { AzureBlobStorage } from '@tessera/proto/backup';
+import { type Bucket, type Failure, md5, partsOf, requireSdk, type Send } from './bucket.ts';
+import { StorageError, type StoredFile } from './external-storage.ts';
+
+interface BlobClient {
+  stageBlock(id: string, body: Buffer, length: number, options: object): Promise<unknown>;
+  commitBlockList(ids: string[], options: object): Promise<unknown>;
+  download(
+    offset: number,
+    count: number | undefined,
+    options: object,
+  ): Promise<{ readableStreamBody: { toArray(): Promise<Buffer[]> } }>;
+  getProperties(options: object): Promise<unknown>;
+  delete(options: object): Promise<unknown>;
+}
+
+interface BlobPage {
+  readonly continuationToken?: string;
+  readonly segment: { readonly blobItems: readonly { name: string; properties: { contentLength: number } }[] };
+}
+
+interface ContainerClient {
+  getBlockBlobClient(name: string): BlobClient;
+  listBlobsFlat(options: object): { byPage(settings: object): AsyncIterator<BlobPage, BlobPage> };
+}
+
+interface BlobSdk {
+  readonly ContainerClient: new (url: string, credential: unknown, options: object) => ContainerClient;
+  readonly StorageSharedKeyCredential: new (account: string, key: string) => unknown;
+}
+
+export class AzureBucket implements Bucket {
+  readonly #container: ContainerClient;
+  readonly #tier: string | undefined;
+  /** The options for server-side encryption, which reads need as well as writes. */
+  readonly #encryption: object;
+
+  constructor(azure: AzureBlobStorage) {
+    const sdk = requireSdk<BlobSdk>('@azure/storage-blob', 'Azure Blob Storage');
+    const account = azure.accountName || nodeVariables['AZURE_STORAGE_ACCOUNT'] || '';
+    if (!/^[a-z0-9]+$/i.test(account)) {
+      const advice = 'set account-name in the storage URL, or AZURE_STORAGE_ACCOUNT';
+      throw new StorageError('Invalid', `"${account}" is not the name of an Azure storage account: ${advice}`);
+    }
+    const service = azure.endpoint.replace(/\/+$/, '') || `https://${account}.blob.core.windows.net`;
+    const signature = azure.accessSig.replace(/^\??(?=.)/, '?');
+    const credential = signature === '' ? credentialOf(sdk, account, azure.sharedKey) : undefined;
+    const url = `${service}/${encodeURIComponent(azure.bucket)}${signature}`;
+    this.#container = new sdk.ContainerClient(url, credential, { retryOptions: { maxTries: 1 } });
+    this.#tier = azure.storageClass || undefined;
+    const key = azure.encryptionKey;
+    this.#encryption = {
+      encryptionScope: azure.encryptionScope || undefined,
+      customerProvidedKey: key?.encryptionKey
+        ? { encryptionKey: key.encryptionKey, encryptionKeySha256: key.encryptionKeySha256 }
+        : undefined,
+    };
+  }
+
+  async put(send: Send, key: string, bytes: Buffer): Promise<void> {
+    const blob = this.#container.getBlockBlobClient(key);
+    const ids: string[] = [];
+    for (const part of partsOf(bytes)) {
+      // A block is named after its content, so that concurrent writers of one blob cannot mix their blocks.
+      const digest = md5(part);
+      const id = Buffer.from(`${String(ids.length).padStart(5, '0')}-${digest.toString('hex')}`).toString('base64');
+      const options = { ...this.#encryption, transactionalContentMD5: digest };
+      await send('put_block', (abortSignal) => blob.stageBlock(id, part, part.length, { ...options, abortSignal }));
+      ids.push(id);
+    }
+    const options = { ...this.#encryption, tier: this.#tier };
+    await send('put_block_list', (abortSignal) => blob.commitBlockList(ids, { ...options, abortSignal }));
+  }
+
+  async get(send: Send, key: string, offset: number, length: number | undefined): Promise<Uint8Array> {
+    const blob = this.#container.getBlockBlobClient(key);
+    return await send('get_object', async (abortSignal) => {
+      const { readableStreamBody } = await blob.download(offset, length, { ...this.#encryption, abortSignal });
+      return Buffer.concat(await readableStreamBody.toArray());
+    });
+  }
+
+  async head(send: Send, key: string): Promise<void> {
+    const blob = this.#container.getBlockBlobClient(key);
+    await send('head_object', (abortSignal) => blob.getProperties({ ...this.#encryption, abortSignal }));
+  }
+
+  async list(send: Send, prefix: string): Promise<StoredFile[]> {
+    const found: StoredFile[] = [];
+    let continuationToken: string | undefined;
+    do {
+      const { value: page } = await send('list_objects', (abortSignal) =>
+        this.#container.listBlobsFlat({ prefix, abortSignal }).byPage({ continuationToken, maxPageSize: 1000 }).next(),
+      );
+      for (const { name, properties } of page.segment.blobItems) {
+        found.push({ name, sizeBytes: properties.contentLength });
+      }
+      continuationToken = page.continuationToken;
+    } while (continuationToken);
+    return found;
+  }
+
+  async remove(send: Send, key: string): Promise<void> {
+    await send('delete_object', (abortSignal) => this.#container.getBlockBlobClient(key).delete({ abortSignal }));
+  }
+
+  failureOf(error: unknown): Failure {
+    const { statusCode, code, details } = error as {
+      statusCode?: number;
+      code?: string;
+      details?: { errorCode?: string };
+    };
+    return { status: statusCode ?? 0, code: code ?? details?.errorCode ?? '' };
+  }
+}
+
+/** Without an account key, the process authenticates with its Microsoft Entra identity. */
+function credentialOf(sdk: BlobSdk, account: string, sharedKey: string): unknown {
+  const key = sharedKey || nodeVariables['AZURE_STORAGE_KEY'];
+  if (key) return new sdk.StorageSharedKeyCredential(account, key);
+  const purpose = 'Azure Blob Storage with neither account-key nor sas-token';
+  const identity = requireSdk<{ DefaultAzureCredential: new () => unknown }>('@azure/identity', purpose);
+  return new identity.DefaultAzureCredential();
+}

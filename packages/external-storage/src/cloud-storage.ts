@@ -1,0 +1,224 @@
+/**
+ * Backup storage in S3, Azure Blob Storage or Google Cloud Storage. This class has what the three share: file names,
+ * retries, metrics and error messages without secrets. The vendor's SDK is loaded on the first request.
+ */
+import { describeError } from '@tessera/base';
+import { sleep } from '@tessera/env';
+import type { Bucket, Failure, Send } from './bucket.ts';
+import { type CloudBackend, secretsOf } from './credentials.ts';
+import { checkName, type ExternalStorage, type StorageEnv, StorageError, type StoredFile } from './external-storage.ts';
+import { SCHEMES } from './storage-url.ts';
+
+const FIRST_PAUSE_MS = 400;
+const PAUSE_MS_MAX = 10_000;
+/** The total of the pauses for one request. S3 can answer SlowDown for a minute or more while it scales a prefix. */
+const RETRY_MS = 180_000;
+/** The same for an endpoint that cannot be reached at all, which is usually a mistake in the URL. */
+const UNREACHABLE_RETRY_MS = 6000;
+/** Ends an attempt that hangs. It is long enough to download a large SST file over a slow link. */
+const ATTEMPT_MS_MAX = 600_000;
+/** A store opens the storage for every request of a restore. Cached clients keep their connections and credentials. */
+const CLIENTS_MAX = 16;
+
+const UNREACHABLE = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH)$/;
+const INTERRUPTED = /^(ECONN|EPIPE|ETIMEDOUT|ERR_STREAM|REQUEST_SEND_ERROR|TimeoutError|AbortError)/;
+/** These include a checksum mismatch, which means that the upload was corrupted in transit. */
+const TRANSIENT = /^(RequestTimeout|SlowDown|InternalError|Throttl|BadDigest|Md5Mismatch|XAmzContentSHA256Mismatch)/;
+const NO_BUCKET = /NoSuchBucket|ContainerNotFound/;
+
+/** Advice for each error, matched by its code or else by its HTTP status, which is all that some responses contain. */
+const ADVICE: readonly (readonly [response: RegExp, advice: string])[] = [
+  [/InvalidAccessKeyId/, 'the access key is unknown: check AWS_ACCESS_KEY_ID, or access-key in the storage URL'],
+  [/SignatureDoesNotMatch/, 'check AWS_SECRET_ACCESS_KEY, or secret-access-key in the storage URL'],
+  [/ExpiredToken/, 'the temporary credentials have expired: renew them and run the command again'],
+  [/RequestTimeTooSkewed/, 'the clock of this machine is wrong'],
+  [/NoSuchBucket|ContainerNotFound|^404$/, 'the bucket does not exist: create it, or check its name and the endpoint'],
+  [/^40[13]/, 'check the credentials, the bucket name, and the permissions to list, read and write'],
+  [/^30|^400$|Redirect|AuthorizationHeaderMalformed/, 'check the region and the endpoint'],
+];
+
+const clients = new Map<string, Bucket>();
+
+async function connect(backend: CloudBackend): Promise<Bucket> {
+  switch (backend.kind) {
+    case 's3':
+      return new (await import('./s3-bucket.ts')).S3Bucket(backend.value);
+    case 'gcs':
+      return new (await import('./gcs-bucket.ts')).GcsBucket(backend.value);
+    case 'azureBlobStorage':
+      return new (await import('./azure-bucket.ts')).AzureBucket(backend.value);
+  }
+}
+
+/** How long a request that fails in this way is retried. */
+function retryMsOf({ status, code }: Failure): number {
+  if (UNREACHABLE.test(code)) return UNREACHABLE_RETRY_MS;
+  const isBusy = status === 408 || status === 429 || (status >= 500 && status !== 501);
+  return isBusy || INTERRUPTED.test(code) || TRANSIENT.test(code) ? RETRY_MS : 0;
+}
+
+/** The SDKs use real sockets and timers, and find endpoints and credentials themselves. A simulation must not. */
+export function checkRealTime({ clock }: StorageEnv): void {
+  if (clock.isRealTime !== true) throw new StorageError('Invalid', 'cloud storage is not supported on virtual time');
+}
+
+export class CloudStorage implements ExternalStorage {
+  readonly kind: 's3' | 'gcs' | 'azure';
+  readonly url: string;
+  readonly #env: StorageEnv;
+  readonly #backend: CloudBackend;
+  readonly #prefix: string;
+
+  constructor(env: StorageEnv, backend: CloudBackend) {
+    const { bucket, endpoint } = backend.value;
+    const prefix = backend.value.prefix.replace(/^\/+|\/+$/g, '');
+    this.kind = SCHEMES[backend.kind];
+    this.url = `${this.kind}://${bucket}/${prefix}`;
+    this.#env = env;
+    this.#backend = backend;
+    this.#prefix = prefix === '' ? '' : `${prefix}/`;
+    if (bucket === '') throw new StorageError('Invalid', `the bucket name is empty: use ${this.kind}://BUCKET/PREFIX`);
+    if (endpoint !== '' && !(/^https?:\/\/[^@?#]+$/i.test(endpoint) && URL.canParse(endpoint))) {
+      const form = 'https://HOST[:PORT][/PATH], without credentials or a query';
+      throw new StorageError('Invalid', `${this.url}: the endpoint must have the form ${form}`);
+    }
+    if (backend.kind === 's3' && (backend.value.accessKey === '') !== (backend.value.secretAccessKey === '')) {
+      const advice = 'specify access-key and secret-access-key, or neither to use a role or profile';
+      throw new StorageError('Invalid', `${this.url}: the credentials are incomplete: ${advice}`);
+    }
+  }
+
+  async #bucket(): Promise<Bucket> {
+    checkRealTime(this.#env);
+    const id = JSON.stringify(this.#backend);
+    const bucket = clients.get(id) ?? (await connect(this.#backend));
+    // The map is ordered by last use.
+    clients.delete(id);
+    clients.set(id, bucket);
+    if (clients.size > CLIENTS_MAX) clients.delete(clients.keys().next().value as string);
+    return bucket;
+  }
+
+  /** `recover` may turn an expected failure into a result. Every other failure becomes a {@link StorageError}. */
+  async #run<T>(
+    what: string,
+    operation: (bucket: Bucket, send: Send) => Promise<T>,
+    recover?: (failure: Failure) => T | undefined,
+  ): Promise<T> {
+    let bucket: Bucket | undefined;
+    try {
+      const opened = (bucket = await this.#bucket());
+      return await operation(opened, (name, request) => this.#send(opened, name, request));
+    } catch (error) {
+      if (error instanceof StorageError) throw error;
+      const failure = bucket?.failureOf(error) ?? { status: 0, code: '' };
+      const result = NO_BUCKET.test(failure.code) ? undefined : recover?.(failure);
+      if (result === undefined) throw this.#explain(what, failure, error);
+      return result;
+    }
+  }
+
+  async #send<T>(bucket: Bucket, name: string, request: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    for (let pausedMs = 0; ; ) {
+      try {
+        return await this.#attempt(name, request);
+      } catch (error) {
+        if (pausedMs >= retryMsOf(bucket.failureOf(error))) throw error;
+        const pauseMs = Math.min(PAUSE_MS_MAX, FIRST_PAUSE_MS + pausedMs);
+        await sleep(this.#env.clock, pauseMs);
+        pausedMs += pauseMs;
+      }
+    }
+  }
+
+  async #attempt<T>(name: string, request: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const { clock, asked } = this.#env;
+    const startMs = clock.monotonicMs();
+    const abort = new AbortController();
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    const timer = clock.setTimer(ATTEMPT_MS_MAX, () => {
+      reject(Object.assign(new Error(`no response within ${ATTEMPT_MS_MAX / 1000} s`), { code: 'EHOSTUNREACH' }));
+      abort.abort();
+    });
+    try {
+      request(abort.signal).then(resolve, reject);
+      return await promise;
+    } finally {
+      timer.cancel();
+      asked?.(this.kind, name, clock.monotonicMs() - startMs);
+    }
+  }
+
+  /** The SDK's error is not kept as the cause, because it can contain the request and its credentials. */
+  #explain(what: string, { status, code }: Failure, error: unknown): StorageError {
+    const { bucket, endpoint } = this.#backend.value;
+    const response = `${status} ${code}`.trim();
+    const advice = ADVICE.find(([pattern]) => pattern.test(response))?.[1];
+    let detail =
+      status === 0 ? `: ${describeError(error)}` : ` returned ${response}: ${advice ?? describeError(error)}`;
+    if (code === 'CredentialsProviderError') {
+      detail += ': set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give this process a role or profile';
+    }
+    for (const secret of secretsOf(this.#backend)) {
+      detail = detail.replaceAll(secret, '***').replaceAll(encodeURIComponent(secret.toWellFormed()), '***');
+    }
+    detail = detail.replace(/\bsig=[^&\s]+/g, 'sig=***');
+    return new StorageError('Io', `${what}: bucket "${bucket}"${endpoint === '' ? '' : ` at ${endpoint}`}${detail}`);
+  }
+
+  #keyOf(name: string): string {
+    checkName(name);
+    return `${this.#prefix}${name}`;
+  }
+
+  async write(name: string, pieces: Uint8Array | readonly Uint8Array[]): Promise<void> {
+    const key = this.#keyOf(name);
+    const bytes =
+      pieces instanceof Uint8Array
+        ? Buffer.from(pieces.buffer, pieces.byteOffset, pieces.length)
+        : Buffer.concat(pieces);
+    await this.#run(`${this.url}: ${name}`, (bucket, send) => bucket.put(send, key, bytes));
+  }
+
+  async read(name: string, offset = 0, length = Number.POSITIVE_INFINITY): Promise<Uint8Array> {
+    const key = this.#keyOf(name);
+    if (length === 0) return new Uint8Array(0);
+    const what = `${this.url}: ${name}`;
+    const bytes = await this.#run(
+      what,
+      (bucket, send) => bucket.get(send, key, offset, Number.isFinite(length) ? length : undefined),
+      ({ status }) => {
+        if (status === 404) throw new StorageError('NotFound', `${what}: not there`);
+        // The range begins after the end of the file. A caller that expected data reports the file as corrupt.
+        return status === 416 ? new Uint8Array(0) : undefined;
+      },
+    );
+    // Callers expect `slice` to copy, which it does not for a Buffer.
+    return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  async exists(name: string): Promise<boolean> {
+    const key = this.#keyOf(name);
+    return await this.#run(
+      `${this.url}: ${name}`,
+      (bucket, send) => bucket.head(send, key).then(() => true),
+      ({ status }) => (status === 404 ? false : undefined),
+    );
+  }
+
+  async list(prefix: string): Promise<StoredFile[]> {
+    const found = await this.#run(this.url, (bucket, send) => bucket.list(send, this.#prefix + prefix));
+    return found
+      .map(({ name, sizeBytes }) => ({ name: name.slice(this.#prefix.length), sizeBytes }))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  async remove(name: string): Promise<void> {
+    const key = this.#keyOf(name);
+    await this.#run(
+      `${this.url}: ${name}`,
+      (bucket, send) => bucket.remove(send, key).then(() => true),
+      ({ status }) => (status === 404 ? false : undefined),
+    );
+  }
+}

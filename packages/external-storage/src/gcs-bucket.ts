@@ -1,0 +1,113 @@
+/**
+ * Google Cloud Storage, through `@google-cloud/storage`. The SDK is an optional peer dependency, so this file declares
+ * the part of its interface that it uses. `npm run test:cloud` runs it against the real package.
+ */
+import type { GCS } from '@tessera/proto/backup';
+import { type Bucket, type Failure, md5, PART_BYTES, requireSdk, type Send } from './bucket.ts';
+import { StorageError, type StoredFile } from './external-storage.ts';
+
+interface GcsFile {
+  readonly name: string;
+  readonly metadata: { readonly size?: string | number };
+  save(bytes: Buffer, options: object): Promise<void>;
+  download(options: object): Promise<[Buffer]>;
+  getMetadata(): Promise<unknown>;
+  delete(): Promise<unknown>;
+}
+
+interface BucketClient {
+  file(name: string): GcsFile;
+  getFiles(query: object): Promise<[GcsFile[], { pageToken?: string } | null | undefined]>;
+}
+
+interface StorageSdk {
+  readonly Storage: new (options: object) => { bucket(name: string): BucketClient };
+}
+
+/**
+ * Parses the JSON key of a service account or user. Other kinds of credentials name files, URLs or programs on the
+ * machine that uses them, so they are not accepted from a request.
+ */
+export function parseGoogleKey(json: string): object | undefined {
+  try {
+    const key = JSON.parse(json) as { readonly type?: string };
+    return key.type === 'service_account' || key.type === 'authorized_user' ? key : undefined;
+  } catch {
+    // The message of the parser would quote the key.
+    return undefined;
+  }
+}
+
+export class GcsBucket implements Bucket {
+  readonly #gcs: GCS;
+  readonly #bucket: BucketClient;
+
+  constructor(gcs: GCS) {
+    const credentials = parseGoogleKey(gcs.credentialsBlob);
+    if (credentials === undefined && gcs.credentialsBlob !== '') {
+      const advice = 'for other kinds, set GOOGLE_APPLICATION_CREDENTIALS for this command and for every store';
+      throw new StorageError('Invalid', `the GCS credentials are not the JSON key of a service account: ${advice}`);
+    }
+    const { Storage } = requireSdk<StorageSdk>('@google-cloud/storage', 'Google Cloud Storage');
+    this.#gcs = gcs;
+    this.#bucket = new Storage({
+      // An access token is never sent without TLS. Such an endpoint is an emulator, and a placeholder for an API key
+      // keeps the SDK from looking for credentials.
+      ...(/^http:/i.test(gcs.endpoint) ? { apiKey: 'unused' } : { credentials, useAuthWithCustomEndpoint: true }),
+      // BR's endpoints end with the path of the JSON API, which this SDK appends itself.
+      apiEndpoint: gcs.endpoint.replace(/(\/storage\/v1)?\/*$/, '') || undefined,
+      // Requests for objects need no project. Without a value, the SDK would try to discover one.
+      projectId: 'unused',
+      retryOptions: { autoRetry: false, maxRetries: 0 },
+    }).bucket(gcs.bucket);
+  }
+
+  async put(send: Send, key: string, bytes: Buffer): Promise<void> {
+    const { storageClass, predefinedAcl } = this.#gcs;
+    const md5Hash = md5(bytes).toString('base64');
+    await send('put_object', () =>
+      this.#bucket.file(key).save(bytes, {
+        resumable: bytes.length > PART_BYTES,
+        predefinedAcl: predefinedAcl || undefined,
+        // The service rejects an upload that does not match `md5Hash`, so the SDK need not hash it again.
+        validation: false,
+        metadata: { md5Hash, contentType: 'application/octet-stream', storageClass: storageClass || undefined },
+      }),
+    );
+  }
+
+  async get(send: Send, key: string, offset: number, length: number | undefined): Promise<Uint8Array> {
+    const range = length === undefined ? offset > 0 && { start: offset } : { start: offset, end: offset + length - 1 };
+    const [bytes] = await send('get_object', () => this.#bucket.file(key).download({ ...range, validation: false }));
+    return bytes;
+  }
+
+  async head(send: Send, key: string): Promise<void> {
+    await send('head_object', () => this.#bucket.file(key).getMetadata());
+  }
+
+  async list(send: Send, prefix: string): Promise<StoredFile[]> {
+    const found: StoredFile[] = [];
+    let pageToken: string | undefined;
+    do {
+      const query = { prefix, autoPaginate: false, maxResults: 1000, ...(pageToken !== undefined && { pageToken }) };
+      const [files, next] = await send('list_objects', () => this.#bucket.getFiles(query));
+      for (const { name, metadata } of files) found.push({ name, sizeBytes: Number(metadata.size ?? 0) });
+      pageToken = next?.pageToken;
+    } while (pageToken);
+    return found;
+  }
+
+  async remove(send: Send, key: string): Promise<void> {
+    await send('delete_object', () => this.#bucket.file(key).delete());
+  }
+
+  failureOf(error: unknown): Failure {
+    const { code, status, message } = error as { code?: number | string; status?: number; message: string };
+    const known = { status: typeof code === 'number' ? code : (status ?? 0) };
+    // The JSON API has no specific codes for these two failures.
+    if (/bucket does not exist/i.test(message)) return { ...known, code: 'NoSuchBucket' };
+    if (/MD5 hash/i.test(message)) return { ...known, code: 'BadDigest' };
+    return { ...known, code: typeof code === 'string' ? code : '' };
+  }
+}

@@ -1,0 +1,136 @@
+/** Amazon S3 and compatible services, through the AWS SDK. This module is loaded on the first request. */
+import {
+  AbortMultipartUploadCommand,
+  type CompletedPart,
+  CompleteMultipartUploadCommand,
+  CreateMultipartUploadCommand,
+  DeleteObjectCommand,
+  GetObjectCommand,
+  HeadObjectCommand,
+  ListObjectsV2Command,
+  type ObjectCannedACL,
+  PutObjectCommand,
+  S3Client,
+  type ServerSideEncryption,
+  type StorageClass,
+  UploadPartCommand,
+} from '@aws-sdk/client-s3';
+import { fromNodeProviderChain, fromTemporaryCredentials } from '@aws-sdk/credential-providers';
+import type { S3 } from '@tessera/proto/backup';
+import { type Bucket, type Failure, md5, PART_BYTES, partsOf, type Send } from './bucket.ts';
+import type { StoredFile } from './external-storage.ts';
+
+const TIMEOUTS = { connectionTimeout: 30_000, socketTimeout: 60_000 };
+
+type CredentialProvider = ReturnType<typeof fromNodeProviderChain>;
+
+/** The credentials before any `role-arn` is assumed: the given keys, or else the SDK's default provider chain. */
+export function baseCredentials({ accessKey, secretAccessKey, sessionToken, profile }: S3): CredentialProvider {
+  if (accessKey === '') return fromNodeProviderChain(profile === '' ? {} : { profile });
+  return async () => ({ accessKeyId: accessKey, secretAccessKey, ...(sessionToken !== '' && { sessionToken }) });
+}
+
+export class S3Bucket implements Bucket {
+  readonly #s3: S3;
+  readonly #client: S3Client;
+
+  constructor(s3: S3) {
+    const region = s3.region || 'us-east-1';
+    const base = baseCredentials(s3);
+    const role = { RoleArn: s3.roleArn, RoleSessionName: 'tessera', ExternalId: s3.externalId || undefined };
+    const clientConfig = { region, requestHandler: TIMEOUTS };
+    this.#s3 = s3;
+    this.#client = new S3Client({
+      ...clientConfig,
+      ...(s3.endpoint !== '' && { endpoint: s3.endpoint }),
+      credentials:
+        s3.roleArn === '' ? base : fromTemporaryCredentials({ masterCredentials: base, params: role, clientConfig }),
+      forcePathStyle: s3.forcePathStyle,
+      followRegionRedirects: true,
+      // `CloudStorage` retries, because the SDK does not repeat a download that fails in the middle of its body.
+      maxAttempts: 1,
+      // Uploads carry Content-MD5. Many compatible services reject the SDK's newer default, a CRC-32 header.
+      requestChecksumCalculation: 'WHEN_REQUIRED',
+      responseChecksumValidation: 'WHEN_REQUIRED',
+    });
+  }
+
+  async put(send: Send, key: string, bytes: Buffer): Promise<void> {
+    const { bucket, storageClass, sse, sseKmsKeyId, acl } = this.#s3;
+    const target = { Bucket: bucket, Key: key };
+    const object = {
+      ...target,
+      StorageClass: (storageClass || undefined) as StorageClass | undefined,
+      ServerSideEncryption: (sse || undefined) as ServerSideEncryption | undefined,
+      SSEKMSKeyId: sseKmsKeyId || undefined,
+      ACL: (acl || undefined) as ObjectCannedACL | undefined,
+    };
+    if (bytes.length <= PART_BYTES) {
+      const input = { ...object, Body: bytes, ContentMD5: md5(bytes).toString('base64') };
+      await send('put_object', (abortSignal) => this.#client.send(new PutObjectCommand(input), { abortSignal }));
+      return;
+    }
+    const { UploadId } = await send('create_multipart_upload', (abortSignal) =>
+      this.#client.send(new CreateMultipartUploadCommand(object), { abortSignal }),
+    );
+    const upload = { ...target, UploadId };
+    try {
+      const parts: CompletedPart[] = [];
+      for (const part of partsOf(bytes)) {
+        const input = { ...upload, PartNumber: parts.length + 1, Body: part, ContentMD5: md5(part).toString('base64') };
+        const { ETag } = await send('upload_part', (abortSignal) =>
+          this.#client.send(new UploadPartCommand(input), { abortSignal }),
+        );
+        parts.push({ PartNumber: input.PartNumber, ETag });
+      }
+      const input = { ...upload, MultipartUpload: { Parts: parts } };
+      await send('complete_multipart_upload', (abortSignal) =>
+        this.#client.send(new CompleteMultipartUploadCommand(input), { abortSignal }),
+      );
+    } catch (error) {
+      // The parts of an unfinished upload are billed until it is aborted.
+      await this.#client.send(new AbortMultipartUploadCommand(upload)).catch(() => {});
+      throw error;
+    }
+  }
+
+  async get(send: Send, key: string, offset: number, length: number | undefined): Promise<Uint8Array> {
+    const last = length === undefined ? '' : offset + length - 1;
+    const range = offset === 0 && length === undefined ? undefined : `bytes=${offset}-${last}`;
+    const input = { Bucket: this.#s3.bucket, Key: key, Range: range };
+    return await send('get_object', async (abortSignal) => {
+      const { Body } = await this.#client.send(new GetObjectCommand(input), { abortSignal });
+      return (await Body?.transformToByteArray()) ?? new Uint8Array(0);
+    });
+  }
+
+  async head(send: Send, key: string): Promise<void> {
+    const input = { Bucket: this.#s3.bucket, Key: key };
+    await send('head_object', (abortSignal) => this.#client.send(new HeadObjectCommand(input), { abortSignal }));
+  }
+
+  async list(send: Send, prefix: string): Promise<StoredFile[]> {
+    const found: StoredFile[] = [];
+    let token: string | undefined;
+    do {
+      const input = { Bucket: this.#s3.bucket, Prefix: prefix, ContinuationToken: token };
+      const page = await send('list_objects', (abortSignal) =>
+        this.#client.send(new ListObjectsV2Command(input), { abortSignal }),
+      );
+      for (const { Key = '', Size = 0 } of page.Contents ?? []) found.push({ name: Key, sizeBytes: Size });
+      token = page.NextContinuationToken;
+      if (page.IsTruncated === true && !token) throw new Error('the listing is truncated and cannot be continued');
+    } while (token);
+    return found;
+  }
+
+  async remove(send: Send, key: string): Promise<void> {
+    const input = { Bucket: this.#s3.bucket, Key: key };
+    await send('delete_object', (abortSignal) => this.#client.send(new DeleteObjectCommand(input), { abortSignal }));
+  }
+
+  failureOf(error: unknown): Failure {
+    const { $metadata, name, code } = error as { $metadata?: { httpStatusCode?: number }; name: string; code?: string };
+    return { status: $metadata?.httpStatusCode ?? 0, code: code ?? (/^(Unknown|Error$|\d)/.test(name) ? '' : name) };
+  }
+}
