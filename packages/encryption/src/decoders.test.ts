@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import { Prng } from '@tessera/base';
+import type { Random } from '@tessera/env';
 import { createMemoryEnv } from '@tessera/env/memory';
 import { DataKey, EncryptionError } from './data-key.ts';
 import { decodeFileHeader, encodeFileHeader, FILE_HEADER_BYTES, inspectFileHeader } from './file-header.ts';
@@ -72,4 +73,14 @@ test('file header: malformed bytes never throw and never yield a key that did no
   }
   assert.equal(decodeFileHeader(good, () => key).kind, 'encrypted');
   assert.equal(good.length, FILE_HEADER_BYTES);
+});
+
+test('key dictionary: a file of release 0.2.0 is read, and a master key from a file still writes that format', () => {
+  const sample =
+    'VFNLRVlESUMBAAAALwAAAAEBAQEBAQEBAQEBAbG3Dk+GzAx6aE7BoT7UxS134Ym3kL/sDtDU3CFxN3AxqPsU9PCUOxNYMUNiZLQmvse3DbWZFoCFW3dNDsR76+msIQY=';
+  const keys = decodeKeyDictionary('/data/key.dict', new Uint8Array(Buffer.from(sample, 'base64')), MASTER);
+  const key = { id: 1, method: 'aes128-ctr', key: new Uint8Array(16).fill(5), createdMs: 1000, exposed: false };
+  assert.deepEqual(keys, { currentId: 1, keys: [key] });
+  const sameNonce = { u32: () => 0, fill: (bytes: Uint8Array) => bytes.fill(1) } as Random;
+  assert.equal(Buffer.from(encodeKeyDictionary(keys, MASTER, sameNonce)).toString('base64'), sample);
 });
