@@ -22,8 +22,9 @@ import type { Bytes } from './raw-options.ts';
 import type { RequestTrace } from './request-trace.ts';
 import { type CallOptions, Router } from './router.ts';
 import { StoreConnection } from './store-connection.ts';
-import type { Columns, PrimaryKey, TableDefinition } from './table/definition.ts';
-import type { Table } from './table/table.ts';
+import type { AnyDefinition, ColumnName, Columns, PrimaryKey, TableDefinition } from './table/definition.ts';
+import type { AnyTable, Table } from './table/table.ts';
+import type { TableInfo } from './table/table-info.ts';
 import {
   collectGarbage,
   deleteRange,
@@ -270,18 +271,28 @@ export class Client {
     return new Snapshot(world, readTs, extraOf(options), readingOf(options));
   }
 
+  /** Opens an existing table with its stored definition, for migrations and tools. It writes nothing by itself. */
+  table(name: string, options?: CallOptions): Promise<AnyTable>;
   /**
    * Opens a table, and creates it if it does not exist. A table has typed columns, is read and written in transactions,
    * and pushes filters down to the stores. Rejects with {@link TableChangedError} if the stored definition is
    * incompatible.
    */
-  async table<const C extends Columns, const P extends PrimaryKey<C>>(
-    definition: TableDefinition<C, P>,
-  ): Promise<Table<C, P>> {
-    const copy = copyArgument(definition) as TableDefinition<C, P>;
+  table<const C extends Columns, const P extends PrimaryKey<C>, O extends ColumnName<C> = never>(
+    definition: TableDefinition<C, P, O>,
+    options?: CallOptions,
+  ): Promise<Table<C, P, O>>;
+  async table(definition: object | string, options?: CallOptions): Promise<unknown> {
+    const copy = copyArgument(definition) as AnyDefinition | string;
     // An application that uses no tables does not load their code.
     const { openTable } = await import('./table/table.ts');
-    return await openTable(this, this.#txn, copy);
+    return await openTable(this, this.#txn, copy, options);
+  }
+
+  /** Lists all tables by name, each with its stored definition and the state of its indexes. */
+  async tables(options?: CallOptions): Promise<TableInfo[]> {
+    const { listTables } = await import('./table/table.ts');
+    return await listTables(this, this.#txn, options);
   }
 
   /**

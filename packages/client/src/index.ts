@@ -16,12 +16,27 @@ export type {
 export type { RequestTrace } from './request-trace.ts';
 export type { CallOptions } from './router.ts';
 export type { Condition } from './table/condition.ts';
-export type { Columns, JsonValue, NewRow, PrimaryKey, Row, TableDefinition } from './table/definition.ts';
+export {
+  type AnyDefinition,
+  type Changes,
+  type Columns,
+  type JsonColumn,
+  type JsonValue,
+  jsonColumn,
+  type NewRow,
+  type PrimaryKey,
+  type Row,
+  type TableDefinition,
+  type TableTtl,
+} from './table/definition.ts';
 export type { IndexBuild } from './table/index-build.ts';
-export type { Query } from './table/query.ts';
-export type { Table } from './table/table.ts';
+export type { PageOptions, Query, QueryPlan, RowPage, Selection } from './table/query.ts';
+export type { AnyTable, Table } from './table/table.ts';
 export type { TableCheck, TableCheckOptions, TableProblem } from './table/table-check.ts';
 export * from './table/table-errors.ts';
+export type { IndexInfo, TableInfo } from './table/table-info.ts';
+export type { TableWriteOptions } from './table/table-options.ts';
+export type { TableChange, TableWatch, TableWatchOptions } from './table/table-watch.ts';
 export type { GcOptions, GcResult, ResolveLocksOptions } from './txn/gc.ts';
 export type { RunOptions } from './txn/run-transaction.ts';
 export type { Snapshot } from './txn/snapshot.ts';

@@ -62,15 +62,17 @@ async function checkTables(
   options: CheckOptions,
   signal?: AbortSignal,
 ): Promise<void> {
-  const { checkTable, tableNames } = await import('@tessera/client/table-check');
-  const existing = await tableNames(client);
+  const existing = (await client.tables()).map(({ name }) => name);
   const unknown = names.find((name) => !existing.includes(name));
   if (unknown !== undefined) {
     throw new UsageError(`table "${unknown}" does not exist; the tables are: ${existing.join(', ') || 'none'}`);
   }
   const results: TableCheck[] = [];
   for (const name of names.length > 0 ? names : existing) {
-    const result = await checkTable(client, name, { repair: options.repair === true, ...(signal && { signal }) });
+    const result = await (await client.table(name)).check({
+      repair: options.repair === true,
+      ...(signal && { signal }),
+    });
     results.push(result);
     if (!isJson(options)) for (const line of describe(result)) print(visible(line));
   }

@@ -20,7 +20,7 @@ import type { ColumnName, Columns, ValueOf } from './definition.ts';
 import type { Layout, Values } from './layout.ts';
 import { constantOne, TablePlan, typeOf } from './plan.ts';
 import type { RowSource } from './row-source.ts';
-import { readTable } from './table-read.ts';
+import { readPartials } from './table-read.ts';
 
 const { ExecType, ExprType } = tipb;
 
@@ -147,13 +147,13 @@ export interface Grouping {
 
 /** Returns one result per group, sorted by group. Without `groups` there is exactly one result. */
 export async function aggregate(
-  layout: Layout,
   source: RowSource,
   terms: readonly Term[],
   { groups, aggregates }: Grouping,
 ): Promise<object[]> {
+  const { layout } = source;
   const plan = new TablePlan(layout);
-  plan.filter(terms);
+  plan.filter(source.withUnexpired(terms));
   const folds = Object.values(aggregates).map((wanted) => foldOf(layout, plan, wanted));
   const columns = groups.map((name) => layout.column(name));
   const groupBy = columns.map((column) => plan.ref(column));
@@ -161,7 +161,7 @@ export async function aggregate(
   plan.add({ tp: ExecType.TypeAggregation, aggregation: { groupBy, aggFunc } });
   const types = [...folds.flatMap((fold) => fold.types), ...columns.map(({ type }) => type)];
   const found = new Map<string, Group>();
-  for await (const rows of readTable(layout, source, { terms, plan, types, reverse: false, isPaged: false })) {
+  for await (const rows of readPartials(source, terms, plan, types)) {
     for (const row of rows) {
       let at = 0;
       const parts = folds.map((fold) => row.slice(at, (at += fold.types.length)));
@@ -190,8 +190,8 @@ interface Group {
 }
 
 /** Encodes a group key as a string that is equal for equal values and sorts like them. */
-function nameOf(keys: Values, columns: readonly Column[]): string {
-  const sink = new ByteSink();
+export function nameOf(keys: Values, columns: readonly Column[]): string {
+  const sink = new ByteSink(64);
   for (const [i, { type }] of columns.entries()) writeKeyDatum(keys[i] ?? null, type, sink);
   return latin1(sink.take());
 }

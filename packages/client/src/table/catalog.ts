@@ -3,6 +3,7 @@
  * start far above those that TiDB allocates.
  */
 import { concatBytes, fromUtf8, utf8 } from '@tessera/base';
+import type { CallOptions } from '../router.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import { migrated } from './migration.ts';
@@ -22,13 +23,13 @@ function keyOf(name: string): Uint8Array {
  * Creates the table, or adds the columns and indexes that are new in `wanted`. Rejects with TableChangedError if the
  * stored definition is incompatible.
  */
-export function openStored(client: TableClient, wanted: StoredTable): Promise<StoredTable> {
+export function openStored(client: TableClient, wanted: StoredTable, options: CallOptions): Promise<StoredTable> {
   return client.transaction(async (txn) => {
     const stored = await readStored(txn, wanted.name);
     const table = stored === undefined ? await numbered(txn, wanted) : migrated(stored, wanted);
     if (table !== stored) await txn.put(keyOf(wanted.name), JSON.stringify(table));
     return table;
-  });
+  }, options);
 }
 
 async function numbered(txn: Transaction, table: StoredTable): Promise<StoredTable> {
@@ -41,19 +42,20 @@ async function numbered(txn: Transaction, table: StoredTable): Promise<StoredTab
 export async function readStored(
   from: Pick<Snapshot | Transaction, 'get'>,
   name: string,
+  options: CallOptions = {},
 ): Promise<StoredTable | undefined> {
-  const stored = await from.get(keyOf(name));
+  const stored = await from.get(keyOf(name), options);
   return stored && (JSON.parse(fromUtf8(stored)) as StoredTable);
 }
 
-/** The names of all tables, in order. */
-export async function tableNames(client: TableClient): Promise<string[]> {
-  const snapshot = await client.snapshot();
-  const names: string[] = [];
-  for await (const { value } of snapshot.scan(rangeOfPrefix(keyOf('')))) {
-    names.push((JSON.parse(fromUtf8(value)) as StoredTable).name);
+/** The definitions of all tables, ordered by name. */
+export async function storedTables(client: TableClient, options: CallOptions): Promise<StoredTable[]> {
+  const snapshot = await client.snapshot(undefined, options);
+  const tables: StoredTable[] = [];
+  for await (const { value } of snapshot.scan({ ...options, ...rangeOfPrefix(keyOf('')) })) {
+    tables.push(JSON.parse(fromUtf8(value)) as StoredTable);
   }
-  return names;
+  return tables;
 }
 
 /** Removes the definition and returns it. The rows remain, but no client can find them. */
@@ -99,10 +101,13 @@ export function changeIndexStates(
   table: StoredTable,
   seen: readonly StoredIndex[],
   to: IndexState,
+  failure?: string,
 ): Promise<StoredTable> {
-  const moved = (index: StoredIndex): StoredIndex =>
-    seen.some((one) => one.id === index.id && one.state === index.state && one.epoch === index.epoch)
-      ? { ...index, state: to, epoch: (index.epoch ?? 0) + 1 }
-      : index;
+  const moved = (index: StoredIndex): StoredIndex => {
+    if (!seen.some((one) => one.id === index.id && one.state === index.state && one.epoch === index.epoch))
+      return index;
+    const { failure: _, ...rest } = index;
+    return { ...rest, state: to, epoch: (index.epoch ?? 0) + 1, ...(failure !== undefined && { failure }) };
+  };
   return changeTable(client, table, (before) => ({ ...before, indexes: before.indexes.map(moved) }));
 }

@@ -2,10 +2,12 @@
 import { copyBytes, fromUtf8, utf8 } from '@tessera/base';
 import {
   ColumnType,
+  DECIMALS,
   type Decimal,
   Duration,
   FieldType,
   type Json,
+  orderOf,
   parseDecimal,
   parseJson,
   type Time,
@@ -15,6 +17,8 @@ import {
 } from '@tessera/datum';
 import { InvalidArgumentError } from '../errors.ts';
 import { dateOfText, dateOfTime, MILLIS, timeOfDate } from './dates.ts';
+
+type Order = ReturnType<typeof orderOf>;
 
 /** Converts values of one column type. `toStored` returns undefined for an invalid value. */
 interface Kind {
@@ -83,7 +87,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   },
   json: {
     type: new FieldType({ type: ColumnType.Json, length: -1 }),
-    toStored: (value) => (value === undefined ? undefined : parseJson(JSON.stringify(value))),
+    toStored: jsonOf,
     fromStored: (value) => JSON.parse(textOfJson(value as Json)) as unknown,
   },
 };
@@ -92,6 +96,15 @@ export function safeNumber(value: bigint): number {
   const number = Number(value);
   if (Number.isSafeInteger(number)) return number;
   throw new RangeError(`${value} is too large for a column of type int; use the type bigint`);
+}
+
+function jsonOf(value: unknown): Json | undefined {
+  try {
+    return parseJson(JSON.stringify(value));
+  } catch {
+    // The value is circular, too deeply nested, or contains a bigint.
+    return undefined;
+  }
 }
 
 function durationOfMs(value: unknown): Duration | undefined {
@@ -141,14 +154,24 @@ export class Column {
   readonly isNullable: boolean;
   /** The field type in coprocessor plans. */
   readonly type: FieldType;
-  readonly #spelled: string;
+  /** The type as it is written in a definition. */
+  readonly spelled: string;
+  /** The position of the column's value in a decoded row. */
+  readonly place: number;
   readonly #kind: Kind;
+  #order: Order | undefined;
 
   /** Throws InvalidArgumentError if the type is unknown. */
-  constructor(id: number, name: string, spelled: string) {
+  constructor(id: number, name: string, spelled: string, place: number) {
+    if (typeof spelled !== 'string') {
+      throw new InvalidArgumentError(
+        `column ${name}: the type must be a string such as 'int' or 'text?', not ${typeof spelled}`,
+      );
+    }
+    this.place = place;
     this.id = id;
     this.name = name;
-    this.#spelled = spelled;
+    this.spelled = spelled;
     this.isNullable = spelled.endsWith('?');
     const kind = kindOf(this.isNullable ? spelled.slice(0, -1) : spelled);
     if (kind === undefined) throw new InvalidArgumentError(`column ${name}: unknown type "${spelled}"`);
@@ -173,6 +196,25 @@ export class Column {
     return this.type.type === ColumnType.Json;
   }
 
+  /** Compares values as the stores do. Null sorts lowest. */
+  get order(): Order {
+    return (this.#order ??= orderOf(this.type));
+  }
+
+  get canIncrement(): boolean {
+    return this.isNumeric || this.type.evalType === 'Duration';
+  }
+
+  /** Adds `amount` to `value`. Throws InvalidArgumentError if the column cannot store the sum. */
+  incremented(value: Value | null, amount: Value): Value {
+    if (value === null) return amount;
+    const sum =
+      this.type.evalType === 'Decimal'
+        ? DECIMALS.add(value as Decimal, amount as Decimal).toString()
+        : (this.fromStored(value) as number) + (this.fromStored(amount) as number);
+    return this.toStored(sum) as Value;
+  }
+
   /** Converts an integer to this column's JavaScript type. A sum may exceed the range that the column stores. */
   ofInteger(value: bigint): unknown {
     return this.#kind.fromStored(value);
@@ -183,7 +225,7 @@ export class Column {
     if (this.isNullable && (isAbsent || value === null)) return null;
     const stored = isAbsent ? undefined : this.#kind.toStored(value);
     if (stored !== undefined) return stored;
-    throw new InvalidArgumentError(`column ${this.name}: ${shown(value)} is not a valid ${this.#spelled}`);
+    throw new InvalidArgumentError(`column ${this.name}: ${shown(value)} is not a valid ${this.spelled}`);
   }
 
   fromStored(value: Value | null): unknown {

@@ -11,7 +11,7 @@ import { isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
 import type { Column } from './column.ts';
 import type { Columns, ValueOf } from './definition.ts';
-import type { Layout } from './layout.ts';
+import type { Layout, Values } from './layout.ts';
 
 type Comparisons<V> = {
   readonly [Operator in '<' | '<=' | '>' | '>=']?: V;
@@ -45,8 +45,15 @@ export const CONNECTIVES: readonly string[] = ['and', 'or', 'not'];
 
 export type Operator = '=' | '<>' | '<' | '<=' | '>' | '>=' | 'in' | 'like' | 'is null';
 
+export interface TestTerm {
+  readonly kind: 'test';
+  readonly column: Column;
+  readonly operator: Operator;
+  readonly values: readonly Value[];
+}
+
 export type Term =
-  | { readonly kind: 'test'; readonly column: Column; readonly operator: Operator; readonly values: readonly Value[] }
+  | TestTerm
   | { readonly kind: 'and' | 'or'; readonly terms: readonly Term[] }
   | { readonly kind: 'not'; readonly term: Term };
 
@@ -56,27 +63,34 @@ const OPERATORS: readonly string[] = ['=', '<>', '<', '<=', '>', '>=', 'in', 'li
 export function termsOf(condition: unknown, layout: Layout): Term[] {
   if (!isPlain(condition))
     throw new InvalidArgumentError('a condition must be an object that maps columns to values or comparisons');
-  return Object.entries(condition).flatMap(([name, wanted]): Term[] => {
-    if (name === 'not') return [{ kind: 'not', term: { kind: 'and', terms: termsOf(wanted, layout) } }];
-    if (name !== 'and' && name !== 'or') return testsOf(layout.column(name), wanted);
-    if (!Array.isArray(wanted)) throw new InvalidArgumentError(`"${name}" requires an array of conditions`);
-    const all = wanted.map((part): Term => ({ kind: 'and', terms: termsOf(part, layout) }));
-    return name === 'and' ? all : [{ kind: 'or', terms: all }];
-  });
+  const terms: Term[] = [];
+  for (const name of Object.keys(condition)) {
+    const wanted = condition[name];
+    if (name === 'not') terms.push({ kind: 'not', term: { kind: 'and', terms: termsOf(wanted, layout) } });
+    else if (name !== 'and' && name !== 'or') addTests(terms, layout.column(name), wanted);
+    else if (!Array.isArray(wanted)) throw new InvalidArgumentError(`"${name}" requires an array of conditions`);
+    else if (name === 'and') for (const part of wanted) for (const term of termsOf(part, layout)) terms.push(term);
+    else terms.push({ kind: 'or', terms: wanted.map((part) => ({ kind: 'and', terms: termsOf(part, layout) })) });
+  }
+  return terms;
 }
 
-function testsOf(column: Column, wanted: unknown): Term[] {
-  if (!isPlain(wanted)) return [testOf(column, '=', wanted)];
-  return Object.entries(wanted).flatMap(([operator, value]) => {
+function addTests(terms: Term[], column: Column, wanted: unknown): void {
+  if (!isPlain(wanted)) {
+    terms.push(testOf(column, '=', wanted));
+    return;
+  }
+  for (const [operator, value] of Object.entries(wanted)) {
     if (!OPERATORS.includes(operator)) {
       throw new InvalidArgumentError(
         `column ${column.name}: unknown operator "${operator}"; use one of ${OPERATORS.join(' ')}`,
       );
     }
-    if (operator !== 'between') return [testOf(column, operator as Operator, value)];
-    const [from, to] = Array.isArray(value) ? value : [];
-    return [testOf(column, '>=', from), testOf(column, '<=', to)];
-  });
+    if (operator === 'between') {
+      const [from, to] = Array.isArray(value) ? value : [];
+      terms.push(testOf(column, '>=', from), testOf(column, '<=', to));
+    } else terms.push(testOf(column, operator as Operator, value));
+  }
 }
 
 function testOf(column: Column, operator: Operator, value: unknown): Term {
@@ -91,4 +105,55 @@ function testOf(column: Column, operator: Operator, value: unknown): Term {
     throw new InvalidArgumentError(`column ${column.name}: "${operator}" does not accept ${String(one)}`);
   });
   return { kind: 'test', column, operator, values };
+}
+
+/** A term that is true for the rows that have not expired at `nowMs`, or undefined if the table has no TTL. */
+export function unexpiredTerm(layout: Layout, nowMs: number): Term | undefined {
+  if (layout.ttl === undefined) return undefined;
+  const { column } = layout.ttl;
+  const isLater: Term = { kind: 'test', column, operator: '>', values: [layout.expiryCutoff(nowMs)] };
+  return { kind: 'or', terms: [isLater, { kind: 'test', column, operator: 'is null', values: [] }] };
+}
+
+/** Whether {@link matches} can evaluate a term. Patterns, JSON and long lists are left to the coprocessor. */
+export function isSimple(term: Term): boolean {
+  if (term.kind === 'not') return isSimple(term.term);
+  if (term.kind !== 'test') return term.terms.every(isSimple);
+  return term.operator === 'is null' || (term.operator !== 'like' && !term.column.isJson && term.values.length <= 256);
+}
+
+/** Whether all terms, which must be simple, are true for a row. */
+export function matches(terms: readonly Term[], row: Values): boolean {
+  for (const term of terms) if (truthOf(term, row) !== true) return false;
+  return true;
+}
+
+/** Three-valued logic, in which undefined is SQL's UNKNOWN. */
+function truthOf(term: Term, row: Values): boolean | undefined {
+  if (term.kind === 'test') return truthOfTest(term, row[term.column.place] ?? null);
+  if (term.kind === 'not') {
+    const truth = truthOf(term.term, row);
+    return truth === undefined ? undefined : !truth;
+  }
+  const decisive = term.kind === 'or';
+  let result: boolean | undefined = !decisive;
+  for (const part of term.terms) {
+    const truth = truthOf(part, row);
+    if (truth === decisive) return decisive;
+    if (truth === undefined) result = undefined;
+  }
+  return result;
+}
+
+function truthOfTest({ column, operator, values }: TestTerm, value: Value | null): boolean | undefined {
+  if (operator === 'is null') return value === null;
+  if (values.length === 0) return false;
+  if (value === null) return undefined;
+  const { order } = column;
+  if (operator === 'in') return values.some((one) => order(value, one) === 0);
+  const sign = order(value, values[0] as Value);
+  if (sign === 0) return operator === '=' || operator === '<=' || operator === '>=';
+  return (
+    operator === '<>' || (sign < 0 ? operator === '<' || operator === '<=' : operator === '>' || operator === '>=')
+  );
 }

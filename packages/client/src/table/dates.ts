@@ -34,6 +34,11 @@ export function timeOfDate(value: unknown): Time | undefined {
   });
 }
 
+/** Converts Unix milliseconds, clamped to the years 1 to 9999. */
+export function timeOfMs(ms: number): Time {
+  return timeOfDate(new Date(Math.min(Math.max(ms, -62_135_596_800_000), 253_402_300_799_999))) as Time;
+}
+
 export function dateOfTime({ year, month, day, hour, minute, second, micro }: Time): Date {
   const date = new Date(0);
   date.setUTCFullYear(year, month - 1, day);

@@ -44,6 +44,19 @@ export type ColumnType = PlainType | `${PlainType}?`;
 
 export type Columns = Readonly<Record<string, ColumnType>>;
 
+/** The type of a `json` column whose values have the TypeScript type `V`. See {@link jsonColumn}. */
+export type JsonColumn<V, T extends 'json' | 'json?' = 'json'> = T & { readonly $value: V };
+
+/**
+ * Declares a `json` column with a TypeScript type, as in `tags: jsonColumn<string[]>()`. The type is not checked at run
+ * time, and is not stored.
+ */
+export function jsonColumn<V>(): JsonColumn<V>;
+export function jsonColumn<V>(options: { readonly nullable: true }): JsonColumn<V | null, 'json?'>;
+export function jsonColumn(options?: { readonly nullable: true }): string {
+  return options?.nullable === true ? 'json?' : 'json';
+}
+
 type PlainValue<T extends string> = T extends 'int' | 'real' | 'duration'
   ? number
   : T extends 'bigint'
@@ -60,17 +73,31 @@ type PlainValue<T extends string> = T extends 'int' | 'real' | 'duration'
             : string;
 
 /** The value of a column in a row. */
-export type ValueOf<T extends string> = T extends `${infer Plain}?` ? PlainValue<Plain> | null : PlainValue<T>;
+export type ValueOf<T extends string> = T extends { readonly $value: infer V }
+  ? V
+  : T extends `${infer Plain}?`
+    ? PlainValue<Plain> | null
+    : PlainValue<T>;
 
 type NullableName<C extends Columns> = { [N in keyof C]: C[N] extends `${string}?` ? N : never }[keyof C];
 
 /** A row as it is returned by reads. */
 export type Row<C extends Columns> = { -readonly [N in keyof C]: ValueOf<C[N]> };
 
-/** A row for an insert or upsert. Nullable columns may be omitted. */
-export type NewRow<C extends Columns> = { readonly [N in Exclude<keyof C, NullableName<C>>]: ValueOf<C[N]> } & {
-  readonly [N in NullableName<C>]?: ValueOf<C[N]> | undefined;
+/** A row for an insert or upsert. Nullable columns may be omitted, and so may `O`: those with a default or generator. */
+export type NewRow<C extends Columns, O extends keyof C = never> = {
+  readonly [N in Exclude<keyof C, NullableName<C> | O>]: ValueOf<C[N]>;
+} & {
+  readonly [N in NullableName<C> | O]?: ValueOf<C[N]> | undefined;
 };
+
+/** Adds an amount, which may be negative, to a numeric column. A null column counts as 0. */
+type Increment<T extends string> = T extends `${'int' | 'bigint' | 'real' | 'decimal' | 'duration'}${string}`
+  ? { readonly increment: NonNullable<ValueOf<T>> }
+  : never;
+
+/** The columns that an update changes. `undefined` leaves a column unchanged, and `null` clears it. */
+export type Changes<C extends Columns> = { readonly [N in keyof C]?: ValueOf<C[N]> | Increment<C[N]> | undefined };
 
 export type ColumnName<C extends Columns> = keyof C & string;
 
@@ -85,7 +112,25 @@ export type Key<C extends Columns, P extends PrimaryKey<C>> =
 
 export type Indexes<C extends Columns> = Readonly<Record<string, readonly [ColumnName<C>, ...ColumnName<C>[]]>>;
 
-export interface TableDefinition<C extends Columns = Columns, P extends PrimaryKey<C> = PrimaryKey<C>> {
+/**
+ * `increment` numbers the rows 1, 2, 3 and so on, possibly with gaps. It requires a primary key of one `int` or `bigint`
+ * column. `uuid` fills a text column with a UUID of version 7, which sorts by creation time.
+ */
+export type Generator = 'increment' | 'uuid';
+
+/** The time to live of rows. */
+export interface TableTtl<N extends string = string> {
+  /** A `datetime` column. A row in which it is null never expires. */
+  readonly column: N;
+  /** How long after the time in `column` a row expires. Default: 0. */
+  readonly seconds?: number;
+}
+
+export interface TableDefinition<
+  C extends Columns = Columns,
+  P extends PrimaryKey<C> = PrimaryKey<C>,
+  O extends ColumnName<C> = never,
+> {
   readonly name: string;
   readonly columns: C;
   /** The primary key columns, which must not be nullable. A single `int` or `bigint` column is the fastest. */
@@ -94,4 +139,13 @@ export interface TableDefinition<C extends Columns = Columns, P extends PrimaryK
   readonly indexes?: Indexes<C>;
   /** The unique indexes by name. No two rows may have the same values in one, unless one of the values is null. */
   readonly uniqueIndexes?: Indexes<C>;
+  /** The columns whose values are generated if an insert omits them, such as `{ id: 'increment' }`. */
+  readonly generated?: { readonly [N in O]?: Generator };
+  /** The values of columns that an insert or upsert omits. A function is called once for each row. */
+  readonly defaults?: { readonly [N in O]?: ValueOf<C[N]> | (() => ValueOf<C[N]>) };
+  /** Makes rows expire. An expired row is never returned, and is deleted in the background. */
+  readonly ttl?: TableTtl<ColumnName<C>>;
 }
+
+/** A definition whose columns are not known at compile time. */
+export type AnyDefinition = TableDefinition<Columns, PrimaryKey<Columns>, string>;

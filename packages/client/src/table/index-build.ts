@@ -6,17 +6,24 @@
  *
  * Any number of clients may build the same or different indexes at the same time, and may crash at any step. A builder
  * moves an index only out of a state that it has itself observed, waited for and backfilled, by a compare-and-swap on
- * the index's epoch. The next client that opens the table resumes an interrupted build, and repeats the backfill.
+ * the index's epoch. The next client that opens the table resumes an interrupted build. The backfill continues at
+ * its checkpoint, which is valid as long as the index keeps its epoch.
  */
+import { fromLatin1, fromUtf8, latin1 } from '@tessera/base';
+import { warnProgram } from '@tessera/env/node';
 import { changeIndexStates, readExisting } from './catalog.ts';
-import { auditRows, batchesOf, correct } from './index-audit.ts';
+import { auditRows, batchesOf, correct, type Finding } from './index-audit.ts';
+import type { Index } from './index-entry.ts';
 import { Layout, type Values } from './layout.ts';
-import type { LiveTable } from './live-table.ts';
-import { duplicate } from './row-writer.ts';
-import type { StoredIndex, StoredTable } from './stored-table.ts';
+import { deleteIfExpired, duplicate } from './row-writer.ts';
+import { findNamed, type StoredIndex, type StoredTable } from './stored-table.ts';
 import type { TableClient } from './table-client.ts';
-import type { DuplicateRowError } from './table-errors.ts';
-import { rangeOfPrefix } from './table-keys.ts';
+import { DuplicateRowError } from './table-errors.ts';
+import { metadataKey, rangeOfPrefix } from './table-keys.ts';
+import type { TableWorld } from './table-world.ts';
+
+/** A checkpoint costs one small transaction, and an interrupted build repeats at most this many rows. */
+const CHECKPOINT_ROWS = 1000;
 
 /** The progress of an online index build. */
 export interface IndexBuild {
@@ -33,21 +40,70 @@ export interface IndexBuild {
 }
 
 /** Starts to build those of the indexes `names` that are not public yet. Returns undefined if there are none. */
-export function buildIndexes(
-  client: TableClient,
-  live: LiveTable,
-  table: StoredTable,
-  names: readonly string[],
-): IndexBuild | undefined {
-  const pending = table.indexes.filter(({ name, state }) => state !== 'public' && names.includes(name));
+export function buildIndexes(world: TableWorld, table: StoredTable, names: readonly string[]): IndexBuild | undefined {
+  const pending = table.indexes.filter(
+    (index) => index.state !== 'public' && names.some((name) => findNamed(table.indexes, name) === index),
+  );
   if (pending.length === 0) return undefined;
-  const build = { indexes: pending.map(({ name }) => name), rows: 0, done: Promise.resolve() };
-  build.done = run(client, live, table, new Set(pending.map(({ id }) => id)), (rows) => {
+  let isObserved = false;
+  const build = {
+    indexes: pending.map(({ name }) => name),
+    rows: 0,
+    get done(): Promise<void> {
+      isObserved = true;
+      return done;
+    },
+  };
+  const done = run(world, table, new Set(pending.map(({ id }) => id)), (rows) => {
     build.rows += rows;
   });
-  // An application that does not await the build must not crash with an unhandled rejection.
-  build.done.catch(() => {});
+  // An application that does not await the build must not crash, but must learn that its constraint is not enforced.
+  done.catch((error: unknown) => {
+    if (isObserved || !(error instanceof DuplicateRowError)) return;
+    const advice = 'remove the duplicates and open the table again, or drop the index with dropIndex()';
+    warnProgram(`a unique index could not be built and is not enforced: ${error.message}; ${advice}`);
+  });
   return build;
+}
+
+export function checkpointKey(tableId: number, indexId: number): Uint8Array {
+  return metadataKey(tableId, `backfill/${indexId}`);
+}
+
+/** In this epoch of an index, all rows up to `rowKey` (a latin1 string) have their entries. */
+interface Checkpoint {
+  readonly epoch: number;
+  readonly rowKey: string;
+}
+
+/** Returns the earliest checkpoint of the indexes, or undefined if one of them has none. */
+async function readCheckpoint(
+  client: TableClient,
+  tableId: number,
+  indexes: readonly StoredIndex[],
+): Promise<Uint8Array | undefined> {
+  const stored = await (await client.snapshot()).batchGet(indexes.map(({ id }) => checkpointKey(tableId, id)));
+  const [first] = stored
+    .map((value, i) => {
+      const checkpoint = value && (JSON.parse(fromUtf8(value)) as Checkpoint);
+      return checkpoint?.epoch === (indexes[i]?.epoch ?? 0) ? checkpoint.rowKey : '';
+    })
+    .sort();
+  return first ? fromLatin1(first) : undefined;
+}
+
+/** Without `rowKey`, it deletes the checkpoints. */
+function writeCheckpoints(
+  client: TableClient,
+  tableId: number,
+  indexes: readonly StoredIndex[],
+  rowKey?: Uint8Array,
+): Promise<void> {
+  const writes = indexes.map(({ id, epoch = 0 }) => {
+    const value = rowKey && JSON.stringify({ epoch, rowKey: latin1(rowKey) } satisfies Checkpoint);
+    return [checkpointKey(tableId, id), value] as const;
+  });
+  return client.transaction((txn) => txn.batchWrite(writes));
 }
 
 function needsBuild({ state, isDropped }: StoredIndex): boolean {
@@ -55,12 +111,12 @@ function needsBuild({ state, isDropped }: StoredIndex): boolean {
 }
 
 async function run(
-  client: TableClient,
-  live: LiveTable,
+  world: TableWorld,
   opened: StoredTable,
   ids: ReadonlySet<number>,
   onRows: (rows: number) => void,
 ): Promise<void> {
+  const { client, live } = world;
   const failures = new Map<number, DuplicateRowError>();
   for (let table = opened; ; ) {
     const pending = table.indexes.filter((index) => ids.has(index.id) && needsBuild(index) && !failures.has(index.id));
@@ -71,9 +127,10 @@ async function run(
       table = await changeIndexStates(client, table, deleting, 'writing');
       continue;
     }
-    await backfill(client, table, pending, failures, onRows);
+    await backfill(world, table, pending, failures, onRows);
     const complete = pending.filter(({ id }) => !failures.has(id));
     table = await changeIndexStates(client, table, complete, 'public');
+    await writeCheckpoints(client, table.id, pending);
   }
   await live.refresh();
   for (const failure of failures.values()) throw failure;
@@ -81,14 +138,18 @@ async function run(
 
 /** Adds the entries of all existing rows. A unique index with duplicates returns to `deleting` and is skipped. */
 async function backfill(
-  client: TableClient,
+  world: TableWorld,
   table: StoredTable,
   pending: readonly StoredIndex[],
   failures: Map<number, DuplicateRowError>,
   onRows: (rows: number) => void,
 ): Promise<void> {
   const layout = new Layout({ ...table, indexes: pending });
-  for await (const { snapshot, pairs } of batchesOf(client, rangeOfPrefix(layout.rowPrefix))) {
+  const { client } = world;
+  const { start, end } = rangeOfPrefix(layout.rowPrefix);
+  const checkpoint = await readCheckpoint(client, table.id, pending);
+  let sinceCheckpoint = 0;
+  for await (const { snapshot, pairs } of batchesOf(client, { start: checkpoint ?? start, end })) {
     // Another builder may have finished first.
     const { indexes: current } = await readExisting(snapshot, table.name, table.id);
     const indexes = layout.indexes.filter(
@@ -96,14 +157,42 @@ async function backfill(
     );
     if (indexes.length === 0) return;
     const keys = pairs.map(({ key }) => key);
-    for (const { kind, index, rows } of await correct(client, layout, (read) =>
-      auditRows(read, layout, indexes, keys),
-    )) {
-      if (kind !== 'duplicate' || failures.has(index.id)) continue;
-      failures.set(index.id, duplicate(layout, index.columns, rows[0] as Values));
+    for (const { index, rows } of await fillBatch(world, layout, indexes, keys)) {
+      if (failures.has(index.id)) continue;
+      const failure = duplicate(layout, index.columns, rows[0] as Values);
+      failures.set(index.id, failure);
       const failed = pending.filter(({ id }) => id === index.id);
-      await changeIndexStates(client, table, failed, 'deleting');
+      await changeIndexStates(client, table, failed, 'deleting', failure.message);
     }
     onRows(keys.length);
+    sinceCheckpoint += keys.length;
+    if (sinceCheckpoint < CHECKPOINT_ROWS) continue;
+    sinceCheckpoint = 0;
+    await writeCheckpoints(
+      client,
+      table.id,
+      pending.filter(({ id }) => !failures.has(id)),
+      keys.at(-1),
+    );
+  }
+}
+
+/** Adds the entries of one batch, and returns its duplicates. A duplicate that has expired is deleted instead. */
+async function fillBatch(
+  world: TableWorld,
+  layout: Layout,
+  indexes: readonly Index[],
+  keys: readonly Uint8Array[],
+): Promise<Finding[]> {
+  const { client, live, txn } = world;
+  for (;;) {
+    const findings = await correct(client, layout, (read) => auditRows(read, layout, indexes, keys));
+    const duplicates = findings.filter(({ kind }) => kind === 'duplicate');
+    const nowMs = txn.env.clock.wallMs();
+    const expired = duplicates.flatMap(({ rows }) => rows).filter((row) => layout.isExpired(row, nowMs));
+    if (expired.length === 0) return duplicates;
+    const handles = expired.map((row) => layout.handleOf(row));
+    // Nothing is deleted if a row was renewed in the meantime. It is then a real duplicate.
+    if ((await client.transaction((own) => deleteIfExpired(own, live, handles, nowMs))) === 0) return duplicates;
   }
 }

@@ -8,6 +8,7 @@
  */
 import { changeIndexStates, changeTable } from './catalog.ts';
 import { batchesOf } from './index-audit.ts';
+import { checkpointKey } from './index-build.ts';
 import type { LiveTable } from './live-table.ts';
 import type { StoredIndex, StoredTable } from './stored-table.ts';
 import type { TableClient } from './table-client.ts';
@@ -32,6 +33,7 @@ export async function dropIndex(client: TableClient, live: LiveTable, name: stri
     for await (const { pairs } of batchesOf(client, rangeOfPrefix(indexPrefix(table.id, id)))) {
       await client.transaction((txn) => txn.batchWrite(pairs.map(({ key }) => [key, undefined])));
     }
+    await client.transaction((txn) => txn.delete(checkpointKey(table.id, id)));
   }
   await changeTable(client, table, (before) => without(before, dropped));
   await live.refresh();
@@ -41,6 +43,7 @@ export async function dropIndex(client: TableClient, live: LiveTable, name: stri
 function marked(index: StoredIndex): StoredIndex {
   return {
     ...index,
+    formerNames: [],
     name: `${index.name} (dropped ${index.id})`,
     isDropped: true,
     state: index.state === 'public' ? 'writing' : index.state,

@@ -18,6 +18,14 @@ const NO_VALUE = utf8('0');
 /** The header for a clustered index: no tail, and version 1, which stores only the strings that need restoring. */
 const CLUSTERED = Uint8Array.of(0, 125, 1);
 
+const SINK = new ByteSink();
+
+/** Entries are encoded synchronously, so they share one buffer. */
+function emptySink(): ByteSink {
+  SINK.clear();
+  return SINK;
+}
+
 export interface IndexEntry {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -55,7 +63,7 @@ export class Index {
 
   /** `values` are the indexed values. `handle` is the encoding of the `primary` values in the row's key. */
   entry(values: readonly (Value | null)[], handle: Uint8Array, primary: readonly (Value | null)[]): IndexEntry {
-    const sink = new ByteSink();
+    const sink = emptySink();
     sink.raw(this.prefix);
     for (const [i, { type }] of this.columns.entries()) writeKeyDatum(values[i] ?? null, type, sink);
     const isDistinct = this.isUnique && !values.includes(null);
@@ -72,7 +80,7 @@ export class Index {
     handle: Uint8Array | undefined,
     primary: readonly (Value | null)[],
   ): Uint8Array {
-    const sink = new ByteSink();
+    const sink = emptySink();
     if (!this.#hasIntHandles) {
       sink.raw(CLUSTERED);
       if (handle !== undefined) {

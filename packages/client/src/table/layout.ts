@@ -3,101 +3,182 @@
 import { concatBytes } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
 import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
+import { isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
 import { Column } from './column.ts';
+import { timeOfMs } from './dates.ts';
+import type { Generator } from './definition.ts';
 import { Index, type IndexEntry, isIntHandle } from './index-entry.ts';
-import type { StoredTable } from './stored-table.ts';
-import { orderedInt, rowPrefix } from './table-keys.ts';
+import { findNamed, lastColumnId, type StoredColumn, type StoredTable } from './stored-table.ts';
+import { TableChangedError } from './table-errors.ts';
+import { orderedInt, readOrderedInt, rowPrefix } from './table-keys.ts';
 
 /** The values of a row, in column order. */
 export type Values = readonly (Value | null)[];
 
-/** Stored values by column name. They share no memory with the application's objects. */
-export type Assignments = ReadonlyMap<string, Value | null>;
+class Increment {
+  readonly amount: Value;
+
+  constructor(amount: Value) {
+    this.amount = amount;
+  }
+}
+
+/** The new values of a row's columns, in the column order of `layout`. They share no memory with the application. */
+export interface Assignments {
+  readonly layout: Layout;
+  /** Undefined leaves a column unchanged. */
+  readonly values: (Value | null | Increment | undefined)[];
+}
 
 /** A row as a JavaScript object. */
 export type PlainRow = Readonly<Record<string, unknown>>;
+
+/** Reused for handles, which are encoded synchronously. */
+const SINK = new ByteSink();
 
 export class Layout {
   readonly id: number;
   readonly name: string;
   readonly columns: readonly Column[];
+  /** The columns that the application sees, in the order of its definition. */
+  readonly shown: readonly Column[];
   readonly primary: readonly Column[];
   readonly indexes: readonly Index[];
+  readonly publicIndexes: readonly Index[];
+  readonly generators: ReadonlyMap<Column, Generator>;
+  readonly ttl: { readonly column: Column; readonly seconds: number } | undefined;
   /** Whether the primary key is a single integer, which the row key stores directly instead of as datums. */
   readonly hasIntHandles: boolean;
   /** The prefix of all keys of the table. */
   readonly prefix: Uint8Array;
   readonly rowPrefix: Uint8Array;
-  readonly #shown: readonly string[];
-  readonly #places: ReadonlyMap<string, number>;
+  /** The columns by their current and former names. */
+  readonly #byName = new Map<string, Column>();
+  readonly #defaults: ReadonlyMap<Column, unknown>;
+  /** The columns that the value of a row holds. An integer handle is stored only in the key. */
+  readonly #inValue: readonly Column[];
+  readonly #lastColumnId: number;
+  /** Rows are copied from this object, so that they share one hidden class and a column may be named `__proto__`. */
+  readonly #template: PlainRow;
 
-  /** `shown` lists the columns that the application sees. The default is all columns. */
-  constructor({ id, name, columns, primaryKey, indexes }: StoredTable, shown?: readonly string[]) {
+  /** `declared` lists the columns of the application's definition, possibly by former names. The default is all. */
+  constructor(table: StoredTable, declared: readonly StoredColumn[] = table.columns, defaults: PlainRow = {}) {
+    const { id, name, columns, primaryKey, indexes, ttl } = table;
     this.id = id;
     this.name = name;
-    this.columns = columns.map((column) => new Column(column.id, column.name, column.type));
-    this.#shown = shown ?? columns.map((column) => column.name);
-    this.#places = new Map(columns.map((column, place) => [column.name, place]));
+    const declaredNames = new Map(declared.map((column) => [findNamed(columns, column.name), column.name]));
+    this.columns = columns.map((stored, place) => {
+      const column = new Column(stored.id, declaredNames.get(stored) ?? stored.name, stored.type, place);
+      for (const known of [stored.name, ...(stored.formerNames ?? [])]) this.#byName.set(known, column);
+      return column;
+    });
+    this.shown = declared.map((column) => this.column(column.name));
     this.primary = primaryKey.map((column) => this.column(column));
+    this.generators = new Map(
+      declared.flatMap((one) => (one.generated ? [[this.column(one.name), one.generated]] : [])),
+    );
+    this.ttl = ttl && { column: this.column(ttl.column), seconds: ttl.seconds };
     this.hasIntHandles = isIntHandle(this.primary);
     this.prefix = tablePrefix(id);
     this.rowPrefix = rowPrefix(id);
     this.indexes = indexes.map(
       (index) => new Index(id, this.primary, { ...index, columns: index.columns.map((column) => this.column(column)) }),
     );
+    this.publicIndexes = this.indexes.filter(({ state }) => state === 'public');
+    this.#defaults = new Map(Object.entries(defaults).map(([column, value]) => [this.column(column), value]));
+    this.#inValue = this.columns.filter((column) => !(this.hasIntHandles && column === this.primary[0]));
+    this.#lastColumnId = lastColumnId(table);
+    this.#template = Object.fromEntries(this.shown.map((column) => [column.name, null]));
   }
 
   column(name: string): Column {
-    return this.columns[this.#placeOf(name)] as Column;
-  }
-
-  #placeOf(name: string): number {
-    const place = this.#places.get(name);
-    if (place === undefined) throw new InvalidArgumentError(`table ${this.name} has no column "${name}"`);
-    return place;
+    const column = this.#byName.get(name);
+    if (column === undefined) throw new InvalidArgumentError(`table ${this.name} has no column "${name}"`);
+    return column;
   }
 
   /**
-   * Converts a row for an insert or upsert. A column of the application's definition that the row omits is null.
-   * Throws InvalidArgumentError if a value is invalid, is missing, or belongs to no column.
+   * Converts a row for an insert or upsert. A column of the application's definition that the row omits gets its
+   * default or null, or stays unassigned if it is generated. Throws InvalidArgumentError if a value is invalid, is
+   * missing, or belongs to no column.
    */
   parseRow(row: PlainRow): Assignments {
-    const assignments = this.parseChanges(row);
-    for (const name of this.#shown) {
-      if (!assignments.has(name)) assignments.set(name, this.column(name).toStored(undefined));
+    const assignments = this.#parse(row, false);
+    for (const column of this.shown) {
+      if (assignments.values[column.place] !== undefined || this.generators.has(column)) continue;
+      const fallback = this.#defaults.get(column);
+      assignments.values[column.place] = column.toStored(typeof fallback === 'function' ? fallback() : fallback);
     }
     return assignments;
   }
 
   /** Converts the changes of an update. A value of `undefined` is not a change. Throws InvalidArgumentError. */
-  parseChanges(changes: PlainRow): Map<string, Value | null> {
-    if (typeof changes !== 'object' || changes === null) {
-      throw new InvalidArgumentError(`table ${this.name}: expected an object with column values, not ${changes}`);
+  parseChanges(changes: PlainRow): Assignments {
+    return this.#parse(changes, true);
+  }
+
+  #parse(given: PlainRow, allowsIncrements: boolean): Assignments {
+    if (typeof given !== 'object' || given === null) {
+      throw new InvalidArgumentError(`table ${this.name}: expected an object with column values, not ${given}`);
     }
-    for (const name of Object.keys(changes)) this.#placeOf(name);
-    const assignments = new Map<string, Value | null>();
-    for (const column of this.columns) {
-      const value = changes[column.name];
-      // A column may have the name of a method that every object inherits, such as `constructor`.
-      const isInherited = typeof value === 'function' && !Object.hasOwn(changes, column.name);
-      if (value !== undefined && !isInherited) assignments.set(column.name, column.toStored(value));
+    for (const name of Object.keys(given)) {
+      const column = this.column(name);
+      if (column.name === name) continue;
+      throw new InvalidArgumentError(`table ${this.name}: use the column name "${column.name}" instead of "${name}"`);
     }
-    return assignments;
+    const values = this.columns.map((column) => {
+      const value = given[column.name];
+      // A column may have the name of a member that every object inherits, such as `constructor`.
+      const isInherited =
+        (typeof value === 'function' || value === Object.prototype) && !Object.hasOwn(given, column.name);
+      if (value === undefined || isInherited) return undefined;
+      return allowsIncrements && column.canIncrement && isPlain(value)
+        ? incrementOf(column, value)
+        : column.toStored(value);
+    });
+    return { layout: this, values };
   }
 
   /** The row `before` with the assigned values. Other columns keep their values, or are null in a new row. */
   assign(before: Values | undefined, assignments: Assignments): Values {
-    return this.columns.map(({ name }, i) => {
-      const value = assignments.get(name);
+    const values = assignments.layout === this ? assignments.values : this.#translate(assignments);
+    return this.columns.map((column, i) => {
+      const value = values[i];
+      if (value instanceof Increment) return column.incremented(before?.[i] ?? null, value.amount);
       return value === undefined ? (before?.[i] ?? null) : value;
     });
   }
 
+  /** Reorders values that were converted with an earlier layout of the table. */
+  #translate({ layout, values }: Assignments): Assignments['values'] {
+    const translated: Assignments['values'] = [];
+    for (const { name, place, spelled } of layout.columns) {
+      if (values[place] === undefined) continue;
+      const column = this.#byName.get(name);
+      if (column === undefined || ![spelled, `${spelled}?`].includes(column.spelled)) {
+        throw new TableChangedError(this.name, [`column ${name} was dropped`]);
+      }
+      translated[column.place] = values[place];
+    }
+    return translated;
+  }
+
+  /** The latest value of the TTL column with which a row has expired at `nowMs`. */
+  expiryCutoff(nowMs: number): Value {
+    return timeOfMs(Math.floor(nowMs - (this.ttl?.seconds ?? 0) * 1000));
+  }
+
+  isExpired(values: Values, nowMs: number): boolean {
+    if (this.ttl === undefined) return false;
+    const { order, place } = this.ttl.column;
+    const time = values[place] ?? null;
+    return time !== null && order(time, this.expiryCutoff(nowMs)) <= 0;
+  }
+
   /** The values of some columns of a row, as the application sees them. */
   pick(columns: readonly Column[], values: Values): PlainRow {
-    const picked = this.valuesAt(columns, values);
-    return Object.fromEntries(columns.map((column, i) => [column.name, column.fromStored(picked[i] ?? null)]));
+    return Object.fromEntries(columns.map((column) => [column.name, column.fromStored(values[column.place] ?? null)]));
   }
 
   /** The entry that a row has in an index. */
@@ -107,19 +188,21 @@ export class Layout {
 
   /** Whether a stored row was written with a later definition, which has more columns. */
   lacksColumnsOf(row: Uint8Array): boolean {
-    // Row format 2 stores the numbers of non-null and of null columns at offsets 2 and 4.
-    const header = new DataView(row.buffer, row.byteOffset, row.length);
-    const stored = header.getUint16(2, true) + header.getUint16(4, true);
-    return stored > this.columns.length - (this.hasIntHandles ? 1 : 0);
+    // Row format 2 has a flag for large ids at offset 1, the numbers of non-null and of null columns, and then the ids.
+    const view = new DataView(row.buffer, row.byteOffset, row.length);
+    const isBig = (view.getUint8(1) & 1) !== 0;
+    for (let i = view.getUint16(2, true) + view.getUint16(4, true) - 1; i >= 0; i--) {
+      if ((isBig ? view.getUint32(6 + 4 * i, true) : view.getUint8(6 + i)) > this.#lastColumnId) return true;
+    }
+    return false;
   }
 
-  rowOf(values: Values): PlainRow {
-    return Object.fromEntries(
-      this.#shown.map((name) => {
-        const place = this.#placeOf(name);
-        return [name, (this.columns[place] as Column).fromStored(values[place] ?? null)];
-      }),
-    );
+  /** The row as the application sees it: with `columns`, or with all those of its definition. */
+  rowOf(values: Values, columns?: readonly Column[]): Record<string, unknown> {
+    if (columns !== undefined) return this.pick(columns, values);
+    const row = { ...this.#template };
+    for (const column of this.shown) row[column.name] = column.fromStored(values[column.place] ?? null);
+    return row;
   }
 
   /** Returns the handle, which identifies the row in its key. */
@@ -140,31 +223,34 @@ export class Layout {
 
   #handle(key: Values): Uint8Array {
     if (this.hasIntHandles) return orderedInt(key[0] as bigint);
-    const sink = new ByteSink();
-    for (const [i, { type }] of this.primary.entries()) writeKeyDatum(key[i] ?? null, type, sink);
-    return sink.take();
+    SINK.clear();
+    for (const [i, { type }] of this.primary.entries()) writeKeyDatum(key[i] ?? null, type, SINK);
+    return SINK.take();
   }
 
   valuesAt(columns: readonly Column[], values: Values): Values {
-    return columns.map(({ name }) => values[this.#placeOf(name)] ?? null);
+    return columns.map(({ place }) => values[place] ?? null);
   }
 
   rowKey(handle: Uint8Array): Uint8Array {
     return concatBytes(this.rowPrefix, handle);
   }
 
-  /** Encodes a row. An integer handle is stored only in the key. */
   rowValue(values: Values): Uint8Array {
-    const columns = this.columns.map(({ id, type }, i) => ({ id, type, value: values[i] ?? null }));
-    return writeRow(this.hasIntHandles ? columns.filter(({ id }) => id !== this.primary[0]?.id) : columns);
+    return writeRow(this.#inValue.map(({ id, type, place }) => ({ id, type, value: values[place] ?? null })));
   }
 
   readRow(key: Uint8Array, value: Uint8Array): Values {
     const values = readRow(value, this.columns);
-    if (this.hasIntHandles) {
-      const view = new DataView(key.buffer, key.byteOffset + this.rowPrefix.length);
-      values[this.#placeOf(this.primary[0]?.name as string)] = BigInt.asIntN(64, view.getBigUint64(0) ^ (1n << 63n));
-    }
+    if (this.hasIntHandles) values[(this.primary[0] as Column).place] = readOrderedInt(key, this.rowPrefix.length);
     return values;
   }
+}
+
+function incrementOf(column: Column, change: PlainRow): Increment {
+  const amount = change['increment'] ?? undefined;
+  if (amount !== undefined && Object.keys(change).length === 1) return new Increment(column.toStored(amount) as Value);
+  throw new InvalidArgumentError(
+    `column ${column.name}: expected a value or { increment: amount }, which may be negative`,
+  );
 }

@@ -5,13 +5,14 @@
  */
 import { LOGICAL_BITS } from '@tessera/codec';
 import { sleep } from '@tessera/env';
+import type { CallOptions } from '../router.ts';
 import type { Snapshot } from '../txn/snapshot.ts';
 import { TransactionAbortedError } from '../txn/txn-errors.ts';
 import type { TxnWorld } from '../txn/txn-world.ts';
-import { readExisting, readStored } from './catalog.ts';
+import { readStored } from './catalog.ts';
 import type { Index } from './index-entry.ts';
-import { Layout } from './layout.ts';
-import type { StoredTable } from './stored-table.ts';
+import { Layout, type PlainRow } from './layout.ts';
+import { acceptsType, findNamed, type StoredTable } from './stored-table.ts';
 import type { TableClient } from './table-client.ts';
 import { TableChangedError } from './table-errors.ts';
 
@@ -31,43 +32,67 @@ interface Known {
   readonly atMs: number;
 }
 
+/** The application's definition. */
+interface Declared {
+  readonly table: StoredTable;
+  readonly defaults: PlainRow | undefined;
+}
+
 export class LiveTable {
   readonly name: string;
   readonly #client: TableClient;
   readonly #txn: TxnWorld;
-  readonly #columns: readonly string[];
+  readonly #declared: Declared | undefined;
   #known: Known;
 
-  /** `columns`: those of the application's definition, which may be older than `stored`. */
-  constructor(client: TableClient, txn: TxnWorld, stored: StoredTable, columns: readonly string[]) {
+  /** `declared` may be older than `stored`. Without it, the application sees the stored columns, as they change. */
+  constructor(client: TableClient, txn: TxnWorld, stored: StoredTable, declared?: Declared) {
     this.#client = client;
     this.#txn = txn;
     this.name = stored.name;
-    this.#columns = columns;
-    const layout = new Layout(stored, columns);
-    this.#known = { stored, layout, sinceTs: 0n, ts: 0n, atMs: Number.NEGATIVE_INFINITY };
+    this.#declared = declared;
+    this.#known = { stored, layout: this.#layoutOf(stored), sinceTs: 0n, ts: 0n, atMs: Number.NEGATIVE_INFINITY };
   }
 
-  /** The most recent layout, however old. It is good for converting arguments, because columns never change. */
+  #layoutOf(stored: StoredTable): Layout {
+    return new Layout(stored, this.#declared?.table.columns, this.#declared?.defaults);
+  }
+
+  /** The most recent definition, however old. */
+  get cachedTable(): StoredTable {
+    return this.#known.stored;
+  }
+
+  /** The most recent layout, however old. It is good for converting arguments, because the types of columns never change. */
   get cachedLayout(): Layout {
     return this.#known.layout;
   }
 
   /** A layout for reads, and for writes whose transaction is limited by {@link commitLimit}. */
-  async layout(): Promise<Layout> {
-    return (await this.#leased()).layout;
+  layout(options: CallOptions = {}): Layout | Promise<Layout> {
+    const known = this.#leased(options);
+    return known instanceof Promise ? known.then(({ layout }) => layout) : known.layout;
   }
 
   /**
    * The indexes of `layout` that are complete in `snapshot`. A transaction that began before a backfill finished must
    * not read that index, although it is public by now.
    */
-  async completeIndexes(layout: Layout, snapshot: Snapshot): Promise<readonly Index[]> {
-    const indexes = layout.indexes.filter(({ state }) => state === 'public');
+  completeIndexes(
+    layout: Layout,
+    snapshot: Snapshot,
+    options: CallOptions,
+  ): readonly Index[] | Promise<readonly Index[]> {
     const known = this.#known;
     const isCovered = layout === known.layout && snapshot.ts >= known.sinceTs && snapshot.ts <= known.ts + LEASE;
-    if (indexes.length === 0 || isCovered) return indexes;
-    const then = await readStored(snapshot, this.name);
+    return isCovered || layout.publicIndexes.length === 0
+      ? layout.publicIndexes
+      : this.#indexesAt(layout, snapshot, options);
+  }
+
+  async #indexesAt(layout: Layout, snapshot: Snapshot, options: CallOptions): Promise<readonly Index[]> {
+    const indexes = layout.publicIndexes;
+    const then = await readStored(snapshot, this.name, options);
     if (then?.id !== layout.id) return [];
     return indexes.filter((index) => then.indexes.some(({ id, state }) => id === index.id && state === 'public'));
   }
@@ -77,15 +102,15 @@ export class LiveTable {
    * an index has changed its state since.
    */
   async commitLimit(layout: Layout): Promise<bigint> {
-    const known = await this.#leased();
+    const known = await this.#leased({});
     if (known.layout === layout || writesAlike(known.layout, layout)) return known.ts + LEASE;
     const text = `the indexes of table ${this.name} changed during the transaction; run the transaction again`;
     throw new TransactionAbortedError(text, true);
   }
 
   /** Reads the definition again. */
-  async refresh(): Promise<Layout> {
-    return (await this.#read()).layout;
+  async refresh(options: CallOptions = {}): Promise<Layout> {
+    return (await this.#read(options)).layout;
   }
 
   /** Resolves when no transaction can commit any longer with a definition that was replaced before this call. */
@@ -95,14 +120,15 @@ export class LiveTable {
     while ((await this.#client.snapshot()).ts <= ts + LEASE);
   }
 
-  #leased(): Known | Promise<Known> {
-    return this.#txn.env.clock.monotonicMs() - this.#known.atMs < LEASE_MS / 2 ? this.#known : this.#read();
+  #leased(options: CallOptions): Known | Promise<Known> {
+    return this.#txn.env.clock.monotonicMs() - this.#known.atMs < LEASE_MS / 2 ? this.#known : this.#read(options);
   }
 
-  async #read(): Promise<Known> {
+  async #read(options: CallOptions): Promise<Known> {
     const atMs = this.#txn.env.clock.monotonicMs();
-    const snapshot = await this.#client.snapshot();
-    const stored = await readExisting(snapshot, this.name);
+    const snapshot = await this.#client.snapshot(undefined, options);
+    const stored = await readStored(snapshot, this.name, options);
+    if (stored === undefined) throw new TableChangedError(this.name, ['it was dropped']);
     const { ts } = snapshot;
     const known = this.#known;
     // An overlapping call has read a later definition.
@@ -110,21 +136,36 @@ export class LiveTable {
     if (known.ts > 0n && JSON.stringify(stored) === JSON.stringify(known.stored)) {
       this.#known = { ...known, ts, atMs };
     } else {
-      if (stored.id !== known.stored.id) this.#checkRecreated(stored);
-      this.#known = { stored, layout: new Layout(stored, this.#columns), sinceTs: ts, ts, atMs };
+      // If the check fails, the next call must not use the old definition either.
+      this.#known = { ...known, atMs: Number.NEGATIVE_INFINITY };
+      this.#checkCompatible(stored);
+      this.#known = { stored, layout: this.#layoutOf(stored), sinceTs: ts, ts, atMs };
     }
     return this.#known;
   }
 
-  /** A table that was dropped and created again remains usable only if its columns mean the same as before. */
-  #checkRecreated({ columns, primaryKey }: StoredTable): void {
+  /** After a migration, or after it was dropped and created again, a table remains usable if it has the same columns. */
+  #checkCompatible(stored: StoredTable): void {
     const before = this.#known.stored;
-    const types = new Map(columns.map(({ name, type }) => [name, type]));
+    const isRecreated = stored.id !== before.id;
+    const declared = this.#declared?.table ?? (isRecreated ? before : stored);
+    const found = declared.columns.map(({ name, type }) => {
+      const column = findNamed(stored.columns, name);
+      return column !== undefined && acceptsType(column, type) ? column : undefined;
+    });
+    if (!isRecreated) {
+      const dropped = declared.columns.filter((_, i) => found[i] === undefined);
+      if (dropped.length === 0) return;
+      throw new TableChangedError(
+        this.name,
+        dropped.map(({ name }) => `column ${name} was dropped`),
+      );
+    }
+    const primaryKey = declared.primaryKey.map((name) => findNamed(stored.columns, name)?.name);
     const isCompatible =
-      JSON.stringify(primaryKey) === JSON.stringify(before.primaryKey) &&
-      this.#columns.every((name) => types.has(name)) &&
-      before.columns.every(({ name, type }) => (types.get(name) ?? type) === type) &&
-      columns.every(({ name, type }) => type.endsWith('?') || this.#columns.includes(name));
+      JSON.stringify(primaryKey) === JSON.stringify(stored.primaryKey) &&
+      !found.includes(undefined) &&
+      stored.columns.every((column) => column.type.endsWith('?') || found.includes(column));
     if (!isCompatible) throw new TableChangedError(this.name, ['it was dropped and created with other columns']);
   }
 }

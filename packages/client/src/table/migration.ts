@@ -1,24 +1,48 @@
 /** Validates table definitions, and compares the application's definition with the stored one. */
+import { isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
-import { advise, OptionCheck } from '../option-check.ts';
+import { advise, checkChoice, OptionCheck } from '../option-check.ts';
 import { CONNECTIVES } from './condition.ts';
-import type { TableDefinition } from './definition.ts';
+import type { AnyDefinition } from './definition.ts';
 import { Layout } from './layout.ts';
-import type { StoredColumn, StoredIndex, StoredTable } from './stored-table.ts';
+import {
+  acceptsType,
+  findNamed,
+  lastColumnId,
+  type StoredColumn,
+  type StoredIndex,
+  type StoredTable,
+} from './stored-table.ts';
 import { TableChangedError } from './table-errors.ts';
 
-const DEFINITION = new OptionCheck<TableDefinition>(
-  { name: true, columns: true, primaryKey: true, indexes: true, uniqueIndexes: true },
-  advise(
-    'unique uniques uniqueIndex uniqueIndexes uniqueIndices uniqueKey uniqueKeys uniqueConstraints constraints',
-    "declare unique constraints as uniqueIndexes: { byEmail: ['email'] }",
-  ),
+const TTL_EXAMPLE = "ttl: { column: 'createdAt', seconds: 3600 }";
+const DEFINITION = new OptionCheck<AnyDefinition>(
+  {
+    name: true,
+    columns: true,
+    primaryKey: true,
+    indexes: true,
+    uniqueIndexes: true,
+    generated: true,
+    defaults: true,
+    ttl: true,
+  },
+  {
+    ...advise(
+      'unique uniques uniqueIndex uniqueIndexes uniqueIndices uniqueKey uniqueKeys uniqueConstraints constraints',
+      "declare unique constraints as uniqueIndexes: { byEmail: ['email'] }",
+    ),
+    ...advise(
+      'ttl ttlSeconds ttlMs expires expiresAt expireAfterSeconds',
+      `declare the expiry of rows as ${TTL_EXAMPLE}`,
+    ),
+  },
 );
 
 /** Converts a definition to a stored table that has no ID yet. Throws InvalidArgumentError if it is invalid. */
-export function tableOf(definition: TableDefinition): StoredTable {
+export function tableOf(definition: AnyDefinition): StoredTable {
   DEFINITION.check('table', definition);
-  const { name, columns, primaryKey, indexes = {}, uniqueIndexes = {} } = definition;
+  const { name, columns, primaryKey, indexes = {}, uniqueIndexes = {}, generated = {}, ttl } = definition;
   if (name === '') throw new InvalidArgumentError('the table name must not be empty');
   const reserved = CONNECTIVES.find((word) => word in columns);
   if (reserved !== undefined) {
@@ -33,12 +57,53 @@ export function tableOf(definition: TableDefinition): StoredTable {
   const table: StoredTable = {
     id: 0,
     name,
-    columns: Object.entries(columns).map(([column, type], i) => ({ id: i + 1, name: column, type })),
+    columns: Object.entries(columns).map(([column, type], i) => {
+      const generator = Object.hasOwn(generated, column) ? generated[column] : undefined;
+      return { id: i + 1, name: column, type, ...(generator && { generated: generator }) };
+    }),
     primaryKey: typeof primaryKey === 'string' ? [primaryKey] : [...primaryKey],
     indexes: all.map((index, i) => ({ id: i + 1, state: 'public', ...index, columns: [...index.columns] })),
+    ...(ttl !== undefined && { ttl: ttlOf(ttl) }),
   };
-  check(new Layout(table));
+  const layout = new Layout(table);
+  check(layout);
+  checkColumnOptions(layout, definition);
   return table;
+}
+
+function ttlOf(ttl: unknown): NonNullable<StoredTable['ttl']> {
+  const { column, seconds = 0, ...unknown } = isPlain(ttl) ? ttl : ({} as Record<string, unknown>);
+  const isDuration = typeof seconds === 'number' && Number.isFinite(seconds) && seconds >= 0;
+  if (typeof column === 'string' && isDuration && Object.keys(unknown).length === 0) return { column, seconds };
+  throw new InvalidArgumentError(`invalid ttl ${JSON.stringify(ttl)}: declare it as ${TTL_EXAMPLE}`);
+}
+
+function checkColumnOptions(layout: Layout, { generated = {}, defaults = {} }: AnyDefinition): void {
+  if (!isPlain(generated) || !isPlain(defaults)) {
+    throw new InvalidArgumentError(
+      "generated and defaults must be objects by column name, as in generated: { id: 'increment' }",
+    );
+  }
+  for (const [name, generator] of Object.entries(generated)) {
+    const column = layout.column(name);
+    checkChoice(`generated.${name}`, generator, ['increment', 'uuid']);
+    if (generator === 'increment' && !(layout.hasIntHandles && column === layout.primary[0])) {
+      throw new InvalidArgumentError(`column ${name}: 'increment' requires a primary key of one int or bigint column`);
+    }
+    if (generator === 'uuid' && !column.spelled.startsWith('text')) {
+      throw new InvalidArgumentError(`column ${name}: 'uuid' requires a text column, not ${column.spelled}`);
+    }
+  }
+  for (const [name, value] of Object.entries(defaults)) {
+    const column = layout.column(name);
+    if (Object.hasOwn(generated, name))
+      throw new InvalidArgumentError(`column ${name} cannot both be generated and have a default`);
+    if (typeof value !== 'function' && value !== undefined) column.toStored(value);
+  }
+  const expiry = layout.ttl?.column;
+  if (expiry !== undefined && !expiry.spelled.startsWith('datetime')) {
+    throw new InvalidArgumentError(`the ttl column ${expiry.name} must be a datetime, not ${expiry.spelled}`);
+  }
 }
 
 function check({ primary, indexes }: Layout): void {
@@ -55,13 +120,27 @@ function check({ primary, indexes }: Layout): void {
 }
 
 /**
- * Returns the stored table plus the nullable columns and the indexes that `wanted` adds, or `stored` itself if there
- * are none. `wanted` may omit nullable columns and indexes, as an earlier release of the application does; they remain
- * in the table. Throws {@link TableChangedError} on any other difference.
+ * Returns the stored table plus the nullable columns, indexes, generators and TTL that `wanted` adds, or `stored` itself
+ * if there are none. `wanted` may omit all of these and use former names, as an earlier release of the application
+ * does; the table keeps them. Throws {@link TableChangedError} on any other difference.
  */
 export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable {
-  const columns = compared('column', stored.columns, wanted.columns, ({ type }) => type);
-  const indexes = compared('index', stored.indexes, wanted.indexes, shownIndex);
+  const currentName = (name: string): string => findNamed(stored.columns, name)?.name ?? name;
+  const wantedIndexes = wanted.indexes.map((index) => ({ ...index, columns: index.columns.map(currentName) }));
+  const columns = compared(
+    'column',
+    stored.columns,
+    wanted.columns,
+    (one, { type }) => acceptsType(one, type),
+    ({ type }) => type,
+  );
+  const indexes = compared(
+    'index',
+    stored.indexes,
+    wantedIndexes,
+    (a, b) => shownIndex(a) === shownIndex(b),
+    shownIndex,
+  );
   const needed = columns.added.filter(({ type }) => !type.endsWith('?'));
   const changes = [
     ...needed.map(
@@ -71,13 +150,16 @@ export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable 
     ...columns.omitted.filter(({ type }) => !type.endsWith('?')).map(({ name }) => `column ${name} is missing`),
     ...indexes.changes,
   ];
-  const [before, after] = [stored.primaryKey.join(', '), wanted.primaryKey.join(', ')];
+  const [before, after] = [stored.primaryKey.join(', '), wanted.primaryKey.map(currentName).join(', ')];
   if (before !== after) changes.push(`the primary key is ${before}, not ${after}`);
   if (changes.length > 0) throw new TableChangedError(stored.name, changes);
-  if (columns.added.length + indexes.added.length === 0) return stored;
-  return {
+  const withGenerator = (column: StoredColumn): StoredColumn => {
+    const generated = wanted.columns.find(({ name }) => currentName(name) === column.name)?.generated;
+    return generated === undefined ? column : { ...column, generated };
+  };
+  const table: StoredTable = {
     ...stored,
-    columns: [...stored.columns, ...renumbered(stored.columns, columns.added)],
+    columns: [...stored.columns.map(withGenerator), ...renumbered([{ id: lastColumnId(stored) }], columns.added)],
     indexes: [
       ...stored.indexes,
       ...renumbered([...stored.indexes, { id: stored.lastDroppedIndexId ?? 0 }], indexes.added).map((index) => ({
@@ -85,7 +167,9 @@ export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable 
         state: 'deleting' as const,
       })),
     ],
+    ...(wanted.ttl && { ttl: { ...wanted.ttl, column: currentName(wanted.ttl.column) } }),
   };
+  return JSON.stringify(table) === JSON.stringify(stored) ? stored : table;
 }
 
 function shownIndex({ isUnique, columns }: StoredIndex): string {
@@ -96,16 +180,25 @@ function compared<T extends StoredColumn | StoredIndex>(
   what: string,
   stored: readonly T[],
   wanted: readonly T[],
+  isCompatible: (stored: T, wanted: T) => boolean,
   shown: (one: T) => string,
 ): { readonly added: readonly T[]; readonly omitted: readonly T[]; readonly changes: readonly string[] } {
-  const known = new Map(stored.map((one) => [one.name, shown(one)]));
-  const names = new Set(wanted.map(({ name }) => name));
-  const other = wanted.filter((one) => known.has(one.name) && known.get(one.name) !== shown(one));
-  return {
-    added: wanted.filter(({ name }) => !known.has(name)),
-    omitted: stored.filter(({ name }) => !names.has(name)),
-    changes: other.map((one) => `${what} ${one.name} is ${known.get(one.name)}, not ${shown(one)}`),
-  };
+  const added: T[] = [];
+  const changes: string[] = [];
+  const used = new Map<T, string>();
+  for (const one of wanted) {
+    const known = findNamed(stored, one.name);
+    if (known === undefined) added.push(one);
+    else if (used.has(known)) {
+      changes.push(
+        `${used.get(known)} and ${one.name} are names of one ${what}, which was renamed; choose another name`,
+      );
+    } else {
+      used.set(known, one.name);
+      if (!isCompatible(known, one)) changes.push(`${what} ${one.name} is ${shown(known)}, not ${shown(one)}`);
+    }
+  }
+  return { added, omitted: stored.filter((one) => !used.has(one)), changes };
 }
 
 function renumbered<T extends { readonly id: number }>(

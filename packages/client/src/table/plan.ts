@@ -1,4 +1,5 @@
 /** Builds the coprocessor plans that stores run on the rows of a table. */
+import { concatBytes, copyBytes } from '@tessera/base';
 import { type FieldType, type Value, writeConstant } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
 import type { Column } from './column.ts';
@@ -44,14 +45,20 @@ export function constantOne(): tipb.ExprInit {
   return int(1n);
 }
 
+/** The encoded table scans of each layout. They depend only on the shape of a query, so they are prepared once. */
+const SCANS = new WeakMap<Layout, Map<string, Uint8Array>>();
+const SCANS_MAX = 256;
+
 /** A plan that starts with a table scan. The scan reads only the columns that later executors refer to. */
 export class TablePlan {
-  readonly columns: Column[] = [];
+  readonly columns: Column[];
   readonly #layout: Layout;
   readonly #steps: tipb.ExecutorInit[] = [];
 
-  constructor(layout: Layout) {
+  /** The scan outputs `columns` first. */
+  constructor(layout: Layout, columns: readonly Column[] = []) {
     this.#layout = layout;
+    this.columns = [...columns];
   }
 
   /** Returns a reference to a column for later executors, and adds the column to the scan. */
@@ -71,9 +78,24 @@ export class TablePlan {
     this.add({ tp: ExecType.TypeSelection, selection: { conditions } });
   }
 
-  encode(isReverse: boolean, outputOffsets: readonly number[]): Uint8Array {
+  /** The plan outputs the first `outputs` columns of its last executor. */
+  encode(isReverse: boolean, outputs: number): Uint8Array {
+    if (this.columns.length === 0) this.ref(this.#layout.primary[0] as Column);
+    const scans = SCANS.get(this.#layout) ?? new Map<string, Uint8Array>();
+    const shape = `${isReverse} ${outputs} ${this.columns.map(({ id }) => id)}`;
+    let scan = scans.get(shape);
+    if (scan === undefined) {
+      if (scans.size >= SCANS_MAX) scans.clear();
+      scan = this.#encodeScan(isReverse, outputs);
+      SCANS.set(this.#layout, scans.set(shape, scan));
+    }
+    // Concatenated protobuf messages are merged, which appends these executors to the scan.
+    return this.#steps.length === 0 ? scan : concatBytes(scan, tipb.DAGRequest.encode({ executors: this.#steps }));
+  }
+
+  #encodeScan(isReverse: boolean, outputs: number): Uint8Array {
     const { hasIntHandles, primary } = this.#layout;
-    if (this.columns.length === 0) this.ref(primary[0] as Column);
+    const outputOffsets = Array.from({ length: outputs }, (_, i) => i);
     const columns = this.columns.map(({ id, type }) => ({
       columnId: id,
       tp: type.type,
@@ -85,8 +107,8 @@ export class TablePlan {
     }));
     const primaryColumnIds = hasIntHandles ? [] : primary.map(({ id }) => id);
     const tblScan = { columns, desc: isReverse, primaryColumnIds };
-    const executors = [{ tp: ExecType.TypeTableScan, tblScan }, ...this.#steps];
-    return tipb.DAGRequest.encode({ executors, outputOffsets, timeZoneOffset: 0 });
+    const executors = [{ tp: ExecType.TypeTableScan, tblScan }];
+    return copyBytes(tipb.DAGRequest.encode({ executors, outputOffsets, timeZoneOffset: 0 }));
   }
 
   #expression(term: Term): tipb.ExprInit {

@@ -3,12 +3,10 @@
  * sort, limit and aggregate their own rows, and the client merges the partial results.
  */
 // biome-ignore-all lint/complexity/noArguments: detects surplus arguments without adding them to public signatures
-import { orderOf } from '@tessera/datum';
-import * as tipb from '@tessera/proto/tipb';
 import { copyArgument, isPlain } from '../copy-argument.ts';
 import { InvalidArgumentError } from '../errors.ts';
 import { checkChoice } from '../option-check.ts';
-import { chooseAccess } from './access.ts';
+import type { CallOptions } from '../router.ts';
 import {
   type Aggregates,
   aggregate,
@@ -18,233 +16,338 @@ import {
   type Result,
   type Results,
 } from './aggregate.ts';
-import type { Column } from './column.ts';
-import { type Condition, type Term, termsOf } from './condition.ts';
-import type { ColumnName, Columns, Row } from './definition.ts';
-import type { Layout, Values } from './layout.ts';
-import { TablePlan } from './plan.ts';
-import type { RowSource } from './row-source.ts';
-import { readTable } from './table-read.ts';
-
-const { ExecType } = tipb;
+import type { Condition } from './condition.ts';
+import { decodeCursor, encodeCursor, totalOrder } from './cursor.ts';
+import type { Changes, ColumnName, Columns, Row } from './definition.ts';
+import type { Assignments, PlainRow, Values } from './layout.ts';
+import { type QueryParts, QueryRun } from './query-run.ts';
+import { changedRows, writeSelected } from './query-write.ts';
+import {
+  CALL_NAMES,
+  checkOptions,
+  limited,
+  type Returned,
+  type Returning,
+  returnedNames,
+  type TableWriteOptions,
+  WRITE_NAMES,
+} from './table-options.ts';
+import { accessOf, openReader, readAll } from './table-read.ts';
+import { runWrite } from './table-world.ts';
 
 export type Direction = 'ascending' | 'descending' | 'asc' | 'desc';
 
-export interface Ordering {
-  readonly column: Column;
-  readonly isDescending: boolean;
+/** Options of {@link Query.page}. */
+export interface PageOptions extends CallOptions {
+  /** The maximum number of rows in the page. Default: the limit of the query, or 100 if it has none. */
+  readonly limit?: number | undefined;
+  /** The cursor of the previous page. Omit it, or pass null, for the first page. */
+  readonly cursor?: string | null | undefined;
 }
 
-/** The state of a table that one execution of a query reads. */
-export interface TableView {
-  readonly layout: Layout;
-  readonly source: RowSource;
+/** One page of the result of a query. */
+export interface RowPage<R> {
+  readonly rows: R[];
+  /** A URL-safe string with which {@link Query.page} continues, or undefined if this is the last page. */
+  readonly cursor: string | undefined;
 }
 
-export interface QueryWorld {
-  /** Outside a transaction each view has a new snapshot. In a transaction it includes the writes of earlier calls. */
-  view(): Promise<TableView>;
+/** How a query would be executed. See {@link Query.explain}. */
+export interface QueryPlan {
+  /** Whether the query reads rows by their primary keys, through an index, or all of them. */
+  readonly access: 'primary key' | 'index' | 'full scan';
+  /** The name of the index, or undefined if none is used. */
+  readonly index: string | undefined;
+  /** The leading columns of the key or index that the conditions restrict. */
+  readonly restricted: readonly string[];
+  /** The number of key ranges that are read. */
+  readonly ranges: number;
+  /**
+   * `none`: no sort is needed, and the scan stops at the limit. `merge`: the first rows of several ranges are merged.
+   * `top-n`: all candidate rows are read to find the first ones. `full`: all rows are sorted in the client's memory.
+   */
+  readonly sort: 'none' | 'merge' | 'top-n' | 'full';
 }
 
-export interface QueryParts {
-  readonly conditions: readonly unknown[];
-  readonly order: readonly (readonly [column: string, isDescending: boolean])[];
-  readonly limit: number;
-}
-
-export const EVERYTHING: QueryParts = { conditions: [], order: [], limit: Number.POSITIVE_INFINITY };
+/** One column of a table, and the column of a related table that has the same values, such as `{ authorId: 'id' }`. */
+export type JoinColumns<C extends Columns, D extends Columns> = { readonly [N in keyof C]?: ColumnName<D> };
 
 const USE_WHERE = 'use where(), orderBy() and limit() before it';
+const PAGE_NAMES = [...CALL_NAMES, 'limit', 'cursor'];
+const DEFAULT_PAGE_ROWS = 100;
 
-/** Throws if a JavaScript caller passed a condition, a row or a transaction where the method takes no argument. */
-export function rejectSurplus(method: string, surplus: unknown, advice: string): void {
-  if (typeof surplus !== 'object' || surplus === null) return;
-  if (isPlain(surplus) && Object.keys(surplus).length === 0) return;
-  throw new InvalidArgumentError(`${method}() was given an argument that it does not take; ${advice}`);
-}
-
-export class Query<C extends Columns> {
-  readonly #world: QueryWorld;
+/** A query on a table with the columns `C`, which returns rows of the type `R`. */
+export class Query<C extends Columns, R = Row<C>> {
   readonly #parts: QueryParts;
 
-  constructor(world: QueryWorld, parts: QueryParts) {
-    this.#world = world;
+  /** Use `client.table`. */
+  constructor(parts: QueryParts) {
     this.#parts = parts;
   }
 
   /** Keeps only the rows that satisfy this condition and all earlier ones. */
-  where(condition: Condition<C>): Query<C> {
-    rejectSurplus('where', arguments[1], 'call where() once for each condition');
-    return this.#with({ conditions: [...this.#parts.conditions, copyArgument(condition)] });
+  where(condition: Condition<C>): Selection<C, R> {
+    checkOptions('where', arguments[1], [], 'call where() once for each condition');
+    return new Selection({ ...this.#parts, conditions: [...this.#parts.conditions, copyArgument(condition)] });
   }
 
   /** Sorts by a column, after any earlier sort columns. Nulls sort lowest. Without it, the order is unspecified. */
-  orderBy(column: ColumnName<C>, direction: Direction = 'ascending'): Query<C> {
+  orderBy(column: ColumnName<C>, direction: Direction = 'ascending'): Selection<C, R> {
     const name = String(direction).toLowerCase();
     checkChoice('the direction of orderBy', name, ['ascending', 'descending', 'asc', 'desc']);
-    return this.#with({ order: [...this.#parts.order, [column, name.startsWith('desc')]] });
+    return new Selection({ ...this.#parts, order: [...this.#parts.order, [column, name.startsWith('desc')]] });
   }
 
   /** Limits the result to this number of rows. */
-  limit(rows: number): Query<C> {
+  limit(rows: number): Selection<C, R> {
     if (!(Number.isSafeInteger(rows) && rows >= 0))
       throw new InvalidArgumentError(`limit must be a non-negative integer, not ${rows}`);
-    return this.#with({ limit: Math.min(rows, this.#parts.limit) });
+    return new Selection({ ...this.#parts, limit: Math.min(rows, this.#parts.limit) });
   }
 
-  #with(parts: Partial<QueryParts>): Query<C> {
-    return new Query(this.#world, { ...this.#parts, ...parts });
+  /** Returns only these columns. Conditions and orderings may still use the others. */
+  select<const N extends ColumnName<C>>(...columns: readonly N[]): Selection<C, Omit<R, keyof C> & Pick<Row<C>, N>> {
+    const selected = (columns as readonly string[]).flat();
+    if (selected.length === 0) throw new InvalidArgumentError('select() requires at least one column name');
+    return new Selection({ ...this.#parts, selected });
+  }
+
+  /**
+   * Adds to each row the property `name` with its related row, or null if there is none. The related rows of a whole
+   * batch are read together, in the snapshot or transaction of this query.
+   *
+   *   issues.include('author', users, { authorId: 'id' })
+   */
+  include<const N extends string, D extends Columns, S>(
+    name: N,
+    related: Query<D, S>,
+    on: JoinColumns<C, D>,
+  ): Selection<C, R & Record<N, S | null>> {
+    return new Selection(this.#joined(name, related, on, false));
+  }
+
+  /**
+   * Like {@link Query.include}, but adds an array of all related rows. The order and limit of `related` apply to each.
+   *
+   *   issues.includeMany('comments', comments.orderBy('at'), { id: 'issueId' })
+   */
+  includeMany<const N extends string, D extends Columns, S>(
+    name: N,
+    related: Query<D, S>,
+    on: JoinColumns<C, D>,
+  ): Selection<C, R & Record<N, S[]>> {
+    return new Selection(this.#joined(name, related, on, true));
+  }
+
+  #joined(name: string, related: object, on: object, isMany: boolean): QueryParts {
+    const own = this.#parts;
+    const [pair, ...others] = isPlain(on) ? Object.entries(on) : [];
+    if (!(related instanceof Query) || pair === undefined || others.length > 0) {
+      const example = "include('author', users, { authorId: 'id' })";
+      throw new InvalidArgumentError(
+        `include: expected a name, a table or query, and one pair of columns, as in ${example}`,
+      );
+    }
+    const parts = related.#parts;
+    if (parts.world.client !== own.world.client || (parts.txn !== undefined && parts.txn !== own.txn)) {
+      throw new InvalidArgumentError(`include: the table of "${name}" belongs to another client or transaction`);
+    }
+    const taken = [...own.world.live.cachedLayout.shown, ...own.relations];
+    if (taken.some((one) => one.name === name)) {
+      throw new InvalidArgumentError(`include: the rows already have a property "${name}"; choose another name`);
+    }
+    return { ...own, relations: [...own.relations, { name, parts, from: pair[0], to: pair[1] as string, isMany }] };
   }
 
   // Rows
 
   /** Iterates over the rows. Leaving the loop stops the query. */
-  async *[Symbol.asyncIterator](): AsyncGenerator<Row<C>, void, undefined> {
+  async *[Symbol.asyncIterator](): AsyncGenerator<R, void, undefined> {
     for await (const page of this.pages()) yield* page;
   }
 
-  /** Iterates over the rows in non-empty batches, as they arrive. */
-  async *pages(): AsyncGenerator<Row<C>[], void, undefined> {
-    const { layout, source } = await this.#world.view();
-    for await (const page of readRows(layout, source, this.#parts)) {
-      if (page.length > 0) yield page.map((values) => layout.rowOf(values) as Row<C>);
+  /** Iterates over the rows of one snapshot in non-empty batches, as they arrive. `timeoutMs` applies to each request. */
+  async *pages(options?: CallOptions): AsyncGenerator<R[], void, undefined> {
+    const run = await QueryRun.open(this.#parts, { ...checkOptions('pages', options, CALL_NAMES, USE_WHERE) });
+    const reader = openReader(run.source, run.query);
+    try {
+      while (!reader.isDone) {
+        const rows = await reader.next();
+        if (rows.length > 0) yield (await run.output(rows)) as R[];
+      }
+    } finally {
+      await reader.close();
     }
   }
 
   /** Returns all rows as an array. */
-  async all(): Promise<Row<C>[]> {
-    rejectSurplus('all', arguments[0], USE_WHERE);
-    const rows: Row<C>[] = [];
-    for await (const page of this.pages()) for (const row of page) rows.push(row);
-    return rows;
+  async all(options?: CallOptions): Promise<R[]> {
+    return await this.#call('all', options, CALL_NAMES, (limits) => this.#rows(this.#parts, limits));
   }
 
   /** Returns the first row, or undefined if there is none. */
-  async first(): Promise<Row<C> | undefined> {
-    rejectSurplus('first', arguments[0], USE_WHERE);
-    return (await this.limit(1).all())[0];
+  async first(options?: CallOptions): Promise<R | undefined> {
+    const parts = { ...this.#parts, limit: Math.min(1, this.#parts.limit) };
+    return (await this.#call('first', options, CALL_NAMES, (limits) => this.#rows(parts, limits)))[0];
+  }
+
+  async #rows(parts: QueryParts, options: CallOptions): Promise<R[]> {
+    const run = await QueryRun.open(parts, options);
+    return run.output(await readAll(openReader(run.source, run.query))) as R[];
+  }
+
+  /**
+   * Returns one page of rows, and a cursor for the next one. Rows that are equal in the order of the query are ordered
+   * by their primary key. Each page reads the current state, and starts after the last row of the previous page.
+   */
+  async page(options?: PageOptions): Promise<RowPage<R>> {
+    const { limit: queryLimit } = this.#parts;
+    const limit = options?.limit ?? (Number.isFinite(queryLimit) ? queryLimit : DEFAULT_PAGE_ROWS);
+    const cursor = options?.cursor ?? '';
+    if (options !== undefined && typeof options !== 'object') {
+      throw new InvalidArgumentError(`page() takes { limit, cursor }, not ${String(options)}`);
+    }
+    if (!(Number.isSafeInteger(limit) && limit >= 1)) {
+      throw new InvalidArgumentError(`the limit of a page must be a positive integer, not ${limit}`);
+    }
+    return await this.#call('page', options, PAGE_NAMES, async (limits) => {
+      const run = await QueryRun.open(this.#parts, limits);
+      const { layout } = run.source;
+      const ordering = totalOrder(layout, run.query.ordering);
+      const after = cursor === '' ? undefined : decodeCursor(layout, ordering, cursor);
+      // One more row shows whether another page follows.
+      const rows = await readAll(openReader(run.source, { ...run.query, ordering, after, limit: limit + 1 }));
+      const next = rows.length > limit ? encodeCursor(layout, ordering, rows[limit - 1] as Values) : undefined;
+      return { rows: (await run.output(rows.slice(0, limit))) as R[], cursor: next };
+    });
+  }
+
+  /** Describes how the query would read its rows, without reading them. */
+  async explain(options?: CallOptions): Promise<QueryPlan> {
+    const { source, query } = await this.#call('explain', options, CALL_NAMES, (limits) =>
+      QueryRun.open(this.#parts, limits),
+    );
+    const { path, groups } = accessOf(source, query);
+    const restricted = path.columns.slice(0, path.equalities + Number(path.hasRange)).map(({ name }) => name);
+    const sort = Number.isFinite(query.limit) ? 'top-n' : 'full';
+    return {
+      access: path.index !== undefined ? 'index' : restricted.length > 0 ? 'primary key' : 'full scan',
+      index: path.index?.name,
+      restricted,
+      ranges: groups.flat().length,
+      sort: ({ scan: 'none', merge: 'merge', sort } as const)[path.order],
+    };
+  }
+
+  #call<T>(
+    method: string,
+    options: CallOptions | undefined,
+    known: readonly string[],
+    call: (options: CallOptions) => Promise<T>,
+  ): Promise<T> {
+    return limited(this.#parts.world.txn.env.clock, method, checkOptions(method, options, known, USE_WHERE), call);
   }
 
   // Aggregates
 
-  async count(): Promise<number> {
-    rejectSurplus('count', arguments[0], USE_WHERE);
-    return (await this.aggregate({ count: 'count' })).count as number;
+  /** Returns the number of rows. */
+  async count(options?: CallOptions): Promise<number> {
+    return ((await this.#aggregate('count', [], { count: 'count' }, options))[0] as { count: number }).count;
   }
 
   /** Returns the sum of a column. Like `avg`, `min` and `max`, it returns null if no row has a value. */
-  async sum<N extends NumericName<C>>(column: N): Promise<Result<C, { sum: N }>> {
-    return (await this.aggregate({ value: { sum: column } })).value;
+  async sum<N extends NumericName<C>>(column: N, options?: CallOptions): Promise<Result<C, { sum: N }>> {
+    return (await this.aggregate({ value: { sum: column } }, options)).value;
   }
 
-  async avg<N extends NumericName<C>>(column: N): Promise<Result<C, { avg: N }>> {
-    return (await this.aggregate({ value: { avg: column } })).value;
+  async avg<N extends NumericName<C>>(column: N, options?: CallOptions): Promise<Result<C, { avg: N }>> {
+    return (await this.aggregate({ value: { avg: column } }, options)).value;
   }
 
-  async min<N extends ColumnName<C>>(column: N): Promise<Result<C, { min: N }>> {
-    return (await this.aggregate({ value: { min: column } })).value;
+  async min<N extends ColumnName<C>>(column: N, options?: CallOptions): Promise<Result<C, { min: N }>> {
+    return (await this.aggregate({ value: { min: column } }, options)).value;
   }
 
-  async max<N extends ColumnName<C>>(column: N): Promise<Result<C, { max: N }>> {
-    return (await this.aggregate({ value: { max: column } })).value;
+  async max<N extends ColumnName<C>>(column: N, options?: CallOptions): Promise<Result<C, { max: N }>> {
+    return (await this.aggregate({ value: { max: column } }, options)).value;
   }
 
   /** Computes several aggregates in one query, such as `{ people: 'count', oldest: { max: 'age' } }`. */
-  async aggregate<const A extends Aggregates<C>>(aggregates: A): Promise<Results<C, A>> {
-    return (await this.#aggregate([], aggregates))[0] as Results<C, A>;
+  async aggregate<const A extends Aggregates<C>>(aggregates: A, options?: CallOptions): Promise<Results<C, A>> {
+    return (await this.#aggregate('aggregate', [], aggregates, options))[0] as Results<C, A>;
   }
 
   /** Groups rows by these columns. Its `aggregate` returns one result per group, sorted by the group's values. */
   groupBy<const G extends readonly ColumnName<C>[]>(
     ...columns: G
-  ): { aggregate<const A extends Aggregates<C>>(aggregates: A): Promise<GroupRow<C, G, A>[]> } {
+  ): { aggregate<const A extends Aggregates<C>>(aggregates: A, options?: CallOptions): Promise<GroupRow<C, G, A>[]> } {
     return {
-      aggregate: async <const A extends Aggregates<C>>(aggregates: A) =>
-        (await this.#aggregate(columns, aggregates)) as GroupRow<C, G, A>[],
+      aggregate: async <const A extends Aggregates<C>>(aggregates: A, options?: CallOptions) =>
+        (await this.#aggregate('aggregate', columns, aggregates, options)) as GroupRow<C, G, A>[],
     };
   }
 
-  async #aggregate(groups: readonly string[], aggregates: Aggregates<C>): Promise<object[]> {
-    const { conditions, order, limit } = this.#parts;
+  #aggregate(
+    method: string,
+    groups: readonly string[],
+    aggregates: Aggregates<C>,
+    options: CallOptions | undefined,
+  ): Promise<object[]> {
+    const { order, limit } = this.#parts;
     if (order.length > 0 || limit !== Number.POSITIVE_INFINITY) {
       throw new InvalidArgumentError('aggregates cannot be combined with orderBy or limit; remove them from the query');
     }
     const grouping = { groups, aggregates: copyArgument(aggregates) as Grouping['aggregates'] };
-    const { layout, source } = await this.#world.view();
-    const terms = conditions.flatMap((condition) => termsOf(condition, layout));
-    return await aggregate(layout, source, terms, grouping);
+    return this.#call(method, options, CALL_NAMES, async (limits) => {
+      const { source, query } = await QueryRun.open(this.#parts, limits);
+      return await aggregate(source, query.terms, grouping);
+    });
   }
 }
 
-async function* readRows(
-  layout: Layout,
-  source: RowSource,
-  { conditions, order, limit }: QueryParts,
-): AsyncGenerator<Values[]> {
-  const terms = conditions.flatMap((condition) => termsOf(condition, layout));
-  const ordering = order.map(([name, isDescending]) => ({ column: layout.column(name), isDescending }));
-  if (limit === 0) return;
-  const isSorted = isKeyOrder({ layout, source }, ordering, terms);
-  const plan = new TablePlan(layout);
-  for (const column of layout.columns) plan.ref(column);
-  plan.filter(terms);
-  if (limit !== Number.POSITIVE_INFINITY) {
-    if (isSorted) plan.add({ tp: ExecType.TypeLimit, limit: { limit } });
-    else plan.add({ tp: ExecType.TypeTopN, topN: { limit, orderBy: orderingOf(plan, ordering) } });
+/** The result of `where`, `orderBy` or `limit`: a query whose rows can also be updated or deleted, all atomically. */
+export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
+  readonly #parts: QueryParts;
+
+  /** Use `table.where`. */
+  constructor(parts: QueryParts) {
+    super(parts);
+    this.#parts = parts;
   }
-  const types = layout.columns.map(({ type }) => type);
-  // A sort without a limit has to fetch all rows, so it is paged too.
-  const isPaged = isSorted || limit === Number.POSITIVE_INFINITY;
-  const reverse = isSorted && ordering[0]?.isDescending === true;
-  const pages = readTable(layout, source, { terms, plan, types, reverse, isPaged });
-  let left = limit;
-  if (isSorted) {
-    for await (const page of pages) {
-      yield page.slice(0, left);
-      left -= page.length;
-      if (left <= 0) return;
+
+  /** Changes columns of the selected rows. Returns their number, or with `returning` the changed rows. */
+  async update<const T extends Returning<C> = false>(
+    changes: Changes<C>,
+    options?: TableWriteOptions<T>,
+  ): Promise<T extends false ? number : Returned<C, T>[]> {
+    const assignments = this.#parts.world.live.cachedLayout.parseChanges(changes as PlainRow);
+    return (await this.#write('update', assignments, options)) as never;
+  }
+
+  /** Deletes the selected rows. Returns their number, or with `returning` the deleted rows. */
+  async delete<const T extends Returning<C> = false>(
+    options?: TableWriteOptions<T>,
+  ): Promise<T extends false ? number : Returned<C, T>[]> {
+    return (await this.#write('delete', undefined, options)) as never;
+  }
+
+  async #write(
+    method: string,
+    assignments: Assignments | undefined,
+    given: TableWriteOptions<unknown> | undefined,
+  ): Promise<number | object[]> {
+    const { world, txn } = this.#parts;
+    // A key in this position must not be ignored, because the call would change all selected rows.
+    if (given !== undefined && !isPlain(given)) {
+      throw new InvalidArgumentError(`${method}() of a query takes no key; ${USE_WHERE}`);
     }
-    return;
+    const options = checkOptions<TableWriteOptions<unknown>>(method, given, WRITE_NAMES, USE_WHERE);
+    const names = returnedNames(world.live.cachedLayout, options.returning);
+    const result = await limited(world.txn.env.clock, method, options, (limits) =>
+      runWrite(world, txn, limits, (own) => writeSelected(own, this.#parts, assignments, limits)),
+    );
+    return names === false
+      ? result.outcomes.filter(({ before }) => before !== undefined).length
+      : changedRows(result, names);
   }
-  yield await sorted(layout, ordering, limit, pages);
-}
-
-/** Whether the scan already yields the requested order: primary key order in either direction, or no order. */
-function isKeyOrder({ layout, source }: TableView, ordering: readonly Ordering[], terms: readonly Term[]): boolean {
-  if (ordering.length === 0) return true;
-  const isPrefix = ordering.every(
-    ({ column, isDescending }, i) => column === layout.primary[i] && isDescending === ordering[0]?.isDescending,
-  );
-  return isPrefix && chooseAccess(layout, source.indexes, terms).index === undefined;
-}
-
-function orderingOf(plan: TablePlan, ordering: readonly Ordering[]): tipb.ByItemInit[] {
-  return ordering.map(({ column, isDescending }) => ({ expr: plan.ref(column), desc: isDescending }));
-}
-
-async function sorted(
-  layout: Layout,
-  ordering: readonly Ordering[],
-  limit: number,
-  pages: AsyncIterable<Values[]>,
-): Promise<Values[]> {
-  const orders = ordering.map(({ column, isDescending }) => {
-    const [place, order] = [layout.columns.indexOf(column), orderOf(column.type)];
-    const sign = isDescending ? -1 : 1;
-    return (a: Values, b: Values): number => sign * order(a[place] ?? null, b[place] ?? null);
-  });
-  const compare = (a: Values, b: Values): number => {
-    for (const order of orders) {
-      const result = order(a, b);
-      if (result !== 0) return result;
-    }
-    return 0;
-  };
-  let rows: Values[] = [];
-  for await (const page of pages) {
-    for (const row of page) rows.push(row);
-    // Rows that are beyond the limit now can never enter the result.
-    if (rows.length > 2 * limit) rows = rows.sort(compare).slice(0, limit);
-  }
-  return rows.sort(compare).slice(0, limit === Number.POSITIVE_INFINITY ? undefined : limit);
 }

@@ -5,12 +5,14 @@
  * A source is fixed when the query starts. Rows that the transaction changes while the application iterates over the
  * result are neither skipped nor returned twice.
  */
-import { compareBytes, equalBytes, latin1 } from '@tessera/base';
+import { compareBytes, equalBytes } from '@tessera/base';
 import type { StoreRange } from '../fan-out.ts';
 import type { KvPair } from '../kv-pair.ts';
 import { gatherPlan, walkPlan } from '../txn/plan-walk.ts';
+import type { Snapshot } from '../txn/snapshot.ts';
 import type { PendingWrite, ReadView } from '../txn/transaction.ts';
 import type { TxnWorld } from '../txn/txn-world.ts';
+import { type Term, unexpiredTerm } from './condition.ts';
 import type { Index } from './index-entry.ts';
 import type { Layout } from './layout.ts';
 
@@ -32,15 +34,33 @@ export interface SourcePlan {
 export class RowSource {
   /** The indexes that are complete in the snapshot. */
   readonly indexes: readonly Index[];
+  readonly layout: Layout;
   readonly #world: TxnWorld;
-  readonly #layout: Layout;
   readonly #view: ReadView;
+  readonly #nowMs: number | undefined;
 
-  constructor(world: TxnWorld, layout: Layout, indexes: readonly Index[], view: ReadView) {
+  /** Rows expire as of `nowMs`. Without it, expired rows are read too. */
+  constructor(world: TxnWorld, layout: Layout, indexes: readonly Index[], view: ReadView, nowMs: number | undefined) {
     this.indexes = indexes;
+    this.layout = layout;
     this.#world = world;
-    this.#layout = layout;
     this.#view = view;
+    this.#nowMs = nowMs;
+  }
+
+  get snapshot(): Snapshot {
+    return this.#view.snapshot;
+  }
+
+  /** Whether the transaction has written to the table. */
+  get hasWrites(): boolean {
+    return this.#view.writes.length > 0;
+  }
+
+  /** The terms, plus one that excludes expired rows if the table has a TTL. */
+  withUnexpired(terms: readonly Term[]): readonly Term[] {
+    const unexpired = this.#nowMs === undefined ? undefined : unexpiredTerm(this.layout, this.#nowMs);
+    return unexpired === undefined ? terms : [...terms, unexpired];
   }
 
   /** Yields encoded `tipb.SelectResponse` messages. */
@@ -48,27 +68,35 @@ export class RowSource {
     return this.#view.writes.length === 0 ? this.#runInStores(plan) : this.#runLocally(plan);
   }
 
-  /**
-   * Yields the key of every row that may have an entry in `ranges`, once. The plan checks the conditions again, so the
-   * entries that the transaction has deleted need not be excluded. They must not be: a pessimistic transaction deletes
-   * and overwrites the entries of the newest rows, and in its snapshot a unique entry can belong to another row.
-   */
-  async *lookUp(index: Index, ranges: readonly StoreRange[]): AsyncGenerator<Uint8Array> {
+  /** Reads keys from the snapshot, without the transaction's writes. */
+  getStored(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     const { snapshot, options } = this.#view;
-    const rowKeyOf = (entry: KvPair): Uint8Array => this.#layout.rowKey(index.handleOf(entry));
-    const written = new Set<string>();
-    for (const { key, value } of ranges.flatMap((range) => this.#writesIn(range))) {
-      if (value === undefined) continue;
-      const rowKey = rowKeyOf({ key, value });
-      written.add(latin1(rowKey));
-      yield rowKey;
+    if (keys.length !== 1) return snapshot.batchGet(keys, options);
+    return snapshot.get(keys[0] as Uint8Array, options).then((value) => [value]);
+  }
+
+  /** Reads the first `limit` pairs of a range from the snapshot, without the transaction's writes. */
+  async scanStored({ start, end }: StoreRange, limit: number, reverse: boolean): Promise<readonly KvPair[]> {
+    const { snapshot, options } = this.#view;
+    const { keys } = this.#world;
+    const range = { start: keys.storeKey(start), end: keys.storeKey(end) };
+    let found: readonly KvPair[] = [];
+    for await (const { pairs } of snapshot.steps(range, { ...options, reverse, pageSize: limit }, limit)) {
+      found = found.length === 0 ? pairs : found.concat(pairs);
     }
-    for (const { start, end } of ranges) {
-      for await (const entry of snapshot.scan({ ...options, start, end, pageSize: PAGE_ROWS })) {
-        const rowKey = rowKeyOf(entry);
-        if (written.size === 0 || !written.has(latin1(rowKey))) yield rowKey;
-      }
-    }
+    return found;
+  }
+
+  /** Reads keys from the snapshot and the transaction's writes. */
+  get(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    const { writes } = this.#view;
+    if (writes.length === 0) return this.getStored(keys);
+    return this.getStored(keys).then((stored) =>
+      keys.map((key, i) => {
+        const write = writes[this.#position(key)];
+        return write !== undefined && equalBytes(write.key, key) ? write.value : stored[i];
+      }),
+    );
   }
 
   async *#runInStores({ ranges, ...rest }: SourcePlan): AsyncGenerator<Uint8Array> {
@@ -83,7 +111,11 @@ export class RowSource {
   async *#runLocally({ data, ranges, reverse, arePoints }: SourcePlan): AsyncGenerator<Uint8Array> {
     const { runPlan } = await import('./local-plan.ts');
     if (arePoints) {
-      yield runPlan(data, await this.#get(ranges.map(({ start }) => start)));
+      const values = await this.get(ranges.map(({ start }) => start));
+      yield runPlan(
+        data,
+        values.flatMap((value, i) => (value === undefined ? [] : [{ key: (ranges[i] as StoreRange).start, value }])),
+      );
       return;
     }
     let rows: KvPair[] = [];
@@ -97,21 +129,11 @@ export class RowSource {
     yield runPlan(data, rows);
   }
 
-  async #get(keys: readonly Uint8Array[]): Promise<KvPair[]> {
-    const { snapshot, writes, options } = this.#view;
-    const stored = await snapshot.batchGet(keys, options);
-    return keys.flatMap((key, i) => {
-      const write = writes[this.#position(key)];
-      const value = write !== undefined && equalBytes(write.key, key) ? write.value : stored[i];
-      return value === undefined ? [] : [{ key, value }];
-    });
-  }
-
   async *#scan(range: StoreRange, reverse: boolean): AsyncGenerator<KvPair> {
     const { snapshot, options } = this.#view;
     const sign = reverse ? -1 : 1;
     // A stack whose top is the next write in the order of the scan.
-    const writes = reverse ? this.#writesIn(range) : this.#writesIn(range).reverse();
+    const writes = reverse ? this.writesIn(range) : this.writesIn(range).reverse();
     for await (const pair of snapshot.scan({ ...options, ...range, reverse, pageSize: PAGE_ROWS })) {
       let isReplaced = false;
       while (writes.length > 0 && sign * compareBytes((writes.at(-1) as PendingWrite).key, pair.key) <= 0) {
@@ -124,7 +146,7 @@ export class RowSource {
     for (const { key, value } of writes.reverse()) if (value !== undefined) yield { key, value };
   }
 
-  #writesIn({ start, end }: StoreRange): PendingWrite[] {
+  writesIn({ start, end }: StoreRange): PendingWrite[] {
     return this.#view.writes.slice(this.#position(start), this.#position(end));
   }
 

@@ -3,6 +3,7 @@
  * reads before it changes anything, so two writes of one transaction must not overlap (`Transaction.enqueue`).
  */
 import { equalBytes, fromLatin1, latin1 } from '@tessera/base';
+import type { CallOptions } from '../router.ts';
 import type { Transaction } from '../txn/transaction.ts';
 import type { Column } from './column.ts';
 import type { Index, IndexEntry } from './index-entry.ts';
@@ -12,9 +13,30 @@ import { DuplicateRowError } from './table-errors.ts';
 
 export interface RowChange {
   readonly handle: Uint8Array;
-  /** Returns the new row, or undefined to delete it. Throws to reject the whole write. */
-  after(layout: Layout, before: Values | undefined): Values | undefined;
+  /**
+   * Returns the new row, undefined to delete it, or `SKIP` to leave it as it is. Throws to reject the whole write.
+   * `before` is undefined if the row does not exist or has expired.
+   */
+  after(layout: Layout, before: Values | undefined): Values | undefined | typeof SKIP;
 }
+
+export const SKIP = Symbol('skip');
+
+/** A row before and after a change. Both are undefined if the change was skipped. */
+export interface RowOutcome {
+  readonly before: Values | undefined;
+  readonly after: Values | undefined;
+  /** Whether the change deleted or replaced an expired row. */
+  readonly wasExpired: boolean;
+}
+
+export interface WriteResult {
+  readonly layout: Layout;
+  /** One outcome for each change. */
+  readonly outcomes: readonly RowOutcome[];
+}
+
+const SKIPPED: RowOutcome = { before: undefined, after: undefined, wasExpired: false };
 
 /** The entry of one row in one index, before and after the change of the row. */
 interface EntryChange {
@@ -25,39 +47,95 @@ interface EntryChange {
   readonly added: IndexEntry | undefined;
 }
 
-/** Applies the changes in order, and writes nothing if one of them fails. Returns whether each row existed. */
-export async function writeRows(txn: Transaction, table: LiveTable, changes: readonly RowChange[]): Promise<boolean[]> {
-  let layout = await table.layout();
+/** Applies the changes in order, and writes nothing if one of them fails. Rows expire as of `nowMs`. */
+export async function writeRows(
+  txn: Transaction,
+  table: LiveTable,
+  changes: readonly RowChange[],
+  nowMs: number,
+  options: CallOptions,
+): Promise<WriteResult> {
+  let layout = await table.layout(options);
+  /** The deletions of expired rows that hold unique values which the changes need. */
+  let evictions: RowChange[] = [];
   for (;;) {
-    const state = new PendingState(txn);
-    const keys = changes.map(({ handle }) => layout.rowKey(handle));
+    const state = new PendingState(txn, options);
+    const all = evictions.length === 0 ? changes : [...evictions, ...changes];
+    const keys = all.map(({ handle }) => layout.rowKey(handle));
     const rows = await state.load(keys);
     // Another client has added a column and already written to it. Rewriting the row with this layout would erase it.
     if (rows.some((row) => row !== undefined && layout.lacksColumnsOf(row))) {
       const stale = layout;
-      layout = await table.refresh();
+      layout = await table.refresh(options);
       if (layout !== stale) continue;
     }
-    const existed = await stage(state, layout, changes, keys);
+    const entries: EntryChange[] = [];
+    const outcomes = stageRows(state, layout, all, keys, entries, nowMs);
+    const unique = entries.flatMap(({ index, removed, added }) => (index.isUnique ? [removed, added] : []));
+    await state.load(unique.flatMap((entry) => (entry === undefined ? [] : [entry.key])));
+    if (layout.ttl !== undefined && evictions.length === 0) {
+      evictions = (await expiredOwners(state, layout, entries, nowMs)).map(evictionOf);
+      if (evictions.length > 0) continue;
+    }
+    for (const entry of entries) stageEntry(state, layout, entry);
     await state.write();
     txn.limitCommit(layout, () => table.commitLimit(layout));
-    return existed;
+    return { layout, outcomes: evictions.length === 0 ? outcomes : outcomes.slice(evictions.length) };
   }
 }
 
-async function stage(
+/** Deletes those of the rows that have expired at `nowMs`, and returns their number. */
+export async function deleteIfExpired(
+  txn: Transaction,
+  table: LiveTable,
+  handles: readonly Uint8Array[],
+  nowMs: number,
+): Promise<number> {
+  const { outcomes } = await writeRows(txn, table, handles.map(evictionOf), nowMs, {});
+  return outcomes.filter(({ wasExpired }) => wasExpired).length;
+}
+
+function evictionOf(handle: Uint8Array): RowChange {
+  return { handle, after: (_, before) => (before === undefined ? undefined : SKIP) };
+}
+
+/** Returns the handles of the expired rows that own one of the unique entries to be added. */
+async function expiredOwners(
+  state: PendingState,
+  layout: Layout,
+  entries: readonly EntryChange[],
+  nowMs: number,
+): Promise<Uint8Array[]> {
+  const owners = entries.flatMap(({ index, handle, added }) => {
+    const value = index.isUnique && added !== undefined ? state.get(added.key) : undefined;
+    const owner = added && value && index.handleOf({ key: added.key, value });
+    return owner === undefined || equalBytes(owner, handle) ? [] : [owner];
+  });
+  const keys = owners.map((owner) => layout.rowKey(owner));
+  const rows = await state.load(keys);
+  return owners.filter((_, i) => {
+    const row = rows[i];
+    return row !== undefined && layout.isExpired(layout.readRow(keys[i] as Uint8Array, row), nowMs);
+  });
+}
+
+/** Stages the rows, and appends the changes of their index entries to `entries`. */
+function stageRows(
   state: PendingState,
   layout: Layout,
   changes: readonly RowChange[],
   keys: readonly Uint8Array[],
-): Promise<boolean[]> {
-  const entries: EntryChange[] = [];
-  const existed = changes.map((change, i) => {
+  entries: EntryChange[],
+  nowMs: number,
+): RowOutcome[] {
+  return changes.map((change, i) => {
     const { handle } = change;
     const key = keys[i] as Uint8Array;
     const stored = state.get(key);
     const before = stored && layout.readRow(key, stored);
-    const after = change.after(layout, before);
+    const wasExpired = before !== undefined && layout.isExpired(before, nowMs);
+    const after = change.after(layout, wasExpired ? undefined : before);
+    if (after === SKIP) return SKIPPED;
     state.set(key, after && layout.rowValue(after));
     for (const index of layout.indexes) {
       const removed = before && layout.entryOf(index, handle, before);
@@ -67,12 +145,8 @@ async function stage(
       const isNeeded = index.state !== 'public' || state.isPessimistic || !areEqual(removed, added);
       if (isNeeded) entries.push({ index, handle, after, removed, added });
     }
-    return before !== undefined;
+    return { before: wasExpired ? undefined : before, after, wasExpired };
   });
-  const unique = entries.flatMap(({ index, removed, added }) => (index.isUnique ? [removed, added] : []));
-  await state.load(unique.flatMap((entry) => (entry === undefined ? [] : [entry.key])));
-  for (const entry of entries) stageEntry(state, layout, entry);
-  return existed;
 }
 
 /**
@@ -106,8 +180,11 @@ class PendingState {
   readonly #stored = new Map<string, Uint8Array | undefined>();
   readonly #written = new Map<string, Uint8Array | undefined>();
 
-  constructor(txn: Transaction) {
+  readonly #options: CallOptions;
+
+  constructor(txn: Transaction, options: CallOptions) {
     this.#txn = txn;
+    this.#options = options;
   }
 
   get isPessimistic(): boolean {
@@ -118,7 +195,9 @@ class PendingState {
   async load(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     if (keys.length === 0) return [];
     const txn = this.#txn;
-    const values = txn.isPessimistic ? await txn.batchGetForUpdate(keys) : await txn.batchGet(keys);
+    const values = txn.isPessimistic
+      ? await txn.batchGetForUpdate(keys, this.#options)
+      : await txn.batchGet(keys, this.#options);
     for (const [i, key] of keys.entries()) this.#stored.set(latin1(key), values[i]);
     return values;
   }

@@ -12,8 +12,6 @@ import { Layout, type Values } from './layout.ts';
 import type { TableClient } from './table-client.ts';
 import { rangeOfPrefix } from './table-keys.ts';
 
-export { tableNames } from './catalog.ts';
-
 /** The number of problems of each kind that a result lists. All of them are counted and repaired. */
 const LISTED_MAX = 100;
 /** Bounds the memory for finding duplicates among rows that all lack their entry. A repair finds them without it. */

@@ -4,16 +4,30 @@
  */
 import { concatBytes, prefixEnd, utf8 } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
-import { ByteSink } from '@tessera/datum';
 import type { StoreRange } from '../fan-out.ts';
 
-const SIGN = 1n << 63n;
+const SCRATCH = new DataView(new ArrayBuffer(8));
+const SCRATCH_BYTES = new Uint8Array(SCRATCH.buffer);
 
 /** Encodes an integer as eight bytes that sort in numeric order. */
 export function orderedInt(value: bigint): Uint8Array {
-  const sink = new ByteSink();
-  sink.u64be(value ^ SIGN);
-  return sink.take();
+  SCRATCH.setBigInt64(0, value);
+  const bytes = new Uint8Array(8);
+  for (let i = 0; i < 8; i++) bytes[i] = SCRATCH_BYTES[i] as number;
+  bytes[0] = (bytes[0] as number) ^ 0x80;
+  return bytes;
+}
+
+/** Decodes the result of {@link orderedInt} at `offset`. */
+export function readOrderedInt(bytes: Uint8Array, offset: number): bigint {
+  for (let i = 0; i < 8; i++) SCRATCH_BYTES[i] = bytes[offset + i] as number;
+  SCRATCH_BYTES[0] = (SCRATCH_BYTES[0] as number) ^ 0x80;
+  return SCRATCH.getBigInt64(0);
+}
+
+/** The key of metadata that is deleted together with the table, such as its sequence. TiDB has no such keys. */
+export function metadataKey(tableId: number, name: string): Uint8Array {
+  return concatBytes(tablePrefix(tableId), utf8(`_m${name}`));
 }
 
 export function rowPrefix(tableId: number): Uint8Array {

@@ -1,41 +1,57 @@
-/** A table: the methods that write rows, on top of those that query them. */
-// biome-ignore-all lint/complexity/noArguments: detects surplus arguments without adding them to public signatures
-import { equalBytes } from '@tessera/base';
+/** A table: the methods that write rows and change the schema, on top of those that query them. */
 import { tablePrefix } from '@tessera/codec';
 import { InvalidArgumentError } from '../errors.ts';
-import type { ReadView, Transaction } from '../txn/transaction.ts';
+import type { CallOptions } from '../router.ts';
+import type { Transaction } from '../txn/transaction.ts';
 import type { TxnWorld } from '../txn/txn-world.ts';
-import { forgetStored, openStored } from './catalog.ts';
-import type { Columns, Key, NewRow, PrimaryKey, Row, TableDefinition } from './definition.ts';
+import { dropColumn, dropTtl, makeNullable, renameColumn, renameIndex } from './alter-table.ts';
+import { changeTable, forgetStored, openStored, readStored, storedTables } from './catalog.ts';
+import type { AnyDefinition, Changes, ColumnName, Columns, Key, NewRow, PrimaryKey, Row } from './definition.ts';
+import { deleteExpired, startSweeper } from './expiry.ts';
+import { IdGenerator } from './generated.ts';
 import { buildIndexes, type IndexBuild } from './index-build.ts';
 import { dropIndex } from './index-drop.ts';
-import type { Layout, PlainRow, Values } from './layout.ts';
+import type { Assignments, Layout, PlainRow } from './layout.ts';
 import { LiveTable } from './live-table.ts';
 import { tableOf } from './migration.ts';
-import { EVERYTHING, Query, rejectSurplus, type TableView } from './query.ts';
-import { RowSource } from './row-source.ts';
-import { duplicate, type RowChange, writeRows } from './row-writer.ts';
+import { Query } from './query.ts';
+import { changedRows, changeOf } from './query-write.ts';
+import { NewRows } from './row-insert.ts';
+import { writeRows } from './row-writer.ts';
+import type { StoredTable } from './stored-table.ts';
 import { checkTable, type TableCheck, type TableCheckOptions } from './table-check.ts';
 import type { TableClient } from './table-client.ts';
+import { TableChangedError } from './table-errors.ts';
+import { infoOf, type TableInfo } from './table-info.ts';
 import { rangeOfPrefix } from './table-keys.ts';
+import {
+  CALL_NAMES,
+  checkOptions,
+  limited,
+  type Returned,
+  type Returning,
+  returnedNames,
+  type TableWriteOptions,
+  WRITE_NAMES,
+} from './table-options.ts';
+import { TableWatch, type TableWatchOptions } from './table-watch.ts';
+import { runWrite, type TableWorld, timeOf } from './table-world.ts';
 
 const USE_WITHIN = 'use within(txn) for a transaction';
 const USE_ARRAY = `pass several rows as one array, and ${USE_WITHIN}`;
+const USE_LIMITS = 'its options are signal and timeoutMs';
+const WATCH_NAMES = ['from', 'order', 'maxBufferBytes', 'signal'];
 
-export interface TableWorld {
-  readonly client: TableClient;
-  readonly txn: TxnWorld;
-  readonly live: LiveTable;
-}
+type Reader = Pick<Transaction, 'get' | 'batchGet'>;
 
-/** The columns that an update changes. `undefined` leaves a column unchanged, and `null` clears it. */
-export type Changes<C extends Columns> = { readonly [N in keyof C]?: Row<C>[N] | undefined };
+/** A table whose columns are not known at compile time, as `client.table(name)` returns it. */
+export type AnyTable = Table<Columns, PrimaryKey<Columns>, string>;
 
 /**
  * Each write is a transaction of its own, which is retried after a write conflict, and each query reads one snapshot.
  * Use {@link Table.within} to combine calls in one transaction. Arguments are copied before a method returns.
  */
-export class Table<C extends Columns, P extends PrimaryKey<C>> extends Query<C> {
+export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnName<C> = never> extends Query<C> {
   readonly #world: TableWorld;
   readonly #txn: Transaction | undefined;
   /** The online index build that started when this table was opened, or undefined if all its indexes were complete. */
@@ -43,7 +59,15 @@ export class Table<C extends Columns, P extends PrimaryKey<C>> extends Query<C> 
 
   /** Use `client.table`. */
   constructor(world: TableWorld, indexBuild?: IndexBuild, txn?: Transaction) {
-    super({ view: () => openView(world, txn) }, EVERYTHING);
+    super({
+      world,
+      txn,
+      conditions: [],
+      order: [],
+      limit: Number.POSITIVE_INFINITY,
+      selected: undefined,
+      relations: [],
+    });
     this.#world = world;
     this.#txn = txn;
     this.indexBuild = indexBuild;
@@ -53,63 +77,176 @@ export class Table<C extends Columns, P extends PrimaryKey<C>> extends Query<C> 
    * The same table, read and written in `txn`. Calls may overlap, as in `Promise.all`: they take effect in the order
    * in which they were made. A call that fails has no effect.
    */
-  within(txn: Transaction): Table<C, P> {
+  within(txn: Transaction): Table<C, P, O> {
     return new Table(this.#world, this.indexBuild, txn);
   }
 
+  // Reads by primary key
+
   /** The row with this primary key, or undefined if there is none. */
-  async get(key: Key<C, P>): Promise<Row<C> | undefined> {
-    const { client, live } = this.#world;
+  async get(key: Key<C, P>, options?: CallOptions): Promise<Row<C> | undefined> {
     const handle = this.#handleOf(key);
-    const read = async (from: Pick<Transaction, 'get'> | undefined, layout: Layout): Promise<Row<C> | undefined> => {
+    return await this.#read('get', options, async (from, layout, limits) => {
       const rowKey = layout.rowKey(handle);
-      const value = await (from ?? (await client.snapshot())).get(rowKey);
-      return value && (layout.rowOf(layout.readRow(rowKey, value)) as Row<C>);
-    };
-    const txn = this.#txn;
-    if (txn === undefined) return await read(undefined, await live.layout());
-    // The queue is released as soon as the read has started, so that overlapping reads run concurrently.
-    const { row } = await txn.enqueue(async () => ({ row: read(txn, await live.layout()) }));
-    return await row;
+      return this.#rowOf(layout, rowKey, await from.get(rowKey, limits));
+    });
   }
+
+  /** Reads rows in one batch. Returns them in the order of `keys`, with undefined for each that does not exist. */
+  async getMany(keys: Iterable<Key<C, P>>, options?: CallOptions): Promise<(Row<C> | undefined)[]> {
+    if (typeof keys !== 'object') throw new InvalidArgumentError(`getMany: expected an array of keys, not ${keys}`);
+    const handles = Array.from(keys, (key) => this.#handleOf(key));
+    return await this.#read('getMany', options, async (from, layout, limits) => {
+      const rowKeys = handles.map((handle) => layout.rowKey(handle));
+      const values = await from.batchGet(rowKeys, limits);
+      return rowKeys.map((rowKey, i) => this.#rowOf(layout, rowKey, values[i]));
+    });
+  }
+
+  #read<T>(
+    method: string,
+    options: CallOptions | undefined,
+    read: (from: Reader, layout: Layout, options: CallOptions) => Promise<T>,
+  ): Promise<T> {
+    const { client, live } = this.#world;
+    const txn = this.#txn;
+    return this.#call(method, checkOptions(method, options, CALL_NAMES, USE_WITHIN), async (limits) => {
+      if (txn === undefined) {
+        const leased = live.layout(limits);
+        const layout = leased instanceof Promise ? await leased : leased;
+        return await read(await client.snapshot(undefined, limits), layout, limits);
+      }
+      // The queue is released as soon as the read has started, so that overlapping reads run concurrently.
+      const { result } = await txn.enqueue(async () => ({ result: read(txn, await live.layout(limits), limits) }));
+      return await result;
+    });
+  }
+
+  #rowOf(layout: Layout, key: Uint8Array, value: Uint8Array | undefined): Row<C> | undefined {
+    if (value === undefined) return undefined;
+    const values = layout.readRow(key, value);
+    if (layout.ttl !== undefined && layout.isExpired(values, timeOf(this.#world, this.#txn))) return undefined;
+    return layout.rowOf(values) as Row<C>;
+  }
+
+  // Writes
 
   /**
    * Inserts one row or a list of rows. Rejects with {@link DuplicateRowError}, and inserts none, if one of them
-   * violates the primary key or a unique constraint.
+   * violates the primary key or a unique constraint. With `returning`, it returns them with their generated values.
    */
-  async insert(rows: NewRow<C> | readonly NewRow<C>[]): Promise<void> {
-    rejectSurplus('insert', arguments[1], USE_ARRAY);
-    await this.#write(this.#changesOf(rows, true));
+  insert<const R extends Exclude<Returning<C>, false>>(
+    rows: readonly NewRow<C, O>[],
+    options: TableWriteOptions<R> & { readonly returning: R },
+  ): Promise<Returned<C, R>[]>;
+  insert<const R extends Exclude<Returning<C>, false>>(
+    row: NewRow<C, O>,
+    options: TableWriteOptions<R> & { readonly returning: R },
+  ): Promise<Returned<C, R>>;
+  insert(rows: NewRow<C, O> | readonly NewRow<C, O>[], options?: TableWriteOptions): Promise<void>;
+  insert(rows: object, options?: TableWriteOptions<unknown>): Promise<unknown> {
+    return this.#put('insert', rows, options);
   }
 
   /**
    * Inserts one row or a list of rows, replacing those with the same primary keys. Columns that are not in this
    * table's definition, because a later version of the application added them, keep their values.
    */
-  async upsert(rows: NewRow<C> | readonly NewRow<C>[]): Promise<void> {
-    rejectSurplus('upsert', arguments[1], USE_ARRAY);
-    await this.#write(this.#changesOf(rows, false));
+  upsert<const R extends Exclude<Returning<C>, false>>(
+    rows: readonly NewRow<C, O>[],
+    options: TableWriteOptions<R> & { readonly returning: R },
+  ): Promise<Returned<C, R>[]>;
+  upsert<const R extends Exclude<Returning<C>, false>>(
+    row: NewRow<C, O>,
+    options: TableWriteOptions<R> & { readonly returning: R },
+  ): Promise<Returned<C, R>>;
+  upsert(rows: NewRow<C, O> | readonly NewRow<C, O>[], options?: TableWriteOptions): Promise<void>;
+  upsert(rows: object, options?: TableWriteOptions<unknown>): Promise<unknown> {
+    return this.#put('upsert', rows, options);
   }
 
-  /** Changes columns of one row. Returns false if there is no such row. The primary key cannot be changed. */
-  async update(key: Key<C, P>, changes: Changes<C>): Promise<boolean> {
-    rejectSurplus('update', arguments[2], USE_WITHIN);
-    const handle = this.#handleOf(key);
+  async #put(
+    method: 'insert' | 'upsert',
+    given: object,
+    unchecked: TableWriteOptions<unknown> | undefined,
+  ): Promise<unknown> {
+    const world = this.#world;
+    const options = checkOptions(method, unchecked, WRITE_NAMES, USE_ARRAY);
+    const names = returnedNames(world.live.cachedLayout, options.returning);
+    const isList = Array.isArray(given);
+    const rows = new NewRows(world, isList ? given : [given as PlainRow], method === 'insert');
+    const result = await this.#call(method, options, (limits) =>
+      runWrite(world, this.#txn, limits, (txn) => rows.write(txn, limits)),
+    );
+    if (names === false) return undefined;
+    return isList ? changedRows(result, names) : changedRows(result, names)[0];
+  }
+
+  /**
+   * Changes columns of one row. `{ views: { increment: 1 } }` adds to a number. The primary key cannot be changed.
+   * Returns whether the row exists, or with `returning` the changed row or undefined.
+   */
+  async update<const R extends Returning<C> = false>(
+    key: Key<C, P>,
+    changes: Changes<C>,
+    options?: TableWriteOptions<R>,
+  ): Promise<R extends false ? boolean : Returned<C, R> | undefined> {
     const assignments = this.#world.live.cachedLayout.parseChanges(changes as PlainRow);
-    const after = (layout: Layout, before: Values | undefined): Values | undefined => {
-      const row = before && layout.assign(before, assignments);
-      if (row === undefined || equalBytes(layout.handleOf(row), handle)) return row;
-      throw new InvalidArgumentError(
-        `table ${layout.name}: an update cannot change the primary key; delete the row and insert a new one`,
-      );
-    };
-    return (await this.#write([{ handle, after }]))[0] as boolean;
+    return (await this.#change('update', key, assignments, options)) as never;
   }
 
-  /** Deletes one row. Returns false if there is no such row. */
-  async delete(key: Key<C, P>): Promise<boolean> {
-    rejectSurplus('delete', arguments[1], USE_WITHIN);
-    return (await this.#write([{ handle: this.#handleOf(key), after: () => undefined }]))[0] as boolean;
+  /** Deletes one row. Returns whether it existed, or with `returning` the deleted row or undefined. */
+  async delete<const R extends Returning<C> = false>(
+    key: Key<C, P>,
+    options?: TableWriteOptions<R>,
+  ): Promise<R extends false ? boolean : Returned<C, R> | undefined> {
+    return (await this.#change('delete', key, undefined, options)) as never;
+  }
+
+  async #change(
+    method: string,
+    key: unknown,
+    assignments: Assignments | undefined,
+    unchecked: TableWriteOptions<unknown> | undefined,
+  ): Promise<unknown> {
+    const world = this.#world;
+    const options = checkOptions(method, unchecked, WRITE_NAMES, USE_WITHIN);
+    const names = returnedNames(world.live.cachedLayout, options.returning);
+    const changes = [changeOf(this.#handleOf(key), assignments)];
+    const result = await this.#call(method, options, (limits) =>
+      runWrite(world, this.#txn, limits, (txn) => writeRows(txn, world.live, changes, timeOf(world, txn), limits)),
+    );
+    return names === false ? result.outcomes[0]?.before !== undefined : changedRows(result, names)[0];
+  }
+
+  /**
+   * Deletes the expired rows now, in transactions of its own, and returns their number. A client that has opened the
+   * table with its `ttl` also does this in the background.
+   */
+  async deleteExpired(options?: CallOptions): Promise<number> {
+    const checked = checkOptions('deleteExpired', options, CALL_NAMES, USE_LIMITS);
+    return await this.#call('deleteExpired', checked, (limits) => deleteExpired(this.#world, limits));
+  }
+
+  /**
+   * Streams the committed changes of rows in commit order, each with the old and the new row. An expired row is
+   * reported when it is deleted or replaced.
+   */
+  watch(options?: TableWatchOptions): TableWatch<Row<C>> {
+    const { client, live } = this.#world;
+    const checked = checkOptions('watch', options, WATCH_NAMES, `its options are ${WATCH_NAMES.join(', ')}`);
+    return new TableWatch(client.watch({ ...checked, prefix: live.cachedLayout.rowPrefix, previous: true }), live);
+  }
+
+  // Schema changes and maintenance
+
+  /** Returns the stored definition and the state of each index. */
+  async describe(options?: CallOptions): Promise<TableInfo> {
+    const { live } = this.#world;
+    await this.#call('describe', checkOptions('describe', options, CALL_NAMES, USE_LIMITS), (limits) =>
+      live.refresh(limits),
+    );
+    return infoOf(live.cachedTable);
   }
 
   /**
@@ -118,6 +255,49 @@ export class Table<C extends Columns, P extends PrimaryKey<C>> extends Query<C> 
    */
   check(options: TableCheckOptions = {}): Promise<TableCheck> {
     return checkTable(this.#world.client, this.#world.live.name, options);
+  }
+
+  /** Renames a column. Definitions with the former name keep working. Returns false if it was already renamed. */
+  renameColumn(from: string, to: string): Promise<boolean> {
+    return this.#alter((table) => renameColumn(table, from, to));
+  }
+
+  /** Renames an index. Definitions with the former name keep working. Returns false if it was already renamed. */
+  renameIndex(from: string, to: string): Promise<boolean> {
+    return this.#alter((table) => renameIndex(table, from, to));
+  }
+
+  /** Allows null in a column, after which definitions may omit it. Returns false if it was already nullable. */
+  makeNullable(column: string): Promise<boolean> {
+    return this.#alter((table) => makeNullable(table, column));
+  }
+
+  /**
+   * Drops a column, whose values can never be read again. Clients whose definition still has the column then fail with
+   * {@link TableChangedError}. Returns false if there is no such column.
+   */
+  dropColumn(name: string): Promise<boolean> {
+    return this.#alter((table) => dropColumn(table, name));
+  }
+
+  /** Stops rows from expiring. Expired rows that were not deleted yet reappear. Returns false if there is no TTL. */
+  dropTtl(): Promise<boolean> {
+    return this.#alter(dropTtl);
+  }
+
+  async #alter(change: (table: StoredTable) => StoredTable): Promise<boolean> {
+    const { client, live } = this.#world;
+    let isChanged = false;
+    await changeTable(client, await live.refresh(), (before) => {
+      const after = change(before);
+      isChanged = after !== before;
+      return after;
+    });
+    // A handle that has dropped one of its own columns fails on its next use, but the migration has succeeded.
+    await live.refresh().catch((error: unknown) => {
+      if (!(error instanceof TableChangedError)) throw error;
+    });
+    return isChanged;
   }
 
   /**
@@ -142,51 +322,51 @@ export class Table<C extends Columns, P extends PrimaryKey<C>> extends Query<C> 
     return this.#world.live.cachedLayout.handleOfKey(Array.isArray(key) ? key : [key]);
   }
 
-  #changesOf(rows: object | readonly object[], mustBeNew: boolean): RowChange[] {
-    const { cachedLayout } = this.#world.live;
-    return Array.from((Array.isArray(rows) ? rows : [rows]) as readonly PlainRow[], (row) => {
-      const assignments = cachedLayout.parseRow(row);
-      return {
-        handle: cachedLayout.handleOf(cachedLayout.assign(undefined, assignments)),
-        after: (layout, before) => {
-          const values = layout.assign(before, assignments);
-          if (mustBeNew && before !== undefined) throw duplicate(layout, layout.primary, values);
-          return values;
-        },
-      };
-    });
+  #call<T>(method: string, options: CallOptions, call: (options: CallOptions) => Promise<T>): Promise<T> {
+    return limited(this.#world.txn.env.clock, method, options, call);
   }
-
-  /** Returns whether each row existed before. */
-  #write(changes: readonly RowChange[]): Promise<boolean[]> {
-    const { client, live } = this.#world;
-    const txn = this.#txn;
-    if (txn === undefined) return client.transaction((own) => writeRows(own, live, changes));
-    return txn.enqueue(() => writeRows(txn, live, changes));
-  }
-}
-
-async function openView({ client, txn: world, live }: TableWorld, txn: Transaction | undefined): Promise<TableView> {
-  const capture = async (): Promise<readonly [Layout, ReadView]> => {
-    const layout = await live.layout();
-    if (txn !== undefined) return [layout, txn.readView(rangeOfPrefix(layout.prefix))];
-    return [layout, { snapshot: await client.snapshot(), writes: [], options: {} }];
-  };
-  const [layout, view] = await (txn === undefined ? capture() : txn.enqueue(capture));
-  const indexes = await live.completeIndexes(layout, view.snapshot);
-  return { layout, source: new RowSource(world, layout, indexes, view) };
 }
 
 /** See `client.table`. */
-export async function openTable<C extends Columns, P extends PrimaryKey<C>>(
+export async function openTable(
   client: TableClient,
   txn: TxnWorld,
-  definition: TableDefinition<C, P>,
-): Promise<Table<C, P>> {
-  const wanted = tableOf(definition as unknown as TableDefinition);
-  const namesOf = (parts: readonly { readonly name: string }[]): string[] => parts.map(({ name }) => name);
-  const stored = await openStored(client, wanted);
-  const live = new LiveTable(client, txn, stored, namesOf(wanted.columns));
-  await live.refresh();
-  return new Table({ client, txn, live }, buildIndexes(client, live, stored, namesOf(wanted.indexes)));
+  definition: AnyDefinition | string,
+  options: CallOptions | undefined,
+): Promise<AnyTable> {
+  const checked = checkOptions('table', options, CALL_NAMES, 'put it into the definition');
+  return await limited(txn.env.clock, 'table', checked, async (limits) => {
+    const ids = new IdGenerator(client, txn.env);
+    if (typeof definition === 'string') {
+      const stored = await readStored(await client.snapshot(undefined, limits), definition, limits);
+      if (stored === undefined) {
+        throw new InvalidArgumentError(`table "${definition}" does not exist; pass a definition to create it`);
+      }
+      return new Table({ client, txn, ids, live: new LiveTable(client, txn, stored) });
+    }
+    const wanted = tableOf(definition);
+    const stored = await openStored(client, wanted, limits);
+    const live = new LiveTable(client, txn, stored, { table: wanted, defaults: definition.defaults });
+    await live.refresh(limits);
+    const world = { client, txn, ids, live };
+    if (stored.ttl !== undefined) startSweeper(world);
+    return new Table(
+      world,
+      buildIndexes(
+        world,
+        stored,
+        wanted.indexes.map(({ name }) => name),
+      ),
+    );
+  });
+}
+
+/** See `client.tables`. */
+export async function listTables(
+  client: TableClient,
+  txn: TxnWorld,
+  options: CallOptions | undefined,
+): Promise<TableInfo[]> {
+  const checked = checkOptions('tables', options, CALL_NAMES, USE_LIMITS);
+  return (await limited(txn.env.clock, 'tables', checked, (limits) => storedTables(client, limits))).map(infoOf);
 }

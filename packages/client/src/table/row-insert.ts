@@ -1,0 +1,82 @@
+/** Inserts and upserts, including the values that they generate. */
+import type { CallOptions } from '../router.ts';
+import type { Transaction } from '../txn/transaction.ts';
+import type { Column } from './column.ts';
+import type { Assignments, PlainRow } from './layout.ts';
+import { duplicate, type RowChange, type WriteResult, writeRows } from './row-writer.ts';
+import { type TableWorld, timeOf } from './table-world.ts';
+
+/** Thrown inside a write if a row with a generated id exists, because another client chose that id explicitly. */
+const ID_TAKEN = new Error('a generated id is taken');
+
+/** The rows of one call. They are converted when it is made, and keep their ids if its transaction is retried. */
+export class NewRows {
+  readonly #world: TableWorld;
+  readonly #rows: readonly Assignments[];
+  readonly #mustBeNew: boolean;
+  /** The rows whose primary key comes from the sequence. */
+  readonly #numbered = new Set<Assignments>();
+  #hasIds = false;
+
+  /** Throws InvalidArgumentError. */
+  constructor(world: TableWorld, rows: readonly PlainRow[], mustBeNew: boolean) {
+    const layout = world.live.cachedLayout;
+    this.#world = world;
+    this.#mustBeNew = mustBeNew;
+    this.#rows = Array.from(rows, (row) => layout.parseRow(row));
+    for (const [column, generator] of layout.generators) {
+      for (const row of this.#rows) {
+        const value = row.values[column.place];
+        if (generator === 'uuid')
+          row.values[column.place] = value === undefined ? column.toStored(world.ids.uuid()) : value;
+        else if (value === undefined) this.#numbered.add(row);
+        else world.ids.observe(value as bigint);
+      }
+    }
+  }
+
+  async write(txn: Transaction, options: CallOptions): Promise<WriteResult> {
+    const world = this.#world;
+    for (;;) {
+      if (this.#numbered.size > 0 && !this.#hasIds) await this.#number(options);
+      try {
+        return await writeRows(
+          txn,
+          world.live,
+          this.#rows.map((row) => this.#changeOf(row)),
+          timeOf(world, txn),
+          options,
+        );
+      } catch (error) {
+        if (error !== ID_TAKEN) throw error;
+        this.#hasIds = false;
+        world.ids.discard();
+      }
+    }
+  }
+
+  async #number(options: CallOptions): Promise<void> {
+    const { ids, live } = this.#world;
+    let id = await ids.take(await live.layout(options), this.#numbered.size, options);
+    for (const { layout, values } of this.#numbered) {
+      const column = layout.primary[0] as Column;
+      // The conversion rejects an id that is too large for the column.
+      values[column.place] = column.toStored(column.spelled === 'int' ? Number(id++) : id++);
+    }
+    this.#hasIds = true;
+  }
+
+  #changeOf(row: Assignments): RowChange {
+    const fresh = row.layout.assign(undefined, row);
+    return {
+      handle: row.layout.handleOf(fresh),
+      after: (layout, before) => {
+        if (before === undefined) return layout === row.layout ? fresh : layout.assign(undefined, row);
+        if (this.#numbered.has(row)) throw ID_TAKEN;
+        const values = layout.assign(before, row);
+        if (this.#mustBeNew) throw duplicate(layout, layout.primary, values);
+        return values;
+      },
+    };
+  }
+}

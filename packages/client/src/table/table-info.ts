@@ -1,0 +1,49 @@
+/** The public description of a stored table. */
+import type { AnyDefinition, ColumnName, Columns, Indexes } from './definition.ts';
+import type { StoredIndex, StoredTable } from './stored-table.ts';
+
+/** A stored table, as `client.tables()` and `table.describe()` report it. */
+export interface TableInfo {
+  readonly name: string;
+  /** The id in the table's keys. */
+  readonly id: number;
+  /** The current definition, which `client.table` accepts. It has no defaults, because those are not stored. */
+  readonly definition: AnyDefinition;
+  readonly indexes: readonly IndexInfo[];
+}
+
+/** An index of a stored table. */
+export interface IndexInfo {
+  readonly name: string;
+  readonly columns: readonly string[];
+  readonly unique: boolean;
+  /** Only a `ready` index is used by queries and guarantees uniqueness. */
+  readonly state: 'ready' | 'building' | 'failed' | 'dropping';
+  /** Why the build of a `failed` index failed. */
+  readonly error?: string;
+}
+
+export function infoOf({ id, name, columns, primaryKey, indexes, ttl }: StoredTable): TableInfo {
+  const indexesOf = (unique: boolean): Indexes<Columns> => {
+    const kept = indexes.filter(({ isUnique, isDropped }) => isUnique === unique && isDropped !== true);
+    return Object.fromEntries(kept.map((index) => [index.name, [...index.columns] as [ColumnName<Columns>]]));
+  };
+  const generated = columns.flatMap((column) => (column.generated ? [[column.name, column.generated] as const] : []));
+  const definition: AnyDefinition = {
+    name,
+    columns: Object.fromEntries(columns.map((column) => [column.name, column.type])) as Columns,
+    primaryKey: primaryKey.length === 1 ? (primaryKey[0] as string) : ([...primaryKey] as [string]),
+    indexes: indexesOf(false),
+    uniqueIndexes: indexesOf(true),
+    ...(generated.length > 0 && { generated: Object.fromEntries(generated) }),
+    ...(ttl && { ttl: { ...ttl } }),
+  };
+  return { name, id, definition, indexes: indexes.map(indexInfoOf) };
+}
+
+function indexInfoOf({ name, columns, isUnique, state, isDropped, failure }: StoredIndex): IndexInfo {
+  const index = { name, columns: [...columns], unique: isUnique };
+  if (isDropped === true) return { ...index, state: 'dropping' };
+  if (state === 'public') return { ...index, state: 'ready' };
+  return failure === undefined ? { ...index, state: 'building' } : { ...index, state: 'failed', error: failure };
+}

@@ -1,0 +1,85 @@
+/** The options of table calls. An unknown option is rejected, because it is usually a misplaced row or condition. */
+import { nearestKey } from '@tessera/base';
+import type { Clock } from '@tessera/env';
+import { isPlain } from '../copy-argument.ts';
+import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '../errors.ts';
+import type { CallOptions } from '../router.ts';
+import type { Column } from './column.ts';
+import type { ColumnName, Columns, Row } from './definition.ts';
+import type { Layout } from './layout.ts';
+
+/** Which columns a write returns: `true` for all, or a list of names. */
+export type Returning<C extends Columns> = boolean | readonly ColumnName<C>[];
+
+/** Options of the methods that write rows. */
+export interface TableWriteOptions<R = false> extends CallOptions {
+  /** Returns the rows as they were written, or as they were before a deletion. */
+  readonly returning?: R;
+}
+
+/** A row with the columns that `R` selects. */
+export type Returned<C extends Columns, R> = R extends readonly (infer N extends keyof C)[] ? Pick<Row<C>, N> : Row<C>;
+
+export const CALL_NAMES: readonly string[] = ['signal', 'timeoutMs'];
+export const WRITE_NAMES: readonly string[] = [...CALL_NAMES, 'returning'];
+const NONE = {};
+
+/** Returns the options. A number is ignored, because `Array.map` passes the index in this position. */
+export function checkOptions<O extends object>(
+  method: string,
+  options: O | undefined,
+  known: readonly string[],
+  advice: string,
+): Partial<O> {
+  if (typeof options !== 'object' || options === null) return NONE;
+  const unknown = isPlain(options) ? Object.keys(options).find((name) => !known.includes(name)) : '';
+  if (unknown === undefined) return options;
+  const nearest = unknown === '' ? undefined : nearestKey(unknown, known);
+  const what = unknown === '' ? 'an argument' : `the option "${unknown}"`;
+  const hint = nearest === undefined ? advice : `did you mean "${nearest}"?`;
+  throw new InvalidArgumentError(`${method}() was given ${what}, which it does not take; ${hint}`);
+}
+
+/** The columns of `returning`: undefined for all, and false if nothing is returned. Throws InvalidArgumentError. */
+export function returnedNames(layout: Layout, returning: unknown = false): readonly string[] | undefined | false {
+  if (typeof returning === 'boolean') return returning && undefined;
+  if (Array.isArray(returning)) return returning.map((name) => layout.column(name).name);
+  throw new InvalidArgumentError(`returning must be true or an array of column names, not ${String(returning)}`);
+}
+
+export function columnsNamed(layout: Layout, names: readonly string[] | undefined): Column[] | undefined {
+  return names?.map((name) => layout.column(name));
+}
+
+/** Runs a call of several requests, so that `timeoutMs` limits all of them together. */
+export function limited<T>(
+  clock: Clock,
+  method: string,
+  { signal, timeoutMs }: CallOptions,
+  call: (options: CallOptions) => Promise<T>,
+): Promise<T> {
+  if (signal?.aborted === true)
+    return Promise.reject(new AbortedError(`${method} was aborted`, { cause: signal.reason }));
+  if (timeoutMs !== undefined) return withDeadline(clock, method, timeoutMs, signal, call);
+  return call(signal === undefined ? NONE : { signal });
+}
+
+async function withDeadline<T>(
+  clock: Clock,
+  method: string,
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+  call: (options: CallOptions) => Promise<T>,
+): Promise<T> {
+  if (!(timeoutMs > 0)) throw new InvalidArgumentError(`timeoutMs must be positive, not ${timeoutMs}`);
+  const deadline = new AbortController();
+  const timer = clock.setTimer(timeoutMs, () => deadline.abort());
+  try {
+    return await call({ timeoutMs, signal: signal ? AbortSignal.any([signal, deadline.signal]) : deadline.signal });
+  } catch (error) {
+    if (!(error instanceof AbortedError) || !deadline.signal.aborted || signal?.aborted === true) throw error;
+    throw new DeadlineExceededError(`${method}: timed out after ${timeoutMs} ms`);
+  } finally {
+    timer.cancel();
+  }
+}

@@ -1,0 +1,68 @@
+/** The state that all handles and queries of one open table share. */
+import type { CallOptions } from '../router.ts';
+import type { ReadView, Transaction } from '../txn/transaction.ts';
+import type { TxnWorld } from '../txn/txn-world.ts';
+import type { IdGenerator } from './generated.ts';
+import type { Layout } from './layout.ts';
+import type { LiveTable } from './live-table.ts';
+import { RowSource } from './row-source.ts';
+import type { TableClient } from './table-client.ts';
+import { rangeOfPrefix } from './table-keys.ts';
+
+export interface TableWorld {
+  readonly client: TableClient;
+  readonly txn: TxnWorld;
+  readonly live: LiveTable;
+  readonly ids: IdGenerator;
+}
+
+const NO_WRITES: ReadView['writes'] = [];
+const TRANSACTION_TIMES = new WeakMap<Transaction, number>();
+
+/** The time at which rows expire for a call. It is fixed within a transaction, so that its reads are repeatable. */
+export function timeOf(world: TableWorld, txn: Transaction | undefined): number {
+  const known = txn && TRANSACTION_TIMES.get(txn);
+  if (known !== undefined) return known;
+  const nowMs = world.txn.env.clock.wallMs();
+  if (txn !== undefined) TRANSACTION_TIMES.set(txn, nowMs);
+  return nowMs;
+}
+
+/**
+ * Captures the state of a table that one query reads. In a transaction, the caller must hold its queue. Otherwise the
+ * source reads the snapshot of `sibling`, or a new one.
+ */
+export async function openSource(
+  world: TableWorld,
+  txn: Transaction | undefined,
+  options: CallOptions,
+  sibling?: RowSource,
+): Promise<RowSource> {
+  // Awaiting only what is not cached saves turns of the microtask queue on a hot path.
+  const leased = world.live.layout(options);
+  const layout: Layout = leased instanceof Promise ? await leased : leased;
+  let view: ReadView;
+  if (txn === undefined) {
+    view = {
+      snapshot: sibling?.snapshot ?? (await world.client.snapshot(undefined, options)),
+      writes: NO_WRITES,
+      options,
+    };
+  } else {
+    const own = txn.readView(rangeOfPrefix(layout.prefix));
+    view = { ...own, options: { ...own.options, ...options } };
+  }
+  const complete = world.live.completeIndexes(layout, view.snapshot, view.options);
+  const indexes = complete instanceof Promise ? await complete : complete;
+  return new RowSource(world.txn, layout, indexes, view, timeOf(world, txn));
+}
+
+/** Runs a write in `txn` after its earlier calls, or else in a transaction of its own, which is retried. */
+export function runWrite<T>(
+  world: TableWorld,
+  txn: Transaction | undefined,
+  options: CallOptions,
+  write: (txn: Transaction) => Promise<T>,
+): Promise<T> {
+  return txn === undefined ? world.client.transaction(write, options) : txn.enqueue(() => write(txn));
+}
