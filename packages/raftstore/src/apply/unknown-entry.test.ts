@@ -4,8 +4,10 @@ import { fromUtf8, must, utf8 } from '@tessera/base';
 import { dataKey } from '@tessera/codec';
 import { CF } from '@tessera/engine';
 import { AdminCmdType, CmdType, RaftCmdRequest, type RaftCmdRequestInit } from '@tessera/proto/raft_cmdpb';
+import { RaftMessage } from '@tessera/proto/raft_serverpb';
 import { Message, MessageType } from '@tessera/raft';
 import type { RegionError } from '@tessera/storage';
+import { receiveMessages } from '../inbound/receive.ts';
 import type { Peer } from '../peer/peer.ts';
 import { TestStores } from '../testing/test-stores.ts';
 
@@ -80,6 +82,19 @@ test('apply: a malformed admin command halts its replica, not the store', async 
     assert.equal(stores.nodeOf(leader).store.stopped, false);
     await stores.close();
   }
+});
+
+test('peer id 0 in a message or a split creates no peer and does not stop the store', async () => {
+  const stores = await TestStores.open({ count: 1 });
+  const leader = must(stores.leader(1), 'a leader');
+  const { store } = stores.nodeOf(leader);
+  const message = { msgType: MessageType.MsgHeartbeat, from: 5, term: 9 };
+  const heartbeat = { regionId: 98, fromPeer: { id: 5, storeId: 7 }, toPeer: { storeId: store.storeId }, message };
+  receiveMessages(store, [RaftMessage.decode(RaftMessage.encode(heartbeat))]);
+  const splits = { requests: [{ splitKey: utf8('m'), newRegionId: 99, newPeerIds: [0] }] };
+  await propose(stores, leader, { adminRequest: { cmdType: AdminCmdType.BatchSplit, splits } });
+  assert.deepEqual([store.stopped, [...store.peers.keys()]], [false, [1]]);
+  await stores.close();
 });
 
 test('apply: a halted peer resumes after a snapshot from its leader', async () => {

@@ -34,6 +34,8 @@ export function classify(
 ): Verdict {
   const { fromPeer, toPeer, regionEpoch } = message;
   if (fromPeer === undefined || toPeer === undefined || toPeer.storeId !== storeId) return DROP;
+  // Raft reserves the id 0 for "no peer".
+  if (fromPeer.id === 0 || toPeer.id === 0) return DROP;
   const sentConfVer = regionEpoch?.confVer ?? 0;
   if (message.isTombstone) {
     const stale = peer !== undefined && peer.peerId === toPeer.id && sentConfVer > confVer(peer.region);

@@ -288,7 +288,7 @@ export function splitRegion(region: Region, split: BatchSplitRequest): SplitResu
       return 'split keys must increase within the region';
     if (region.endKey.length > 0 && compareBytes(splitKey, region.endKey) >= 0)
       return 'split key is outside the region';
-    if (newPeerIds.length !== region.peers.length || newRegionId === 0)
+    if (newPeerIds.length !== region.peers.length || newPeerIds.includes(0) || newRegionId === 0)
       return 'a split needs a new region id and one new peer id for each peer';
     previous = splitKey;
   }
