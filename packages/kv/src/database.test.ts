@@ -3,7 +3,15 @@ import { tracingChannel } from 'node:diagnostics_channel';
 import { after, test } from 'node:test';
 import { sleep } from '@tessera/env';
 import * as v from 'valibot';
-import { type Database, KeyExistsError, LeaseLostError, LockTimeoutError, type Span } from './index.ts';
+import {
+  type Database,
+  KeyExistsError,
+  LeaseLostError,
+  LockTimeoutError,
+  type OpenOptions,
+  open,
+  type Span,
+} from './index.ts';
 import { VirtualCluster } from './testing/virtual-cluster.ts';
 
 const cluster = await VirtualCluster.start();
@@ -230,4 +238,23 @@ scenario('ids: they are UUIDs that increase within a millisecond', async (db) =>
   const ids = Array.from({ length: 5000 }, () => db.newId());
   assert.deepEqual([...new Set(ids)].sort(), ids);
   assert.match(ids[0] ?? '', /^[\da-f]{8}-[\da-f]{4}-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+});
+
+test('gc: an embedded database is collected by default, and a cluster only on request', async () => {
+  const { env } = cluster;
+  const collects = async (location: string, options: OpenOptions): Promise<boolean> => {
+    let ts: bigint;
+    {
+      await using db = await open(location, { env, ...options });
+      ({ ts } = await db.client.snapshot());
+    }
+    env.clock.setWallMs(env.clock.wallMs() + 3_600_000);
+    await using db = await open(location, { env, ...options });
+    await pause(100);
+    return (await db.client.pd.getGcSafePoint()) > ts;
+  };
+  assert.equal(await cluster.run(collects('/collected', { keepVersionsMs: Infinity })), false);
+  assert.equal(await cluster.run(collects('/collected', {})), true);
+  assert.equal(await cluster.run(collects('tessera://127.0.0.1', {})), false);
+  assert.equal(await cluster.run(collects('tessera://127.0.0.1', { keepVersionsMs: 600_000 })), true);
 });

@@ -182,6 +182,10 @@ export class Database extends Entries implements AsyncDisposable {
   ): Promise<KvTable<Table<C, P>>> {
     const { context } = this.#scope;
     const table = holding(await holdProcess(context.client.table(definition)));
+    // An index build is pending work, whether or not the application awaits it.
+    if (table.indexBuild !== undefined) {
+      holdProcess(table.indexBuild.done).catch((error: unknown) => context.closing.aborted || context.report(error));
+    }
     const within = table.within.bind(table);
     return Object.assign(table, {
       within: (tx: KvTransaction | Transaction) =>

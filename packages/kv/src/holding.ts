@@ -16,8 +16,22 @@ export function holding<T>(value: T): T {
   if (types.isPromise(value)) return holdProcess(value) as T;
   if (typeof value !== 'object' || value === null || Array.isArray(value) || ArrayBuffer.isView(value)) return value;
   const prototype: object | null = Object.getPrototypeOf(value);
+  for (const [name, member] of Object.entries(value)) {
+    // These are the `startTs` of a watch and the `aggregate` of a grouping. Their owners report any rejection.
+    if (types.isPromise(member)) holdProcess(member).catch(() => {});
+    else if (typeof member === 'function' && prototype === Object.prototype)
+      Reflect.set(value, name, held(member as Method));
+  }
   if (prototype === null || prototype === Object.prototype) return value;
   return Object.setPrototypeOf(value, derived.get(prototype) ?? derive(prototype));
+}
+
+type Method = (this: unknown, ...args: unknown[]) => unknown;
+
+function held(method: Method): Method {
+  return function (...args) {
+    return holding(method.apply(this, args));
+  };
 }
 
 function derive(prototype: object): object {
@@ -26,10 +40,7 @@ function derive(prototype: object): object {
     for (const name of Reflect.ownKeys(from)) {
       const method: unknown = Object.getOwnPropertyDescriptor(from, name)?.value;
       if (typeof method !== 'function' || name === 'constructor' || Object.hasOwn(result, name)) continue;
-      const value = function (this: unknown, ...args: unknown[]): unknown {
-        return holding(method.apply(this, args));
-      };
-      Object.defineProperty(result, name, { value, writable: true, configurable: true });
+      Object.defineProperty(result, name, { value: held(method as Method), writable: true, configurable: true });
     }
   }
   derived.set(prototype, result).set(result, result);

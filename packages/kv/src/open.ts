@@ -76,8 +76,9 @@ export async function open(location: string | URL, options: OpenOptions = {}): P
   const { clock, random } = env;
   const scope = new AutoScope({ client, layout, clock, random, closing: closing.signal, report, consumers: new Set() });
   void repeat(scope, () => sweep(scope));
-  const { keepVersionsMs: keepMs = Infinity } = options;
-  if (target.kind === 'cluster' && keepMs < Infinity) void repeat(scope, () => client.gc({ keepMs }), KEEP_MS);
+  // PD's own collector first runs after ten minutes, which a short-lived process would never reach.
+  const { keepVersionsMs: keepMs = target.kind === 'cluster' ? Infinity : KEEP_MS } = options;
+  if (keepMs < Infinity) void repeat(scope, () => client.gc({ keepMs }), KEEP_MS);
   return new Database(scope, closing);
 }
 
@@ -95,18 +96,13 @@ async function openClient(
   options: OpenOptions,
   onFailure: (error: Error) => void,
 ): Promise<Client> {
-  const { timeoutMs, signal, tls, token, storeConfig, keepVersionsMs = KEEP_MS } = options;
+  const { timeoutMs, signal, tls, token, storeConfig } = options;
   const keyspace = setting('keyspace', target, options);
   const common = given({ timeoutMs, signal, keyspace, apiVersion: keyspace === undefined ? undefined : (2 as const) });
   if (target.kind === 'cluster')
     return await connect({ pdEndpoints: target.endpoints, env, ...common, ...given({ tls, token }) });
   const { openEmbedded } = await import('@tessera/embedded');
-  const embedded = {
-    ...common,
-    ...given({ storeConfig }),
-    ...(keepVersionsMs < Infinity && { keepVersionsMs }),
-    onFailure,
-  };
+  const embedded = { ...common, ...given({ storeConfig }), onFailure };
   if (target.kind === 'directory') return await openEmbedded(target.path, { ...embedded, env });
   const { MemoryDisk } = await import('@tessera/env/memory');
   // Worker threads cannot reach an in-memory disk.
