@@ -22,6 +22,7 @@ export interface ConsumeOptions {
 
 const CONSUME: Rules<ConsumeOptions> = { concurrency: COUNT, pollMs: DURATION };
 const FULL_SCAN_INTERVAL_MS = 1000;
+const ERROR_PAUSE_MS = 2000;
 const CLAIM_MAX = 64;
 
 /** A running consumer, returned by {@link Queue.consume}. It keeps the process alive until it is stopped. */
@@ -93,6 +94,7 @@ export class Consumer<T> implements AsyncDisposable {
       } catch (error) {
         if (isClosed(error)) break;
         report(error);
+        if (!this.#isStopping) await this.#pause(ERROR_PAUSE_MS);
       }
       if (isFullScan) fullScanMs = clock.monotonicMs();
       if (taken === 0 && this.#notifiedMs === Infinity && !this.#isStopping) await this.#pause(pollMs);

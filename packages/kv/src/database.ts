@@ -1,12 +1,15 @@
 /** The handle that `open` returns, and the transactions and collections that are made from it. */
 import { must } from '@tessera/base';
 import {
+  type AnyTable,
+  type CallOptions,
   type Client,
   ClosedError,
   type Columns,
   type PrimaryKey,
   type Table,
   type TableDefinition,
+  type TableInfo,
   type Transaction,
 } from '@tessera/client';
 import { holdProcess } from '@tessera/env/application';
@@ -176,12 +179,16 @@ export class Database extends Entries implements AsyncDisposable {
     return new Queue(this.#scope, name, options);
   }
 
+  /** Opens an existing table with its stored definition. */
+  table(name: string, options?: CallOptions): Promise<KvTable<AnyTable>>;
   /** Opens a table, and creates it if it does not exist. Tables are shared by all namespaces. */
-  async table<const C extends Columns, const P extends PrimaryKey<C>>(
-    definition: TableDefinition<C, P>,
-  ): Promise<KvTable<Table<C, P>>> {
+  table<const C extends Columns, const P extends PrimaryKey<C>, O extends keyof C & string = never>(
+    definition: TableDefinition<C, P, O>,
+    options?: CallOptions,
+  ): Promise<KvTable<Table<C, P, O>>>;
+  async table(definition: object | string, options?: CallOptions): Promise<unknown> {
     const { context } = this.#scope;
-    const table = holding(await holdProcess(context.client.table(definition)));
+    const table = holding(await holdProcess(context.client.table(definition as string, options)));
     // An index build is pending work, whether or not the application awaits it.
     if (table.indexBuild !== undefined) {
       holdProcess(table.indexBuild.done).catch((error: unknown) => context.closing.aborted || context.report(error));
@@ -191,6 +198,11 @@ export class Database extends Entries implements AsyncDisposable {
       within: (tx: KvTransaction | Transaction) =>
         within(tx instanceof KvTransaction ? attemptOf(tx, context).source : tx),
     });
+  }
+
+  /** Lists all tables with their stored definitions. */
+  tables(options?: CallOptions): Promise<TableInfo[]> {
+    return holdProcess(this.#scope.context.client.tables(options));
   }
 
   /** Deletes the expired entries and locks now, and returns their number. This also happens every five seconds. */

@@ -6,6 +6,7 @@ export {
   DeadlineExceededError,
   DuplicateRowError,
   InvalidArgumentError,
+  jsonColumn,
   UndeterminedError,
   WriteConflictError,
 } from '@tessera/client';

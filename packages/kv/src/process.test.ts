@@ -24,6 +24,7 @@ registerHooks({ load: (url, context, next) => ((loadsServer ||= /packages.(store
 const { open } = await import(${JSON.stringify(import.meta.resolve('./index.ts'))});
 const db = await open(process.argv[1]);
 const table = await db.table({ name: 't', columns: { id: 'int' }, primaryKey: ['id'] });
+await table.watch().startTs;
 await table.insert({ id: 1 });
 for await (const row of table.where({ id: 1 })) await db.set('row', row);
 await table.groupBy('id').aggregate({ rows: 'count' });
