@@ -12,8 +12,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../house.ts';
 
-/** The limit excludes optional packages. */
-const INSTALLED_BYTES_MAX = 10_000_000;
+/** The limit excludes optional packages. The bundled part of the AWS SDK takes about 0.9 MB of it. */
+const INSTALLED_BYTES_MAX = 12_000_000;
 const STEP_TIMEOUT_MS = 300_000;
 const NODES = ['22.15.0', '26'];
 
