@@ -17,7 +17,7 @@ test('conflict queues: transactions that lost on a key retry one at a time, olde
   const order: number[] = [];
   const ask = (at: number, key = 'k'): void => {
     const contender = contenders[at] as Contender;
-    void contender.turn(contender.lose(utf8(key), 0), undefined).then(() => order.push(at));
+    void contender.turn(contender.lose(utf8(key)), undefined).then(() => order.push(at));
   };
   for (const at of [2, 3, 1]) ask(at);
   await settle();
@@ -32,19 +32,13 @@ test('conflict queues: transactions that lost on a key retry one at a time, olde
   clock.advance(1);
   await settle();
   assert.deepEqual(order, [2, 0, 1, 2], 'work that takes long holds nobody up');
-  assert.deepEqual(
-    queues.contended(() => true),
-    { key: utf8('k'), isPrefix: false },
-  );
+  assert.deepEqual(queues.contended([{ key: utf8('k') }]), { key: utf8('k'), isPrefix: false });
   contenders[1]?.end();
   contenders[2]?.end();
   await settle();
   assert.deepEqual(order, [2, 0, 1, 2, 3]);
   for (const contender of contenders) contender.end();
-  assert.equal(
-    queues.contended(() => true),
-    undefined,
-  );
+  assert.equal(queues.isEmpty, true);
 });
 
 test('conflict queues: an aborted waiter leaves the queue', async () => {
@@ -92,17 +86,14 @@ test('client.transaction: optimistic and pessimistic writers of one key are serv
 test('conflict queues: a transaction that lost on several keys queues on their common prefix', async () => {
   const queues = new ConflictQueues(new ManualClock(0));
   const [unlucky, other] = [queues.contender(), queues.contender()];
-  assert.deepEqual(unlucky.lose(utf8('job/17'), 0), { key: utf8('job/17'), isPrefix: false });
-  assert.deepEqual(unlucky.lose(utf8('job/18'), 0), { key: utf8('job/18'), isPrefix: false });
-  const range = unlucky.lose(utf8('job/19'), 0);
+  assert.deepEqual(unlucky.lose(utf8('job/17')), { key: utf8('job/17'), isPrefix: false });
+  assert.deepEqual(unlucky.lose(utf8('job/18')), { key: utf8('job/18'), isPrefix: false });
+  const range = unlucky.lose(utf8('job/19'));
   assert.deepEqual(range, { key: utf8('job/1'), isPrefix: true });
   await unlucky.turn(range, undefined);
-  assert.deepEqual(
-    queues.contended(({ key }) => fromUtf8(key) === 'job/1'),
-    range,
-  );
+  assert.deepEqual(queues.contended([{ key: utf8('job/10') }]), range);
   let isTurn = false;
-  const turn = other.turn(other.lose(utf8('job/12'), 0), undefined).then(() => {
+  const turn = other.turn(other.lose(utf8('job/12')), undefined).then(() => {
     isTurn = true;
   });
   await settle();
@@ -110,10 +101,7 @@ test('conflict queues: a transaction that lost on several keys queues on their c
   unlucky.end();
   await turn;
   other.end();
-  assert.equal(
-    queues.contended(() => true),
-    undefined,
-  );
+  assert.equal(queues.isEmpty, true);
 });
 
 test('client.transaction: many workers claim jobs from one queue without exhausting their attempts', async () => {
@@ -140,5 +128,27 @@ test('client.transaction: many workers claim jobs from one queue without exhaust
   };
   await cluster.until(Promise.all(Array.from({ length: 30 }, work)));
   assert.deepEqual(taken.toSorted(), jobs);
+  await cluster.stop();
+});
+
+test('client.transaction: inserts that share a counter need few attempts, whichever key reports the conflict', async () => {
+  const cluster = await TestCluster.start();
+  const client = await cluster.client();
+  const random = new Prng(1);
+  const insert = async (_: unknown, i: number): Promise<number> => {
+    await sleep(cluster.env.clock, 2 * i);
+    let attempts = 0;
+    await client.transaction(async (txn) => {
+      attempts++;
+      const id = Number(fromUtf8((await txn.get('sequence')) ?? utf8('0'))) + 1;
+      await sleep(cluster.env.clock, random.int(1, 30));
+      // The new row sorts first, so every conflict is reported on another key.
+      await txn.put(`row/${id}`, '');
+      await txn.put('sequence', String(id));
+    });
+    return attempts;
+  };
+  const attempts = await cluster.until(Promise.all(Array.from({ length: 100 }, insert)));
+  assert.ok(Math.max(...attempts) <= 3, `attempts: ${attempts.join(' ')}`);
   await cluster.stop();
 });

@@ -3,9 +3,13 @@
  * loser must restart. If all losers restarted together, all but one would lose again, and new transactions would win
  * most often because they are not backing off.
  *
- * Transactions that lost on a key are therefore retried one at a time, ordered by the start of their first attempt. A
- * new transaction that has written such a key joins the queue instead of committing. The next transaction runs when the
- * previous one finishes or takes much longer than its last attempt, so slow work does not block the queue.
+ * Transactions that lost are therefore retried one at a time, ordered by the start of their first attempt. A new
+ * transaction that has written a key on which others are queued joins them instead of committing. The next transaction
+ * runs when the previous one finishes or takes much longer than its last attempt, so slow work does not block the queue.
+ *
+ * A store reports only one key of a conflict, which need not be the key that is shared: inserts that take their id from
+ * a counter conflict on a different row each time. A transaction therefore queues on every key that it wrote, and runs
+ * when it is first in all these queues. All queues have the same order, so they cannot deadlock.
  *
  * Workers that claim the first job of a job queue lose on a different key each time. After several such conflicts, a
  * transaction queues on the common prefix of those keys, so that new transactions yield to it on the whole prefix.
@@ -18,6 +22,8 @@ const TURN_MS = 50;
 const TURN_MS_MAX = 2000;
 /** Fewer conflicts than this may be chance, and do not justify queueing on a whole prefix. */
 const LOSSES_OF_RANGE = 3;
+/** Bounds the cost of queueing a large transaction. */
+const QUEUED_KEYS_MAX = 256;
 
 /** The key or prefix on which a transaction lost a conflict and now queues. */
 export interface Claim {
@@ -26,15 +32,24 @@ export interface Claim {
   readonly isPrefix: boolean;
 }
 
+interface Written {
+  readonly key: Uint8Array;
+}
+
 /** One call of `client.transaction`, across all its attempts. */
 export class Contender {
   readonly #queues: ConflictQueues;
   /** The position in the order of first attempts. */
   readonly sequence: number;
-  queue: Queue | undefined;
+  /** The queues in which it is waiting or running. */
+  queues: readonly Queue[] = [];
+  /** Ends the time slice of a running contender. */
+  timer: Timer | undefined;
   /** How many times this contender has reached the head of a queue. */
   turns = 0;
   turnMs = TURN_MS;
+  /** The backoff at the start of its next turn, which does not count against the time slice. */
+  backoffMs = 0;
   #losses = 0;
   /** The common prefix of all keys on which it lost. */
   #lost: Uint8Array | undefined;
@@ -47,9 +62,13 @@ export class Contender {
     this.sequence = sequence;
   }
 
-  /** Records a conflict on the store key `key` after an attempt of `attemptMs`. Returns what to queue on. */
-  lose(key: Uint8Array, attemptMs: number): Claim {
+  /** Adapts the time slice to the duration of an attempt. */
+  measure(attemptMs: number): void {
     this.turnMs = Math.min(Math.max(TURN_MS, attemptMs * 2), TURN_MS_MAX);
+  }
+
+  /** Records a conflict on the store key `key`. Returns what to queue on. */
+  lose(key: Uint8Array): Claim {
     this.#losses++;
     if (this.#lost !== undefined && !equalBytes(this.#lost, key)) {
       this.#lostSeveral = true;
@@ -62,13 +81,18 @@ export class Contender {
     return { key: isPrefix ? this.#lost : key, isPrefix };
   }
 
-  /** Resolves when the contender reaches the head of the queue. Rejects with the signal's reason if `signal` aborts. */
-  async turn(claim: Claim, signal: AbortSignal | undefined): Promise<void> {
+  /**
+   * Resolves when the contender is first in the queues of `claim` and of the store keys that it has `written`. Rejects
+   * with the signal's reason if `signal` aborts.
+   */
+  async turn(claim: Claim, signal: AbortSignal | undefined, written: Iterable<Written> = []): Promise<void> {
     signal?.throwIfAborted();
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const onAbort = (): void => reject(signal?.reason);
     signal?.addEventListener('abort', onAbort, { once: true });
-    this.#queues.enter(this, claim, resolve);
+    const claims = [claim];
+    for (const { key } of written) if (claims.push({ key, isPrefix: false }) > QUEUED_KEYS_MAX) break;
+    this.#queues.enter(this, claims, resolve);
     try {
       await promise;
       this.turns++;
@@ -88,9 +112,8 @@ interface Queue {
   claim: Claim;
   /** Sorted by `sequence`. */
   readonly waiting: Contender[];
-  /** The contenders that have been allowed to run. */
+  /** The contenders that have been allowed to run. Those whose time slice has ended no longer block the queue. */
   readonly running: Set<Contender>;
-  timer: Timer | undefined;
 }
 
 export class ConflictQueues {
@@ -108,22 +131,28 @@ export class ConflictQueues {
     return new Contender(this, this.#sequence++);
   }
 
-  /** Returns a claim that other transactions queue on and for which `hasWritten` is true. */
-  contended(hasWritten: (claim: Claim) => boolean): Claim | undefined {
-    for (const { claim } of this.#ranges) if (hasWritten(claim)) return claim;
-    for (const { claim } of this.#queues.values()) if (hasWritten(claim)) return claim;
+  /** Whether no transaction is queued. */
+  get isEmpty(): boolean {
+    return this.#queues.size === 0 && this.#ranges.size === 0;
+  }
+
+  /** Returns a claim that other transactions queue on and that covers one of the `written` store keys. */
+  contended(written: Iterable<Written>): Claim | undefined {
+    for (const { key } of written) {
+      const queue = this.#find({ key, isPrefix: false });
+      if (queue !== undefined) return queue.claim;
+    }
     return undefined;
   }
 
-  enter(contender: Contender, claim: Claim, go: () => void): void {
-    const queue = this.#find(claim) ?? this.#open(claim);
-    if (contender.queue !== queue) this.leave(contender);
-    queue.running.delete(contender);
-    contender.queue = queue;
+  enter(contender: Contender, claims: readonly Claim[], go: () => void): void {
+    const left = this.#remove(contender);
+    contender.queues = [...new Set(claims.map((claim) => this.#find(claim) ?? this.#open(claim)))];
     contender.go = go;
-    const behind = queue.waiting.findIndex(({ sequence }) => sequence > contender.sequence);
-    queue.waiting.splice(behind < 0 ? queue.waiting.length : behind, 0, contender);
-    if (queue.running.size === 0) this.#next(queue);
+    for (const { waiting } of contender.queues) {
+      waiting.splice(waiting.findLastIndex(({ sequence }) => sequence < contender.sequence) + 1, 0, contender);
+    }
+    this.#advance([...contender.queues, ...left]);
   }
 
   #find({ key, isPrefix }: Claim): Queue | undefined {
@@ -137,39 +166,57 @@ export class ConflictQueues {
   }
 
   #open(claim: Claim): Queue {
-    const queue: Queue = { claim, waiting: [], running: new Set(), timer: undefined };
+    const queue: Queue = { claim, waiting: [], running: new Set() };
     if (claim.isPrefix) this.#ranges.add(queue);
     else this.#queues.set(latin1(claim.key), queue);
     return queue;
   }
 
   leave(contender: Contender): void {
-    const { queue } = contender;
-    if (queue === undefined) return;
-    contender.queue = undefined;
-    contender.go = undefined;
-    const at = queue.waiting.indexOf(contender);
-    if (at >= 0) queue.waiting.splice(at, 1);
-    queue.running.delete(contender);
-    if (queue.running.size === 0) this.#next(queue);
+    if (contender.queues.length > 0) this.#advance(this.#remove(contender));
   }
 
-  #next(queue: Queue): void {
-    queue.timer?.cancel();
-    queue.timer = undefined;
-    const first = queue.waiting.shift();
-    if (first === undefined) {
-      if (queue.running.size > 0) return;
-      if (queue.claim.isPrefix) this.#ranges.delete(queue);
-      else this.#queues.delete(latin1(queue.claim.key));
-      return;
+  /** Returns the queues that the contender was in. */
+  #remove(contender: Contender): readonly Queue[] {
+    const { queues } = contender;
+    contender.timer?.cancel();
+    contender.timer = undefined;
+    contender.queues = [];
+    contender.go = undefined;
+    for (const { waiting, running } of queues) {
+      if (!running.delete(contender)) waiting.splice(waiting.indexOf(contender), 1);
     }
-    queue.running.add(first);
-    queue.timer = this.#clock.setTimer(first.turnMs, () => this.#next(queue));
-    const { go } = first;
-    first.go = undefined;
+    return queues;
+  }
+
+  /** Starts each first contender of these queues that nothing blocks, and deletes the queues that are empty. */
+  #advance(queues: readonly Queue[]): void {
+    for (const queue of queues) {
+      const [first] = queue.waiting;
+      if (first !== undefined) {
+        if (first.queues.every((one) => one.waiting[0] === first && !isBlocked(one))) this.#start(first);
+      } else if (queue.running.size === 0) {
+        if (queue.claim.isPrefix) this.#ranges.delete(queue);
+        else this.#queues.delete(latin1(queue.claim.key));
+      }
+    }
+  }
+
+  #start(contender: Contender): void {
+    const { queues, go } = contender;
+    for (const { waiting, running } of queues) running.add(waiting.shift() as Contender);
+    contender.timer = this.#clock.setTimer(contender.backoffMs + contender.turnMs, () => {
+      contender.timer = undefined;
+      this.#advance(queues);
+    });
+    contender.go = undefined;
     go?.();
   }
+}
+
+function isBlocked({ running }: Queue): boolean {
+  for (const { timer } of running) if (timer !== undefined) return true;
+  return false;
 }
 
 function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {

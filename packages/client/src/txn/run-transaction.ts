@@ -36,7 +36,7 @@ export async function runTransaction<T>(
         const result = await work(txn);
         // A transaction yields to the queue only on its first attempt.
         const mayGiveWay = attempt === 1 && maxAttempts > 1 && txn.state === 'active' && !txn.isPessimistic;
-        if (mayGiveWay) lost = world.conflicts.contended((claim) => txn.hasWritten(claim));
+        if (mayGiveWay && !world.conflicts.isEmpty) lost = world.conflicts.contended(txn.bufferedWrites());
         if (lost === undefined) {
           if (txn.state === 'active') await txn.commit();
           return result;
@@ -46,11 +46,10 @@ export async function runTransaction<T>(
         await txn.rollback();
         const isRetryable = error instanceof TransactionError && error.retryable;
         if (!isRetryable || attempt >= maxAttempts) throw error;
-        if (error instanceof WriteConflictError) {
-          lost = contender.lose(world.keys.storeKey(error.conflict.key), world.env.clock.monotonicMs() - beganMs);
-        }
+        if (error instanceof WriteConflictError) lost = contender.lose(world.keys.storeKey(error.conflict.key));
       }
-      await pause(world.env, contender, lost, attempt, signal);
+      contender.measure(world.env.clock.monotonicMs() - beganMs);
+      await pause(world.env, contender, txn, lost, attempt, signal);
     }
   } finally {
     contender.end();
@@ -60,15 +59,17 @@ export async function runTransaction<T>(
 async function pause(
   { clock, random }: TxnEnv,
   contender: Contender,
+  txn: Transaction,
   lost: Claim | undefined,
   attempt: number,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   try {
-    if (lost !== undefined) await contender.turn(lost, signal);
     // A transaction that lost although it was first in the queue is competing with other clients, so it backs off.
-    const lostTurns = lost === undefined ? attempt : contender.turns - 1;
-    if (lostTurns > 0) await sleep(clock, backoffMs(PAUSE, lostTurns - 1, random), signal);
+    const lostTurns = lost === undefined ? attempt : contender.turns;
+    contender.backoffMs = lostTurns > 0 ? backoffMs(PAUSE, lostTurns - 1, random) : 0;
+    if (lost !== undefined) await contender.turn(lost, signal, txn.bufferedWrites());
+    if (lostTurns > 0) await sleep(clock, contender.backoffMs, signal);
   } catch (error) {
     throw new AbortedError('transaction was aborted', { cause: error });
   }

@@ -7,7 +7,7 @@
  * the transaction is rolled back, except after UndeterminedError. A pessimistic transaction that is neither committed
  * nor rolled back keeps its locks until its client is closed.
  */
-import { copyBytes, latin1, prefixEnd } from '@tessera/base';
+import { copyBytes, latin1 } from '@tessera/base';
 import type { ContextExtra } from '../call.ts';
 import { InvalidArgumentError, UndeterminedError } from '../errors.ts';
 import type { StoreRange } from '../fan-out.ts';
@@ -23,7 +23,6 @@ import type { KvPair } from '../kv-pair.ts';
 import { type Bytes, isByteArray, ownRange, toBytes } from '../raw-options.ts';
 import type { CallOptions } from '../router.ts';
 import { Committer } from './committer.ts';
-import type { Claim } from './conflict-queues.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { type HeldLock, leavesLock, mutationsOf } from './mutations.ts';
 import type { Operation } from './operation.ts';
@@ -117,9 +116,9 @@ export class Transaction {
     return this.#state;
   }
 
-  /** Used by `client.transaction` to check whether this transaction writes a key on which other ones are queued. */
-  hasWritten({ key, isPrefix }: Claim): boolean {
-    return isPrefix ? this.#buffer.touches({ start: key, end: prefixEnd(key) }) : this.#buffer.get(key) !== undefined;
+  /** @internal The writes so far, with their store keys. They remain available after the end. */
+  *bufferedWrites(): Iterable<PendingWrite> {
+    for (const name of this.#buffer.names()) yield this.#buffer.named(name) as PendingWrite;
   }
 
   // Reads
