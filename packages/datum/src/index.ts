@@ -12,7 +12,7 @@ import { collationOf } from './collation.ts';
 import { EvalContext } from './context.ts';
 import { DatumFlag, datumEnd, decodeDatum, encodeDatum } from './datum.ts';
 import type { Decimal } from './decimal.ts';
-import type { FieldType } from './field-type.ts';
+import { ColumnType, type FieldType } from './field-type.ts';
 import type { Json } from './json.ts';
 import { jsonToText, parseJsonText } from './json-text.ts';
 import { RowV2 } from './row-v2.ts';
@@ -47,15 +47,24 @@ export function writeRow(columns: readonly RowColumn[]): Uint8Array {
   return writeRowV2(columns, CONTEXT);
 }
 
-/** Decodes columns from a row of format 2. A column that was added after the row was written is NULL. */
+/** Rows are decoded synchronously, so they share one reader and one buffer. */
+const READER = new RowV2();
+const DATUM = new Sink();
+
+/**
+ * Decodes columns from a row of format 2. A column that was added after the row was written is NULL. Strings are views
+ * of `row`.
+ */
 export function readRow(row: Uint8Array, columns: readonly Omit<RowColumn, 'value'>[]): (Value | null)[] {
-  const reader = new RowV2();
-  reader.open(row);
+  READER.open(row);
   return columns.map(({ id, type }) => {
-    if (reader.find(id) !== 'value') return null;
-    const sink = new Sink();
-    reader.writeDatum(type, sink);
-    return decodeDatum(sink.take(), 0, sink.length, type, type.evalType, CONTEXT);
+    if (READER.find(id) !== 'value') return null;
+    if (type.type === ColumnType.LongLong && !type.isUnsigned) return READER.int();
+    if (type.type === ColumnType.VarChar || type.type === ColumnType.Blob)
+      return row.subarray(READER.start, READER.end);
+    DATUM.clear();
+    READER.writeDatum(type, DATUM);
+    return decodeDatum(DATUM.take(), 0, DATUM.length, type, type.evalType, CONTEXT);
   });
 }
 

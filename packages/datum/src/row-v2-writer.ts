@@ -18,6 +18,10 @@ const BIG = 1;
 const SMALL_ID_MAX = 0xff;
 const SMALL_OFFSET_MAX = 0xffff;
 
+/** Rows are encoded synchronously, so they share their buffers. */
+const DATA = new ByteSink();
+const ROW = new ByteSink();
+
 export interface RowColumn {
   readonly id: number;
   readonly type: FieldType;
@@ -26,30 +30,34 @@ export interface RowColumn {
 
 /** The columns may be in any order. Their IDs must be positive. */
 export function writeRowV2(columns: readonly RowColumn[], context: EvalContext): Uint8Array {
-  const sorted = [...columns].sort((a, b) => a.id - b.id);
-  const valued = sorted.filter(({ value }) => value !== null);
-  const nulls = sorted.filter(({ value }) => value === null);
-  const data = new ByteSink();
-  const ends = valued.map(({ type, value }) => {
-    writeValue(value as Value, type, context, data);
-    return data.length;
-  });
-  const isBig = (sorted.at(-1)?.id ?? 0) > SMALL_ID_MAX || data.length > SMALL_OFFSET_MAX;
-  const row = new ByteSink();
-  row.u8(ROW_V2);
-  row.u8(isBig ? BIG : 0);
-  row.u16le(valued.length);
-  row.u16le(nulls.length);
-  for (const { id } of [...valued, ...nulls]) {
-    if (isBig) row.u32le(id);
-    else row.u8(id);
+  const isSorted = columns.every(({ id }, i) => i === 0 || (columns[i - 1] as RowColumn).id < id);
+  const sorted = isSorted ? columns : columns.toSorted((a, b) => a.id - b.id);
+  DATA.clear();
+  const ids: number[] = [];
+  const ends: number[] = [];
+  for (const { id, type, value } of sorted) {
+    if (value === null) continue;
+    writeValue(value, type, context, DATA);
+    ids.push(id);
+    ends.push(DATA.length);
+  }
+  for (const { id, value } of sorted) if (value === null) ids.push(id);
+  const isBig = (sorted.at(-1)?.id ?? 0) > SMALL_ID_MAX || DATA.length > SMALL_OFFSET_MAX;
+  ROW.clear();
+  ROW.u8(ROW_V2);
+  ROW.u8(isBig ? BIG : 0);
+  ROW.u16le(ends.length);
+  ROW.u16le(ids.length - ends.length);
+  for (const id of ids) {
+    if (isBig) ROW.u32le(id);
+    else ROW.u8(id);
   }
   for (const end of ends) {
-    if (isBig) row.u32le(end);
-    else row.u16le(end);
+    if (isBig) ROW.u32le(end);
+    else ROW.u16le(end);
   }
-  row.raw(data.bytes, 0, data.length);
-  return row.take();
+  ROW.raw(DATA.bytes, 0, DATA.length);
+  return ROW.take();
 }
 
 function writeValue(value: Value, type: FieldType, context: EvalContext, out: ByteSink): void {
@@ -86,8 +94,11 @@ function writeValue(value: Value, type: FieldType, context: EvalContext, out: By
 
 /** Writes a little-endian integer in the smallest of 1, 2, 4 or 8 bytes that holds it. */
 function writeInt(value: bigint, out: ByteSink): void {
-  const bytes = [1, 2, 4].find((size) => BigInt.asIntN(size * 8, value) === value) ?? 8;
-  writeLow(value, bytes, out);
+  const number = Number(value);
+  if (number >= -0x80 && number < 0x80) out.u8(number);
+  else if (number >= -0x8000 && number < 0x8000) out.u16le(number);
+  else if (number >= -0x8000_0000 && number < 0x8000_0000) out.u32le(number);
+  else out.u64le(value);
 }
 
 function writeUint(value: bigint, out: ByteSink): void {

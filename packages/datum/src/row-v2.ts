@@ -95,13 +95,13 @@ export class RowV2 {
       case ColumnType.Long:
       case ColumnType.LongLong:
         if (type.isUnsigned) writeUint(this.#uint(), sink);
-        else writeInt(DatumFlag.int, this.#int(), sink);
+        else writeInt(DatumFlag.int, this.int(), sink);
         break;
       case ColumnType.Year:
-        writeInt(DatumFlag.int, this.#int(), sink);
+        writeInt(DatumFlag.int, this.int(), sink);
         break;
       case ColumnType.Duration:
-        writeInt(DatumFlag.duration, this.#int(), sink);
+        writeInt(DatumFlag.duration, this.int(), sink);
         break;
       case ColumnType.Date:
       case ColumnType.DateTime:
@@ -181,7 +181,8 @@ export class RowV2 {
     }
   }
 
-  #int(): bigint {
+  /** Returns the signed integer that was found last. */
+  int(): bigint {
     const { start } = this;
     switch (this.end - start) {
       case 1:
