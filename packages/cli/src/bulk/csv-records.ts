@@ -21,6 +21,11 @@ export interface CsvOptions {
   readonly usesAllColumns: boolean;
   readonly warnings: Warnings;
   readonly isSkipped: (line: number) => boolean;
+  /**
+   * Set if the records are the rows of a table. An empty field without quotes is then null, and formulas are unescaped
+   * by default. With `hasEmptyKeys`, a row of empty fields is a record if one of them is quoted.
+   */
+  readonly table?: { readonly hasEmptyKeys: boolean } | undefined;
   /** The remaining options are detected from the header if they are undefined. */
   readonly separator?: string | undefined;
   readonly trim?: boolean | undefined;
@@ -38,14 +43,16 @@ export async function* csvRecords(file: TextFile, options: CsvOptions): AsyncGen
   for await (const rows of file.records(new CsvRowParser(file.name, separator, options.trim !== false))) {
     const records: SourceRecord[] = [];
     for (const row of rows) {
-      if (isBlank(row) || options.isSkipped(row.line) || (declared !== undefined && row.line === 1)) continue;
+      const isEmptyRecord = table !== undefined && options.table?.hasEmptyKeys === true && row.isQuoted.includes(true);
+      if ((isBlank(row) && !isEmptyRecord) || options.isSkipped(row.line) || (declared !== undefined && row.line === 1))
+        continue;
       if (table !== undefined) table.add(row, records);
       else if (hasColumns(row, options.columns)) table = new CsvTable(file, row, above, options);
-      else if (above.push(row) === HEADER_ROWS_MAX) throw noHeader(file.name, options.columns, above);
+      else if (above.push(row) === HEADER_ROWS_MAX) throw noHeader(file.name, options, above);
     }
     yield records;
   }
-  if (table === undefined) throw noHeader(file.name, options.columns, above);
+  if (table === undefined) throw noHeader(file.name, options, above);
   table.finish();
 }
 
@@ -70,7 +77,7 @@ class CsvTable {
     this.#names = names;
     this.#trims = options.trim ?? (header.spacedCells > 0 && header.spacedCells >= names.length - 1);
     // `tessera export` names its first column "key".
-    this.#unescapes = options.escapeFormulas ?? header.cells[0] === 'key';
+    this.#unescapes = options.escapeFormulas ?? (header.cells[0] === 'key' || options.table !== undefined);
     const seen = new Set<string>();
     for (const name of names) {
       if (seen.has(name)) throw file.error(header.line, `two columns are named ${shown(name)}: rename one of them`);
@@ -94,11 +101,14 @@ class CsvTable {
       return;
     }
     this.#check(row);
-    const fields = new Map<string, string>();
+    const fields = new Map<string, string | undefined>();
     for (let i = 0; i < cells.length; i++) {
       const name = this.#names[i] ?? '';
-      if (name !== '') fields.set(name, this.#cell(row, i));
-      else if (this.#options.usesAllColumns && cells[i]?.trim() !== '') {
+      if (name !== '') {
+        const cell = this.#cell(row, i);
+        const isNull = cell === '' && this.#options.table !== undefined && row.isQuoted[i] !== true;
+        fields.set(name, isNull ? undefined : cell);
+      } else if (this.#options.usesAllColumns && cells[i]?.trim() !== '') {
         this.#warnOnce('unnamed', line, `column ${i + 1} has no name in the header, so it is not imported`);
       }
     }
@@ -175,11 +185,10 @@ function hasColumns({ cells, isMalformed }: CsvRow, columns: readonly string[]):
   return !isMalformed && columns.every((column) => names.some((name) => isSameName(name, column)));
 }
 
-function noHeader(file: string, columns: readonly string[], [first]: readonly CsvRow[]): UsageError {
+function noHeader(file: string, { columns, table }: CsvOptions, [first]: readonly CsvRow[]): UsageError {
   const found = first === undefined ? '' : ` (line ${first.line} has ${shownNames(first.cells)})`;
-  return new UsageError(
-    `${file} has no header with ${shownNames(columns)}${found}. Use its column names in --key and --value, or set --separator`,
-  );
+  const advice = table === undefined ? 'Use its column names in --key and --value' : 'Name its columns as in the table';
+  return new UsageError(`${file} has no header with ${shownNames(columns)}${found}. ${advice}, or set --separator`);
 }
 
 /** Returns the separator that yields the earliest header. A file with a single column has none, so any will do. */

@@ -126,7 +126,7 @@ class CsvEncoder implements Encoder {
 }
 
 /** Quotes a cell that has any common separator, because a spreadsheet may split at that separator too. */
-function quoted(cell: string): string {
+export function quoted(cell: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: an unquoted Ctrl-Z marks the end of a DOS file.
   return /[",\r\n;\t\x1a]|^\s|\s$/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
 }

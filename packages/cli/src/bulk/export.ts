@@ -15,6 +15,7 @@ const PAGE_PAIRS = 2000;
 const WRITE_LENGTH = 256 * 1024;
 
 interface ExportFlags extends DatabaseOptions, EncoderOptions {
+  readonly table?: string;
   readonly raw?: boolean;
   readonly format?: Format;
   readonly prefix?: string;
@@ -27,17 +28,31 @@ type Pairs = AsyncIterable<{ readonly key: Uint8Array; readonly value: Uint8Arra
 export function exportCommand(): Command {
   const formatHelp = 'file format (default: from the file name, otherwise pairs, which is hexadecimal)';
   const command = new Command('export')
-    .description('write the key-value pairs of a consistent snapshot to a file')
+    .description('write the key-value pairs or the table rows of a consistent snapshot to a file')
     .argument('<file>', 'a new file, compressed if its name ends in .gz or .zst; - is standard output')
+    .addOption(
+      new Option('--table <name>', 'export the rows of this table (default format: jsonl)').conflicts([
+        'raw',
+        'prefix',
+        'start',
+        'end',
+      ]),
+    )
     .option('--raw', 'export keys of the raw KV API, which has no snapshots')
     .addOption(new Option('--format <format>', formatHelp).choices(FORMATS))
     .option('--prefix <key>', 'export only the keys with this prefix')
     .option('--start <key>', 'first key of the range (inclusive)')
     .option('--end <key>', 'end of the range (exclusive)')
-    .option('--columns <names>', 'write these fields of JSON values as CSV columns, separated by commas', parseColumns)
+    .option(
+      '--columns <names>',
+      'write these fields of JSON values as CSV columns, or these columns of a --table; separated by commas',
+      parseColumns,
+    )
     .option('--no-escape-formulas', 'do not put an apostrophe before CSV fields that start with =, +, - or @')
     .option('--bom', 'start a CSV file with a byte order mark, by which Excel recognizes UTF-8');
   return withDatabaseOptions(command).action(async (path: string, options: ExportFlags) => {
+    const { table } = options;
+    if (table !== undefined) return await (await import('./table-export.ts')).exportTable(table, path, options);
     if (options.prefix !== undefined && (options.start ?? options.end) !== undefined) {
       throw new UsageError('--prefix cannot be combined with --start or --end');
     }

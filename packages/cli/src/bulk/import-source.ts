@@ -178,7 +178,7 @@ function pooledUtf8(text: string): Uint8Array {
 }
 
 /** Also reports a missing file before anything is imported. */
-function sizeOf(path: string): number {
+export function sizeOf(path: string): number {
   try {
     return statSync(path).size;
   } catch (error) {
@@ -187,7 +187,7 @@ function sizeOf(path: string): number {
 }
 
 /** Rejects the options that would have no effect on any of the files. */
-function checkOptions(paths: readonly string[], options: SourceOptions): void {
+export function checkOptions(paths: readonly string[], options: SourceOptions): void {
   const formats = paths.map((path) => options.format ?? formatOfName(path) ?? 'csv');
   const hasCsv = formats.includes('csv') || formats.includes('tsv');
   if (!hasCsv && (options.separator ?? options.trim ?? options.escapeFormulas) !== undefined) {

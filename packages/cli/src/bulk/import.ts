@@ -15,6 +15,9 @@ import { RECORD_LENGTH_MAX } from './text-file.ts';
 const RECORD_SIZE_OPTION_MAX = 256 * 1024 * 1024;
 
 interface ImportFlags extends DatabaseOptions, SourceOptions {
+  readonly table?: string;
+  readonly definition?: string;
+  readonly skipColumns?: string;
   readonly raw?: boolean;
   readonly ttl?: string;
   readonly dryRun?: boolean;
@@ -23,8 +26,19 @@ interface ImportFlags extends DatabaseOptions, SourceOptions {
 
 export function importCommand(): Command {
   const command = new Command('import')
-    .description('load key-value pairs from CSV, TSV, JSON or files written by tessera export')
+    .description('load key-value pairs or the rows of a table from CSV, TSV, JSON or files written by tessera export')
     .argument('<files...>', 'data files, optionally compressed with gzip or Zstandard; - is standard input')
+    .addOption(
+      new Option('--table <name>', 'upsert the records as rows of this table').conflicts([
+        'raw',
+        'key',
+        'value',
+        'hex',
+        'ttl',
+      ]),
+    )
+    .option('--definition <file>', 'create the --table from this output of tessera ctl table describe --json')
+    .option('--skip-columns <names>', 'fields that are not columns of the --table, separated by commas')
     .option('--raw', 'write with the raw KV API instead of transactions')
     .addOption(new Option('--format <format>', 'file format (default: from the file name)').choices(FORMATS))
     .option('--key <template>', 'key template with column names in braces, such as "user/{id}" (default: {key})')
@@ -45,9 +59,13 @@ export function importCommand(): Command {
       parseRecordSize,
     )
     .option('--ttl <seconds>', 'time to live of the imported keys; requires --raw')
-    .option('--dry-run', 'print the key-value pairs as JSON Lines and write nothing')
+    .option('--dry-run', 'print the key-value pairs or rows as JSON Lines and write nothing')
     .option('--json', 'print the result as JSON');
   return withDatabaseOptions(command).action(async (paths: readonly string[], options: ImportFlags) => {
+    const { table } = options;
+    if (table !== undefined) return await (await import('./table-import.ts')).importTable(table, paths, options);
+    if ((options.definition ?? options.skipColumns) !== undefined)
+      throw new UsageError('--definition and --skip-columns require --table');
     const ttlSeconds = options.ttl === undefined ? undefined : parsePositive('--ttl', options.ttl);
     if (ttlSeconds !== undefined && options.raw !== true) throw new UsageError('--ttl requires --raw');
     const source = new ImportSource(paths, options);

@@ -1,15 +1,25 @@
-/** `ctl table check`: verifies that the rows and indexes of tables agree, and repairs the indexes. */
+/** `ctl table`: inspects tables, and verifies and repairs their indexes. */
 import { TesseraError, toHex } from '@tessera/base';
-import type { Client, TableCheck, TableProblem } from '@tessera/client';
+import type { Client, TableCheck, TableInfo, TableProblem } from '@tessera/client';
 import { Command } from 'commander';
+import { existingTable, jsonRow, parseCondition, textOf } from '../bulk/table-values.ts';
 import { UsageError } from '../failure.ts';
-import { json, print, visible } from '../terminal.ts';
+import { parseCount } from '../options.ts';
+import { json, print, terminal, visible } from '../terminal.ts';
+import { table as formatTable } from './listing.ts';
 import { type CtlOptions, isJson, withClient } from './session.ts';
 
-interface CheckOptions extends CtlOptions {
-  readonly repair?: boolean;
+interface TableOptions extends CtlOptions {
   readonly embedded?: string;
+  readonly repair?: boolean;
+  readonly where?: string;
+  readonly orderBy?: string;
+  readonly desc?: boolean;
+  readonly limit: number;
+  readonly cursor?: string;
 }
+
+type Action = (client: Client, options: TableOptions, signal?: AbortSignal) => Promise<void>;
 
 /** Global options that describe the connection to a cluster, by their attribute names. */
 const CLUSTER_FLAGS = {
@@ -23,43 +33,141 @@ const CLUSTER_FLAGS = {
 
 export function tableCommand(): Command {
   const table = new Command('table').description(
-    'check and repair the tables that applications create with client.table()',
+    'inspect, check and repair the tables that applications create with client.table()',
   );
-  table
-    .command('check')
-    .description(
-      'verify that rows and secondary indexes agree and that unique constraints hold; it is safe while applications ' +
-        'write, and the exit code is 1 if a problem remains',
-    )
+  const add = (name: string, description: string): Command =>
+    table
+      .command(name)
+      .description(description)
+      .option('--embedded <directory>', 'use an embedded database, which must be closed, instead of a cluster');
+  add('list', 'list the tables').action((_, command: Command) => run(command, listTables));
+  add('describe', 'print the columns of a table and the state of its indexes')
+    .argument('<table>', 'name of the table')
+    .action((name: string, _, command: Command) =>
+      run(command, async (client, options) => {
+        const info = await (await existingTable(client, name)).describe();
+        print(isJson(options) ? json(info) : describeTable(info));
+      }),
+    );
+  add('rows', 'print one page of the rows of a table')
+    .argument('<table>', 'name of the table')
+    .option('--where <json>', 'condition as in where(), such as {"city":"Oslo","age":{">=":18}}')
+    .option('--order-by <column>', 'column to sort by (default: the primary key)')
+    .option('--desc', 'sort in descending order')
+    .option('--limit <rows>', 'maximum number of rows', parseCount(100_000), 100)
+    .option('--cursor <cursor>', 'continue after the page that printed this cursor')
+    .action((name: string, _, command: Command) => run(command, (client, options) => printRows(client, name, options)));
+  add('drop-index', 'drop an index, such as a unique index whose build failed; it takes about ten seconds')
+    .argument('<table>', 'name of the table')
+    .argument('<index>', 'name of the index')
+    .action((name: string, index: string, _, command: Command) =>
+      run(command, async (client, options) => {
+        if (!(await (await existingTable(client, name)).dropIndex(index))) {
+          throw new UsageError(`table ${name} has no index "${index}"; tessera ctl table describe lists its indexes`);
+        }
+        print(
+          isJson(options)
+            ? json({ table: name, dropped: index })
+            : visible(`Dropped the index ${index} of table ${name}.`),
+        );
+      }),
+    );
+  add(
+    'check',
+    'verify that rows and secondary indexes agree and that unique constraints hold; it is safe while applications ' +
+      'write, and the exit code is 1 if a problem remains',
+  )
     .argument('[tables...]', 'names of the tables (default: all tables)')
     .option('--repair', 'add missing index entries and remove stale and dangling ones; rows are never changed')
-    .option('--embedded <directory>', 'check an embedded database, which must be closed, instead of a cluster')
-    .action(async (names: string[], _, command: Command) => {
-      const options = command.optsWithGlobals<CheckOptions>();
-      const { embedded, keyspace } = options;
-      if (embedded === undefined) return await withClient(command, (client) => checkTables(client, names, options));
-      const isGiven = (name: string): boolean => command.getOptionValueSourceWithGlobals(name) === 'cli';
-      const [, flag] = Object.entries(CLUSTER_FLAGS).find(([name]) => isGiven(name)) ?? [];
-      if (flag !== undefined) throw new UsageError(`${flag} applies to a cluster and cannot be used with --embedded`);
-      const { withDatabase } = await import('../bulk/database.ts');
-      await withDatabase(
-        {
-          pd: options.pd,
-          embedded,
-          ...(isGiven('apiVersion') && { apiVersion: options.apiVersion }),
-          ...(keyspace !== undefined && { keyspace }),
-        },
-        (client, signal) => checkTables(client, names, options, signal),
-        'repairs made so far remain; run the command again to finish',
-      );
-    });
+    .action((names: string[], _, command: Command) =>
+      run(command, (client, options, signal) => checkTables(client, names, options, signal)),
+    );
   return table;
+}
+
+/** Runs `action` on the cluster or on the `--embedded` database. */
+async function run(command: Command, action: Action): Promise<void> {
+  const options = command.optsWithGlobals<TableOptions>();
+  const { embedded, keyspace } = options;
+  if (embedded === undefined) return await withClient(command, (client) => action(client, options));
+  const isGiven = (name: string): boolean => command.getOptionValueSourceWithGlobals(name) === 'cli';
+  const [, flag] = Object.entries(CLUSTER_FLAGS).find(([name]) => isGiven(name)) ?? [];
+  if (flag !== undefined) throw new UsageError(`${flag} applies to a cluster and cannot be used with --embedded`);
+  const { withDatabase } = await import('../bulk/database.ts');
+  await withDatabase(
+    {
+      pd: options.pd,
+      embedded,
+      ...(isGiven('apiVersion') && { apiVersion: options.apiVersion }),
+      ...(keyspace !== undefined && { keyspace }),
+    },
+    (client, signal) => action(client, options, signal),
+    'changes made so far remain; run the command again to finish',
+  );
+}
+
+async function listTables(client: Client, options: TableOptions): Promise<void> {
+  const tables = await client.tables();
+  const rows = tables.map(({ name, id, definition, indexes }) => [
+    name,
+    String(id),
+    String(Object.keys(definition.columns).length),
+    [definition.primaryKey].flat().join(', '),
+    indexes.map((index) => (index.state === 'ready' ? index.name : `${index.name} (${index.state})`)).join(', '),
+  ]);
+  if (isJson(options)) print(json(tables));
+  else
+    print(
+      rows.length === 0
+        ? 'There are no tables.'
+        : formatTable(['NAME', 'ID', 'COLUMNS', 'PRIMARY KEY', 'INDEXES'], rows),
+    );
+}
+
+function describeTable({ definition, indexes }: TableInfo): string {
+  const { columns, primaryKey, generated = {}, ttl } = definition;
+  const columnRows = Object.entries(columns).map(([name, type]) => {
+    const notes = [
+      [primaryKey].flat().includes(name) && 'primary key',
+      Object.hasOwn(generated, name) && `generated (${generated[name]})`,
+      ttl?.column === name && `rows expire ${ttl.seconds} s after this time`,
+    ];
+    return [name, type, notes.filter(Boolean).join(', ')];
+  });
+  const indexRows = indexes.map(({ name, columns: names, unique, state, error }) => [
+    name,
+    names.join(', '),
+    unique ? 'yes' : 'no',
+    error === undefined ? state : `${state}: ${error}`,
+  ]);
+  const columnList = formatTable(['COLUMN', 'TYPE', 'NOTES'], columnRows);
+  return indexes.length === 0
+    ? columnList
+    : `${columnList}\n\n${formatTable(['INDEX', 'COLUMNS', 'UNIQUE', 'STATE'], indexRows)}`;
+}
+
+async function printRows(client: Client, name: string, options: TableOptions): Promise<void> {
+  const table = await existingTable(client, name);
+  const { columns, primaryKey } = (await table.describe()).definition;
+  let query = table.where(options.where === undefined ? {} : (parseCondition(options.where, columns) as never));
+  for (const column of [options.orderBy ?? primaryKey].flat())
+    query = query.orderBy(column, options.desc === true ? 'desc' : 'asc');
+  const { rows, cursor } = await query.page({ limit: options.limit, cursor: options.cursor });
+  if (isJson(options)) return print(json({ rows: rows.map((row) => jsonRow(row, columns)), cursor: cursor ?? null }));
+  const types = Object.entries(columns);
+  print(
+    formatTable(
+      Object.keys(columns),
+      rows.map((row) => types.map(([column, type]) => textOf(row[column], type) ?? 'NULL')),
+    ),
+  );
+  if (cursor !== undefined) terminal.err(`There are more rows. Continue with --cursor=${cursor}\n`);
 }
 
 async function checkTables(
   client: Client,
   names: readonly string[],
-  options: CheckOptions,
+  options: TableOptions,
   signal?: AbortSignal,
 ): Promise<void> {
   const existing = (await client.tables()).map(({ name }) => name);

@@ -1,0 +1,103 @@
+/** `tessera export --table` writes the rows of one snapshot in primary key order. `tessera import` restores every value. */
+import { formatSize } from '@tessera/base';
+import type { Columns } from '@tessera/client';
+import { UsageError } from '../failure.ts';
+import { terminal } from '../terminal.ts';
+import { type DatabaseOptions, withDatabase } from './database.ts';
+import { type EncoderOptions, quoted } from './export-encoder.ts';
+import { escapeFormula, type Format, formatOfName } from './formats.ts';
+import { OutputFile } from './output-file.ts';
+import { progressBar } from './progress.ts';
+import { shown, shownNames } from './records.ts';
+import { baseType, existingTable, jsonRow, textOf } from './table-values.ts';
+
+interface TableExportOptions extends DatabaseOptions, EncoderOptions {
+  readonly format?: Format;
+}
+
+interface RowEncoder {
+  readonly header: string;
+  encode(row: Readonly<Record<string, unknown>>): string;
+  readonly footer: string;
+}
+
+export async function exportTable(name: string, path: string, options: TableExportOptions): Promise<void> {
+  const format = options.format ?? formatOfName(path) ?? 'jsonl';
+  if (format === 'pairs')
+    throw new UsageError('a table cannot be exported as pairs: use --format csv, tsv, jsonl or json');
+  if (format.startsWith('json') && (options.bom === true || !options.escapeFormulas)) {
+    throw new UsageError(`--bom and --no-escape-formulas apply only to CSV and TSV, but the format is ${format}`);
+  }
+  await withDatabase(
+    options,
+    async (client, signal) => {
+      const table = await existingTable(client, name);
+      const { definition } = await table.describe();
+      const columns = pickColumns(definition.columns, options.columns);
+      const encoder =
+        format === 'csv' || format === 'tsv' ? csvEncoder(columns, format, options) : jsonEncoder(columns, format);
+      let query = table.select(...Object.keys(columns));
+      for (const column of [definition.primaryKey].flat()) query = query.orderBy(column);
+      const file = new OutputFile(path);
+      const bar = progressBar('export');
+      let [rows, bytes] = [0, 0];
+      const write = async (text: string): Promise<void> => {
+        bytes += Buffer.byteLength(text);
+        await file.write(text);
+        bar.update({ done: rows, total: rows, bytes });
+      };
+      try {
+        await write(encoder.header);
+        for await (const page of query.pages()) {
+          signal.throwIfAborted();
+          rows += page.length;
+          await write(page.map(encoder.encode).join(''));
+        }
+        await write(encoder.footer);
+        await file.finish();
+      } finally {
+        bar.stop();
+        file.discard();
+      }
+      terminal.err(`${rows} rows, ${formatSize(bytes)}\n`);
+    },
+    'nothing was exported',
+  );
+}
+
+function pickColumns(all: Columns, names: readonly string[] = Object.keys(all)): Columns {
+  const unknown = names.find((name) => !Object.hasOwn(all, name));
+  if (unknown === undefined) return Object.fromEntries(names.map((name) => [name, all[name]])) as Columns;
+  throw new UsageError(
+    `--columns: there is no column ${shown(unknown)}. The table has ${shownNames(Object.keys(all))}`,
+  );
+}
+
+function jsonEncoder(columns: Columns, format: 'json' | 'jsonl'): RowEncoder {
+  if (format === 'jsonl')
+    return { header: '', encode: (row) => `${JSON.stringify(jsonRow(row, columns))}\n`, footer: '' };
+  let count = 0;
+  return {
+    header: '[',
+    encode: (row) => `${count++ === 0 ? '' : ','}\n${JSON.stringify(jsonRow(row, columns))}`,
+    footer: '\n]\n',
+  };
+}
+
+/** As in PostgreSQL, null is an empty field, and an empty string is a pair of quotes. */
+function csvEncoder(columns: Columns, format: 'csv' | 'tsv', { escapeFormulas, bom }: EncoderOptions): RowEncoder {
+  const lineOf = (cells: readonly string[]): string => `${cells.join(format === 'csv' ? ',' : '\t')}\r\n`;
+  const types = Object.entries(columns);
+  const names = types.map(([name]) => quoted(name));
+  const header = lineOf(names);
+  const encode: RowEncoder['encode'] = (row) => {
+    const cells = types.map(([name, type]) => {
+      const text = textOf(row[name], type);
+      if (text === undefined) return '';
+      return text === '' ? '""' : quoted(escapeFormulas && baseType(type) === 'text' ? escapeFormula(text) : text);
+    });
+    // Quotes distinguish this row from a repeated header.
+    return lineOf(lineOf(cells) === header ? cells.map((cell) => (cell.startsWith('"') ? cell : `"${cell}"`)) : cells);
+  };
+  return { header: `${bom === true ? '\ufeff' : ''}${header}`, encode, footer: '' };
+}

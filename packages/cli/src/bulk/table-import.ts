@@ -1,0 +1,261 @@
+/** `tessera import --table` upserts the records of data files as rows, in transactions that maintain the indexes. */
+import { readFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { describeError } from '@tessera/base';
+import {
+  type AnyDefinition,
+  type AnyTable,
+  DuplicateRowError,
+  InvalidArgumentError,
+  TxnTooLargeError,
+} from '@tessera/client';
+import { UsageError } from '../failure.ts';
+import { json, print, terminal } from '../terminal.ts';
+import { csvRecords } from './csv-records.ts';
+import { type DatabaseOptions, withDatabase } from './database.ts';
+import { DuplicateKeys } from './duplicate-keys.ts';
+import { isJsonObject, parseKeepingNumbers } from './exact-json.ts';
+import { formatOfName } from './formats.ts';
+import { checkOptions, type SourceOptions, sizeOf } from './import-source.ts';
+import { JsonParser } from './json-records.ts';
+import { progressBar } from './progress.ts';
+import { type SourceRecord, shown, shownNames, Warnings } from './records.ts';
+import { baseType, existingTable, jsonRow, jsonValue, parseValue } from './table-values.ts';
+import { isSameName, tidy } from './template.ts';
+import { TextFile } from './text-file.ts';
+
+const BATCH_ROWS = 500;
+const PARTIAL = 'some of the rows were imported; run the command again to import all of them';
+
+interface TableImportOptions extends DatabaseOptions, SourceOptions {
+  readonly definition?: string;
+  readonly skipColumns?: string;
+  readonly dryRun?: boolean;
+  readonly json?: boolean;
+}
+
+interface SourceRow {
+  readonly row: Readonly<Record<string, unknown>>;
+  readonly file: TextFile;
+  readonly line: number;
+}
+
+export async function importTable(name: string, paths: readonly string[], options: TableImportOptions): Promise<void> {
+  checkOptions(paths, options);
+  const sizeBytes = paths.reduce((sum, path) => sum + (path === '-' ? 0 : sizeOf(path)), 0);
+  const given = options.definition === undefined ? undefined : { ...readDefinition(options.definition), name };
+  const printRows = async (definition: AnyDefinition): Promise<void> => {
+    for await (const rows of new RowSource(definition, paths, options).read()) {
+      for (const { row } of rows) print(JSON.stringify(jsonRow(row, definition.columns)));
+    }
+  };
+  if (options.dryRun === true && given !== undefined) return await printRows(given);
+  await withDatabase(
+    { ...options, createIfMissing: given !== undefined },
+    async (client, signal) => {
+      const table = given === undefined ? await existingTable(client, name) : await client.table(given);
+      await table.indexBuild?.done;
+      const definition = given ?? (await table.describe()).definition;
+      if (options.dryRun === true) return await printRows(definition);
+      const source = new RowSource(definition, paths, options);
+      const bar = progressBar('import');
+      const progress = { rows: 0 };
+      try {
+        for await (const rows of source.read()) {
+          for (let start = 0; start < rows.length; start += BATCH_ROWS) {
+            signal.throwIfAborted();
+            await write(table, rows.slice(start, start + BATCH_ROWS), progress);
+          }
+          bar.update({ done: source.readBytes, total: Math.max(source.readBytes, sizeBytes), bytes: source.readBytes });
+        }
+      } catch (error) {
+        if (progress.rows > 0 && !signal.aborted)
+          terminal.err(`The import is incomplete: ${progress.rows} rows were written.\n`);
+        throw error;
+      } finally {
+        bar.stop();
+      }
+      const { duplicates, warnings } = source;
+      const rows = progress.rows - duplicates;
+      const replaced =
+        duplicates === 0 ? '' : ` (${duplicates} more replaced by a later record with the same primary key)`;
+      print(options.json === true ? json({ rows, duplicates, warnings: warnings.count }) : `${rows} rows${replaced}`);
+    },
+    PARTIAL,
+  );
+}
+
+/** A batch that the table rejects is split until the row at fault is found, so that the error can name its line. */
+async function write(table: AnyTable, rows: readonly SourceRow[], progress: { rows: number }): Promise<void> {
+  try {
+    await table.upsert(rows.map(({ row }) => row) as never);
+    progress.rows += rows.length;
+  } catch (error) {
+    if (![InvalidArgumentError, DuplicateRowError, TxnTooLargeError].some((type) => error instanceof type)) throw error;
+    const { file, line } = rows[0] as SourceRow;
+    if (rows.length === 1)
+      throw file.error(line, `${(error as Error).message}. Correct it, or use --skip-lines ${line}`);
+    const half = rows.length >>> 1;
+    await write(table, rows.slice(0, half), progress);
+    await write(table, rows.slice(half), progress);
+  }
+}
+
+/** Accepts a definition as `client.table` takes it, or the whole output of `ctl table describe --json`. */
+function readDefinition(path: string): AnyDefinition {
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(new TextDecoder().decode(readFileSync(path)));
+  } catch (error) {
+    throw new UsageError(`cannot read the definition ${path}: ${describeError(error)}`);
+  }
+  const definition = isJsonObject(parsed) ? (parsed['definition'] ?? parsed) : undefined;
+  if (isJsonObject(definition) && isJsonObject(definition['columns']) && definition['primaryKey'] !== undefined) {
+    return definition as unknown as AnyDefinition;
+  }
+  throw new UsageError(`${path} has no columns and primaryKey: write it with tessera ctl table describe --json`);
+}
+
+/** Converts the records of files to rows. */
+class RowSource {
+  duplicates = 0;
+  readBytes = 0;
+  readonly warnings: Warnings;
+  readonly #definition: AnyDefinition;
+  readonly #paths: readonly string[];
+  readonly #options: TableImportOptions;
+  readonly #primaryKey: readonly string[];
+  /** The columns that every record must have. */
+  readonly #required: readonly string[];
+  /** The column of each field name that has occurred, or undefined if the field is skipped. */
+  readonly #columnOf = new Map<string, string | undefined>();
+  /** The problems with values that were reported, each only once. */
+  readonly #reported = new Set<string>();
+
+  constructor(definition: AnyDefinition, paths: readonly string[], options: TableImportOptions) {
+    const { columns, primaryKey, generated = {}, defaults = {} } = definition;
+    this.warnings = new Warnings(options.strict === true);
+    this.#definition = definition;
+    this.#paths = paths;
+    this.#options = options;
+    this.#primaryKey = [primaryKey].flat();
+    this.#required = Object.keys(columns).filter(
+      (name) => !columns[name]?.endsWith('?') && !Object.hasOwn(generated, name) && !Object.hasOwn(defaults, name),
+    );
+    for (const name of options.skipColumns?.split(',') ?? []) this.#columnOf.set(tidy(name), undefined);
+  }
+
+  async *read(): AsyncGenerator<SourceRow[]> {
+    const { encoding, maxRecordSize, allowDuplicates } = this.#options;
+    using keys = allowDuplicates === true ? undefined : this.#duplicateKeys();
+    for (const [index, path] of this.#paths.entries()) {
+      const file = new TextFile(path, { encoding, recordLengthMax: maxRecordSize });
+      const finishedBytes = this.readBytes;
+      for await (const records of this.#records(path, file)) {
+        this.readBytes = finishedBytes + file.readBytes;
+        yield records.map((record) => {
+          const { line } = record;
+          const row = this.#rowOf(file, record);
+          const key = this.#primaryKey.map((name) => row[name]);
+          if (!key.includes(undefined)) keys?.add(Buffer.from(keyText(key)), { file: index, line, sizeBytes: 0 });
+          return { row, file, line };
+        });
+      }
+    }
+    await keys?.finish();
+    this.warnings.finish();
+  }
+
+  #duplicateKeys(): DuplicateKeys {
+    return new DuplicateKeys((key, earlier, later) => {
+      this.duplicates++;
+      const where = ({ file, line }: typeof later): string => `${basename(this.#paths[file] ?? '')}, line ${line}`;
+      this.warnings.add(
+        `${where(later)}: duplicate primary key ${shown(key.toString())} replaces the row of ${where(earlier)}`,
+      );
+    });
+  }
+
+  #records(path: string, file: TextFile): AsyncIterable<readonly SourceRecord[]> {
+    const { format = formatOfName(path), skipLines = [], separator, trim, escapeFormulas } = this.#options;
+    const isSkipped = (line: number): boolean => skipLines.some(([first, last]) => first <= line && line <= last);
+    if (format === 'jsonl' || format === 'json') return file.records(new JsonParser(file, isSkipped));
+    if (format === 'pairs' || (format === undefined && !/\.txt(\.gz|\.zst)?$/i.test(path))) {
+      throw new UsageError(`specify the format of ${file.name} with --format csv, tsv, jsonl or json`);
+    }
+    const { columns } = this.#definition;
+    return csvRecords(file, {
+      columns: this.#required.map(tidy),
+      usesAllColumns: true,
+      warnings: this.warnings,
+      isSkipped,
+      table: { hasEmptyKeys: this.#primaryKey.every((name) => /^(?:text|bytes)/.test(columns[name] ?? '')) },
+      separator: separator === '\\t' || separator === 'tab' ? '\t' : separator,
+      trim,
+      escapeFormulas,
+    });
+  }
+
+  #rowOf(file: TextFile, record: SourceRecord): Readonly<Record<string, unknown>> {
+    const { columns, generated = {} } = this.#definition;
+    const warn = (problem: string): void => {
+      if (this.#reported.size < this.#reported.add(problem).size)
+        this.warnings.add(`${file.where(record.line)}: ${problem}`);
+    };
+    const row = new Map<string, unknown>();
+    const problems: string[] = [];
+    try {
+      for (const [field, text] of record.fields) {
+        const name = this.#column(field);
+        if (
+          name === undefined ||
+          (text === undefined && Object.hasOwn(generated, name) && !columns[name]?.endsWith('?'))
+        )
+          continue;
+        const type = columns[name] as string;
+        if (row.has(name)) throw new UsageError(`two fields name the column ${shown(name)}`);
+        const isJson = record.json !== undefined;
+        if (isJson && text === undefined && !type.endsWith('?') && type !== 'json') {
+          throw new UsageError(`column ${shown(name)} is null, but is not nullable`);
+        }
+        const source = isJson && baseType(type) === 'json' ? memberOf(record.json as string, field) : text;
+        row.set(
+          name,
+          parseValue(name, type, source, (problem) => problems.push(problem)),
+        );
+      }
+      const missing = this.#required.find((name) => !row.has(name));
+      if (missing !== undefined)
+        throw new UsageError(`there is no field ${shown(missing)}. The record has ${shownNames(record.fields.keys())}`);
+    } catch (error) {
+      throw error instanceof UsageError ? file.error(record.line, error.message) : error;
+    }
+    problems.forEach(warn);
+    return Object.fromEntries(row);
+  }
+
+  /** Matches a field to a column. Case and spacing are ignored if that leaves a single match. */
+  #column(field: string): string | undefined {
+    if (this.#columnOf.has(field)) return this.#columnOf.get(field);
+    const names = Object.keys(this.#definition.columns);
+    const matching = names.includes(field) ? [field] : names.filter((name) => isSameName(tidy(name), field));
+    if (matching.length !== 1) {
+      throw new UsageError(
+        `the table has no column ${shown(field)}, but ${shownNames(names)}. Rename the field, or use --skip-columns`,
+      );
+    }
+    this.#columnOf.set(field, matching[0]);
+    return matching[0];
+  }
+}
+
+/** Returns a member of a JSON object as JSON, in which a string keeps its quotes. */
+function memberOf(object: string, field: string): string {
+  const members = Object.entries(parseKeepingNumbers(object, () => true) as object);
+  return JSON.stringify(members.findLast(([name]) => tidy(name) === field)?.[1] ?? null);
+}
+
+function keyText(key: readonly unknown[]): string {
+  const parts = key.map(jsonValue);
+  return parts.length === 1 ? String(parts[0]) : JSON.stringify(parts);
+}

@@ -1,0 +1,159 @@
+/**
+ * The text and JSON forms of column values, which convert back without loss. Bytes are hexadecimal, a datetime is in
+ * ISO 8601, and in JSON a bigint is a string, because many parsers would round it.
+ */
+// biome-ignore-all lint/style/noRestrictedGlobals: a Date is a column value here, not the clock
+import { fromHex, toHex } from '@tessera/base';
+import type { AnyTable, Client, Columns } from '@tessera/client';
+import { UsageError } from '../failure.ts';
+import { fieldText, isJsonObject, parseKeepingNumbers } from './exact-json.ts';
+import { shown, shownNames } from './records.ts';
+
+type PlainRow = Readonly<Record<string, unknown>>;
+type Warn = (problem: string) => void;
+
+/** A spreadsheet may add decimal places. Three zeros are rejected, because 1.000 may mean a thousand. */
+const INTEGER = /^([+-]?\d+)(?:\.00?)?$/;
+const REAL = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
+const DATETIME =
+  /^(\d{4})[-/](\d\d)[-/](\d\d)(?:[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d+))?)? ?(Z|UTC|[+-]\d\d(?::?\d\d)?)?)?$/i;
+const BOOLEANS = new Map([
+  ...['true', 't', 'yes', '1'].map((word) => [word, true] as const),
+  ...['false', 'f', 'no', '0'].map((word) => [word, false] as const),
+]);
+
+interface Parser {
+  readonly example: string;
+  /** Returns undefined if the text is invalid. The table validates the range of the value. */
+  parse(text: string, warn: Warn): unknown;
+}
+
+const INT: Parser = {
+  example: '1234',
+  parse: (text) => (INTEGER.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : undefined),
+};
+
+const PARSERS: Readonly<Record<string, Parser>> = {
+  int: INT,
+  duration: { ...INT, example: '1500 (milliseconds)' },
+  bigint: { example: '1234', parse: (text) => (INTEGER.test(text) ? BigInt(text.replace(INTEGER, '$1')) : undefined) },
+  real: { example: '1234.5', parse: (text) => (REAL.test(text) ? Number(text) : undefined) },
+  decimal: {
+    example: '1234.5',
+    parse: (text) => (/^[+-]?\d+(?:\.\d+)?$/.test(text) ? text.replace('+', '') : undefined),
+  },
+  bytes: { example: '00FF (hexadecimal)', parse: fromHex },
+  boolean: { example: 'true or false', parse: (text) => BOOLEANS.get(text.toLowerCase()) },
+  date: {
+    example: '2024-12-31',
+    parse: (text) => /^(\d{4})[-/](\d\d)[-/](\d\d)(?:[T ]00:00(?::00)?)?$/.exec(text)?.slice(1).join('-'),
+  },
+  datetime: { example: '2024-12-31T23:59:00Z', parse: parseDatetime },
+  json: { example: '{"a":1} or "text", with its quotes', parse: parseJson },
+};
+
+/** The type without its parameters, collation and `?`. */
+export function baseType(type: string): string {
+  return /^[a-z]*/.exec(type)?.[0] ?? type;
+}
+
+/** Rejects with a UsageError that lists the tables if there is none with this name. */
+export async function existingTable(client: Client, name: string): Promise<AnyTable> {
+  const names = (await client.tables()).map((table) => table.name);
+  if (names.includes(name)) return await client.table(name);
+  throw new UsageError(`table "${name}" does not exist; the tables are: ${names.join(', ') || 'none'}`);
+}
+
+export function jsonRow(row: PlainRow, columns: Columns): PlainRow {
+  return Object.fromEntries(
+    Object.keys(columns).flatMap((name) => (Object.hasOwn(row, name) ? [[name, jsonValue(row[name])]] : [])),
+  );
+}
+
+export function jsonValue(value: unknown): unknown {
+  if (value instanceof Uint8Array) return toHex(value);
+  if (value instanceof Date) return value.toISOString();
+  return typeof value === 'bigint' ? String(value) : value;
+}
+
+/** Returns undefined for null. */
+export function textOf(value: unknown, type: string): string | undefined {
+  if (value === null && type !== 'json') return undefined;
+  return baseType(type) === 'json' ? JSON.stringify(value) : String(jsonValue(value));
+}
+
+/** Converts the text of a field, which is undefined if it is null or empty. Throws UsageError. */
+export function parseValue(column: string, type: string, given: string | undefined, warn: Warn): unknown {
+  const base = baseType(type);
+  const isNullable = type.endsWith('?');
+  if (base === 'text') return given ?? (isNullable ? null : '');
+  const text = given?.trim() ?? '';
+  if (base === 'bytes' && text === '' && (given !== undefined || !isNullable)) return new Uint8Array(0);
+  if (isNullable && /^(?:|null|\\N)$/i.test(text)) return null;
+  const { example, parse } = PARSERS[base] as Parser;
+  const value = parse(text, (problem) => warn(`column ${shown(column)}: ${problem}`));
+  if (value !== undefined) return value;
+  const problem = text === '' ? 'is empty, but is not nullable' : `has ${shown(text)}, which is not a valid ${base}`;
+  throw new UsageError(`column ${shown(column)} ${problem}. Write it like ${example}`);
+}
+
+function parseDatetime(text: string, warn: Warn): Date | undefined {
+  const [, year, month, day, time = '00:00', second = '00', fraction = '', zone] = DATETIME.exec(text) ?? [];
+  const local = `${year}-${month}-${day}T${time}:${second}.${fraction.padEnd(3, '0').slice(0, 3)}Z`;
+  const date = new Date(local);
+  // The Date constructor turns February 30 into a day of March.
+  if (Number.isNaN(date.getTime()) || date.toISOString() !== local) return undefined;
+  if (zone === undefined) warn('a time without a time zone is read as UTC');
+  if (/[1-9]/.test(fraction.slice(3))) warn('fractions of a millisecond are truncated');
+  const [, sign = '+', hours = '0', minutes = '0'] = /^([+-])(\d\d):?(\d\d)?$/.exec(zone ?? '') ?? [];
+  if (Number(hours) > 14 || Number(minutes) > 59) return undefined;
+  return new Date(date.getTime() - Number(`${sign}1`) * (60 * Number(hours) + Number(minutes)) * 60_000);
+}
+
+function parseJson(text: string, warn: Warn): unknown {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  if (!/\d{16}|\de\+?\d{3}/i.test(text)) return value;
+  parseKeepingNumbers(text, (source) => {
+    const number = Number(source);
+    const isRounded = /^-?\d{16,}$/.test(source) && String(number) !== source;
+    if (isRounded || !Number.isFinite(number))
+      warn('a JSON number does not fit a double and is changed; write it as a string');
+    return false;
+  });
+  return value;
+}
+
+/** Parses the JSON of `--where`, whose values are written as in an exported file. */
+export function parseCondition(text: string, columns: Columns): PlainRow {
+  const convert = (condition: unknown): PlainRow => {
+    if (!isJsonObject(condition))
+      throw new UsageError(`--where expects a JSON object such as {"id":1}, got ${shown(text)}`);
+    const entries = Object.entries(condition).map(([name, wanted]) => {
+      if (name === 'not') return [name, convert(wanted)];
+      if (name === 'and' || name === 'or') return [name, [wanted].flat().map(convert)];
+      if (!Object.hasOwn(columns, name)) {
+        throw new UsageError(
+          `--where: there is no column ${shown(name)}. The table has ${shownNames(Object.keys(columns))}`,
+        );
+      }
+      const value = (given: unknown): unknown => {
+        if (Array.isArray(given)) return given.map(value);
+        if (isJsonObject(given))
+          return Object.fromEntries(Object.entries(given).map(([operator, one]) => [operator, value(one)]));
+        return given === null ? null : parseValue(name, columns[name] as string, fieldText(given), () => {});
+      };
+      return [name, value(wanted)];
+    });
+    return Object.fromEntries(entries);
+  };
+  try {
+    return convert(parseKeepingNumbers(text, () => true));
+  } catch (error) {
+    throw error instanceof SyntaxError ? new UsageError(`--where is not valid JSON: ${error.message}`) : error;
+  }
+}
