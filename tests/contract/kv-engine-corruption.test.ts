@@ -146,7 +146,8 @@ for (const [name, kind] of KINDS) {
           else if (offset >= headerBytes) blobsReported++;
           assert.equal(result.code, 'KV:Engine:Corruption', `${path} at ${offset}: ${result.message}`);
           assert.ok(result.message.includes(path), `${path} at ${offset}: ${result.message}`);
-          assert.equal(typeof result.details['offset'], 'number', `${path} at ${offset}: ${result.message}`);
+          const { offset: at, startKey } = result.details;
+          assert.ok(typeof at === 'number' || typeof startKey === 'string', `${path} at ${offset}: ${result.message}`);
         }
       }
     }
@@ -170,7 +171,7 @@ it('hostile files: random bytes and cut files end in an EngineError or are harml
   }
 });
 
-it('missing files: a clear error at the start', async () => {
+it('missing files: a clear error at the start or at the first read', async () => {
   const kind = { wal: false, blobs: true };
   const { disk, contents } = await makeFiles(kind);
   for (const path of disk.files().keys()) {

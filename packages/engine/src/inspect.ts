@@ -14,10 +14,11 @@ import {
 } from './lsm/blob/blob-format.ts';
 import { numberOfName } from './lsm/files.ts';
 import { RunIterator } from './lsm/read/run-iterator.ts';
-import { checkFiles } from './lsm/startup.ts';
+import { wrongSizes } from './lsm/startup.ts';
 import { compareRanges, corruption, KIND_BLOB, KIND_DELETE } from './lsm/table/coding.ts';
 import { Table } from './lsm/table/table.ts';
 import { JobSource } from './lsm/table/table-writer.ts';
+import { lossError } from './lsm/version/lost-ranges.ts';
 import { endsBefore, LEVELS, type TableFile } from './lsm/version/version.ts';
 import { VersionSet } from './lsm/version/version-set.ts';
 
@@ -152,9 +153,11 @@ export async function inspectManifest(disk: Disk, directory: string, verify: boo
   const versions = await VersionSet.open(disk, directory, () => {});
   const { current: version, lastSequence, flushedSequence } = versions;
   if (verify) {
-    await checkFiles({ disk }, version);
+    const [error] = await wrongSizes(disk, version);
+    if (error !== undefined) throw error;
     for (const file of version.files()) await verifyTable(disk, file);
     for (const { file } of version.blobs.values()) await inspectBlobs(disk, file.path, () => {});
+    if (version.lost[0] !== undefined) throw lossError(version.lost[0]);
   }
   const tables: InspectedManifest['tables'][number][] = [];
   CF_NAMES.forEach((family, cf) => {

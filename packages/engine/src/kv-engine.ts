@@ -12,6 +12,7 @@ import { assert } from '@tessera/base';
 import type { Job } from '@tessera/env';
 import type { ColumnFamily } from './column-family.ts';
 import { EngineError } from './engine-error.ts';
+import type { KeySpan } from './key-spans.ts';
 import type { TableSummary } from './lsm/table/table-summary.ts';
 import type { WriteBatch } from './write-batch.ts';
 
@@ -213,7 +214,49 @@ export interface FlushOptions {
   readonly inBackground?: boolean;
 }
 
+/** A key range in which a corrupt file held entries. Every read that touches it fails with KV:Engine:Corruption. */
+export interface LostRange extends KeySpan {
+  readonly cf: ColumnFamily;
+  /** The path of the corrupt file. */
+  readonly file: string;
+}
+
+/** An SST or blob file. */
+export interface EngineFile {
+  readonly number: number;
+  readonly sizeBytes: number;
+}
+
+/** The numbers of files that were found corrupt, and that were replaced, since the engine was opened. */
+export interface DamageCounts {
+  corruptFiles: number;
+  replacedFiles: number;
+}
+
+/** Finds corrupt files and reports what they have cost. */
+export interface EngineDamage {
+  readonly counts: Readonly<DamageCounts>;
+  /** Lets the owner replace the error of reads in a lost range, for example because it cannot be repaired. */
+  explain: ((range: LostRange) => Error | undefined) | undefined;
+  /**
+   * Returns the lost ranges, sorted by start key. They survive restarts. A range deletion makes its range readable
+   * again, so one batch that deletes a lost range and writes its contents repairs it atomically.
+   */
+  lostRanges(): readonly LostRange[];
+  /** Makes the remains of lost ranges readable. Keys may be missing there, and older or deleted values may reappear. */
+  acceptLoss(cf: ColumnFamily, spans: readonly KeySpan[]): Promise<void>;
+  /** Returns the current files, oldest first. */
+  files(): readonly EngineFile[];
+  /**
+   * Reads a whole file and resolves with false if it is corrupt, once its lost ranges are recorded. A file that no
+   * longer exists counts as intact. `throttle` is awaited after each read.
+   */
+  verify(number: number, throttle: (bytes: number) => Promise<void>): Promise<boolean>;
+}
+
 export interface KvEngine {
+  /** Absent in engines without checksums. */
+  readonly damage?: EngineDamage;
   /** The sequence number of the last write, or 0 if there has been none. */
   readonly sequence: number;
   /**

@@ -2,6 +2,11 @@
 import type { Disk, DiskFile } from '@tessera/env';
 import { EngineError } from '../kv-engine.ts';
 
+/** Appended to the name of a mirrored SST file to name its copy. */
+export const COPY_SUFFIX = '.copy';
+/** Appended to the name of a corrupt file that has been replaced, for as long as any key range is lost. */
+export const CORRUPT_SUFFIX = '.corrupt';
+
 export function tableName(number: number): string {
   return `${String(number).padStart(6, '0')}.sst`;
 }

@@ -1,12 +1,14 @@
 /**
- * Tracks whether the engine is usable. A failed sync or corruption in one of its files stops the engine permanently and
- * notifies the owner, whether a read, a flush or a compaction encountered the error.
+ * Tracks whether the engine is usable. A failed sync, or the loss of both copies of a mirrored file, stops the engine
+ * permanently and notifies the owner. Other corruption is passed to `repair/damage.ts`, and the engine continues.
  */
 import { describeError, type Logger, silentLogger } from '@tessera/base';
-import { EngineError } from '../kv-engine.ts';
+import { EngineError, isCorruption } from '../kv-engine.ts';
 
 export class Health {
   closed = false;
+  /** Called for each corruption that passes through {@link rethrow}. */
+  onCorruption: ((error: EngineError) => void) | undefined;
   /** The error that stopped the engine. */
   #failure: EngineError | undefined;
   readonly #log: Logger;
@@ -20,7 +22,7 @@ export class Health {
   check(): void {
     const failure = this.#failure;
     if (failure !== undefined) {
-      const isCorrupt = failure.code === 'KV:Engine:Corruption';
+      const isCorrupt = failure.code === 'KV:Engine:MetadataLost';
       throw new EngineError(
         isCorrupt ? failure.code : 'KV:Engine:Io',
         isCorrupt ? failure.message : 'the engine stopped after a failed sync',
@@ -30,9 +32,10 @@ export class Health {
     if (this.closed) throw new EngineError('KV:Engine:Closed', 'the engine is closed');
   }
 
-  /** Rethrows `error`, and stops the engine if it is a failed sync or corruption. */
+  /** Rethrows `error`, and stops the engine if it is fatal. */
   rethrow(error: unknown): never {
     if (error instanceof EngineError && isFatal(error)) this.#stop(error);
+    else if (isCorruption(error)) this.onCorruption?.(error);
     throw error;
   }
 
@@ -45,7 +48,7 @@ export class Health {
   #stop(error: EngineError): void {
     if (this.#failure !== undefined) return;
     this.#failure = error;
-    const what = error.code === 'KV:Engine:Corruption' ? 'corrupt file' : 'failed sync';
+    const what = error.code === 'KV:Engine:MetadataLost' ? 'corrupt file' : 'failed sync';
     this.#log.error?.(`the storage engine stopped after a ${what}`, { error: describeError(error), ...error.details });
     // The owner of a closed engine no longer needs the notification.
     if (!this.closed) this.#stopped?.(error);
@@ -53,5 +56,5 @@ export class Health {
 }
 
 function isFatal(error: EngineError): boolean {
-  return error.code === 'KV:Engine:SyncFailed' || error.code === 'KV:Engine:Corruption';
+  return error.code === 'KV:Engine:SyncFailed' || error.code === 'KV:Engine:MetadataLost';
 }

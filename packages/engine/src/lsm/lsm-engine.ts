@@ -7,12 +7,20 @@
  * - Compactions move data from level n to level n + 1, one at a time.
  * - Manual compaction, ingestion and file deletion exclude each other and compactions. Flushes continue meanwhile.
  *
- * A failed sync or a corrupt file stops the engine. After any other disk failure the state is unchanged: writes stay in
- * memory, and the next trigger retries.
+ * A failed sync stops the engine, and a corrupt file makes a key range unreadable (`repair/damage.ts`). After any other
+ * disk failure the state is unchanged: writes stay in memory, and the next trigger retries.
  */
 import { assert, latin1 } from '@tessera/base';
 import { makeDurableDirectory } from '@tessera/env';
-import type { BlockMiss, ColumnFamily, EngineSignals, EngineSnapshot, KvEngine, RangeStats } from '../kv-engine.ts';
+import {
+  type BlockMiss,
+  type ColumnFamily,
+  type EngineSignals,
+  type EngineSnapshot,
+  isCorruption,
+  type KvEngine,
+  type RangeStats,
+} from '../kv-engine.ts';
 import type { WriteBatch } from '../write-batch.ts';
 import { Compactor } from './compaction/compactor.ts';
 import { Flusher } from './compaction/flusher.ts';
@@ -34,11 +42,13 @@ import type { LsmSnapshot } from './read/lsm-snapshot.ts';
 import { SnapshotList } from './read/snapshot-list.ts';
 import { TombstoneScanner } from './read/tombstone-scanner.ts';
 import { TransientFilters } from './read/transient-filter.ts';
-import { checkFiles, removeStrays } from './startup.ts';
+import { Damage } from './repair/damage.ts';
+import { removeStrays } from './startup.ts';
 import { type EngineStats, holdingsOf } from './statistics.ts';
 import { BlockBufferPool } from './table/block-buffer-pool.ts';
 import { BlockCache } from './table/block-cache.ts';
 import { checkpoint } from './version/checkpoint.ts';
+import { stillLost } from './version/lost-ranges.ts';
 import { removalWithin, type Version, type VersionEdit } from './version/version.ts';
 import { VersionSet } from './version/version-set.ts';
 import { WriteAheadLog } from './write/write-ahead-log.ts';
@@ -67,6 +77,7 @@ export class LsmEngine implements KvEngine {
   readonly #loads: Loads;
   readonly readBeside: BackgroundReads['run'];
   readonly health: Health;
+  readonly damage: Damage;
 
   private constructor(parts: {
     options: ResolvedOptions;
@@ -130,6 +141,14 @@ export class LsmEngine implements KvEngine {
       idle: () => this.#writes.flushFiltered(),
       failed: (error) => this.health.backgroundFailed('compaction', error),
     });
+    this.damage = new Damage({
+      ...this.#context,
+      view: () => this.#view.current,
+      commit: (edit) => this.#commit(edit, REVEALING),
+      exclusively: (work) => this.#compactor.exclusively(work).then(() => this.#compactor.schedule()),
+      during: (work) => this.#loads.during(work),
+    });
+    this.health.onCorruption = (error) => void this.damage.report(error);
   }
 
   /** Opens or creates the engine in `options.directory`, which is locked until `close`. */
@@ -145,12 +164,13 @@ export class LsmEngine implements KvEngine {
       const versions = await VersionSet.open(disk, directory, (file) => obsolete.add(file));
       opened = versions;
       obsolete.forget();
-      await checkFiles(options, versions.current);
       await versions.restart();
       await removeStrays(options, versions);
       const wal = new WriteAheadLog(disk, directory, () => versions.newFileNumber());
       const engine = new LsmEngine({ options, lock, versions, obsolete, wal });
+      await engine.damage.restoreMirrored();
       await engine.#replay();
+      await engine.damage.checkSizes();
       engine.#transientFilters.renew();
       // Resume pending compactions now, because there may never be another write to trigger them.
       options.tasks.defer(() => engine.#compactor.schedule());
@@ -195,7 +215,9 @@ export class LsmEngine implements KvEngine {
   async load(miss: BlockMiss): Promise<void> {
     this.health.check();
     this.#runner.statistics.blockLoads++;
-    await this.#loads.run(miss).catch((error) => this.health.rethrow(error));
+    await this.#loads.run(miss).catch(async (error) => {
+      throw isCorruption(error) ? await this.damage.report(error) : error;
+    });
     this.health.check();
   }
 
@@ -349,6 +371,7 @@ export class LsmEngine implements KvEngine {
     await this.#loads.ended();
     await this.#compactor.idle();
     await this.#flusher.running?.catch(() => {});
+    await this.damage.mirror.idle();
     await this.#wal.close();
     // Delete files replaced by a flush or compaction that has just finished, while the directory is still locked.
     await this.#obsolete.sweep(this.options, this.cache);
@@ -364,11 +387,17 @@ export class LsmEngine implements KvEngine {
     { flushed = 0, revealing = false } = {},
   ): Promise<void> {
     await this.#versions.commit(makeEdit, () => this.#view.drop(flushed, revealing));
+    void this.damage.versionChanged();
     this.#removeObsolete();
   }
 
   async #installFlush(edit: VersionEdit, flushed: number): Promise<void> {
-    await this.#commit(() => edit, { flushed });
+    // The range deletions that are flushed make their ranges known again, in the same edit.
+    const withLost = ({ lost }: Version): VersionEdit =>
+      lost.length === 0
+        ? edit
+        : { ...edit, lost: stillLost(lost, this.#view.memtables.slice(-flushed), this.sequence) };
+    await this.#commit(withLost, { flushed });
     await this.#wal.removeBelow(this.#versions.logNumber);
   }
 

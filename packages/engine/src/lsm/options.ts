@@ -66,8 +66,13 @@ export interface LsmOptions extends Partial<KeySchema> {
   readonly disk: Disk;
   readonly tasks: Tasks;
   readonly log?: Logger | undefined;
-  /** Called once if the engine stops because of a failed sync or corruption. */
+  /** Called once if the engine stops because of a failed sync, or because a mirrored file is lost. */
   readonly stopped?: ((error: EngineError) => void) | undefined;
+  /**
+   * A small column family whose SST files are stored twice, because the owner can neither start without it nor fetch it
+   * from elsewhere.
+   */
+  readonly mirroredFamily?: ColumnFamily | undefined;
   /**
    * Arena size of one memtable, shared by all column families. The default of 64 MiB flushes in half a second and
    * equals 8 typical SST files.
@@ -128,10 +133,13 @@ export interface LsmOptions extends Partial<KeySchema> {
 }
 
 export type ResolvedOptions = Required<
-  Omit<LsmOptions, 'log' | 'stopped' | 'clock' | 'helpers' | 'policy' | 'blobs' | 'disk' | keyof KeySchema>
+  Omit<
+    LsmOptions,
+    'log' | 'stopped' | 'mirroredFamily' | 'clock' | 'helpers' | 'policy' | 'blobs' | 'disk' | keyof KeySchema
+  >
 > &
   KeySchema &
-  Pick<LsmOptions, 'log' | 'stopped' | 'clock' | 'policy'> & {
+  Pick<LsmOptions, 'log' | 'stopped' | 'mirroredFamily' | 'clock' | 'policy'> & {
     blobs: BlobSettings;
     /**
      * A compaction is aborted if it would leave less free disk space than this, which reserves the space for flushes

@@ -97,7 +97,7 @@ export class BlobFile implements BlobSummary {
 
   /**
    * Reads a value synchronously into `buffer` if the disk can return it immediately. For a corrupt record it returns
-   * undefined, so that `load` fails and stops the engine.
+   * undefined, so that `load` fails and reports it.
    */
   valueNow(offset: number, size: number, buffer?: DataView): BlobValue | undefined {
     const bytes = buffer === undefined ? new Uint8Array(size) : new Uint8Array(buffer.buffer, buffer.byteOffset, size);

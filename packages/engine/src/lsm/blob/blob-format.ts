@@ -102,10 +102,15 @@ export function appendBlobRecord(
   return out.length - start;
 }
 
+/** Returns the unverified size of the record at `at`, or the size of a record header if `bytes` ends within it. */
+export function blobRecordLength(bytes: Uint8Array, at: number): number {
+  if (at + BLOB_RECORD_BYTES > bytes.length) return BLOB_RECORD_BYTES;
+  return BLOB_RECORD_BYTES + readU32(bytes, at + 4) + readU32(bytes, at + 8);
+}
+
 /** Returns the size of the record at `at` without verifying it, or undefined if it extends past `bytes`. */
 export function blobRecordSize(bytes: Uint8Array, at: number): number | undefined {
-  if (at + BLOB_RECORD_BYTES > bytes.length) return undefined;
-  const size = BLOB_RECORD_BYTES + readU32(bytes, at + 4) + readU32(bytes, at + 8);
+  const size = blobRecordLength(bytes, at);
   return at + size <= bytes.length ? size : undefined;
 }
 

@@ -266,12 +266,17 @@ test('blobs: a cold scan reads ahead, and a key-only scan reads no values', asyn
   await engine.close();
 });
 
-test('blobs: a read reports corruption with file and offset, and open reports a missing file', async () => {
+async function withOneBlobFile(): Promise<MemoryDisk> {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   put(engine, 0, 14, 1);
   await engine.flush();
   await engine.close();
+  return disk;
+}
+
+test('blobs: a read reports corruption with file and offset, and a missing file loses its keys', async () => {
+  const disk = await withOneBlobFile();
   const path = `/db/${(await disk.list('/db')).find((name) => name.endsWith('.blob'))}`;
   const good = await disk.readFile(path);
   const random = new Prng(4);
@@ -283,14 +288,15 @@ test('blobs: a read reports corruption with file and offset, and open reports a 
     offset < good.length;
     offset += offset < 28 || offset > good.length - 36 ? 1 : random.int(1, 30)
   ) {
-    const file = await disk.open(path, 'read-write');
+    const copy = await withOneBlobFile();
+    const file = await copy.open(path, 'read-write');
     await file.write(Uint8Array.of((good[offset] as number) ^ (1 << random.int(0, 8))), offset);
     const isMeta = offset < 28 || offset >= good.length - 36;
     if (isMeta) {
-      const bad = await disk.readFile(path);
+      const bad = await copy.readFile(path);
       assert.throws(() => checkBlobFile(bad, path, number), { code: 'KV:Engine:Corruption' }, `offset ${offset}`);
     }
-    const opened = await openOn(disk);
+    const opened = await openOn(copy);
     using snapshot = opened.snapshot();
     // Only tools read the header and footer. Reads rely on the manifest.
     if (isMeta) await expectRange(opened, snapshot, 0, 14, 1);
@@ -304,10 +310,12 @@ test('blobs: a read reports corruption with file and offset, and open reports a 
     }
     snapshot[Symbol.dispose]();
     await opened.close();
-    await file.write(good.subarray(offset, offset + 1), offset);
     await file.close();
   }
   assert.ok(found > 40, `${found} found`);
   await disk.remove(path);
-  await assert.rejects(openOn(disk), { code: 'KV:Engine:Corruption', message: `${path}: blob file is missing` });
+  const opened = await openOn(disk);
+  using snapshot = opened.snapshot();
+  await assert.rejects(expectRange(opened, snapshot, 0, 14, 1), { code: 'KV:Engine:Corruption' });
+  assert.equal(opened.version.blobs.size, 0);
 });

@@ -254,7 +254,8 @@ export function compactionTask(
     others,
     memtables: [],
     tombstones: [],
-    filtered: true,
+    // A filter would judge versions in a lost range by neighbors that are missing or outdated.
+    filtered: !version.lost.some((lost) => lost.cf === cf && overlaps(hull, lost.start, lost.end)),
     covering: coveringOf(version, cf, hull),
     // Older level 0 files may hold keys that a tombstone in level 0 deletes.
     mayDropDeletions: outputLevel > 0,

@@ -1,5 +1,6 @@
 /** Evicts and deletes, one at a time, the SST and blob files that no version references any more. */
 import { BlobFile } from '../blob/blob-file.ts';
+import { COPY_SUFFIX } from '../files.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { BlockCache } from '../table/block-cache.ts';
 import type { TableFile } from '../version/version.ts';
@@ -49,10 +50,14 @@ export class ObsoleteTables {
 }
 
 /** A file that cannot be deleted now is deleted at the next startup. */
-async function removeFiles({ disk }: ResolvedOptions, files: readonly (TableFile | BlobFile)[]): Promise<void> {
+async function removeFiles(
+  { disk, mirroredFamily }: ResolvedOptions,
+  files: readonly (TableFile | BlobFile)[],
+): Promise<void> {
   for (const file of files) {
     const open = file instanceof BlobFile ? file : file.table;
     await open.close().catch(() => {});
     await disk.remove(open.path).catch(() => {});
+    if (file.cf === mirroredFamily) await disk.remove(open.path + COPY_SUFFIX).catch(() => {});
   }
 }

@@ -72,7 +72,7 @@ it('background read: returns the snapshot data despite later writes, flushes and
   }
 });
 
-it('background read: reports a corrupt SST file and stops the engine', async () => {
+it('background read: reports a corrupt SST file and the engine continues', async () => {
   const disk = new MemoryDisk();
   const engine = await openOn(disk);
   for (let i = 0; i < 5; i++) writeSome(engine, new Prng(i), 1000);
@@ -86,5 +86,8 @@ it('background read: reports a corrupt SST file and stops the engine', async () 
   const ranges = [{ cf: CF.default, lower: bytes('a'), upper: bytes('z') }];
   const reading = engine.readBeside(job, snapshot, ranges, { lower: 'a', upper: 'z', pageRows: 100 });
   await assert.rejects(reading, { code: 'KV:Engine:Corruption' });
-  assert.throws(() => engine.snapshot(), { code: 'KV:Engine:Corruption' });
+  while (engine.damage.counts.replacedFiles === 0) await engine.settle();
+  using later = engine.snapshot();
+  const again = engine.readBeside(job, later, ranges, { lower: 'a', upper: 'z', pageRows: 100 });
+  await assert.rejects(again, { code: 'KV:Engine:Corruption', message: /are unreadable/ });
 });

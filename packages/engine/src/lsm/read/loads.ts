@@ -8,7 +8,8 @@ import type { MissingBlob } from '../blob/blob-file.ts';
 import type { BlockBufferPool } from '../table/block-buffer-pool.ts';
 import type { BlockCache, CacheEntry } from '../table/block-cache.ts';
 import type { MissingBlocks } from '../table/table.ts';
-import { type LsmSnapshot, PAUSE } from './lsm-snapshot.ts';
+import { lossError } from '../version/lost-ranges.ts';
+import { type LsmSnapshot, type MissingRange, PAUSE } from './lsm-snapshot.ts';
 
 /**
  * Maximum read-ahead per load. The event loop verifies and copies these blocks without yielding, and the snapshot pins
@@ -32,7 +33,7 @@ export class Loads {
 
   /** Loads everything that a miss lists. If one part fails, it rejects after the other parts have finished. */
   async run({ snapshot, blocks, loaded }: BlockMiss): Promise<void> {
-    const missing = blocks as readonly (MissingBlocks | MissingBlob | typeof PAUSE)[];
+    const missing = blocks as readonly (MissingBlocks | MissingBlob | MissingRange | typeof PAUSE)[];
     const parts = missing.map((one) =>
       one === PAUSE
         ? new Promise<void>((resolve) => this.#tasks.defer(resolve))
@@ -59,10 +60,11 @@ export class Loads {
 async function loadMissing(
   cache: BlockCache,
   pool: BlockBufferPool,
-  missing: MissingBlocks | MissingBlob,
+  missing: MissingBlocks | MissingBlob | MissingRange,
   snapshot: LsmSnapshot,
   loaded: BlockLoads,
 ): Promise<void> {
+  if ('lost' in missing) throw lossError(missing.lost);
   if ('blob' in missing) {
     await loadBlobs(cache, missing, snapshot, loaded);
     return;

@@ -10,6 +10,7 @@ import {
   type EngineIterator,
   type EngineSnapshot,
   type IteratorOptions,
+  type LostRange,
   type NearRow,
 } from '../../kv-engine.ts';
 import { readCounts } from '../../read-counts.ts';
@@ -24,8 +25,10 @@ import { BlockCursor, Found } from '../table/block-cursor.ts';
 import { KIND_BLOB, KIND_DELETE, KIND_PUT } from '../table/coding.ts';
 import { RangeTombstones } from '../table/range-tombstones.ts';
 import type { BlockSource, DataBlock, MissingBlocks, Table, TableMeta } from '../table/table.ts';
+import { stillLost } from '../version/lost-ranges.ts';
 import { fileAtOrAfter, overlaps, type TableFile } from '../version/version.ts';
 import type { Gaps } from './gaps.ts';
+import { GuardedIterator } from './guarded-iterator.ts';
 import type { InlineBlockReader } from './inline-block-reader.ts';
 import type { InternalIterator } from './internal-iterator.ts';
 import { LsmIterator } from './lsm-iterator.ts';
@@ -45,6 +48,14 @@ const BLOB_AHEAD_BYTES_MAX = 1024 * 1024;
 
 /** A pseudo-block that a long-running iterator reports as missing in order to yield to the event loop. */
 export const PAUSE = 'pause';
+
+/**
+ * A pseudo-block whose load always fails. A read of a lost range thus fails in the same place as a read of a corrupt
+ * block, and callers need only one error path.
+ */
+export interface MissingRange {
+  readonly lost: LostRange;
+}
 
 /** The parts of the engine that a snapshot needs. */
 export interface SnapshotOwner {
@@ -67,6 +78,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
   #dead: DeadRanges | undefined;
   #pinned: CacheEntry[] = [];
   #disposed = false;
+  #lost: readonly LostRange[] | undefined;
 
   constructor(owner: SnapshotOwner, view: View, sequence: number, older: LsmSnapshot | undefined) {
     this.#owner = owner;
@@ -77,6 +89,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
 
   get(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
     this.#assertLive();
+    if (this.view.version.lost.length > 0) this.#checkKey(cf, key);
     for (const memtable of this.view.memtables) {
       const entry = memtable.get(cf, key, this.sequence);
       if (entry === 0) continue;
@@ -104,6 +117,7 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
 
   nearest(cf: ColumnFamily, key: Uint8Array, prefixLength: number, end?: Uint8Array): NearRow | undefined {
     this.#assertLive();
+    if (this.view.version.lost.length > 0) return this.#seekNearest(cf, key, prefixLength);
     if (nearest.find(this, cf, key, prefixLength, end)) {
       if (!nearest.found) return undefined;
       if (nearest.kind === KIND_PUT && !this.#isCovered(cf, nearest.key(), nearest.sequence)) return nearest;
@@ -121,6 +135,42 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
 
   iterator(cf: ColumnFamily, options: IteratorOptions = {}): EngineIterator {
     this.#assertLive();
+    return this.view.version.lost.length > 0 ? this.#guardedIterator(cf, options) : this.#iterator(cf, options);
+  }
+
+  /** The ranges that this snapshot cannot read. */
+  get lost(): readonly LostRange[] {
+    this.#lost ??= stillLost(this.view.version.lost, this.view.memtables, this.sequence);
+    return this.#lost;
+  }
+
+  #checkKey(cf: ColumnFamily, key: Uint8Array): void {
+    const text = latin1(key);
+    const lost = this.lost.find((range) => range.cf === cf && range.start <= text && text < range.end);
+    if (lost !== undefined) this.#missLost(lost);
+  }
+
+  #missLost(lost: LostRange): never {
+    const missing: MissingRange = { lost };
+    throw new BlockMiss(this, [missing]);
+  }
+
+  #guardedIterator(cf: ColumnFamily, options: IteratorOptions): EngineIterator {
+    const lower = options.lower === undefined ? '' : latin1(options.lower);
+    const upper = options.upper === undefined ? undefined : latin1(options.upper);
+    const lost = this.lost.filter(
+      (range) =>
+        range.cf === cf && range.end > lower && (upper === undefined || (range.start < upper && lower < upper)),
+    );
+    if (lost.length === 0) return this.#iterator(cf, options);
+    const source = {
+      open: (bounds: IteratorOptions) => this.#iterator(cf, bounds),
+      fail: (range: LostRange) => this.#missLost(range),
+    };
+    return new GuardedIterator(source, lost, lower, upper);
+  }
+
+  #iterator(cf: ColumnFamily, options: IteratorOptions): EngineIterator {
     const children: InternalIterator[] = [];
     for (const memtable of this.view.memtables) {
       // A memtable that is empty now can only receive entries that this snapshot does not see.

@@ -74,7 +74,7 @@ function attach({ buffer, firstSequence, lastSequence, entries, tombstones }: Sh
   return memtable;
 }
 
-function versionOf({ levels, blobs }: ShippedSnapshot, disk: FileCache): Version {
+function versionOf({ levels, blobs, lost }: ShippedSnapshot, disk: FileCache): Version {
   const fileOf = (table: ShippedTable, cf: number): TableFile => ({
     ...table,
     cf: cf as TableFile['cf'],
@@ -90,7 +90,7 @@ function versionOf({ levels, blobs }: ShippedSnapshot, disk: FileCache): Version
   const shares = blobs.map(
     (blob) => [blob.number, { file: new BlobFile(disk, blob.path, blob), liveBytes: 0 }] as const,
   );
-  return new Version(files, new Map(shares), () => {});
+  return new Version(files, new Map(shares), () => {}, lost);
 }
 
 interface Read {

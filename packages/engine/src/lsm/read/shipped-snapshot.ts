@@ -4,7 +4,7 @@
  * is large, the memtable is rotated first instead. The original snapshot keeps the files alive.
  */
 import { fromLatin1, latin1, must } from '@tessera/base';
-import { COLUMN_FAMILIES, type FamilyRange } from '../../kv-engine.ts';
+import { COLUMN_FAMILIES, type FamilyRange, type LostRange } from '../../kv-engine.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import type { BlobSummary } from '../blob/blob-file.ts';
 import type { Tombstone } from '../compaction/merge-task.ts';
@@ -45,6 +45,7 @@ export interface ShippedSnapshot {
   /** The files that overlap the ranges, indexed by column family, then level. */
   readonly levels: readonly (readonly (readonly ShippedTable[])[])[];
   readonly blobs: readonly ShippedBlobFile[];
+  readonly lost: readonly LostRange[];
 }
 
 /** Maximum bytes copied from the active memtable, which takes a fraction of a millisecond. */
@@ -59,7 +60,7 @@ export function isMuch(memtable: Memtable, ranges: readonly FamilyRange[]): bool
 
 /** `takesWrites` indicates whether the snapshot's newest memtable is still the active one. */
 export function shipSnapshot(
-  { sequence, view }: LsmSnapshot,
+  { sequence, view, lost }: LsmSnapshot,
   ranges: readonly FamilyRange[],
   takesWrites: boolean,
 ): ShippedSnapshot {
@@ -84,12 +85,13 @@ export function shipSnapshot(
       sequence,
       levels,
       blobs,
+      lost,
       memtables: [sharedOf(newest, newest.buffer, newest.entries, sequence), ...shipped],
     };
   }
   const copied = copyOf(newest, ranges, sequence);
   // All other data is older than the copy, so the shipped snapshot can safely use the copy's higher sequence number.
-  return { sequence: copied.lastSequence, levels, blobs, memtables: [copied, ...shipped] };
+  return { sequence: copied.lastSequence, levels, blobs, lost, memtables: [copied, ...shipped] };
 }
 
 function tablesIn(files: readonly TableFile[], level: number, range: FamilyRange): readonly TableFile[] {

@@ -1,5 +1,5 @@
 /** An immutable engine file that is opened on its first read. */
-import type { DiskFile } from '@tessera/env';
+import { DiskError, type DiskFile } from '@tessera/env';
 import { EngineError } from '../../kv-engine.ts';
 
 type TableBytes = Pick<DiskFile, 'read' | 'readNow' | 'close'>;
@@ -41,13 +41,20 @@ export class LazyFile {
     } catch (cause) {
       // The next read retries, because running out of file descriptors is temporary.
       this.#file = undefined;
-      throw new EngineError('KV:Engine:Io', `cannot open ${this.path}`, { cause });
+      throw this.#failure(`cannot open ${this.path}`, cause);
     }
     try {
       return await file.read(target, offset);
     } catch (cause) {
-      throw new EngineError('KV:Engine:Io', `cannot read ${this.path} at ${offset}`, { cause });
+      throw this.#failure(`cannot read ${this.path} at ${offset}`, cause);
     }
+  }
+
+  #failure(what: string, cause: unknown): EngineError {
+    const isMissing = cause instanceof DiskError && cause.errno === 'ENOENT';
+    if (!isMissing) return new EngineError('KV:Engine:Io', what, { cause });
+    const details = { file: this.path, offset: 0 };
+    return new EngineError('KV:Engine:Corruption', `${this.path}: the file is missing`, { cause, details });
   }
 
   async close(): Promise<void> {

@@ -245,7 +245,7 @@ export class Table {
   /**
    * Reads a block synchronously if the disk can return it immediately. It is read into `buffer` if that is large
    * enough, and decompressed into a buffer from `allocate`. For a corrupt block it returns undefined, so that
-   * `loadBlocks` fails and stops the engine.
+   * `loadBlocks` fails and reports it.
    */
   blockNow(ordinal: number, buffer: DataView, allocate: AllocateBuffer): DataBlock | undefined {
     const offset = this.#offsets[ordinal];

@@ -4,7 +4,7 @@
  */
 import { assert, fromLatin1, latin1 } from '@tessera/base';
 import type { Disk } from '@tessera/env';
-import type { ColumnFamily } from '../../kv-engine.ts';
+import type { ColumnFamily, LostRange } from '../../kv-engine.ts';
 import { BlobFile } from '../blob/blob-file.ts';
 import { blobName, tableName } from '../files.ts';
 import { ByteReader, ByteWriter, corruption } from '../table/coding.ts';
@@ -36,7 +36,8 @@ export function wholeVersion(version: Version): VersionEdit {
       for (const file of files) added.push({ level, file });
     });
   }
-  return { added, removed: [], addedBlobs: [...version.blobs.values()].map(({ file }) => file) };
+  const addedBlobs = [...version.blobs.values()].map(({ file }) => file);
+  return { added, removed: [], addedBlobs, lost: version.lost.length > 0 ? version.lost : undefined };
 }
 
 export function encodeEdit(edit: VersionEdit, state: EditState): Uint8Array {
@@ -62,6 +63,14 @@ export function encodeEdit(edit: VersionEdit, state: EditState): Uint8Array {
     out.u8(blob.cf);
     for (const value of [blob.number, blob.sizeBytes, blob.entries, blob.recordBytes, blob.valueBytes])
       out.varint(value);
+  }
+  // Releases without lost ranges reject this section, and so cannot serve what remains in those ranges.
+  if (edit.lost !== undefined) {
+    out.varint(edit.lost.length);
+    for (const { cf, start, end, file } of edit.lost) {
+      out.u8(cf);
+      for (const text of [start, end, file.slice(file.lastIndexOf('/') + 1)]) out.block(fromLatin1(text));
+    }
   }
   return out.take();
 }
@@ -133,9 +142,20 @@ export function decodeEdit(
   }
   const addedBlobs: BlobFile[] = [];
   for (let count = reader.varint(); count > 0; count--) addedBlobs.push(decodeBlob(reader, place));
+  const lost = reader.done ? undefined : decodeLost(reader, place);
   if (!reader.done) reader.fail('edit has trailing bytes');
   checkBlobs(version, added, addedBlobs, reader);
-  return { nextFileNumber, lastSequence, flushedSequence, logNumber, edit: { added, removed, addedBlobs } };
+  return { nextFileNumber, lastSequence, flushedSequence, logNumber, edit: { added, removed, addedBlobs, lost } };
+}
+
+function decodeLost(reader: ByteReader, { directory }: FilePlace): LostRange[] {
+  const lost: LostRange[] = [];
+  for (let count = reader.varint(); count > 0; count--) {
+    const cf = readFamily(reader);
+    const [start, end] = [latin1(reader.block()), latin1(reader.block())];
+    lost.push({ cf, start, end, file: `${directory}/${latin1(reader.block())}` });
+  }
+  return lost;
 }
 
 function decodeBlob(reader: ByteReader, { disk, directory }: FilePlace): BlobFile {

@@ -97,7 +97,9 @@ export class VersionSet {
     const state = { flushedSequence, logNumber, lastSequence };
     try {
       const big = (this.#writer?.sizeBytes ?? 0) > Math.max(MANIFEST_ROTATE_BYTES, this.#snapshotBytes * 3);
-      if (this.#writer === undefined || big) await this.#startManifest(next, state);
+      // A new manifest after the last repair has no record of lost ranges, so earlier releases can read it again.
+      const isRepaired = edit.lost?.length === 0;
+      if (this.#writer === undefined || big || isRepaired) await this.#startManifest(next, state);
       else {
         this.#writer.append(encodeEdit(edit, { ...state, nextFileNumber: this.#nextFileNumber }));
         await this.#writer.sync();

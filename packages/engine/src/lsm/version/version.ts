@@ -7,7 +7,7 @@
  * contains it.
  */
 import { assert, EMPTY_BYTES } from '@tessera/base';
-import { COLUMN_FAMILIES, type ColumnFamily } from '../../kv-engine.ts';
+import { COLUMN_FAMILIES, type ColumnFamily, type LostRange } from '../../kv-engine.ts';
 import type { BlobFile } from '../blob/blob-file.ts';
 import { NO_FAMILY } from '../key-schema.ts';
 import type { KeyBounds } from '../table/key-bounds.ts';
@@ -34,6 +34,8 @@ export interface VersionEdit {
   readonly removed: readonly { readonly level: number; readonly file: TableFile }[];
   /** New blob files that `added` references. */
   readonly addedBlobs?: readonly BlobFile[];
+  /** Replaces the lost ranges of the version. */
+  readonly lost?: readonly LostRange[] | undefined;
   /** All writes up to this sequence number are in SST files. */
   readonly flushedSequence?: number;
   /** Write-ahead logs with a lower number are fully flushed. */
@@ -93,6 +95,8 @@ export class Version {
   readonly blobs: ReadonlyMap<number, BlobShare>;
   /** Indexed by column family, then level. */
   readonly levels: readonly (readonly (readonly TableFile[])[])[];
+  /** See `lost-ranges.ts`. */
+  readonly lost: readonly LostRange[];
   references = 0;
   /**
    * A bloom filter over all files of `filteredFamily`, or empty if they hold no live key. See `transient-filter.ts`.
@@ -107,7 +111,9 @@ export class Version {
     levels: readonly (readonly (readonly TableFile[])[])[],
     blobs: ReadonlyMap<number, BlobShare>,
     onObsolete: OnObsolete,
+    lost: readonly LostRange[] = [],
   ) {
+    this.lost = lost;
     this.levels = levels;
     this.blobs = blobs;
     this.#onObsolete = onObsolete;
@@ -174,7 +180,7 @@ export class Version {
         if (touched.has(files as TableFile[])) (files as TableFile[]).sort(level === 0 ? newestFirst : byKey);
       });
     }
-    const next = new Version(levels, this.#blobsAfter(edit), this.#onObsolete);
+    const next = new Version(levels, this.#blobsAfter(edit), this.#onObsolete, edit.lost ?? this.lost);
     next.check();
     return next;
   }

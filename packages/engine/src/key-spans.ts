@@ -1,0 +1,43 @@
+/** Set operations on half-open key ranges whose bounds are latin1 strings. */
+
+export interface KeySpan {
+  readonly start: string;
+  readonly end: string;
+}
+
+/** Returns the parts of `spans` that are inside `bounds`. */
+export function spansWithin<T extends KeySpan>(spans: readonly T[], { start, end }: KeySpan): T[] {
+  return spans
+    .map((span) => ({ ...span, start: span.start < start ? start : span.start, end: span.end > end ? end : span.end }))
+    .filter((span) => span.start < span.end);
+}
+
+/** Returns the parts of `spans` that are outside all of `holes`, in their original order. */
+export function spansWithout<T extends KeySpan>(spans: readonly T[], holes: readonly KeySpan[]): readonly T[] {
+  let left = spans;
+  for (const { start, end } of holes) {
+    left = left.flatMap((span) => {
+      if (end <= span.start || start >= span.end) return [span];
+      return [
+        { ...span, end: start },
+        { ...span, start: end },
+      ].filter((part) => part.start < part.end);
+    });
+  }
+  return left;
+}
+
+/** Returns the union of `spans` as sorted ranges that neither overlap nor touch. */
+export function unionOfSpans(spans: readonly KeySpan[]): KeySpan[] {
+  const union: KeySpan[] = [];
+  for (const { start, end } of spans.toSorted(byStart)) {
+    const last = union.at(-1);
+    if (last === undefined || start > last.end) union.push({ start, end });
+    else if (end > last.end) union[union.length - 1] = { start: last.start, end };
+  }
+  return union;
+}
+
+export function byStart(a: KeySpan, b: KeySpan): number {
+  return a.start < b.start ? -1 : Number(a.start > b.start);
+}

@@ -1,0 +1,104 @@
+/**
+ * Determines what is lost of an SST file that is corrupt or references a corrupt blob file, and optionally copies the
+ * rest to a new SST file. Entries keep their sequence numbers, so the copy can take the file's place in its level.
+ * Intact values of the corrupt blob file are copied into the new SST file, so that the blob file loses its references.
+ */
+import { equalBytes, latin1 } from '@tessera/base';
+import type { DiskFile } from '@tessera/env';
+import type { KeySpan } from '../../key-spans.ts';
+import { type EngineError, isCorruption } from '../../kv-engine.ts';
+import type { BlobFile } from '../blob/blob-file.ts';
+import { decodeBlobIndex, readBlobRecord } from '../blob/blob-format.ts';
+import { syncFile } from '../files.ts';
+import { BlockCursor } from '../table/block-cursor.ts';
+import { KIND_BLOB, KIND_PUT } from '../table/coding.ts';
+import type { DataBlock } from '../table/table.ts';
+import type { TableBuilder } from '../table/table-builder.ts';
+import type { TableSummary } from '../table/table-summary.ts';
+import type { TableFile } from '../version/version.ts';
+import { type ScanContext, TableScan } from './file-scan.ts';
+
+const WRITE_BYTES = 512 * 1024;
+/** More lost ranges of one file are joined with their neighbors, because every snapshot that reads examines them. */
+const SPANS_MAX = 64;
+
+export interface Salvaged {
+  readonly error: EngineError | undefined;
+  readonly lost: readonly KeySpan[];
+  /** The summary of the output, which is synced. Undefined if there is no output or it is empty. */
+  readonly summary: TableSummary | undefined;
+}
+
+export async function salvage(
+  context: ScanContext,
+  file: TableFile,
+  blob: BlobFile | undefined,
+  output?: { readonly builder: TableBuilder; readonly file: DiskFile },
+): Promise<Salvaged> {
+  const cursor = new BlockCursor();
+  const lostValues: KeySpan[] = [];
+  let followsLostValue = false;
+  let written = 0;
+  const drain = async ({ builder, file: target }: NonNullable<typeof output>): Promise<void> => {
+    const bytes = builder.drain();
+    await target.write(bytes, written);
+    written += bytes.length;
+  };
+  const visit = async (block: DataBlock): Promise<void> => {
+    cursor.enter(block);
+    for (let isValid = cursor.firstInBlock(); isValid; isValid = cursor.nextInBlock()) {
+      const { keyBytes, keyStart, keyEnd, sequence, kind, valueBytes, valueStart, valueEnd } = cursor;
+      const index = kind === KIND_BLOB ? decodeBlobIndex(valueBytes, valueStart, valueEnd, file.table.path) : undefined;
+      if (blob === undefined || index?.number !== blob.number) {
+        output?.builder.add(keyBytes, keyStart, keyEnd, sequence, kind, valueBytes, valueStart, valueEnd);
+        followsLostValue = false;
+      } else {
+        const key = keyBytes.subarray(keyStart, keyEnd);
+        const value = await readValue(blob, index, key);
+        if (value === undefined) {
+          const start = (followsLostValue ? lostValues.pop()?.start : undefined) ?? latin1(key);
+          lostValues.push({ start, end: `${latin1(key)}\0` });
+        } else output?.builder.add(key, 0, key.length, sequence, KIND_PUT, value, 0, value.length);
+        followsLostValue = value === undefined;
+      }
+      if (output !== undefined && output.builder.readyBytes >= WRITE_BYTES) await drain(output);
+    }
+  };
+  const scan = await new TableScan(context, file).run(output === undefined && blob === undefined ? undefined : visit);
+  const found = { error: scan.error, lost: [...fewSpans(scan.lost), ...fewSpans(lostValues)] };
+  if (output === undefined) return { ...found, summary: undefined };
+  scan.tombstones?.each('', undefined, (start, end, sequences) => {
+    for (const sequence of sequences) output.builder.addTombstone(start, end, sequence);
+  });
+  if (output.builder.empty) return { ...found, summary: undefined };
+  const summary = output.builder.finish();
+  await drain(output);
+  await syncFile(output.file);
+  return { ...found, summary };
+}
+
+/** Returns undefined if the record is corrupt or belongs to another key. */
+async function readValue(
+  blob: BlobFile,
+  { offset, size }: { readonly offset: number; readonly size: number },
+  key: Uint8Array,
+): Promise<Uint8Array | undefined> {
+  try {
+    const record = readBlobRecord(await blob.read(offset, size), 0, size, blob.path, offset);
+    return equalBytes(record.key, key) ? record.value : undefined;
+  } catch (error) {
+    if (isCorruption(error)) return undefined;
+    throw error;
+  }
+}
+
+/** `spans` must be sorted. */
+function fewSpans(spans: readonly KeySpan[]): KeySpan[] {
+  const step = Math.ceil(spans.length / SPANS_MAX);
+  const joined: KeySpan[] = [];
+  for (let i = 0; i < spans.length; i += step) {
+    const group = spans.slice(i, i + step);
+    joined.push({ start: (group[0] as KeySpan).start, end: (group.at(-1) as KeySpan).end });
+  }
+  return joined;
+}
