@@ -22,6 +22,7 @@ const FOLDER_LAYERS: Readonly<Record<string, readonly string[]>> = {
     'lifecycle',
     'inbound',
     'recovery',
+    'repair',
   ],
 };
 

@@ -42,6 +42,7 @@ import { RegionIndex } from './peer/region-index.ts';
 import type { ApplyState, Tombstone } from './region/local-state.ts';
 import { confStateOf, peerOnStore } from './region/region.ts';
 import { RegionPause } from './region/region-pause.ts';
+import { Repairs } from './repair/repairs.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
 import { ApplyContext } from './store/apply-context.ts';
 import { DiskSpace } from './store/disk-space.ts';
@@ -80,6 +81,7 @@ export class RaftStore {
   readonly hibernation: Hibernation;
   readonly others: OtherStores;
   readonly consistency: ConsistencyCheck;
+  readonly repairs: Repairs;
   readonly replicating = new Replicating(this);
   readonly slowness = new SlowScore();
   readonly pressure = new MemoryPressure();
@@ -130,6 +132,7 @@ export class RaftStore {
     this.hibernation = new Hibernation(this);
     this.consistency = new ConsistencyCheck(this);
     this.lifecycle = new PeerLifecycle(this);
+    this.repairs = new Repairs(this, options.transport);
     const { hibernation, space, snapshots, gc, splits, merging, consistency, applies } = this;
     this.#ticker = new Ticker(this, [
       hibernation,
@@ -141,6 +144,7 @@ export class RaftStore {
       consistency,
       applies,
       this.#spares,
+      this.repairs,
     ]);
   }
 
@@ -349,6 +353,7 @@ export class RaftStore {
     this.applyContext.reply(undetermined('the store has stopped'));
     for (const peer of this.peers.values()) peer.end(storeIsClosing());
     this.snapshots.close();
+    this.repairs.close();
     this.space.retry();
   }
 

@@ -24,6 +24,7 @@ import {
   checkContext,
   epochNotMatch,
   flashbackRefusal,
+  notLeader,
   proposalInMergingMode,
   type RaftKv,
   type ReadGrant,
@@ -259,6 +260,11 @@ export class RegionKv implements RaftKv {
     if (peer.forced || this.#store.config.isRecovering)
       return { message: `region ${regionId} is in recovery progress`, recoveryInProgress: { regionId } };
     if (peer.installing) return { message: `peer ${peer.peerId} is applying snapshot` };
+    if (isRead && peer.refusesReads) {
+      // Every client retries NotLeader, at the named leader or after a backoff.
+      const message = `peer ${peer.peerId} of region ${regionId} is quarantined because of a corrupt file`;
+      return { ...notLeader(regionId, peer.isLeader ? undefined : peer.leader), message };
+    }
     const full = isRead && context.replicaRead && !peer.isLeader ? this.#store.space.replicaRefusal() : undefined;
     if (full !== undefined) return full;
     // A merge that is only proposed does not block reads. They wait for all committed entries, and this leader is the
@@ -292,7 +298,7 @@ export class RegionKv implements RaftKv {
         return refusal(transferFlaw(this.#store, peer, request.transferLeader?.peer));
       case AdminCmdType.ChangePeerV2:
         if (sent?.confVer !== confVer(region)) return epochNotMatch(sent, region, [region]);
-        return refusal(changeFlaw(peer, request));
+        return refusal(changeFlaw(peer, request) ?? this.#store.repairs.removalFlaw(peer, request));
       case AdminCmdType.BatchSplit: {
         if (!sameEpoch(sent, region.regionEpoch)) return epochNotMatch(sent, region, [region]);
         if (request.splits === undefined) return refusal('invalid BatchSplit request: the splits field is missing');

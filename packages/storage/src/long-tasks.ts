@@ -8,7 +8,7 @@ import type { kvrpcpb } from './messages.ts';
 import type { RegionSnapshot } from './raft-kv.ts';
 import { markReads } from './read-mark.ts';
 import { type PooledRead, ReadPool } from './read-pool.ts';
-import { deadlineExceeded } from './region-errors.ts';
+import { corruptReplica, deadlineExceeded } from './region-errors.ts';
 import { continueRequest, type Reply, type RequestWork, WorkTimes } from './reply.ts';
 
 export interface LongTask<Response> {
@@ -100,7 +100,8 @@ export class LongTasks {
       else void waitsFor.then(() => this.pool.again(read));
     } catch (thrown) {
       if (!(thrown instanceof BlockMiss)) {
-        reply.done(fail(thrown));
+        const regionError = corruptReplica(thrown, region.region.id);
+        reply.done(regionError === undefined ? fail(thrown) : { regionError });
         return true;
       }
       // If the load fails, make the next step throw its error.

@@ -1,5 +1,6 @@
 /** Region errors with TiKV's texts, because clients and tools match on them. Every one has a message. */
 import { toHex } from '@tessera/base';
+import { EngineError } from '@tessera/engine';
 import type { metapb } from './messages.ts';
 import type { RegionError } from './raft-kv.ts';
 
@@ -27,6 +28,15 @@ export function notLeader(regionId: number, leader: metapb.Peer | undefined): Re
     message: `peer is not leader for region ${regionId}, leader may ${known}`,
     notLeader: { regionId, leader },
   };
+}
+
+/**
+ * Returns the region error for a command that failed on a corrupt file, or undefined for any other exception. The
+ * replica is about to be repaired or to lose its leadership, and every client retries NotLeader after a backoff.
+ */
+export function corruptReplica(thrown: unknown, regionId: number): RegionError | undefined {
+  if (!(thrown instanceof EngineError) || thrown.code !== 'KV:Engine:Corruption') return undefined;
+  return { message: `a replica of region ${regionId} is being repaired: ${thrown.message}`, notLeader: { regionId } };
 }
 
 export function staleCommand(): RegionError {

@@ -4276,6 +4276,9 @@ export interface StoreStatsInit {
   readonly networkSlowScores?: ReadonlyMap<number, number> | undefined;
   readonly dfs?: readonly DfsStatItemInit[] | undefined;
   readonly isStopping?: boolean | undefined;
+  readonly corruptFiles?: number | undefined;
+  readonly quarantinedReplicas?: number | undefined;
+  readonly unrecoverableReplicas?: number | undefined;
 }
 
 export class StoreStats {
@@ -4312,6 +4315,9 @@ export class StoreStats {
   declare networkSlowScores: ReadonlyMap<number, number>;
   declare dfs: readonly DfsStatItem[];
   declare isStopping: boolean;
+  declare corruptFiles: number;
+  declare quarantinedReplicas: number;
+  declare unrecoverableReplicas: number;
 
   constructor() {
     this.storeId = 0;
@@ -4346,6 +4352,9 @@ export class StoreStats {
     this.networkSlowScores = EMPTY_MAP;
     this.dfs = EMPTY_LIST;
     this.isStopping = false;
+    this.corruptFiles = 0;
+    this.quarantinedReplicas = 0;
+    this.unrecoverableReplicas = 0;
   }
 
   static merge(m: StoreStats, r: Reader): StoreStats {
@@ -4407,6 +4416,9 @@ export class StoreStats {
         }
         case 31: { if (tag !== 250) break; const outer = r.enter(); if (m.dfs === EMPTY_LIST) m.dfs = []; (m.dfs as DfsStatItem[]).push(DfsStatItem.merge(new DfsStatItem(), r)); r.leave(outer); continue; }
         case 32: { if (tag !== 256) break; m.isStopping = r.bool(); continue; }
+        case 10101: { if (tag !== 80808) break; m.corruptFiles = r.uint32(); continue; }
+        case 10102: { if (tag !== 80816) break; m.quarantinedReplicas = r.uint32(); continue; }
+        case 10103: { if (tag !== 80824) break; m.unrecoverableReplicas = r.uint32(); continue; }
       }
       r.skip(tag);
     }
@@ -4446,6 +4458,9 @@ export class StoreStats {
     { const v = m.networkSlowScores; if (v !== undefined) { for (const [key, value] of v) { w.tag(242); const entry = w.begin(); w.tag(8); w.unsigned(key); w.tag(16); w.unsigned(value); w.end(entry); } } }
     { const v = m.dfs; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(250); const at = w.begin(); DfsStatItem.write(v[i] as DfsStatItemInit, w); w.end(at); } } }
     { const v = m.isStopping; if (v !== undefined && v) { w.tag(256); w.bool(v); } }
+    { const v = m.corruptFiles; if (v !== undefined && v !== 0) { w.tag(80808); w.unsigned(v); } }
+    { const v = m.quarantinedReplicas; if (v !== undefined && v !== 0) { w.tag(80816); w.unsigned(v); } }
+    { const v = m.unrecoverableReplicas; if (v !== undefined && v !== 0) { w.tag(80824); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

@@ -6,6 +6,206 @@ import * as errorpb from './errorpb.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
 import * as pdpb from './pdpb.ts';
 
+export interface FetchRangeRequestInit {
+  readonly regionId?: number | undefined;
+  readonly regionVersion?: number | undefined;
+  readonly minAppliedIndex?: number | undefined;
+  readonly start?: Uint8Array | undefined;
+  readonly end?: Uint8Array | undefined;
+  readonly locks?: boolean | undefined;
+}
+
+export class FetchRangeRequest {
+  static readonly typeName = 'tesserapb.FetchRangeRequest';
+  declare regionId: number;
+  declare regionVersion: number;
+  declare minAppliedIndex: number;
+  declare start: Uint8Array;
+  declare end: Uint8Array;
+  declare locks: boolean;
+
+  constructor() {
+    this.regionId = 0;
+    this.regionVersion = 0;
+    this.minAppliedIndex = 0;
+    this.start = EMPTY_BYTES;
+    this.end = EMPTY_BYTES;
+    this.locks = false;
+  }
+
+  static merge(m: FetchRangeRequest, r: Reader): FetchRangeRequest {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.regionId = r.uint64(); continue; }
+        case 2: { if (tag !== 16) break; m.regionVersion = r.uint64Saturating(); continue; }
+        case 3: { if (tag !== 24) break; m.minAppliedIndex = r.uint64(); continue; }
+        case 4: { if (tag !== 34) break; m.start = r.bytes(); continue; }
+        case 5: { if (tag !== 42) break; m.end = r.bytes(); continue; }
+        case 6: { if (tag !== 48) break; m.locks = r.bool(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: FetchRangeRequestInit, w: Writer): void {
+    { const v = m.regionId; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
+    { const v = m.regionVersion; if (v !== undefined && v !== 0) { w.tag(16); w.unsigned(v); } }
+    { const v = m.minAppliedIndex; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+    { const v = m.start; if (v !== undefined && v.length > 0) { w.tag(34); w.bytes(v); } }
+    { const v = m.end; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
+    { const v = m.locks; if (v !== undefined && v) { w.tag(48); w.bool(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): FetchRangeRequest {
+    return FetchRangeRequest.merge(new FetchRangeRequest(), r);
+  }
+
+  static decode(bytes: Uint8Array): FetchRangeRequest {
+    return FetchRangeRequest.merge(new FetchRangeRequest(), new Reader(bytes));
+  }
+
+  static encode(m: FetchRangeRequestInit): Uint8Array {
+    return encodeWith(FetchRangeRequest.write, m);
+  }
+}
+
+export interface FetchRangeResponseInit {
+  readonly outcome?: FetchRangeResponse_Outcome | undefined;
+  readonly quarantined?: boolean | undefined;
+  readonly appliedIndex?: number | undefined;
+  readonly start?: Uint8Array | undefined;
+  readonly end?: Uint8Array | undefined;
+  readonly rows?: readonly RangeRowInit[] | undefined;
+}
+
+export class FetchRangeResponse {
+  static readonly typeName = 'tesserapb.FetchRangeResponse';
+  declare outcome: FetchRangeResponse_Outcome;
+  declare quarantined: boolean;
+  declare appliedIndex: number;
+  declare start: Uint8Array;
+  declare end: Uint8Array;
+  declare rows: readonly RangeRow[];
+
+  constructor() {
+    this.outcome = 0;
+    this.quarantined = false;
+    this.appliedIndex = 0;
+    this.start = EMPTY_BYTES;
+    this.end = EMPTY_BYTES;
+    this.rows = EMPTY_LIST;
+  }
+
+  static merge(m: FetchRangeResponse, r: Reader): FetchRangeResponse {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.outcome = r.int32(); continue; }
+        case 2: { if (tag !== 16) break; m.quarantined = r.bool(); continue; }
+        case 3: { if (tag !== 24) break; m.appliedIndex = r.uint64(); continue; }
+        case 4: { if (tag !== 34) break; m.start = r.bytes(); continue; }
+        case 5: { if (tag !== 42) break; m.end = r.bytes(); continue; }
+        case 6: { if (tag !== 50) break; const outer = r.enter(); if (m.rows === EMPTY_LIST) m.rows = []; (m.rows as RangeRow[]).push(RangeRow.merge(new RangeRow(), r)); r.leave(outer); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: FetchRangeResponseInit, w: Writer): void {
+    { const v = m.outcome; if (v !== undefined && v !== 0) { w.tag(8); w.signed(v); } }
+    { const v = m.quarantined; if (v !== undefined && v) { w.tag(16); w.bool(v); } }
+    { const v = m.appliedIndex; if (v !== undefined && v !== 0) { w.tag(24); w.unsigned(v); } }
+    { const v = m.start; if (v !== undefined && v.length > 0) { w.tag(34); w.bytes(v); } }
+    { const v = m.end; if (v !== undefined && v.length > 0) { w.tag(42); w.bytes(v); } }
+    { const v = m.rows; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(50); const at = w.begin(); RangeRow.write(v[i] as RangeRowInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 6: return RangeRow;
+      default: return undefined;
+    }
+  }
+
+  static read(r: Reader): FetchRangeResponse {
+    return FetchRangeResponse.merge(new FetchRangeResponse(), r);
+  }
+
+  static decode(bytes: Uint8Array): FetchRangeResponse {
+    return FetchRangeResponse.merge(new FetchRangeResponse(), new Reader(bytes));
+  }
+
+  static encode(m: FetchRangeResponseInit): Uint8Array {
+    return encodeWith(FetchRangeResponse.write, m);
+  }
+}
+
+export const FetchRangeResponse_Outcome = {
+  Retry: 0,
+  Chunk: 1,
+  NoCopy: 2,
+  TooLarge: 3,
+} as const;
+/** Unknown values are kept. */
+export type FetchRangeResponse_Outcome = number;
+
+export interface RangeRowInit {
+  readonly cf?: number | undefined;
+  readonly key?: Uint8Array | undefined;
+  readonly value?: Uint8Array | undefined;
+}
+
+export class RangeRow {
+  static readonly typeName = 'tesserapb.RangeRow';
+  declare cf: number;
+  declare key: Uint8Array;
+  declare value: Uint8Array;
+
+  constructor() {
+    this.cf = 0;
+    this.key = EMPTY_BYTES;
+    this.value = EMPTY_BYTES;
+  }
+
+  static merge(m: RangeRow, r: Reader): RangeRow {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.cf = r.uint32(); continue; }
+        case 2: { if (tag !== 18) break; m.key = r.bytes(); continue; }
+        case 3: { if (tag !== 26) break; m.value = r.bytes(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: RangeRowInit, w: Writer): void {
+    { const v = m.cf; if (v !== undefined && v !== 0) { w.tag(8); w.unsigned(v); } }
+    { const v = m.key; if (v !== undefined && v.length > 0) { w.tag(18); w.bytes(v); } }
+    { const v = m.value; if (v !== undefined && v.length > 0) { w.tag(26); w.bytes(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): RangeRow {
+    return RangeRow.merge(new RangeRow(), r);
+  }
+
+  static decode(bytes: Uint8Array): RangeRow {
+    return RangeRow.merge(new RangeRow(), new Reader(bytes));
+  }
+
+  static encode(m: RangeRowInit): Uint8Array {
+    return encodeWith(RangeRow.write, m);
+  }
+}
+
 export interface RawComparisonInit {
   readonly key?: Uint8Array | undefined;
   readonly absent?: boolean | undefined;
@@ -711,6 +911,16 @@ export const Tessera = {
     serverStreaming: false,
     request: RawAtomicRequest,
     response: RawAtomicResponse,
+  },
+} as const satisfies Service;
+
+export const Repair = {
+  FetchRange: {
+    path: '/tesserapb.Repair/FetchRange',
+    clientStreaming: false,
+    serverStreaming: false,
+    request: FetchRangeRequest,
+    response: FetchRangeResponse,
   },
 } as const satisfies Service;
 

@@ -8,7 +8,7 @@
  */
 import { compareBytes, copyBytes } from '@tessera/base';
 import { DATA_PREFIX, dataEndKey, dataKey, findEncodedEnd, TIMESTAMP_BYTES } from '@tessera/codec';
-import { CF, type ColumnFamily, type EngineSnapshot, runRead } from '@tessera/engine';
+import { CF, type ColumnFamily, type EngineSnapshot, isCorruption, runRead } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, AdminRequest, BatchSplitRequest, SplitRequest } from '@tessera/proto/raft_cmdpb';
 import { keyInRegion } from '@tessera/storage';
@@ -64,7 +64,12 @@ export class SplitCheck {
     const [start, end] = [dataKey(region.startKey), dataEndKey(region.endKey)];
     const sampled = this.#store.engine.approximateSplitKeys(cf, pieceBytes, start, end);
     const keys = fittingSplitKeys(region, sampled.map(rowOf)).slice(0, pieces - 1);
-    return keys.length > 0 ? keys : await this.#walk(region, cf, pieces);
+    if (keys.length > 0) return keys;
+    return await this.#walk(region, cf, pieces).catch((error) => {
+      // The region is split after its repair.
+      if (isCorruption(error)) return [];
+      throw error;
+    });
   }
 
   /** Returns the middle key of a region of any size, or undefined if it has fewer than two keys. */

@@ -8,7 +8,7 @@
  */
 import { crc32c, equalBytes, TesseraError, toHex } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
-import { type ColumnFamily, type EngineSnapshot, runRead } from '@tessera/engine';
+import { type ColumnFamily, type EngineSnapshot, isCorruption, runRead } from '@tessera/engine';
 import type { Region } from '@tessera/proto/metapb';
 import { AdminCmdType, type VerifyHashRequest } from '@tessera/proto/raft_cmdpb';
 import { PeerState, RegionLocalState } from '@tessera/proto/raft_serverpb';
@@ -74,7 +74,11 @@ export class ConsistencyCheck {
           this.#computing = false;
           if (!this.#store.stopped && hash !== undefined) this.#onHash(region.id, index, hash);
         },
-        (error) => this.#store.fail(error),
+        (error) => {
+          this.#computing = false;
+          // The replica is about to be repaired, and a later round checks it.
+          if (!isCorruption(error)) this.#store.fail(error);
+        },
       );
   }
 

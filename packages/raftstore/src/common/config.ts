@@ -58,6 +58,10 @@ export interface RaftstoreConfig {
    * `snap-io-max-bytes-per-sec`: the store-wide rate limit for writing snapshot files, and separately for sending them.
    */
   readonly snapshotBytesPerSecond: number;
+  /** The size of the chunks in which a corrupt key range is fetched. Each is written to the engine in one batch. */
+  readonly repairChunkBytes: number;
+  /** The names of corrupt files whose lost ranges a leader makes readable again if no replica has a copy. */
+  readonly acceptedLosses: readonly string[];
   /** The size of one snapshot chunk. */
   readonly snapshotChunkBytes: number;
   /** `max-snapshot-file-raw-size`: the size at which a new snapshot file is started. */
@@ -130,6 +134,8 @@ export const DEFAULT_RAFTSTORE_CONFIG: RaftstoreConfig = {
   logTrimBytes: 128 * MIB,
   snapshotsMax: 32,
   snapshotBytesPerSecond: 100 * MIB,
+  repairChunkBytes: 2 * 1024 * 1024,
+  acceptedLosses: [],
   snapshotChunkBytes: MIB,
   snapshotTableBytes: 100 * MIB,
   snapshotIngestBytesMin: 2 * MIB,

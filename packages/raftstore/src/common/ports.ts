@@ -5,6 +5,7 @@ import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import type { ReadIndexRequest } from '@tessera/proto/raft_cmdpb';
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
+import type { FetchRangeRequestInit, FetchRangeResponse } from '@tessera/proto/tesserapb';
 import type { Entry } from '@tessera/raft';
 import type { RaftLog } from '@tessera/raft-log';
 import type { RaftstoreConfig } from './config.ts';
@@ -51,6 +52,11 @@ export interface Transport {
     chunks: AsyncIterable<Uint8Array>,
     done: (delivered: boolean) => void,
   ): void;
+  /**
+   * Calls `Repairs.serve` on another store. Resolves with undefined if that store does not implement the call, and
+   * rejects if it does not respond in time.
+   */
+  fetchRange?(storeId: number, request: FetchRangeRequestInit): Promise<FetchRangeResponse | undefined>;
 }
 
 /**

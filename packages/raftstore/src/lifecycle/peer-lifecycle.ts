@@ -181,6 +181,7 @@ export class PeerLifecycle implements ApplyTarget {
   }
 
   onTables(peer: Peer, index: number, metas: readonly SSTMeta[]): Outcome {
+    peer.stats.ingestions++;
     const outcome = this.#store.applies.ingestion.take(peer, index, metas);
     if (outcome === 'ingested') this.#store.observer.ingested?.(peer.region, metas);
     return outcome;
@@ -236,6 +237,7 @@ export class PeerLifecycle implements ApplyTarget {
    */
   snapshot(peer: Peer, to: number): Snapshot | undefined {
     const { applies, merging, snapshots } = this.#store;
+    if (peer.quarantined) return undefined;
     return this.context.batch.count > 0 || applies.ingestion.holds(peer) || !merging.maySend(peer)
       ? undefined
       : snapshots.make(peer, to);

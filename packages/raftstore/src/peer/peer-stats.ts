@@ -62,6 +62,8 @@ export const NO_QUERIES: readonly number[] = QUERY_KINDS.map(() => 0);
 
 // HOT: a few additions per request.
 export class PeerStats implements ReadFlow {
+  /** Increases whenever the peer processes an IngestSST entry, which changes data without notifying listeners. */
+  ingestions = 0;
   bytesWritten = 0;
   keysWritten = 0;
   /** The three read counters are cumulative since the peer was created. */

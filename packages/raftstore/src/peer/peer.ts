@@ -68,6 +68,16 @@ type Activity =
   /** A leader that hibernated with its log at `lastIndex`, and is awake only for reads. */
   | { readonly kind: 'reading'; readonly lastIndex: number };
 
+/** Whether the peer's data overlaps a corrupt file (`repairs.ts`). In every state but `intact`, it is quarantined. */
+type Integrity =
+  | 'intact'
+  /** It serves no reads and sends no snapshots. It still votes, stores the log and applies entries. */
+  | 'quarantined'
+  /** It leads because no intact replica can, and serves the keys that it has not lost. */
+  | 'last-resort'
+  /** It requests a raft snapshot, because its leader cannot send single key ranges. */
+  | 'awaiting-snapshot';
+
 const RUNNING: Lifecycle = { kind: 'running' };
 const NO_MERGE: MergePhase = { kind: 'none' };
 const AWAKE: Activity = { kind: 'awake' };
@@ -89,6 +99,7 @@ export class Peer implements PeerState {
   #lifecycle: Lifecycle = RUNNING;
   #merge: MergePhase = NO_MERGE;
   #activity: Activity = AWAKE;
+  #integrity: Integrity = 'intact';
   // These three are independent of the states above. DESIGN.md explains why.
   #halted: { readonly index: number; readonly reason: string } | undefined;
   #forced = false;
@@ -204,6 +215,7 @@ export class Peer implements PeerState {
       this.reads.idle &&
       this.#appendsInFlight === 0 &&
       !this.installing &&
+      !this.quarantined &&
       this.incoming === undefined &&
       this.merge === undefined &&
       this.initialized
@@ -324,6 +336,7 @@ export class Peer implements PeerState {
     this.#appliedTerm = term;
     this.#compactions = [];
     this.#logEpoch = region.regionEpoch;
+    if (this.#integrity === 'awaiting-snapshot') this.setIntegrity('quarantined');
     if (this.#halted === undefined) return;
     this.#halted = undefined;
     this.raft.resume();
@@ -363,6 +376,26 @@ export class Peer implements PeerState {
   exitForceLeader(): void {
     this.#forced = false;
     if (!this.destroyed) this.raft.surviveWithout([]);
+  }
+
+  // ---- quarantine
+
+  get quarantined(): boolean {
+    return this.#integrity !== 'intact';
+  }
+
+  get refusesReads(): boolean {
+    return this.#integrity !== 'intact' && !(this.#integrity === 'last-resort' && this.isLeader);
+  }
+
+  setIntegrity(to: Integrity): void {
+    const from = this.#integrity;
+    if (from === to) return;
+    assert(from !== 'intact' || to === 'quarantined', `an intact peer cannot become ${to}`);
+    assert(to !== 'awaiting-snapshot' || !this.isLeader, 'a leader cannot request a snapshot');
+    this.#integrity = to;
+    if (to === 'awaiting-snapshot') this.raft.retire();
+    else if (from === 'awaiting-snapshot' && this.#halted === undefined) this.raft.resume();
   }
 
   // ---- merge
@@ -724,7 +757,9 @@ export class Peer implements PeerState {
   tick(): void {
     this.storage.tick();
     this.raft.tick();
-    if (this.#halted !== undefined) this.raft.requestSnapshot(this.leader !== undefined && !this.reads.asksRelease1);
+    if (this.#halted !== undefined || this.#integrity === 'awaiting-snapshot') {
+      this.raft.requestSnapshot(this.leader !== undefined && !this.reads.asksRelease1);
+    }
     this.#silentTicks = this.raft.isLeader ? 0 : this.#silentTicks + 1;
     // A former leader that receives no messages cannot learn the outcome of its proposals. Their clients should retry
     // at the new leader instead of waiting for their deadlines.

@@ -11,6 +11,7 @@ import { Context } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import type { AdminRequest } from '@tessera/proto/raft_cmdpb';
 import { RaftMessage } from '@tessera/proto/raft_serverpb';
+import { FetchRangeRequest, FetchRangeResponse } from '@tessera/proto/tesserapb';
 import type { Message } from '@tessera/raft';
 import { RaftLog } from '@tessera/raft-log';
 import type { RegionError } from '@tessera/storage';
@@ -62,6 +63,10 @@ export class TestStores {
   readonly cut = new Set<number>();
   /** Peers that receive no messages, as `REGION/STORE`. */
   readonly deaf = new Set<string>();
+  /** Stores that do not implement FetchRange, like release 0.2.0. */
+  readonly withoutFetchRange = new Set<number>();
+  /** Delays the responses to FetchRange. */
+  onFetched: (() => Promise<void>) | undefined;
   /** The number of messages sent. */
   messages = 0;
   /** The number of snapshots started. */
@@ -149,6 +154,13 @@ export class TestStores {
           return await finishSnapshot(store, head, receiver);
         };
         send().then(done, () => done(false));
+      },
+      fetchRange: async (to, request) => {
+        const store = must(reaches(to), 'the store is reachable');
+        if (this.withoutFetchRange.has(to)) return undefined;
+        const response = await store.repairs.serve(FetchRangeRequest.decode(FetchRangeRequest.encode(request)));
+        await this.onFetched?.();
+        return FetchRangeResponse.decode(FetchRangeResponse.encode(response));
       },
     };
   }

@@ -9,7 +9,7 @@ import { type DriverOptions, isLate, type RegionErrorResponse, refuseOrWait } fr
 import { EMPTY_CONTEXT } from '../empty-context.ts';
 import { LongTasks } from '../long-tasks.ts';
 import type { RegionSnapshot } from '../raft-kv.ts';
-import { deadlineExceeded } from '../region-errors.ts';
+import { corruptReplica, deadlineExceeded } from '../region-errors.ts';
 import { type Reply, WorkTimes } from '../reply.ts';
 import { giveArena, takeArena } from '../spare-arenas.ts';
 import type { LongRead } from './long-reads.ts';
@@ -56,7 +56,7 @@ export class ReadDriver {
     command: PointRead<Q, R>,
     request: Q,
     region: RegionSnapshot,
-    reply: Reply<R>,
+    reply: Reply<R | RegionErrorResponse>,
   ): void {
     let response: R;
     try {
@@ -76,7 +76,7 @@ export class ReadDriver {
     command: PointRead<Q, R>,
     request: Q,
     region: RegionSnapshot,
-    reply: Reply<R>,
+    reply: Reply<R | RegionErrorResponse>,
   ): Promise<void> {
     region.retain();
     const { clock } = this.#options;
@@ -94,7 +94,8 @@ export class ReadDriver {
     try {
       reply.done(await runRead(region.engine, region.data, operation, reply.work));
     } catch (error) {
-      reply.done(command.fail(faultText(this.#options.log, error)));
+      const regionError = corruptReplica(error, region.region.id);
+      reply.done(regionError === undefined ? command.fail(faultText(this.#options.log, error)) : { regionError });
     } finally {
       region.release();
     }

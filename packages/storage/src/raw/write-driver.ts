@@ -11,7 +11,13 @@ import { EMPTY_CONTEXT } from '../empty-context.ts';
 import { type Latched, Latches, type LatchJob } from '../latches.ts';
 import type { kvrpcpb } from '../messages.ts';
 import type { RegionError, RegionRefusal, RegionSnapshot, WriteListener, WriteStages } from '../raft-kv.ts';
-import { deadlineExceeded, rawMaxTsNotSynced, schedulerIsBusy, staleCommand } from '../region-errors.ts';
+import {
+  corruptReplica,
+  deadlineExceeded,
+  rawMaxTsNotSynced,
+  schedulerIsBusy,
+  staleCommand,
+} from '../region-errors.ts';
 import { noteBlindWrite, type Reply } from '../reply.ts';
 import { atomicKeys, checkAtomic, runAtomic } from './atomic.ts';
 import { checkCompareAndSwap, compareAndSwap } from './compare-and-swap.ts';
@@ -295,7 +301,8 @@ class LatchedDecision<Q extends RawRequest, R extends Outcome> implements LatchJ
       });
       this.#write(response, region.term);
     } catch (error) {
-      this.#end({ error: faultText(this.#driver.options.log, error) });
+      const regionError = corruptReplica(error, region.region.id);
+      this.#end(regionError === undefined ? { error: faultText(this.#driver.options.log, error) } : { regionError });
     } finally {
       region.release();
     }

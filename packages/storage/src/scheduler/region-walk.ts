@@ -9,7 +9,7 @@ import { EMPTY_CONTEXT } from '../empty-context.ts';
 import type { kvrpcpb } from '../messages.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import type { RegionRefusal, RegionSnapshot } from '../raft-kv.ts';
-import { deadlineExceeded, schedulerIsBusy } from '../region-errors.ts';
+import { corruptReplica, deadlineExceeded, schedulerIsBusy } from '../region-errors.ts';
 import type { MvccTxn } from '../txn/mvcc-txn.ts';
 import { StepJob } from './command-job.ts';
 import type { TxnCommandKind } from './txn-command.ts';
@@ -74,7 +74,8 @@ export class RegionWalk {
       });
       return { found };
     } catch (thrown) {
-      return { failure: { error: this.#scheduler.fault(thrown) } };
+      const regionError = corruptReplica(thrown, region.region.id);
+      return { failure: regionError === undefined ? { error: this.#scheduler.fault(thrown) } : { regionError } };
     } finally {
       region.release();
     }

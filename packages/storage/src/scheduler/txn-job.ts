@@ -18,7 +18,7 @@ import type { kvrpcpb } from '../messages.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import type { ReadWait, RegionError, RegionRefusal, RegionSnapshot, WriteListener, WriteStages } from '../raft-kv.ts';
 import { markReads } from '../read-mark.ts';
-import { deadlineExceeded, staleCommand } from '../region-errors.ts';
+import { corruptReplica, deadlineExceeded, staleCommand } from '../region-errors.ts';
 import { noteSnapshot, noteWrite, type RequestWork, WorkTimes } from '../reply.ts';
 import type { KeySteps } from '../txn/key-steps.ts';
 import { MvccTxn } from '../txn/mvcc-txn.ts';
@@ -310,6 +310,11 @@ export abstract class TxnJob implements LatchJob, WriteListener {
   /** Fails the command with an exception from its action, and releases what it holds. */
   fault(thrown: unknown): void {
     if (this.#ended) throw thrown;
+    const regionError = corruptReplica(thrown, this.context.regionId);
+    if (regionError !== undefined) {
+      this.#end(regionError);
+      return;
+    }
     this.#ended = true;
     this.#cleanUp(false);
     this.failed(this.scheduler.fault(thrown));

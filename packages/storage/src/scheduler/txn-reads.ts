@@ -16,7 +16,7 @@ import { failureOfFault, keyErrorOf } from '../mvcc/mvcc-error.ts';
 import { MvccReader, newMvccStats } from '../mvcc/mvcc-reader.ts';
 import type { ReadGrant, ReadWait, RegionRefusal, RegionSnapshot } from '../raft-kv.ts';
 import { markReads } from '../read-mark.ts';
-import { dataIsNotReady, deadlineExceeded } from '../region-errors.ts';
+import { corruptReplica, dataIsNotReady, deadlineExceeded } from '../region-errors.ts';
 import { continueRequest, noteSnapshot, type Reply, type RequestWork, WorkTimes } from '../reply.ts';
 import type { TxnEnv } from '../txn/mvcc-txn.ts';
 import { get, prepareGet } from '../txn/reads.ts';
@@ -215,7 +215,8 @@ export class TxnReads {
     try {
       reply.done(await runRead(region.engine, region.data, operation, reply.work));
     } catch (error) {
-      reply.done({ error: this.fault(error) });
+      const regionError = corruptReplica(error, region.region.id);
+      reply.done(regionError === undefined ? { error: this.fault(error) } : { regionError });
     } finally {
       region.release();
     }
