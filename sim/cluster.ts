@@ -59,6 +59,7 @@ export class Cluster extends Simulation<SimStore> {
       ...(guests && { otherStores: kindsFor(id, STORES_MAX) }),
       transport: (from) => {
         const transport = this.#net.transport(from);
+        if (this.scenario.withoutFetchRange === true) transport.fetchRange = async () => undefined;
         return guests ? judged(from, transport, (failure) => this.fail(failure)) : transport;
       },
       observer: (node) => this.#observer(node),

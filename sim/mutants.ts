@@ -7,6 +7,7 @@ import { must } from '@tessera/base';
 import { RegionKv } from '@tessera/raftstore';
 import { Checkers } from './checkers.ts';
 import { FEED_MUTANTS } from './feed-mutants.ts';
+import { FILE_MUTANTS } from './file-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { alterSome, completeAnyhow, holdGathered, leaseOf, onPeers, writeApart } from './mutant-tools.ts';
 import { TABLE_MUTANTS } from './tables/table-mutants.ts';
@@ -257,6 +258,7 @@ export const MUTANTS: readonly Mutant[] = [
         };
       }),
   },
+  ...FILE_MUTANTS,
   ...TXN_MUTANTS,
   ...FEED_MUTANTS,
   ...TABLE_MUTANTS,

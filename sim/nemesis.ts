@@ -3,6 +3,7 @@
  * independent of each other.
  */
 import type { Prng } from '@tessera/base';
+import type { FileFault } from './file-faults.ts';
 import type { Links } from './links.ts';
 import type { Fault } from './plan.ts';
 import type { Scheduler } from './scheduler.ts';
@@ -43,7 +44,7 @@ export class Nemesis {
   }
 
   /** Injects a fault. Returns a description for the trace, or undefined if the fault was not applicable. */
-  act(fault: Fault, prng: Prng): string | undefined {
+  act(fault: Exclude<Fault, FileFault>, prng: Prng): string | undefined {
     const stores = [...this.#victims.stores.values()];
     const leading = this.#victims.leaders();
     const store = leading.length > 0 && prng.chance(0.6) ? prng.pick(leading) : prng.pick(stores);
@@ -291,7 +292,9 @@ function rot({ disk, id }: SimMachine, prng: Prng): string | undefined {
   const logs = disk.paths().filter((path) => path.endsWith('.raftlog'));
   const isLastOfLog = (path: string): boolean =>
     path.includes('/MANIFEST-') || (path.startsWith('/raft') && logs.indexOf(path) >= logs.length - 2);
-  const paths = disk.paths().filter((path) => !isLastOfLog(path));
+  // A store discards what it cannot read in these files, so their faults must leave a copy (`file-faults.ts`).
+  const isEngineData = (path: string): boolean => /\/\d+\.(sst|blob)/.test(path);
+  const paths = disk.paths().filter((path) => !isLastOfLog(path) && !isEngineData(path));
   const safe = paths.filter((path) => disk.safeBytes(path) > 0);
   if (safe.length === 0) return undefined;
   const path = prng.pick(safe);

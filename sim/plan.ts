@@ -28,6 +28,10 @@ export type Fault =
   | 'disk-fills'
   | 'sync-error'
   | 'bit-rot'
+  /** An SST or blob file becomes permanently corrupt (`file-faults.ts`). */
+  | 'corrupt-store'
+  | 'corrupt-file'
+  | 'corrupt-files'
   | 'lose'
   | 'pd-down'
   | 'pd-stall'

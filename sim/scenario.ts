@@ -54,6 +54,8 @@ export interface Scenario extends Rates {
    * region plus two.
    */
   readonly settles?: { readonly withinMs: number; readonly elections: number };
+  /** Stores cannot fetch key ranges from each other. Store-only runs. Default false. */
+  readonly withoutFetchRange?: boolean;
   /** Makes every third store pose as a TiKV store. Store-only runs. Default false. */
   readonly guests?: boolean;
   /** The probability that a snapshot stream breaks during its last checks. Store-only runs. Default 0. */

@@ -36,6 +36,7 @@ export function drawSettings(prng: Prng, { memtableKib, product }: Scenario): Se
       snapshotTableBytes: prng.pick([1000, 20_000]),
       // Installed in one batch, or in steps.
       snapshotIngestBytesMin: prng.pick([0, 0, 4000]),
+      repairChunkBytes: segmentBytes / 32,
       snapshotsMax: prng.pick([1, 4]),
       snapshotIdleTicks: 50,
       // Replicas may differ if compactions drop garbage, which happens only in whole-product runs.

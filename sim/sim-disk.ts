@@ -113,6 +113,26 @@ export class SimDisk implements Disk {
     this.#rot.push(this.#inode('rot', path).flip(offset, bit));
   }
 
+  /** Returns the contents of a file that would survive a power loss and has no other name, or else undefined. */
+  durableContents(path: string): Uint8Array | undefined {
+    const inode = this.#names.get(path);
+    if (inode === undefined || !inode.clean || this.#durableNames.get(path) !== inode) return undefined;
+    return [...this.#names.values()].filter((one) => one === inode).length === 1 ? inode.cached : undefined;
+  }
+
+  /** Replaces the contents of a file, or removes it. Unlike bit rot, this is never undone. */
+  corrupt(path: string, bytes: Uint8Array | undefined): void {
+    const inode = this.#inode('corrupt', path);
+    if (bytes === undefined) {
+      this.#names.delete(path);
+      this.#durableNames.delete(path);
+      return;
+    }
+    inode.write({ position: 0, bytes, truncateTo: 0 });
+    inode.write({ position: 0, bytes });
+    inode.sync();
+  }
+
   /** Undoes all bit rot in reverse order, except where the file has changed since. */
   mend(): void {
     this.mended ||= this.rotten;

@@ -4,6 +4,7 @@
  */
 import { copyBytes, type Prng } from '@tessera/base';
 import { RaftMessage } from '@tessera/proto/raft_serverpb';
+import { FetchRangeRequest, FetchRangeResponse } from '@tessera/proto/tesserapb';
 import { finishSnapshot, openSnapshot, receiveMessages, type Transport } from '@tessera/raftstore';
 import type { Links } from './links.ts';
 import type { Scheduler } from './scheduler.ts';
@@ -15,6 +16,8 @@ export interface NetFaults {
   /** The probability that a snapshot stream breaks during the receiver's last checks. */
   lateBreaks: number;
 }
+
+const FETCH_RANGE_MS = 3000;
 
 export class SimNet {
   readonly #scheduler: Scheduler;
@@ -49,7 +52,31 @@ export class SimNet {
           sender?.after(this.#links.delayMs(to, from), 'net', () => done(delivered));
         void this.#sendSnapshot(from, to, RaftMessage.encode(head), chunks).then(tell, () => tell(false));
       },
+      fetchRange: (to, request) => this.#fetchRange(from, to, FetchRangeRequest.encode(request)),
     };
+  }
+
+  #fetchRange(from: number, to: number, request: Uint8Array): Promise<FetchRangeResponse> {
+    const { promise, resolve, reject } = Promise.withResolvers<FetchRangeResponse>();
+    const caller = this.#stores.get(from)?.process;
+    const travel = (source: number, target: number, arrive: () => void): void => {
+      this.#scheduler.after(this.#links.delayMs(source, target), () => {
+        if (this.#links.reaches(source, target) && !this.#prng.chance(this.faults.loss)) arrive();
+      });
+    };
+    const respond = (response: Uint8Array): void =>
+      travel(to, from, () => caller?.after(0, 'net', () => resolve(FetchRangeResponse.decode(response))));
+    travel(from, to, () => {
+      const node = this.#stores.get(to);
+      node?.process?.after(0, 'net', () => {
+        node.store?.repairs.serve(FetchRangeRequest.decode(request)).then(
+          (response) => respond(FetchRangeResponse.encode(response)),
+          () => {},
+        );
+      });
+    });
+    this.#scheduler.after(FETCH_RANGE_MS, () => caller?.after(0, 'net', () => reject(new Error('timed out'))));
+    return promise;
   }
 
   #send(from: number, to: number, bytes: Uint8Array): void {

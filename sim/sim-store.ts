@@ -1,6 +1,6 @@
 /** One store of the simulation, from the raft log up to raw commands, without gRPC. */
 import { describeError } from '@tessera/base';
-import { type KvEngine, LsmEngine } from '@tessera/engine';
+import { CF, type KvEngine, LsmEngine } from '@tessera/engine';
 import type { Env, Network } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { RaftLog } from '@tessera/raft-log';
@@ -70,7 +70,13 @@ export class SimStore extends SimMachine {
     const { config, memtableBytes, segmentBytes, wrapEngine, otherStores } = this.#options;
     const { id, process } = this;
     const { disk, tasks, clock, log } = env;
-    const lsm = await LsmEngine.open({ directory: '/kv', disk, tasks, ...smallLsm(memtableBytes) });
+    const lsm = await LsmEngine.open({
+      directory: '/kv',
+      disk,
+      tasks,
+      mirroredFamily: CF.raft,
+      ...smallLsm(memtableBytes),
+    });
     const heldSnapshots = countSnapshots(lsm);
     const engine = wrapEngine?.(lsm) ?? lsm;
     const raftLog = await RaftLog.open(env, { directory: '/raft', ...smallLog(segmentBytes) });

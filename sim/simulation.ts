@@ -6,6 +6,7 @@ import { describeError, Prng } from '@tessera/base';
 import { isNoSpace } from '@tessera/env';
 import { CheckFailure } from './check-failure.ts';
 import { Checkers, type StoreView } from './checkers.ts';
+import { FileFaults } from './file-faults.ts';
 import { Links } from './links.ts';
 import type { Load } from './load.ts';
 import type { Mutant } from './mutant.ts';
@@ -47,6 +48,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
   /** The generator for random choices during setup. */
   protected readonly setup: Prng;
   readonly #nemesis: Nemesis;
+  readonly #fileFaults = new FileFaults(this.scheduler, this.stores, (store, ms) => this.#stop(store, 'kill', ms));
   readonly #restartMs = new Map<SimMachine, number>();
   /** Stores that have permanently lost their disk. */
   protected readonly lost = new Set<number>();
@@ -140,7 +142,13 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
 
   #describe(): string {
     const { counts: calls } = this.workload;
-    const all = { digest: this.trace.digest, ...this.#counts, ...this.checkers.counts, ...calls };
+    const all = {
+      digest: this.trace.digest,
+      ...this.#counts,
+      ...this.#fileFaults.counts,
+      ...this.checkers.counts,
+      ...calls,
+    };
     return JSON.stringify({ ...all, ...this.describeMore() });
   }
 
@@ -165,6 +173,10 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     const prng = new Prng(salt);
     if (act === 'call') {
       this.workload.act(prng, prng.int(0, CLIENTS));
+      return;
+    }
+    if (act === 'corrupt-store' || act === 'corrupt-file' || act === 'corrupt-files') {
+      this.#fileFaults.act(act, prng, (text) => this.trace.note(`#${id} ${text}`));
       return;
     }
     const isOrder = ORDERS.has(act);
@@ -253,6 +265,7 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
     this.#calm = true;
     this.trace.note('the faults end');
     this.#nemesis.rest();
+    this.#fileFaults.rest();
     this.links.heal();
     this.links.usualMs = 5;
     this.mend();
@@ -302,7 +315,8 @@ export abstract class Simulation<Store extends SimMachine & StoreView> {
   protected readonly slowness: number = 1;
 
   protected async rest(what: string): Promise<void> {
-    const unrest = (): string | undefined => findUnrest(this.stores, this.lost) ?? this.moreUnrest();
+    const unrest = (): string | undefined =>
+      findUnrest(this.stores, this.lost) ?? this.#fileFaults.unrest() ?? this.moreUnrest();
     const limitMs = this.slowness * LIVENESS_MS;
     await this.pass(limitMs, () => unrest() === undefined);
     const left = unrest();
