@@ -37,6 +37,19 @@ groups:
         expr: tessera_disk_usage > 0
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} is rejecting writes because its disk is full." }
+      - alert: CorruptFile
+        expr: tessera_corrupt_files_total > 0 or tessera_scrub_failures_total > 0
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} has found a corrupt or unreadable file. Check its disk." }
+      - alert: RepairStalled
+        expr: tessera_quarantined_replicas > 0
+        for: 15m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} has {{ $value }} replicas that are still not repaired." }
+      - alert: DataLost
+        expr: tessera_unrecoverable_replicas > 0
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} has corrupt keys of which no replica has an intact copy." }
       - alert: EventLoopLate
         expr: nodejs_eventloop_lag_p99_seconds > 0.2
         for: 5m

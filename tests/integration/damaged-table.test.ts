@@ -1,99 +1,76 @@
-/** A store with a damaged table: no client ever reads wrong data from it, it stops itself, and the operator replaces it. */
+/** Corrupt SST files on real stores: no client request fails, no store stops, and the cluster repairs itself. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { Prng } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { Cluster, type Member, pause } from '../support/cluster.ts';
-import { flip, largest } from './files.ts';
+import { flip } from './files.ts';
 import { killAll, run } from './program.ts';
 
 after(killAll);
 
-const REPLICATED_MS = 60_000;
-const ENDED_MS = 30_000;
-const KEYS = 600;
-const VALUE_BYTES = 1000;
+const WAIT_MS = 60_000;
+const KEYS = Array.from({ length: 200 }, (_, i) => i);
 
 const nameOf = (i: number): string => `key/${String(i).padStart(4, '0')}`;
-/** Such as no compression makes small: the table has many blocks. */
-const textOf = (i: number): string => Buffer.from(new Prng(i).fill(new Uint8Array(VALUE_BYTES / 2))).toString('hex');
+const valueFor = (i: number): Buffer => Buffer.from(new Prng(i).fill(new Uint8Array(1000)));
 
-async function putAll(client: Client): Promise<void> {
-  for (let i = 0; i < KEYS; i += 50) {
-    await client.raw.batchPut(Array.from({ length: 50 }, (_, j) => [nameOf(i + j), textOf(i + j)] as const));
+/** Flips a bit in the stored values of `keys` while the store is down. */
+async function corrupt(store: Member, ...keys: number[]): Promise<void> {
+  // A clean shutdown leaves all data in SST files.
+  assert.equal((await store.stop('SIGTERM'))?.code, 0);
+  const directory = join(store.dataDir, 'db');
+  const files = readdirSync(directory).flatMap((name) => (name.endsWith('.sst') ? join(directory, name) : []));
+  const fileOf = (key: number) => files.find((one) => readFileSync(one).includes(valueFor(key)));
+  if (keys.some((key) => fileOf(key) === undefined)) {
+    // This follower had not applied the write yet.
+    await store.start();
+    await pause(1000);
+    return await corrupt(store, ...keys);
   }
-}
-
-/** The errors of all reads; whatever was read must be right. */
-async function readAll(client: Client): Promise<string[]> {
-  const errors: string[] = [];
-  for (let i = 0; i < KEYS; i++) {
-    let value: Uint8Array | undefined;
-    try {
-      value = await client.raw.get(nameOf(i));
-    } catch (error) {
-      errors.push(String(error));
-      continue;
-    }
-    assert.equal(Buffer.from(value ?? []).toString(), textOf(i), nameOf(i));
+  for (const key of keys) {
+    const file = fileOf(key) as string;
+    flip(file, () => readFileSync(file).indexOf(valueFor(key)));
   }
-  return errors;
+  await store.start();
 }
 
-async function ended(store: Member): Promise<{ code: number | null; err: string }> {
-  const patience = setTimeout(() => void store.stop(), ENDED_MS);
-  const finished = await store.program?.finished;
-  clearTimeout(patience);
-  return finished ?? assert.fail(`${store.name} was never started`);
+async function read(client: Client, i: number): Promise<void> {
+  assert.deepEqual(Buffer.from((await client.raw.get(nameOf(i))) ?? []), valueFor(i), nameOf(i));
 }
 
-/** The damaged store's id is out of service, an empty store takes its replicas. */
-async function replace(cluster: Cluster, damaged: Member): Promise<void> {
-  const id = await cluster.idOf(damaged);
-  const empty = await cluster.newStore();
-  await empty.start();
-  const said = await run(['ctl', '--pd', cluster.pd.address, 'store', 'delete', String(id)]);
-  assert.equal(said.code, 0, said.err);
-  const deadlineMs = performance.now() + REPLICATED_MS;
-  const holds = (): Promise<boolean> =>
-    cluster.regions().then((all) => all.some((one) => one.peers?.some((peer) => peer.store_id === id)));
-  while (await holds()) {
-    assert.ok(performance.now() < deadlineMs, `store ${id} still has replicas`);
-    await pause(200);
-  }
-  await cluster.replicated(3, REPLICATED_MS);
-  await cluster.lead(empty, REPLICATED_MS);
-}
-
-test('damaged table: a read of it is an error that names file and offset, the store stops, and is replaced', async () => {
+test('corrupt SST files: three stores repair each other, and only keys without any copy fail', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-damaged-'));
   try {
-    const cluster = await Cluster.start({ directory, stores: 3 });
-    await cluster.replicated(3, REPLICATED_MS);
+    const cluster = await Cluster.start({ directory, stores: 3, status: true });
+    const ctl = (...args: string[]) => run(['ctl', '--pd', cluster.pd.address, 'store', ...args]);
+    await cluster.replicated(3, WAIT_MS);
     const client = await connect({ pdEndpoints: [cluster.pd.address] });
-    await putAll(client);
-    // The founder got no snapshots. Those leave tables, and a compaction that is due at the start would meet the damage before any client.
-    const store = cluster.stores[0] as Member;
-    // A stop in good order leaves everything in tables.
-    assert.equal((await store.stop('SIGTERM'))?.code, 0);
-    const table = largest(store.dataDir, /\.sst$/);
-    flip(table, (size) => size >> 1);
-    await store.start();
-    await cluster.lead(store, REPLICATED_MS);
+    await client.raw.batchPut(KEYS.map((i) => [nameOf(i), valueFor(i)] as const));
+    const [first, second, third] = cluster.stores as [Member, Member, Member];
+    await corrupt(first, 10, 190);
+    await corrupt(second, 60, 190);
+    await corrupt(third, 110, 190);
+    for (const i of KEYS.slice(0, 150)) await read(client, i);
 
-    const errors = await readAll(client);
-    assert.ok(errors.length > 0, 'nobody met the damage');
-    for (const error of errors) assert.match(error, new RegExp(`${basename(table)}.* offset \\d+`));
-    const { code, err } = await ended(store);
-    assert.equal(code, 1, err);
-    assert.match(err, new RegExp(`^tessera: .*${basename(table)}.* offset \\d+`, 'm'), 'names file and offset');
-    assert.deepEqual(await readAll(client), [], 'the others have it all');
+    const lost = /are unreadable: .*\.sst was corrupt.*tessera ctl store accept-loss \d+/;
+    await assert.rejects(read(client, 190), lost);
+    const scrubbed = await ctl('scrub', 'all');
+    assert.equal(scrubbed.code, 1, scrubbed.err);
+    assert.equal(scrubbed.out.match(/no replica has the keys from/g)?.length, 3, scrubbed.out);
+    const metrics = await (await fetch(`http://${first.statusAddress}/metrics`)).text();
+    assert.match(metrics, /^tessera_corrupt_files_total 1$/m);
+    assert.match(metrics, /^tessera_unrecoverable_replicas 1$/m);
 
-    await replace(cluster, store);
-    assert.deepEqual(await readAll(client), [], 'the new store has it all');
+    const failure = await read(client, 190).then(String, String);
+    const leader = /accept-loss (\d+)/.exec(failure)?.[1] ?? assert.fail(failure);
+    assert.match((await ctl('accept-loss', leader, '--yes')).out, /^accepted the loss of the keys from/);
+    assert.equal(await client.raw.get(nameOf(190)), undefined);
+    const clean = await ctl('scrub', 'all');
+    assert.equal(clean.code, 0, clean.out + clean.err);
     await client.close();
     await cluster.stop();
   } finally {

@@ -18,6 +18,7 @@ const SERVICES: readonly (readonly [service: string, what: string])[] = [
   ['diagnosticspb.Diagnostics', 'log search and server information'],
   ['recover_data.RecoverData', 'restore from volume snapshots, while the cluster is in recovery mode'],
   ['tesserapb.Tessera', 'atomic raw writes (Tessera extension)'],
+  ['tesserapb.Repair', 'repair of corrupt key ranges between stores (Tessera extension)'],
   ['tesserapb.UserList', 'distribution of the user list to stores (Tessera extension)'],
   ['grpc.health.v1.Health', 'health checks'],
   ['pdpb.PD', 'regions, stores, timestamps, garbage collection'],

@@ -21,7 +21,7 @@ import { PD } from '@tessera/proto/pdpb';
 import { Peer } from '@tessera/proto/pdpeer';
 import { RecoverData } from '@tessera/proto/recover_data';
 import { ResourceManager } from '@tessera/proto/resource_manager';
-import { type RawAtomicRequest, Tessera, UserList } from '@tessera/proto/tesserapb';
+import { type RawAtomicRequest, Repair, Tessera, UserList } from '@tessera/proto/tesserapb';
 import { Tikv } from '@tessera/proto/tikvpb';
 import { TraceRecordPubSub } from '@tessera/proto/tracepb';
 import { covers, type KeyRange, type Need, type Role, type Rule } from './decision.ts';
@@ -141,6 +141,7 @@ export function storeRules(hasPlainRawKeys: boolean): GrpcRules {
     ...rows('admin', ...Object.values(Backup), ...Object.values(ImportSST), ...Object.values(LogBackup)),
     ...rows('admin', ...Object.values(RecoverData)),
     ...rows('cluster', Tikv.Raft, Tikv.BatchRaft, Tikv.Snapshot, Tikv.ReadIndex, Tikv.CheckLeader, Deadlock.Detect),
+    ...rows('cluster', Repair.FetchRange),
   ]);
 }
 

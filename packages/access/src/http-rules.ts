@@ -281,6 +281,9 @@ export const STORE_ROUTES: HttpRules = table({
   admin: `
     POST /config
     PUT /log-level
+    GET /repair
+    POST /repair/accept-loss
+    POST /repair/scrub
     GET /profiles
     GET /profiles/{id}
     GET /debug/pprof/{name}

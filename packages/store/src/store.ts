@@ -50,6 +50,7 @@ import { reportedVersion } from './raft/reported-version.ts';
 import { StalePeers } from './raft/stale-peers.ts';
 import { openRangeDeleter } from './range-deletion/open-range-deleter.ts';
 import { registerRecovery } from './recovery/recover-data.ts';
+import { SelfRepair } from './repair/self-repair.ts';
 import { openResolvedTs } from './resolved-ts/resolved-ts.ts';
 import { DirectService } from './service/direct-service.ts';
 import { drain } from './service/drain.ts';
@@ -75,7 +76,7 @@ export interface Store {
   readonly statusAddress: string;
   /** Serves a client in the same process without gRPC. */
   readonly direct: DirectService;
-  /** Resolves with the error if the store stops because of a failed sync, a corrupt file or a violated invariant. */
+  /** Resolves with the error if the store stops because of a failed sync, lost metadata or a violated invariant. */
   readonly stopped: Promise<Error>;
   /**
    * Waits for in-flight calls and then stops the store, within `server.graceful-shutdown-timeout` unless the disk
@@ -177,6 +178,7 @@ interface Service {
   readonly context: ServiceContext;
   readonly peerStreams: PeerStreams;
   readonly feed: ChangeFeed;
+  readonly repair: SelfRepair;
 }
 
 function buildService(storeContext: StoreContext, replication: Replicated): Service {
@@ -241,7 +243,7 @@ function buildService(storeContext: StoreContext, replication: Replicated): Serv
   online.obey((changed) => {
     context.feedbackIntervalMs = changed['server.health-feedback-interval'];
   });
-  return { server, context, peerStreams, feed };
+  return { server, context, peerStreams, feed, repair: new SelfRepair(storeContext, replication.store, server) };
 }
 
 /** Profiles contain only function names, so they are not encrypted and standard tools can open them. */
@@ -294,6 +296,7 @@ function startReporting(
     slowScore: () => store.slowness.round(store.nowMs()),
     syncMs: () => store.slowness.meanSyncMs,
     snapshots: store.snapshots,
+    repair: service.repair,
     cpuSeconds: options.cpuSeconds,
     recovery: new Recovery(store),
     replication: new ReplicationModes(store, pd, log),
@@ -320,6 +323,7 @@ function startReporting(
     raft,
     cpuSeconds: options.cpuSeconds,
     feed: service.feed,
+    repair: service.repair,
     safeTs,
     clock,
     flow: service.context.flow,
@@ -347,6 +351,7 @@ function startReporting(
     disk: env.disk,
     metrics,
     profiles: profiling.pages,
+    repair: service.repair,
     slowLog: service.context.metrics.slowLog,
     busyKeys: service.context.busyKeys,
     resources: service.context.resources,

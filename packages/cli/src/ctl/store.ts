@@ -7,6 +7,7 @@ import { table } from './listing.ts';
 import { withPd } from './pd-api.ts';
 import { isJson } from './session.ts';
 import { compactCommand } from './store-compact.ts';
+import { acceptLossCommand, scrubCommand } from './store-scrub.ts';
 
 interface StoreJson {
   readonly store: {
@@ -43,7 +44,7 @@ interface ProgressJson {
 
 export function storeCommand(): Command {
   return new Command('store')
-    .description('list, configure, compact and decommission stores')
+    .description('list, configure, compact, scrub and decommission stores')
     .addCommand(listCommand())
     .addCommand(showCommand())
     .addCommand(deleteCommand())
@@ -53,6 +54,8 @@ export function storeCommand(): Command {
     .addCommand(weightCommand())
     .addCommand(limitCommand())
     .addCommand(compactCommand())
+    .addCommand(scrubCommand())
+    .addCommand(acceptLossCommand())
     .addCommand(removeTombstoneCommand());
 }
 

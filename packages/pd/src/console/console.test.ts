@@ -102,6 +102,12 @@ test('console: describes problems and their remedies', async () => {
     'bad: The disk of Store 1 (127.0.0.1:20160) is 95 % full. It receives no new replicas. Add a store, enlarge the disk, or delete data.',
     'warn: Store 1 (127.0.0.1:20160) is slow (slow score 90 of 100). Check its slow requests and its disk. It receives no leaders until it recovers.',
   ]);
+  await beat(f, { corruptFiles: 1, quarantinedReplicas: 2 });
+  assert.match((await problems()).join(), /^warn: Store 1 .* is repairing 2 replicas with corrupt data/);
+  await beat(f, { corruptFiles: 1, quarantinedReplicas: 2, unrecoverableReplicas: 1 });
+  assert.match((await problems()).join(), /^bad: Store 1 .* has corrupt data in 1 region, and no replica has/);
+  await beat(f, { corruptFiles: 1 });
+  assert.match((await problems()).join(), /^warn: Store 1 .* has found and replaced 1 corrupt file/);
   await beat(f);
   await f.pass(60_000);
   const silent = await problems();

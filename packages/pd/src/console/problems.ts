@@ -96,6 +96,7 @@ function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
       link,
     });
   }
+  if (!away) problems.push(...corruptionProblems(pd, store, name, link));
   if (!away && store.slowScore >= SLOW_SCORE) {
     problems.push({
       level: 'warn',
@@ -105,6 +106,26 @@ function storeProblems(pd: PdContext, store: StoreRow): Problem[] {
     });
   }
   return problems;
+}
+
+function corruptionProblems(pd: PdContext, { id }: StoreRow, name: string, link: string): Problem[] {
+  const {
+    corruptFiles = 0,
+    quarantinedReplicas = 0,
+    unrecoverableReplicas = 0,
+  } = pd.cluster.stores.get(id)?.stats ?? {};
+  if (unrecoverableReplicas > 0) {
+    const what = `${name} has corrupt data in ${count(unrecoverableReplicas, 'region')}, and no replica has an intact copy.`;
+    const todo = `Reads of those keys fail. To list them, run: tessera ctl store scrub ${id}`;
+    return [{ level: 'bad', what, todo, link }];
+  }
+  if (quarantinedReplicas > 0) {
+    const what = `${name} is repairing ${count(quarantinedReplicas, 'replica')} with corrupt data.`;
+    return [{ level: 'warn', what, todo: 'Keep the other stores running, and check the disk of this store.', link }];
+  }
+  if (corruptFiles === 0) return [];
+  const what = `${name} has found and replaced ${count(corruptFiles, 'corrupt file')} since it started.`;
+  return [{ level: 'warn', what, todo: `Check its disk, and run: tessera ctl store scrub ${id}`, link }];
 }
 
 function leavingProblem(name: string, { leaving, regions }: StoreRow, link: string): Problem {

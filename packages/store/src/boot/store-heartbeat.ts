@@ -11,6 +11,7 @@ import type { DiskGuard } from '../disk/disk-guard.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import { hotPeers, queryStats } from '../raft/read-traffic.ts';
 import type { ReplicationModes } from '../raft/replication-mode.ts';
+import type { SelfRepair } from '../repair/self-repair.ts';
 
 export interface StoreHeartbeatOptions {
   readonly clock: Clock;
@@ -22,6 +23,7 @@ export interface StoreHeartbeatOptions {
   /** Cumulative CPU time, or undefined if it is not measured. */
   readonly cpuSeconds: (() => number) | undefined;
   readonly background: BackgroundMetrics;
+  readonly repair: Pick<SelfRepair, 'stats'>;
   /** Returns the totals since startup. */
   written(): { readonly bytes: number; readonly keys: number };
   /** Returns the read statistics since the last call. */
@@ -172,6 +174,7 @@ export class StoreHeartbeat {
       available: space.availableBytes,
       usedSize: space.usedBytes(),
       regionCount: count,
+      ...this.#options.repair.stats(),
       sendingSnapCount: snapshots.sendingCount,
       receivingSnapCount: snapshots.receivingCount,
       applyingSnapCount: snapshots.applyingCount,

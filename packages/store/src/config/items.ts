@@ -25,6 +25,7 @@ import {
 } from './item-kinds.ts';
 import { LOG_ITEMS } from './log-items.ts';
 import { RAFTSTORE_ITEMS } from './raftstore-items.ts';
+import { REPAIR_ITEMS } from './repair-items.ts';
 import { SECURITY_ITEMS } from './security-items.ts';
 import { SERVER_ITEMS } from './server-items.ts';
 import { SPLIT_ITEMS } from './split-items.ts';
@@ -84,6 +85,7 @@ export const ITEMS = {
   }),
 
   ...DISK_ITEMS,
+  ...REPAIR_ITEMS,
 
   'storage.flush-interval': duration(
     10 * MINUTE,

@@ -4,6 +4,7 @@
  */
 import { AssertionError, describeError } from '@tessera/base';
 import { CodecError } from '@tessera/codec';
+import { EngineError } from '@tessera/engine';
 import type { ErrorInit } from '@tessera/proto/cdcpb';
 import { mvcc, type RegionError } from '@tessera/storage';
 
@@ -14,12 +15,16 @@ export function feedError(regionId: number, { notLeader, epochNotMatch }: Region
 }
 
 /**
- * The error for a subscription whose initial scan threw. Malformed data would fail every retry, and `compatibility` is
- * the only error of the protocol that carries a message and that clients do not retry.
+ * The error for a subscription whose initial scan threw. Malformed or lost data would fail every retry, and
+ * `compatibility` is the only error of the protocol that carries a message and that clients do not retry.
  */
 export function scanError(regionId: number, error: unknown): ErrorInit {
+  const isLost = error instanceof EngineError && error.code === 'KV:Engine:DataLost';
   const isPermanent =
-    error instanceof CodecError || error instanceof AssertionError || error instanceof mvcc.DefaultNotFoundError;
+    isLost ||
+    error instanceof CodecError ||
+    error instanceof AssertionError ||
+    error instanceof mvcc.DefaultNotFoundError;
   if (!isPermanent) return { regionNotFound: { regionId } };
   return { compatibility: { requiredVersion: `malformed data in region ${regionId}: ${describeError(error)}` } };
 }

@@ -17,6 +17,7 @@ import { memoryMetrics } from '../memory/memory.ts';
 import type { MemoryGuard } from '../memory/memory-guard.ts';
 import type { RegionReporter } from '../raft/region-reporter.ts';
 import type { Replicated } from '../raft/replicate.ts';
+import type { SelfRepair } from '../repair/self-repair.ts';
 import type { BackgroundMetrics } from './background-metrics.ts';
 import { EncryptionMetrics } from './encryption-metrics.ts';
 import { engineMetrics, flowControlMetrics } from './engine-metrics.ts';
@@ -61,6 +62,7 @@ export interface StoreMetricsParts {
   readonly memory: MemoryGuard | undefined;
   readonly server: GrpcServerFace;
   readonly encryption: Encryption;
+  readonly repair: SelfRepair;
   readonly replication: Replicated;
   readonly heartbeat: StoreHeartbeat;
   readonly space: DiskGuard;
@@ -321,6 +323,7 @@ export class StoreMetrics {
       raft.text(replication.store, replication.sent, cpuSeconds?.()),
       memoryMetrics(memory, replication),
       await this.#encryption.text(encryption),
+      this.#parts.repair.metrics(),
       flowControlMetrics(flow),
       resourceMetrics(resources),
       this.#parts.background.text(),

@@ -9,9 +9,10 @@
  */
 import { describeError, type Logger, TesseraError } from '@tessera/base';
 import type { Clock, Network, Tasks } from '@tessera/env';
-import { type ClientReceiver, type ClientStream, type Credentials, GrpcClient, GrpcError } from '@tessera/grpc';
+import { type ClientReceiver, type ClientStream, type Credentials, GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { exponentialBuckets, HistogramFamily } from '@tessera/profiling/metrics';
 import type { Done, RaftMessage } from '@tessera/proto/raft_serverpb';
+import { type FetchRangeRequestInit, type FetchRangeResponse, Repair } from '@tessera/proto/tesserapb';
 import { type BatchRaftMessageInit, Tikv } from '@tessera/proto/tikvpb';
 import type { Transport } from '@tessera/raftstore';
 import { parseAddress } from '../config/config.ts';
@@ -26,6 +27,8 @@ const WAITING_MAX = 4096;
 const BUFFER_BYTES_MAX = 64 * 1024 * 1024;
 /** After a failure, there is no address lookup or connection attempt for this long. */
 const RETRY_MS = 200;
+/** A chunk of a few megabytes arrives within this time even from a slow disk. */
+const FETCH_RANGE_MS = 10_000;
 
 export interface RaftTransportOptions {
   readonly network: Network;
@@ -115,6 +118,14 @@ export class RaftTransport implements Transport {
     } finally {
       stream.cancel();
     }
+  }
+
+  async fetchRange(storeId: number, request: FetchRangeRequestInit): Promise<FetchRangeResponse | undefined> {
+    const client = await this.clientOf(storeId);
+    return await client.unary(Repair.FetchRange, request, { timeoutMs: FETCH_RANGE_MS }).catch((error: unknown) => {
+      if (error instanceof GrpcError && error.status === Status.UNIMPLEMENTED) return undefined;
+      throw error;
+    });
   }
 
   /** Returns a client of the store for calls other than raft. Rejects if its address is unknown. */

@@ -129,6 +129,7 @@ async function openEngine(
     memtablesBytesMax: config['rocksdb.write-buffer-limit'],
     openFilesMax: openFilesMax(config),
     versionedFamilies: [CF.write],
+    mirroredFamily: CF.raft,
   });
   online.obey((changed) => engine.setBlobs(blobSettings(changed)));
   return engine;
@@ -185,6 +186,7 @@ function raftstoreConfig(config: StoreConfig): Partial<RaftstoreConfig> {
     regionSplitBytes: config['coprocessor.region-split-size'],
     regionMaxKeys: config['coprocessor.region-max-keys'],
     regionSplitKeys: config['coprocessor.region-split-keys'],
+    acceptedLosses: config['storage.accept-loss-of-files'],
     batchSplitMax: config['coprocessor.batch-split-limit'],
   };
 }

@@ -19,6 +19,7 @@ import type { BusyKeys } from '../busy-keys/busy-keys.ts';
 import { CONFIG, ConfigError, configJson } from '../config/config.ts';
 import type { OnlineConfig } from '../config/online-config.ts';
 import { STATUS_PATHS, type StoreMetrics } from '../metrics/store-metrics.ts';
+import type { SelfRepair } from '../repair/self-repair.ts';
 import type { SlowLog } from '../slow-log/slow-log.ts';
 import { refuseCommonName } from '../tls.ts';
 import { regionStatus } from './region-status.ts';
@@ -29,6 +30,7 @@ export interface StatusParts {
   readonly disk: Disk;
   readonly metrics: StoreMetrics;
   readonly profiles: ProfilePages;
+  readonly repair: SelfRepair;
   readonly slowLog: SlowLog;
   readonly busyKeys: BusyKeys;
   readonly resources: ResourceControl;
@@ -148,12 +150,22 @@ export class StatusServer {
     'GET /slow-log': ({ query }) => this.#slowLog(query),
     'GET /busy-keys': () => json(this.#parts.busyKeys.recent()),
     'GET /resource_groups': () => json(resourceGroups(this.#parts.resources)),
+    'GET /repair': () => json(this.#parts.repair.status()),
+    'POST /repair/scrub': () => this.#scrub(),
+    'POST /repair/accept-loss': async () => json(await this.#parts.repair.acceptLoss()),
     'GET /engine_type': () => text(200, this.#parts.config.current['storage.engine']),
     'GET /region/{id}': ({ name }) => this.#region(name),
     'GET /profiles': (routed) => this.#profile(routed),
     'GET /profiles/{id}': (routed) => this.#profile(routed),
     'GET /debug/pprof/{name}': (routed) => this.#profile(routed),
   };
+
+  #scrub(): HttpResponse {
+    const { repair } = this.#parts;
+    if (repair.scrubber === undefined) return text(400, 'only the LSM engine has checksums; see storage.kv-engine');
+    repair.scrubber.start();
+    return json(repair.status());
+  }
 
   #profile({ request, path, query }: RoutedRequest): Promise<HttpResponse | undefined> {
     return this.#parts.profiles.get(path, query, request.headers['content-type']);
