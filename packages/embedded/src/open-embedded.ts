@@ -14,10 +14,11 @@ import { type Client, type ConnectOptions, connect } from '@tessera/client';
 import { OptionCheck } from '@tessera/client/option-check';
 import { DiskError, type Env, makeDurableDirectory } from '@tessera/env';
 import { MemoryNetwork } from '@tessera/env/memory';
-import { createNodeEnv, warnProgram } from '@tessera/env/node';
+import { createNodeEnv, nodeVariables, warnProgram } from '@tessera/env/node';
 import { createPd, parsePdConfig } from '@tessera/pd';
 import { createStore, parseStoreConfig, type Store } from '@tessera/store';
 import { readIdent } from '@tessera/store/ident';
+import { StartupHelpers } from './startup-helpers.ts';
 
 /** Options of {@link openEmbedded}. With API V2, `keyspace` is created when it is first opened. */
 export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'maxInFlight' | 'keyspace' | 'signal'> {
@@ -46,7 +47,7 @@ export interface EmbeddedOptions extends Pick<ConnectOptions, 'timeoutMs' | 'max
   readonly env?: Env;
   /**
    * With 'grpc', the client sends every request over the in-memory network, as it would to a cluster. Tests use this to
-   * compare the two transports. Default: 'direct'.
+   * compare the two transports. Default: the environment variable `TESSERA_TEST_TRANSPORT`, or 'direct'.
    *
    * @internal
    */
@@ -86,6 +87,8 @@ const STORE_DEFAULTS = {
   // Load-based splitting spreads a busy range over stores. With one store it would only prevent one-phase commits.
   'split.qps-threshold': Number.MAX_SAFE_INTEGER,
   'split.byte-threshold': Number.MAX_SAFE_INTEGER,
+  // There is no follower that could need old entries.
+  'raft-engine.memory-limit': '8MiB',
 } as const;
 
 /**
@@ -95,7 +98,8 @@ const STORE_DEFAULTS = {
 export async function openEmbedded(directory: string, options: EmbeddedOptions = {}): Promise<Client> {
   OPTIONS.check('openEmbedded', options);
   const outer = options.env ?? createNodeEnv({ log: options.log ?? silentLogger });
-  const env: Env = { ...outer, network: new MemoryNetwork(outer.tasks, outer.memory) };
+  const helpers = new StartupHelpers(outer);
+  const env: Env = { ...outer, helpers, network: new MemoryNetwork(outer.tasks, outer.memory) };
   await using parts = new AsyncDisposableStack();
   try {
     const { signal } = options;
@@ -131,13 +135,17 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
           `to read the other data, open it with apiVersion ${apiVersion === 1 ? 2 : 1}`,
       );
     }
-    const { timeoutMs, maxInFlight } = options;
+    const { timeoutMs, maxInFlight, transport = nodeVariables['TESSERA_TEST_TRANSPORT'] } = options;
+    helpers.isServing = true;
+    parts.defer(() => {
+      helpers.isServing = false;
+    });
     const running = parts.move();
     const client = await connect({
       pdEndpoints: [PD_ADDRESS],
       env,
       isAlone: true,
-      ...(options.transport !== 'grpc' && { direct: { store: store.direct, tso: pd.tryTimestamps } }),
+      ...(transport !== 'grpc' && { direct: { store: store.direct, tso: pd.tryTimestamps } }),
       onClose: () => running.disposeAsync(),
       ...given({ timeoutMs, maxInFlight, apiVersion, keyspace, signal }),
     }).catch(async (error: unknown) => {

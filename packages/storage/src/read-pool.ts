@@ -4,12 +4,12 @@
  *
  * A rejected read receives the estimated wait time, so that the client can try another replica.
  */
-import type { Clock, Tasks } from '@tessera/env';
+import type { Clock } from '@tessera/env';
 import { kvrpcpb } from './messages.ts';
 import type { RegionError } from './raft-kv.ts';
 import { serverIsBusy } from './region-errors.ts';
 import type { ResourceControl } from './resource-control/resource-control.ts';
-import { StepQueue, Steps, type UsedTime } from './step-queue.ts';
+import { StepQueue, type StepQueueOptions, Steps, type UsedTime } from './step-queue.ts';
 
 export interface ReadPoolConfig {
   /** Maximum number of concurrent reads. Each holds a snapshot and a partial response. */
@@ -84,11 +84,7 @@ export class ReadPool {
   #olderQueries = new Map<bigint, Query>();
   #forgotMs: number;
 
-  constructor(
-    options: { readonly clock: Clock; readonly tasks: Tasks },
-    config = defaultReadPoolConfig(),
-    resources?: ResourceControl,
-  ) {
+  constructor(options: StepQueueOptions, config = defaultReadPoolConfig(), resources?: ResourceControl) {
     this.config = config;
     this.#resources = resources;
     this.#clock = options.clock;

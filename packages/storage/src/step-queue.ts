@@ -72,9 +72,17 @@ export class Steps {
   }
 }
 
+export interface StepQueueOptions {
+  readonly clock: Clock;
+  readonly tasks: Tasks;
+  /** The time slice. Default: {@link SLICE_MS}. */
+  readonly sliceMs?: number | undefined;
+}
+
 export class StepQueue {
   readonly #clock: Clock;
   readonly #tasks: Tasks;
+  readonly #sliceMs: number;
   readonly #ran: (tookMs: number, lane: Lane | undefined) => void;
   readonly #levels: readonly Steps[][] = Array.from({ length: LEVELS }, () => []);
   readonly #picks: number[] = new Array(LEVELS).fill(0);
@@ -89,11 +97,12 @@ export class StepQueue {
    * charged as part of its request.
    */
   constructor(
-    { clock, tasks }: { readonly clock: Clock; readonly tasks: Tasks },
+    { clock, tasks, sliceMs = SLICE_MS }: StepQueueOptions,
     ran: (tookMs: number, lane: Lane | undefined) => void = () => undefined,
   ) {
     this.#clock = clock;
     this.#tasks = tasks;
+    this.#sliceMs = sliceMs;
     this.#ran = ran;
   }
 
@@ -107,7 +116,7 @@ export class StepQueue {
   }
 
   get #hasTime(): boolean {
-    return this.#spentMs < SLICE_MS;
+    return this.#spentMs < this.#sliceMs;
   }
 
   /** Resumes a read after a disk load: immediately, or first in the next slice. */

@@ -3,6 +3,7 @@
  * Urgent jobs (flushes) are scheduled first, and one thread is reserved for them, so that they never wait for a
  * compaction. A thread that dies fails its job and is replaced when another is needed.
  */
+import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import { TesseraError } from '@tessera/base';
@@ -37,6 +38,10 @@ interface Waiting {
   reject(error: unknown): void;
 }
 
+function workerUrl(): URL {
+  return new URL('./helper.worker.ts', import.meta.url);
+}
+
 class Helper {
   readonly #worker: Worker;
   #job: Waiting | undefined;
@@ -48,7 +53,7 @@ class Helper {
   constructor(free: (helper: Helper) => void, gone: (helper: Helper) => void) {
     this.#free = free;
     this.#gone = gone;
-    this.#worker = new Worker(new URL('./helper.worker.ts', import.meta.url), {
+    this.#worker = new Worker(workerUrl(), {
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MEGABYTES_MAX, maxYoungGenerationSizeMb: YOUNG_MEGABYTES_MAX },
       ...startOfThread(),
     });
@@ -140,6 +145,15 @@ export class NodeHelpers implements Helpers {
 
   get threads(): number {
     return this.#size;
+  }
+
+  canStartThreads(): boolean {
+    try {
+      return existsSync(workerUrl());
+    } catch {
+      // A CommonJS bundle has no `import.meta.url`.
+      return false;
+    }
   }
 
   run<I, O>(job: Job<I, O>, input: I, call: JobCall): Promise<O> {

@@ -9,17 +9,21 @@ import { MemoryQuota } from '../coprocessor/memory-quota.ts';
 /** The default if there is no memory limit, as in an embedded store. */
 const PLAN_BYTES_MAX = 512 * MIB;
 
+/** An embedded store has no sockets to poll, and each event-loop iteration costs the application CPU time. */
+const EMBEDDED_SLICE_MS = 1;
+
 export function openReadPool(
-  env: { readonly clock: Clock; readonly tasks: Tasks },
+  { clock, tasks }: { readonly clock: Clock; readonly tasks: Tasks },
   online: OnlineConfig,
   resources: ResourceControl,
+  isEmbedded: boolean,
 ): ReadPool {
   const config = defaultReadPoolConfig();
   online.obey((changed) => {
     config.tasksMax = changed['readpool.unified.max-tasks-per-worker'];
     config.heavyMax = changed['server.end-point-max-concurrency'];
   });
-  return new ReadPool(env, config, resources);
+  return new ReadPool({ clock, tasks, sliceMs: isEmbedded ? EMBEDDED_SLICE_MS : undefined }, config, resources);
 }
 
 export function coprocessorLimits(online: OnlineConfig): CoprocessorLimits {

@@ -24,6 +24,7 @@ import { PushDown } from '../coprocessor/push-down.ts';
 import type { BackgroundMetrics } from '../metrics/background-metrics.ts';
 import type { Observers } from '../raft/observers.ts';
 import type { Replication } from '../raft/replication.ts';
+import type { StoreOptions } from '../store-options.ts';
 import type { Storages } from './command.ts';
 import { coprocessorLimits, openReadPool } from './read-limits.ts';
 import { openResourceControl } from './resource-groups.ts';
@@ -43,11 +44,12 @@ export interface StoragesOptions {
   readonly log: Logger;
   readonly observers: Observers;
   readonly background: BackgroundMetrics;
+  readonly options: StoreOptions;
 }
 
 /** Disposing `parts` closes everything that was opened. */
 export function openStorages(
-  { env, online, pd, log, observers, background }: StoragesOptions,
+  { env, online, pd, log, observers, background, options }: StoragesOptions,
   { kv: regions, store, engine, gc: engineGc }: Replication,
   parts: AsyncDisposableStack,
 ): OpenedStorages {
@@ -62,7 +64,7 @@ export function openStorages(
   parts.defer(async () => kv.close());
   const maxKeySizeBytes = maxKeyBytes(online.current);
   const resources = openResourceControl(env, { online, pd, log }, parts);
-  const readPool = openReadPool(env, online, resources);
+  const readPool = openReadPool(env, online, resources, options.embedded !== undefined);
   const causalTs = new CausalTs({
     clock,
     log: log.child({ name: 'causal-ts' }),

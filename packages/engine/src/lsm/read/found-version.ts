@@ -1,11 +1,12 @@
 /** During reverse iteration, holds the newest visible version of the current key after its run has moved past it. */
+import { EMPTY_BYTES } from '@tessera/base';
 import type { InternalIterator } from './internal-iterator.ts';
 
 // HOT
 export class FoundVersion {
   kind = 0;
   sequence = 0;
-  valueBytes: Uint8Array = new Uint8Array(0);
+  valueBytes: Uint8Array = EMPTY_BYTES;
   valueStart = 0;
   valueEnd = 0;
 

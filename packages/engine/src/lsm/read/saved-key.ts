@@ -1,13 +1,16 @@
 /** A copy of an iterator's key that stays valid after its run moves, and helpers for comparing keys. */
-import { latin1, viewOf } from '@tessera/base';
+import { EMPTY_BYTES, latin1, viewOf } from '@tessera/base';
 import { compareRanges, copyRange } from '../table/coding.ts';
 import type { InternalIterator } from './internal-iterator.ts';
 
+const EMPTY_VIEW = viewOf(EMPTY_BYTES);
+
 // HOT
 export class SavedKey {
-  bytes = new Uint8Array(128);
+  /** Allocated on first use, because most short scans never save a key. */
+  bytes: Uint8Array = EMPTY_BYTES;
   length = 0;
-  #view = viewOf(this.bytes);
+  #view = EMPTY_VIEW;
 
   save({ keyView, keyStart, keyEnd }: InternalIterator): void {
     const length = keyEnd - keyStart;
@@ -22,7 +25,7 @@ export class SavedKey {
 
   #reserve(length: number): void {
     if (length > this.bytes.length) {
-      this.bytes = new Uint8Array(length * 2);
+      this.bytes = new Uint8Array(Math.max(128, length * 2));
       this.#view = viewOf(this.bytes);
     }
     this.length = length;
@@ -50,12 +53,12 @@ export class SavedKey {
 
 /** Caches the last view of a key, and reuses it while the buffer, offset and length are unchanged. */
 export class KeyView {
-  #view: Uint8Array = new Uint8Array(0);
+  #view: Uint8Array = EMPTY_BYTES;
   #start = -1;
 
   of(bytes: Uint8Array, start: number, end: number): Uint8Array {
     const view = this.#view;
-    if (view.buffer === bytes.buffer && this.#start === start && view.length === end - start) return view;
+    if (this.#start === start && view.length === end - start && view.buffer === bytes.buffer) return view;
     this.#start = start;
     this.#view = bytes.subarray(start, end);
     return this.#view;

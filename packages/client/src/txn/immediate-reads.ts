@@ -1,0 +1,81 @@
+/**
+ * Reads from a store in the same process without a call: no promise, deadline or retry budget. The store declines
+ * anything that it cannot complete immediately, and the snapshot then sends an ordinary request.
+ *
+ * HOT
+ */
+import type { CallPlace } from '../call.ts';
+import type { ImmediateScan, ScannedRows } from '../direct-connection.ts';
+import type { StoreRange } from '../fan-out.ts';
+import type { KeySpace } from '../key-space.ts';
+import type { KvPair, Page } from '../kv-pair.ts';
+import type { CallOptions, Router } from '../router.ts';
+import type { ValueSlab } from '../value-slab.ts';
+
+/** Larger pages are read in the steps of the store's read pool. */
+const ROWS_MAX = 256;
+/** Scanning this many rows takes as long as one point read. */
+const ROWS_PER_CALL = 8;
+
+export class ImmediateReads {
+  readonly #router: Router;
+  readonly #keys: KeySpace;
+  readonly #slab: ValueSlab;
+
+  constructor(router: Router, keys: KeySpace, slab: ValueSlab) {
+    this.#router = router;
+    this.#keys = keys;
+    this.#slab = slab;
+  }
+
+  get(key: Uint8Array, place: CallPlace, ts: bigint, options: CallOptions): Uint8Array | undefined | 'declined' {
+    const region = this.#router.admitImmediate(place, options);
+    const store = region && this.#router.map.stores.connection(region.leader.storeId)?.immediate?.(1);
+    if (region === undefined || store === undefined) return 'declined';
+    const value = store.get(region.context, key, ts);
+    return typeof value === 'object' ? this.#slab.copy(value) : value;
+  }
+
+  /** Reads one page of a forward scan, or returns undefined if the store declines. */
+  page(range: StoreRange, limit: number, keyOnly: boolean, ts: bigint, options: CallOptions): Page | undefined {
+    if (limit > ROWS_MAX) return undefined;
+    const region = this.#router.admitImmediate({ key: this.#keys.regionKey(range.start) }, options);
+    const cost = Math.ceil(limit / ROWS_PER_CALL);
+    const store = region && this.#router.map.stores.connection(region.leader.storeId)?.immediate?.(cost);
+    if (region === undefined || store === undefined) return undefined;
+    const page = new PageBuilder(range, limit, keyOnly, this.#slab, this.#keys.start.length);
+    const outcome = store.scan(region.context, page, ts);
+    if (outcome === 'declined') return undefined;
+    const { pairs } = page;
+    return { pairs, region, last: outcome === 'more' ? this.#keys.storeKey((pairs.at(-1) as KvPair).key) : undefined };
+  }
+}
+
+/** Copies the rows of a scan into pairs with user keys. */
+class PageBuilder implements ImmediateScan {
+  readonly start: Uint8Array;
+  readonly end: Uint8Array;
+  readonly limit: number;
+  readonly keyOnly: boolean;
+  readonly pairs: KvPair[] = [];
+  readonly #slab: ValueSlab;
+  /** The length of the keyspace prefix of a store key. */
+  readonly #prefixLength: number;
+
+  constructor({ start, end }: StoreRange, limit: number, keyOnly: boolean, slab: ValueSlab, prefixLength: number) {
+    this.start = start;
+    this.end = end;
+    this.limit = limit;
+    this.keyOnly = keyOnly;
+    this.#slab = slab;
+    this.#prefixLength = prefixLength;
+  }
+
+  add({ keyBytes, valueBytes, places, count }: ScannedRows): void {
+    const slab = this.#slab;
+    for (let at = 0; at < 4 * count; at += 4) {
+      const key = slab.copyPart(keyBytes, (places[at] as number) + this.#prefixLength, places[at + 1] as number);
+      this.pairs.push({ key, value: slab.copyPart(valueBytes, places[at + 2] as number, places[at + 3] as number) });
+    }
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * Transactional reads for a client in the same process, which either complete immediately or are declined. They need no
+ * request, response or reply object, and no place in the read pool.
+ *
+ * They take the same steps in the same order as `txn-reads.ts`: raise maxTs, check the in-memory locks, take a snapshot
+ * under the lease, and read. Everything else is declined: a lock, a region error, a wait for Raft or for the disk, an
+ * exception. The client then sends an ordinary request, so waiting and error reporting have only one implementation.
+ *
+ * HOT
+ */
+import { txnDataKey } from '@tessera/codec';
+import type { kvrpcpb } from '../messages.ts';
+import { readViewOf } from '../mvcc/lock-info.ts';
+import { MvccFailure } from '../mvcc/mvcc-error.ts';
+import { MvccRows } from '../mvcc/mvcc-rows.ts';
+import { pointGet } from '../mvcc/point-get.ts';
+import { RowBlock } from '../mvcc/row-block.ts';
+import type { RegionSnapshot } from '../raft-kv.ts';
+import { prepareGet } from '../txn/reads.ts';
+import { TurnReader } from './turn-reader.ts';
+import { checkGetApi, checkRangeApi } from './txn-command.ts';
+import { checkKeyInRegion, rangeInRegion } from './txn-range.ts';
+import type { TxnReadOptions } from './txn-reads.ts';
+
+/** A scan stops early after this many bytes, which bounds the time for which it blocks the event loop. */
+const SCAN_BYTES_MAX = 256 * 1024;
+
+/** A forward scan of the user keys `[start, end)`, up to the end of the region. An empty end is unbounded. */
+export interface ImmediateScan {
+  readonly start: Uint8Array;
+  readonly end: Uint8Array;
+  readonly limit: number;
+  readonly keyOnly: boolean;
+  /** Receives the rows in order. The block is borrowed for the call. */
+  add(rows: Pick<RowBlock, 'keyBytes' | 'valueBytes' | 'places' | 'count'>): void;
+}
+
+export class ImmediateReads {
+  readonly #options: TxnReadOptions;
+  readonly #turnReader: TurnReader;
+  readonly #block = new RowBlock();
+
+  constructor(options: TxnReadOptions) {
+    this.#options = options;
+    this.#turnReader = new TurnReader(options.tasks);
+  }
+
+  /** `context` must describe a plain read at the leader. The value is borrowed until the next call of the store. */
+  get(context: kvrpcpb.Context, key: Uint8Array, ts: bigint): Uint8Array | undefined | 'declined' {
+    const { api, world } = this.#options;
+    if (checkGetApi(context, api, key) !== undefined || world.env.concurrency.doubts(ts)) return 'declined';
+    if (prepareGet(key, ts, context, world.env) !== undefined) return 'declined';
+    const region = this.#snapshot(context, ts);
+    if (region === undefined || checkKeyInRegion(key, region.region) !== undefined) return 'declined';
+    const reader = this.#turnReader.of(region.data);
+    try {
+      const found = pointGet(reader, txnDataKey(key), readViewOf(context, ts));
+      world.count(reader, region);
+      return found instanceof MvccFailure ? 'declined' : found?.value;
+    } catch {
+      this.#turnReader.drop();
+      return 'declined';
+    }
+  }
+
+  /** Returns 'more' if the scan stopped before the end of the range or region. After 'declined', discard the rows. */
+  scan(context: kvrpcpb.Context, scan: ImmediateScan, ts: bigint): 'complete' | 'more' | 'declined' {
+    const { api, world } = this.#options;
+    const { concurrency } = world.env;
+    const { start, limit, keyOnly } = scan;
+    const end = scan.end.length === 0 ? undefined : scan.end;
+    if (checkRangeApi('scan', context, api, start, end) !== undefined || concurrency.doubts(ts)) return 'declined';
+    const view = readViewOf(context, ts);
+    concurrency.updateMaxTs(ts);
+    const region = this.#snapshot(context, ts);
+    if (region === undefined) return 'declined';
+    const range = rangeInRegion(start, end, false, region.region);
+    // Nothing has run since the snapshot was taken, so the in-memory locks can be checked after it.
+    if ('regionError' in range || concurrency.checkRange(range.lower, range.upper, view) !== undefined) return 'declined';
+    const block = this.#block;
+    const rows = new MvccRows(region.data, view, { keyOnly, goesOn: true, expectedRows: limit, block });
+    try {
+      rows.seekData(range.lower, range.upper, false);
+      for (let left = limit; left > 0 && rows.stats.processedBytes < SCAN_BYTES_MAX; left -= block.count) {
+        if (rows.nextRows(left, true) === undefined) return 'complete';
+        if (rows.failure !== undefined) return 'declined';
+        scan.add(block);
+      }
+      return 'more';
+    } catch {
+      return 'declined';
+    } finally {
+      world.count(rows, region);
+      block.clear();
+      rows.pause();
+    }
+  }
+
+  #snapshot(context: kvrpcpb.Context, ts: bigint): RegionSnapshot | undefined {
+    const grant = this.#options.kv.read(context, undefined, ts);
+    if (grant.kind === 'wait') grant.onReady(ignore);
+    return grant.kind === 'snapshot' ? grant : undefined;
+  }
+}
+
+function ignore(): void {}
